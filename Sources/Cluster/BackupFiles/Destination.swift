@@ -25,6 +25,13 @@ package struct BackupAccess: Codable, Sendable, Equatable {
     (self.location, self.store, self.key) = (location, store, key)
   }
 
+  /// The same for the later steps of a job that has reached the place: they take a failure for an outage.
+  package var answered: BackupAccess {
+    var access = self
+    access.store.hasAnswered = true
+    return access
+  }
+
   /// Opens a place with these secrets.
   package typealias Opener = @Sendable (_ location: String, S3Settings) throws -> any Destination
 

@@ -18,7 +18,9 @@ package final class Repository: @unchecked Sendable {
   func destination(_ location: String?) throws -> any Destination {
     let location = location ?? access.location
     if let known = destinations[location] { return known }
-    let opened = try open(location, access.store)
+    var store = access.store
+    if location != access.location { store.hasAnswered = nil }
+    let opened = try open(location, store)
     destinations[location] = opened
     return opened
   }

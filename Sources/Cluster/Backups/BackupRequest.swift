@@ -107,6 +107,7 @@ package struct RestoreOutcome: Codable, Sendable {
 
 package struct Branch: Codable, Sendable {
   package var name: String
+  /// Empty where that database is not there any more.
   package var origin: String
   package var time: UInt64
 }

@@ -53,6 +53,7 @@ extension BackupService {
       let repository = repository(order.access)
       let count = record.count ?? 0
       let chain = try await chain(for: order, in: repository, after: known, job)
+      order.access = order.access.answered
       var (parent, warnings) = (chain?.tip, [String]())
       if cleansUp {
         try await removeLeftovers(in: repository, job)

@@ -37,19 +37,21 @@ extension BackupService {
         throw SQLError(
           .invalidParameterValue,
           "no backup covers \(point.time.utc) for \"\(image.catalog.relation(of: range.lower)?.name ?? "")\"",
-          detail: "It was dropped or emptied, and its rows were gone before the next backup.",
+          detail:
+            "Before the next backup it was dropped or emptied and its rows were gone, or its database was renamed.",
           hint: newest.name.since.map { "Nearest: \($0.utc)." })
       }
       let files = parts.map { point.files(for: $0.ranges) }
       let total = files.flatMap(\.parts).reduce(0) { $0 + $1.file.contentBytes }
       job.begin("checking the files", totalBytes: total)
       for (part, files) in zip(parts, files) {
-        _ = try await run(.check(access, files), for: selection.tablespace(for: part.tablespace, in: live), in: job)
+        _ = try await run(
+          .check(access.answered, files), for: selection.tablespace(for: part.tablespace, in: live), in: job)
       }
       job.begin("restoring", totalBytes: total)
       return try await adopt(selection, in: job) { task, tablespace in
         var task = task
-        task.source = .files(access, point.files(for: task.ranges))
+        task.source = .files(access.answered, point.files(for: task.ranges))
         return try await load(task, for: tablespace, in: job)
       }
     }
@@ -135,8 +137,12 @@ extension BackupService {
   }
 
   var branches: [Branch] {
-    gateway.catalog.tables.values.sorted { $0.id < $1.id }.compactMap { record in
-      record.database?.origin.map { Branch(name: record.name, origin: $0.database, time: $0.time.rawValue) }
+    let catalog = gateway.catalog
+    return catalog.tables.values.sorted { $0.id < $1.id }.compactMap { record in
+      guard let (origin, time) = record.database?.origin else { return nil }
+      // An earlier release may have dropped it, or the branch was restored without it.
+      let exists = database(named: origin).map { catalog.schema(named: $0.prefix) != nil } ?? true
+      return Branch(name: record.name, origin: exists && origin != record.name ? origin : "", time: time.rawValue)
     }
   }
 }

@@ -1,3 +1,21 @@
+import Glibc
+
+/// The time that passes between the attempts of a request.
+package struct RetryClock {
+  /// Since any instant.
+  var now: () -> Duration
+  var wait: (Duration) -> Void
+
+  package init(now: @escaping () -> Duration, wait: @escaping (Duration) -> Void) {
+    (self.now, self.wait) = (now, wait)
+  }
+
+  package static var real: RetryClock {
+    let start = ContinuousClock.now
+    return RetryClock(now: { start.duration(to: .now) }, wait: { usleep(UInt32($0 / .microseconds(1))) })
+  }
+}
+
 /// When a request is sent again after a failure that may pass.
 package struct RetrySchedule {
   private let hasAnswered: Bool

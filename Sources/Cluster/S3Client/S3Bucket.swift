@@ -7,8 +7,10 @@ package final class S3Bucket {
   private static let partBytes = 8 << 20
 
   /// - Parameter source: asked where the settings have no credentials, or theirs have expired.
-  package init(_ name: String, _ settings: S3Settings, source: CredentialSource) throws(S3Error) {
-    connection = try S3Connection(bucket: name, settings, source: source)
+  package init(_ name: String, _ settings: S3Settings, source: CredentialSource, clock: RetryClock = .real)
+    throws(S3Error)
+  {
+    connection = try S3Connection(bucket: name, settings, source: source, clock: clock)
   }
 
   /// - Returns: nil where there is no such object.

@@ -9,12 +9,14 @@ final class S3Connection {
   private let source: CredentialSource
   private var credentials: S3Settings.Credentials
   private let (base, region): (String, String)
-  private var hasAnswered = false
+  private let clock: RetryClock
+  private var hasAnswered: Bool
 
   /// Newer credentials may mend these.
   private static let expiryCodes = ["ExpiredToken", "InvalidToken", "TokenRefreshRequired", "InvalidAccessKeyId"]
 
-  init(bucket: String, _ settings: S3Settings, source: CredentialSource) throws(S3Error) {
+  init(bucket: String, _ settings: S3Settings, source: CredentialSource, clock: RetryClock) throws(S3Error) {
+    (self.clock, hasAnswered) = (clock, settings.hasAnswered ?? false)
     region = settings.region ?? "us-east-1"
     if let endpoint = settings.endpoint {
       guard endpoint.hasPrefix("http://") || endpoint.hasPrefix("https://"), !endpoint.contains("@") else {
@@ -53,7 +55,7 @@ final class S3Connection {
     if method == "PUT" || method == "POST" { headers.append("content-type: application/octet-stream") }
     // A bucket with Object Lock refuses an upload without it.
     if method == "PUT", let digest = Self.md5(of: body) { headers.append("content-md5: \(Base64.encode(digest))") }
-    let began = ContinuousClock.now
+    let began = clock.now()
     var (schedule, random, mayRenew) = (RetrySchedule(hasAnswered: hasAnswered), SystemRandomNumberGenerator(), true)
     while true {
       let token = credentials.token.map { ["x-amz-security-token: \($0)"] } ?? []
@@ -76,12 +78,14 @@ final class S3Connection {
         result != CURLE_OK
         ? result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_URL_MALFORMAT
         : [200, 408, 429].contains(response.status) || response.status >= 500 || code == "RequestTimeout"
-      // An error in S3's own words shows that the address is right.
-      if code != nil, !exchange(&hasAnswered, with: true) { schedule = RetrySchedule(hasAnswered: true) }
-      guard mayPass, let pause = schedule.pause(after: began.duration(to: .now), using: &random) else {
+      // An error in S3's own words shows that the address is right. So does the 503 of a load balancer.
+      if code != nil || response.status == 503, !exchange(&hasAnswered, with: true) {
+        schedule = RetrySchedule(hasAnswered: true)
+      }
+      guard mayPass, let pause = schedule.pause(after: clock.now() - began, using: &random) else {
         throw S3Error(code: code ?? "", description: "\(method) \(base)/\(key): \(response.failure)")
       }
-      usleep(UInt32(pause / .microseconds(1)))
+      clock.wait(pause)
     }
   }
 

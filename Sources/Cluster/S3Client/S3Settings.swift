@@ -12,6 +12,8 @@ package struct S3Settings: Codable, Sendable, Equatable {
   package var credentials: Credentials?
   /// A file of trusted authorities, in place of the system's.
   package var authorities: String?
+  /// True where the store has answered an earlier connection of the same job (see `RetrySchedule`).
+  package var hasAnswered: Bool?
 
   package init(endpoint: String? = nil, region: String? = nil) { (self.endpoint, self.region) = (endpoint, region) }
 
@@ -30,6 +32,7 @@ package struct S3Settings: Codable, Sendable, Equatable {
   package func completed(by other: S3Settings) -> S3Settings {
     var all = S3Settings(endpoint: endpoint ?? other.endpoint, region: region ?? other.region)
     (all.credentials, all.authorities) = (credentials ?? other.credentials, authorities ?? other.authorities)
+    all.hasAnswered = hasAnswered ?? other.hasAnswered
     return all
   }
 }

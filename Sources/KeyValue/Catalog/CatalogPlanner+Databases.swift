@@ -10,7 +10,6 @@ extension CatalogPlanner {
     func moved(_ schema: String) -> String {
       new + String(decoding: schema.utf8.dropFirst(old.utf8.count), as: UTF8.self)
     }
-    func name(of prefix: String) -> String { String(decoding: prefix.utf8.dropLast(), as: UTF8.self) }
     var plan = Plan()
     func moveMembers(of schema: String) {
       for var member in catalog.objects(in: schema) {
@@ -38,6 +37,19 @@ extension CatalogPlanner {
     }
     return plan
   }
+
+  /// Gives the branches of a dropped database an origin without a name: another database may take its name.
+  func forgetOrigin(_ database: TableDescriptor, dropping gone: Set<TableID>, in plan: inout Plan) {
+    let origin = name(of: database.name)
+    for var record in catalog.objects(in: catalog.databaseObject(named: origin).schema)
+    where record.database?.origin?.database == origin && !gone.contains(record.id) {
+      record.database?.origin?.database = ""
+      record.version += 1
+      plan.put(record)
+    }
+  }
+
+  private func name(of prefix: String) -> String { String(decoding: prefix.utf8.dropLast(), as: UTF8.self) }
 }
 
 extension CatalogSnapshot {

@@ -229,6 +229,7 @@ extension CatalogPlanner {
       referenced.version += 1
       plan.put(referenced)
     }
+    for schema in gone where schema.standsForDatabase { forgetOrigin(schema, dropping: dependents.gone, in: &plan) }
     remove(gone, from: &plan)
     for object in gone { retire(object, in: &plan) }
     return plan

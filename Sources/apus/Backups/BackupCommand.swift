@@ -100,6 +100,8 @@ struct BackupCommand: ParsableCommand {
 
     private struct Line {
       var first: Manifest
+      /// Nil where only the end can be restored.
+      var start: HybridTime?
       var end: HybridTime
       var count = 1
       var byteCount: Int
@@ -113,19 +115,19 @@ struct BackupCommand: ParsableCommand {
         var lines: [Line] = []
         for name in chains.all {
           var manifest = try repository.manifest(name)
+          let start = try manifest.earliestTime()
           manifest.catalog = []
-          if !all, manifest.isContinuous, let last = lines.last, last.first.isContinuous, last.end == name.since {
+          if !all, let last = lines.last, last.start != nil, last.end == start {
             lines[lines.count - 1] = Line(
-              first: last.first, end: name.time, count: last.count + 1, byteCount: last.byteCount + manifest.storedBytes
-            )
+              first: last.first, start: last.start, end: name.time, count: last.count + 1,
+              byteCount: last.byteCount + manifest.storedBytes)
           } else {
-            lines.append(Line(first: manifest, end: name.time, byteCount: manifest.storedBytes))
+            lines.append(Line(first: manifest, start: start, end: name.time, byteCount: manifest.storedBytes))
           }
         }
         let rows = lines.map { line -> [String] in
           let name = line.first.name
-          let times =
-            line.first.isContinuous ? "any time from \((name.since ?? .zero).utc) to \(line.end.utc)" : line.end.utc
+          let times = line.start.map { "any time from \($0.utc) to \(line.end.utc)" } ?? line.end.utc
           return [
             name.since == nil ? "full" : line.count == 1 ? "increment" : "\(line.count) increments",
             line.first.database ?? "cluster", PlacementText.size(UInt64(line.byteCount)),

@@ -29,9 +29,8 @@ struct BranchCommand: ParsableCommand {
 
     func run() throws {
       let branches: [Branch] = try BackupClient(server).ask(.branches)
-      print(
-        StatusText.table(["branch", "of", "as of"], branches.map { [$0.name, $0.origin, utc($0.time)] }), terminator: ""
-      )
+      let rows = branches.map { [$0.name, $0.origin.isEmpty ? "(dropped)" : $0.origin, utc($0.time)] }
+      print(StatusText.table(["branch", "of", "as of"], rows), terminator: "")
     }
   }
 
@@ -47,6 +46,9 @@ struct BranchCommand: ParsableCommand {
 
     func run() throws {
       let origin = try from ?? branch(name, at: server).origin
+      guard !origin.isEmpty else {
+        throw CleanExit.failure("error: the origin of \"\(name)\" was dropped; name another database with --from")
+      }
       let target = try server.targetWithPassword()
       do throws(PostgresError) {
         let comparison = try DatabaseComparison(origin, name, at: target, shownRowsMax: Int(clamping: rows))

@@ -64,6 +64,35 @@ struct BranchTests {
     #expect(throws: PostgresError.self) { try Self.connect(to: "swap_copy", of: cluster) }
   }
 
+  @Test("A branch follows the name of its origin, and takes no other database for one that was dropped")
+  func droppedOrigin() throws {
+    let cluster = try SharedCluster.running()
+    let admin = try Self.connect(to: "apus", of: cluster)
+    func branch(_ arguments: String...) throws -> String {
+      try Program.run(cluster.binary.path, ["branch"] + arguments + ["--port", "\(cluster.sqlPort)"]).text
+    }
+    func origin() throws -> String? {
+      try branch("list").firstMatch(of: /orphan_branch +(\S+)/).map { String($0.1) }
+    }
+    defer {
+      for name in ["old", "first", "second", "branch"] {
+        _ = try? admin.execute("DROP DATABASE IF EXISTS orphan_\(name)")
+      }
+    }
+    for sql in [
+      "CREATE DATABASE orphan_old", "CREATE DATABASE orphan_first",
+      "CREATE DATABASE orphan_branch TEMPLATE orphan_first",
+      "ALTER DATABASE orphan_first RENAME TO orphan_second",
+    ] { try admin.execute(sql) }
+    #expect(try origin() == "orphan_second")
+    try admin.execute("DROP DATABASE orphan_second")
+    #expect(try origin() == "(dropped)")
+    try admin.execute("ALTER DATABASE orphan_old RENAME TO orphan_second")
+    #expect(try origin() == "(dropped)")
+    #expect(try branch("diff", "orphan_branch").contains("was dropped"))
+    #expect(try branch("delete", "orphan_branch").contains("deleted"))
+  }
+
   /// Files that are linked count once.
   private static func diskBytes(of cluster: LocalCluster) throws -> Int {
     let stores = (1...3).map { "\(cluster.directory.path)/node\($0)/tablets" }
@@ -147,6 +176,9 @@ struct BranchTests {
         ('pg_class', 1, 'a', '{}', NULL), ('named_in_rows'::regrole::oid, NULL, 'int', NULL, NULL);
       CREATE TABLE parts (k int PRIMARY KEY, v int) PARTITION BY LIST (k); CREATE INDEX ON parts (v);
       CREATE TABLE part PARTITION OF parts DEFAULT; INSERT INTO keyed VALUES ('part_v_idx', 2, NULL, '{part_pkey}', NULL);
+      CREATE TABLE middle PARTITION OF parts FOR VALUES IN (1) PARTITION BY HASH (k); CREATE INDEX own ON middle (v, k);
+      CREATE TABLE leaf PARTITION OF middle FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+      INSERT INTO keyed VALUES ('leaf_v_k_idx', 3, NULL, '{own,middle_v_idx,leaf_v_idx}', NULL);
       CREATE TABLE marked (relation regclass DEFAULT 'part_v_idx', n int); INSERT INTO marked VALUES ('a', 1), ('keyed', 1);
       CREATE UNIQUE INDEX ON marked (n) WHERE relation = 'a'::regclass;
       INSERT INTO spread SELECT relation FROM keyed; INSERT INTO counted VALUES ('a')

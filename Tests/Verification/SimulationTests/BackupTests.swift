@@ -191,6 +191,55 @@ struct BackupTests {
     #expect(after.objects(in: "b\u{1f}s5").count == 3 && after.schema(named: "a\u{1f}s5") == nil)
   }
 
+  @Test("an increment of one database names only times that it restores, also after another one has taken the name")
+  func swappedDatabase() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let store = FussyDestination()
+    let service = try cluster.run(on: 1) { Self.service(on: $0, storing: store) }
+    func backUp() throws -> Manifest {
+      _ = try cluster.run(on: 1) { _ in try await service.create(BackupOrder(access: Self.access, database: "a")) }
+      return try RestorePoint(at: nil, in: Repository(Self.access) { _, _ in store }).manifests[0]
+    }
+    func restore(as name: String, at time: HybridTime) throws -> String {
+      _ = try cluster.run(on: 1) { _ in try await service.restore(.database("a", as: name), from: Self.access, at: time)
+      }
+      return try OpenSession(on: 1, of: cluster, database: name).run("SELECT k FROM t")
+    }
+    let session = try OpenSession(on: 1, of: cluster)
+    _ = try cluster.run(on: 1) { _ in try await service.branch("a", from: nil, at: nil, record: nil) }
+    #expect(try backUp().earliestTime() == nil)
+    let plain = try backUp()
+    #expect(try plain.earliestTime() == plain.name.since)
+
+    try session.run("INSERT INTO t VALUES (7)")
+    _ = try cluster.run(on: 1) { _ in try await service.branch("b", from: nil, at: nil, record: nil) }
+    for sql in ["ALTER DATABASE a RENAME TO broken", "ALTER DATABASE b RENAME TO a"] { try session.run(sql) }
+    cluster.advance(seconds: 1)
+    let earliest = try #require(try backUp().earliestTime())
+    #expect(try restore(as: "after", at: earliest) == "7")
+    for time in [earliest.subtracting(microseconds: 2), plain.name.time.adding(microseconds: 1)] {
+      #expect(throws: SQLError.self) { try restore(as: "before", at: time) }
+    }
+  }
+
+  @Test("a backup and a restore tell their later connections that the store has answered")
+  func answeredStore() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let store = FussyDestination()
+    let opened = Mutex<[Bool]>([])
+    try cluster.run(on: 1) { core in
+      _ = try await core.run("INSERT INTO t VALUES (1)", timeout: "9s")
+      let service = BackupService(on: core, settings: BackupService.Settings(), logger: Logger(label: "backups")) {
+        _, settings in
+        opened.withLock { $0.append(settings.hasAnswered == true) }
+        return store
+      }
+      _ = try await service.create(BackupOrder(access: Self.access))
+      _ = try await service.restore(.database("apus", as: "copy"), from: Self.access, at: nil)
+    }
+    #expect(opened.withLock { $0 } == [false, true, false, true, true])
+  }
+
   private static let access = BackupAccess(location: "/backups")
 
   private static func service(
