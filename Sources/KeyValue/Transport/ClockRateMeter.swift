@@ -16,7 +16,7 @@ package struct ClockRateMeter {
 
   /// The beginning of the current interval.
   private var first: Pong?
-  /// The bounds of the last interval, and how many in a row had such unsafe ones.
+  /// The last bounds that were surely unsafe, and how many intervals in a row had such bounds.
   private var unsafeRatio: (bounds: ClosedRange<Double>, intervals: Int)?
 
   package init() {}
@@ -31,14 +31,15 @@ package struct ClockRateMeter {
     let pong = Pong(sent: sent, received: received, peerMicroseconds: peerMicroseconds)
     guard let first, first.peerMicroseconds < peerMicroseconds else { return (self.first, unsafeRatio) = (pong, nil) }
     // The round trips have to be a small part of an interval.
-    guard sent > first.received + max(500_000_000, 25 * (first.roundTrip + pong.roundTrip)) else {
+    guard sent > first.received + max(500_000_000, 50 * (first.roundTrip + pong.roundTrip)) else {
       if pong.roundTrip < first.roundTrip / 2 { self.first = pong }
       return
     }
     self.first = pong
     let elapsed = Double(peerMicroseconds - first.peerMicroseconds) * 1_000
     let bounds = Double(sent - first.received) / elapsed * 0.999...Double(received - first.sent) / elapsed * 1.001
-    guard !bounds.overlaps(Self.safeRatios) else { return unsafeRatio = nil }
-    unsafeRatio = (bounds, unsafeRatio.map { $0.bounds.overlaps(bounds) ? $0.intervals + 1 : 1 } ?? 1)
+    if unsafeRatio?.bounds.overlaps(bounds) == false { unsafeRatio = nil }
+    // Bounds that fit a safe ratio as well as the last unsafe one say nothing.
+    if !bounds.overlaps(Self.safeRatios) { unsafeRatio = (bounds, (unsafeRatio?.intervals ?? 0) + 1) }
   }
 }

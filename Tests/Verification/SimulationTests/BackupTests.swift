@@ -8,6 +8,7 @@ import Runtime
 import Schema
 import Simulation
 import Synchronization
+import Tablet
 import TestSupport
 import Testing
 import Values

@@ -40,7 +40,7 @@ struct ClockRateTests {
     let (own, other) = (try OpenSession(on: sick, of: cluster), try OpenSession(on: sick % 3 + 1, of: cluster))
     try own.run("INSERT INTO t VALUES (1, 0)")
     cluster.world.clock(of: sick).ratePerMillion = rate
-    try advance(seconds: 8, cluster, watch)
+    try advance(seconds: 10, cluster, watch)
     #expect(cluster.members.filter { cluster.registry.core(of: $0)?.transport.isFenced == true } == [sick])
 
     try other.run("UPDATE t SET v = 1; CREATE TABLE u (k bigint)")

@@ -39,9 +39,9 @@ struct MemoryTests {
       cluster.world.network.partition(cluster.members.map { [$0] })
       cluster.world.advance(nanoseconds: 2_000_000_000 + UInt64(round) * 330_000_000)
       cluster.world.network.heal()
-      try watch.settle(limitNanoseconds: 10_000_000_000)
+      try watch.settle(limitNanoseconds: 20_000_000_000)
       try OpenSession(on: round % 3 + 1, of: cluster).run(
-        "INSERT INTO u SELECT 9 * \(round) + generate_series(1, 9), 0")
+        "INSERT INTO u SELECT 9 * \(round) + g, 0 FROM generate_series(1, 9) g")
     }
     func bytes() throws -> [Int] {
       try cluster.members.map { node in
