@@ -10,9 +10,10 @@ import Values
 extension GatewayTransaction {
   package var catalog: CatalogSnapshot {
     let newest = gateway.catalog
+    let newer = newerIndexes(in: newest)
     return state.withLock { state in
       let time = catalogTime(state, newest)
-      guard state.changesSchema || time != nil else { return newest }
+      guard state.changesSchema || time != nil || !newer.isEmpty else { return newest }
       if let view = state.view, view.version == newest.version { return view }
       // A statement relies on its own changes until its next request tells it that they are lost.
       if let view = state.view, state.phase == .active, !state.fenced.isEmpty, !hasChanges(in: newest) { return view }
@@ -22,6 +23,7 @@ extension GatewayTransaction {
           newest.view(of: id)
         }
       if let past = options.readTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
+      if !newer.isEmpty { view = view.avoiding(newer) }
       state.view = view
       return view
     }
@@ -29,7 +31,15 @@ extension GatewayTransaction {
 
   package var seesOwnCatalog: Bool {
     let newest = gateway.catalog
-    return state.withLock { $0.changesSchema || catalogTime($0, newest) != nil }
+    return state.withLock { $0.changesSchema || catalogTime($0, newest) != nil } || !newerIndexes(in: newest).isEmpty
+  }
+
+  /// Those that lack entries at the time of its snapshot.
+  private func newerIndexes(in newest: CatalogSnapshot) -> [TableID] {
+    guard options.readTime != nil || options.isolation > .readCommitted && newest.version != firstCatalogVersion else {
+      return []
+    }
+    return IndexTimes.indexes(of: newest, after: options.readTime ?? id.start)
   }
 
   /// The time that relations are looked up at which were dropped or emptied since: that of the snapshot. Not where the

@@ -129,6 +129,8 @@ package final class GatewayTransaction: Transaction {
   let gateway: Gateway
   /// Monotonic nanoseconds.
   let started: UInt64
+  /// Of the catalog when it began. Its snapshot can read all indexes of that one, unless it is of the past.
+  let firstCatalogVersion: UInt64
   let state: Mutex<State>
 
   init(id: TransactionID, options: TransactionOptions, gateway: Gateway) {
@@ -136,6 +138,7 @@ package final class GatewayTransaction: Transaction {
     self.options = options
     self.gateway = gateway
     started = gateway.router.now
+    firstCatalogVersion = options.isolation > .readCommitted ? gateway.catalog.version : 0
     state = Mutex(State(lockTimeoutMilliseconds: options.lockTimeoutMilliseconds))
   }
 

@@ -9,7 +9,7 @@ extension AccessPlanner {
   /// The way by the inverted index that serves most parts of a condition.
   func invertedPath(for condition: Expression?) -> IndexPath? {
     var (best, servedMax): (IndexPath?, Int) = (nil, 0)
-    for index in table.indexes where index.isInverted && index.state.isReadable {
+    for index in table.indexes where index.isInverted && catalog.canRead(index) {
       guard let relation = catalog.tables[index.relation], impliesPredicate(of: index, condition) else { continue }
       let served = condition?.conjuncts.filter(TermSearch(in: index).serves) ?? []
       guard served.count > servedMax else { continue }

@@ -115,7 +115,7 @@ struct AccessPlanner {
       of: own.keys, isOneRow: own.keys.isPoints && !own.keys.hasSpan, isSorted: isSorted(table, own.keys, nil),
       needsNoLookup: true,
       isUnique: false)
-    for index in table.indexes where index.state.isReadable && !index.isInverted {
+    for index in table.indexes where catalog.canRead(index) && !index.isInverted {
       guard let relation = catalog.tables[index.relation], impliesPredicate(of: index, condition) else { continue }
       let translation = IndexTranslation(index, of: table)
       let path = self.path(index, relation, condition, translation)
@@ -239,4 +239,9 @@ extension Expression {
   fileprivate var disjuncts: [Expression] {
     if case .or(let branches) = self { branches.flatMap(\.disjuncts) } else { [self] }
   }
+}
+
+extension CatalogSnapshot {
+  /// False also for an index that lacks entries at the time of the transaction whose view this is.
+  func canRead(_ index: IndexDescriptor) -> Bool { index.state.isReadable && !incomplete.contains(index.relation) }
 }
