@@ -26,7 +26,14 @@ extension SelectPlan {
         && subqueries.asked(by: output[place].columnsUsed).contains { isLate(subqueries[$0]) }
     }
     if late.isEmpty { return self }
-    let moved = subqueries.asked(by: Set(late.flatMap { output[$0].columnsUsed })).sorted()
+    // The rows that OFFSET skips get their calls, too. Both queries then compute the counts, which have to come out the same.
+    let counts = [limit, offset].compactMap { $0 }
+    let counting = subqueries.asked(by: Set(counts.flatMap(\.columnsUsed)))
+    let skipsLast =
+      offset != nil && !counts.contains(where: \.isVolatile)
+      && !counting.contains { subqueries[$0].hasEffects || subqueries[$0].isVolatile }
+    let moved = subqueries.asked(by: Set(late.flatMap { output[$0].columnsUsed })).union(skipsLast ? counting : [])
+      .sorted()
     /// Has the inner query yield each column that the expression reads.
     func lifted(_ expression: Expression) -> Expression {
       expression.replacing { node in
@@ -48,6 +55,11 @@ extension SelectPlan {
     inner.shape.projection = output
     inner.showAllColumns()
     inner.isUnplanned = false
+    if skipsLast {
+      (outer.limit, outer.offset, inner.keepsSkippedRows) = (
+        hasTies ? nil : limit.map(lifted), offset.map(lifted), true
+      )
+    }
     outer.source = .subquery(inner)
     return outer
   }

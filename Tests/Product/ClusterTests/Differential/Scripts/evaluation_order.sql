@@ -140,6 +140,15 @@ SELECT f('first', k) FROM three WHERE f('claim', k) > 0 LIMIT (SELECT 1) OFFSET 
 CREATE FUNCTION for_all() RETURNS void LANGUAGE sql AS $$SELECT f('void', generate_series(1, 3))$$
 SELECT for_all() IS NULL
 SELECT made()
+-- The rows that OFFSET skips get their calls, and those behind LIMIT get none
+SELECT f('row ' || k, k) FROM three ORDER BY k DESC OFFSET 1 -- ordered
+SELECT f('row ' || k, k) FROM three ORDER BY k LIMIT 1 OFFSET 1
+SELECT f('row ' || k, k) FROM three ORDER BY k LIMIT 0 OFFSET 2
+SELECT f('row ' || k, k) FROM three ORDER BY k LIMIT (SELECT min(k) FROM three) OFFSET (SELECT 1) FOR UPDATE
+SELECT f('tie', 0) FROM three ORDER BY k / 2 OFFSET 1 FETCH FIRST ROW WITH TIES
+SELECT f('set', generate_series(1, 2)) FROM three WHERE k = 1 OFFSET 1
+SELECT (SELECT f('inner ' || t.k, k) FROM three ORDER BY k LIMIT 1 OFFSET t.k - 1) FROM three t ORDER BY t.k -- ordered
+SELECT made()
 -- A value passes its domain before a trigger sees it
 CREATE DOMAIN counted AS int CHECK (f('domain', VALUE) > 0)
 CREATE DOMAIN above_zero AS int CHECK (VALUE > 0)
