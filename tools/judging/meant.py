@@ -129,14 +129,8 @@ def checks_changed_references(step: Outcomes) -> bool:
     """an UPDATE checks only the references that it changes, also of a row that its transaction has written"""
     is_cyclic = any(each.child == each.parent for each in step.schema.references)
     follows_write = step.kind == "block" or any(not each.is_control for each in step.case.steps[: step.number])
-    return is_cyclic and follows_write and "SET id" in step.text and step.fail_with("23503") == (False, True)
-
-
-def misses_partitioned_key(step: Outcomes) -> bool:
-    """a foreign key to a partitioned table gives 23503 for a key that went away during its wait"""
-    is_partitioned = any(each.table.partition_key for each in step.schema.relations)
-    is_check = is_partitioned and step.mine.waited and "FOR KEY SHARE" in step.other.answer.context
-    return is_check and (step.mine.answer.state, step.other.answer.state) == ("23503", "40001")
+    sets_key = re.search(r"SET \(?id\b", step.text) is not None
+    return is_cyclic and follows_write and sets_key and step.fail_with("23503") == (False, True)
 
 
 def meets_dangling_row(step: Outcomes) -> bool:
@@ -156,6 +150,5 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     shares_changed_key,
     meets_entry_at_once,
     checks_changed_references,
-    misses_partitioned_key,
     meets_dangling_row,
 )

@@ -85,13 +85,15 @@ package struct KeyValueTransaction: Sendable {
 
   /// Keeps other transactions from deleting the rows that are at these keys now.
   /// - Returns: the keys that have a row.
-  package func pin(_ keys: [[UInt8]], in relation: TableDescriptor) async throws(SQLError) -> Set<[UInt8]> {
+  package func pin(_ keys: [[UInt8]], in relation: TableDescriptor, _ policy: LockWaitPolicy = .wait)
+    async throws(SQLError) -> Set<[UInt8]>
+  {
     if keys.isEmpty { return [] }
     let selection = KeySelection.points(keys.sortedOnce)
     let read = read(selection, of: relation, columns: relation.keyPositions)
     var rows: [Row]
     do throws(SQLError) {
-      rows = try await lock(read, RowLocking(strength: .keyShare, policy: .wait), .newest)
+      rows = try await lock(read, RowLocking(strength: .keyShare, policy: policy), .newest)
     } catch {
       // A leader keeps a limited number of locks in memory. Writing the rows again as they are also pins them, and can spill.
       guard error.state == .outOfMemory, case .rows(let key, _) = read.pipeline.output else { throw error }

@@ -148,6 +148,17 @@ struct ReplicaStoryTests {
     #expect([group.result(read), group[write]] == ["done", "2"])
   }
 
+  @Test("keeps no lock on a row that a statement leaves alone, if it has only waited for a commit")
+  func unmatchedBehindCommit() throws {
+    _ = try group.increase(1, in: a)
+    #expect(group.result(group.step(.prepare(anchor: TabletID(2_000), lastKept: 1), of: a)) == "done")
+    let unmatched = group.write(.delete(try ReplicaGroup.row(1), filter: .isNull(.column(1, .int8))), in: b)
+    #expect(group[unmatched] == "waits")
+    _ = group.step(.resolve(commitTime: group.clock.now()), of: a)
+    #expect(group.result(unmatched) == "no row")
+    #expect(group.result(try group.increase(1)) == "2")
+  }
+
   @Test("brings no old value back when a resolution comes again, also at the next leader")
   func repeatedResolution() throws {
     _ = try group.increase(1, in: a)

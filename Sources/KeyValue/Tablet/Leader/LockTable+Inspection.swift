@@ -54,7 +54,7 @@ extension LockTable {
     else {
       return nil
     }
-    let owners = lock.holders.filter { $0.owner != owner && $0.strength.conflicts(with: wish.strength) }.map(\.owner)
+    let owners = holders(of: key, against: wish.strength, besides: owner)
     return (key, owners.isEmpty ? lock.waiters.map(\.owner) : owners)
   }
 

@@ -124,8 +124,16 @@ extension TabletLeader {
     }
   }
 
+  func meetsOpenTransaction(_ wish: LockTable.Wish, for owner: LockTable.Owner) -> Bool {
+    wish.keys.contains { locks.holders(of: $0, against: wish.strength, besides: owner).contains(where: isOpen) }
+  }
+
+  private func isOpen(_ owner: LockTable.Owner) -> Bool {
+    transactionOwners[owner].flatMap { transactions[$0] }?.isOpen ?? false
+  }
+
   private func isHeldByOpen(_ key: [UInt8], _ strength: RowLockStrength, _ owner: LockTable.Owner) -> Bool {
     let held = locks.holders(against: LockTable.Wish(keys: [key], strength: strength), for: owner)
-    return held?.owners.allSatisfy { transactionOwners[$0].flatMap { transactions[$0] }?.isOpen ?? false } ?? true
+    return held?.owners.allSatisfy(isOpen) ?? true
   }
 }

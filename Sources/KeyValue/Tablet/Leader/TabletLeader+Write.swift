@@ -133,7 +133,8 @@ extension TabletLeader {
       wish, request: operation.lockRequest, owner: operation.owner, holdsWhileWaiting: operation.transaction != nil,
       statement: statement)
     if isGranted { return evaluate(operation) }
-    (operation.hasWaited, operation.waitBegan) = (true, now)
+    operation.waitBegan = now
+    if operation.namesRows, meetsOpenTransaction(wish, for: operation.owner) { operation.hasWaitedForOpen = true }
     probe("write waits for a row lock")
     operation.contenderCount = 1
     waitingForLocks[operation.lockRequest] = operation

@@ -27,8 +27,8 @@ final class WriteOperation {
   var computing: CancellationMark?
   /// The thread's result, and the `changeCount` of the transaction for which it is right.
   var computed: (result: Result<EvaluatedMutation, MVCCError>, changeCount: Int?)?
-  /// Whether it had to wait for a lock.
-  var hasWaited = false
+  /// Whether it had to wait for a transaction that was still open. After a wait for a commit it is as if it had begun behind that.
+  var hasWaitedForOpen = false
   /// When its last wait began, in monotonic nanoseconds.
   var waitBegan: UInt64 = 0
   /// Requests of others that wanted its rows: those for which it waited itself, and those that wait for it.
@@ -110,7 +110,8 @@ final class WriteOperation {
     switch mutation.mutation {
     // Rows of a range were found: the condition was true of them a moment ago, and PostgreSQL locks such rows, too.
     case .update(.ranges, _, _), .delete(.ranges, _), .insert(_, .update), .insert(_, .fail): return []
-    case .update(.points, _, _), .delete(.points, _): if !hasOneView || hasWaited || mutation.hasFoundKeys { return [] }
+    case .update(.points, _, _), .delete(.points, _):
+      if !hasOneView || hasWaitedForOpen || mutation.hasFoundKeys { return [] }
     case .insert(_, .doNothing): break
     }
     return Set(evaluatedKeys).subtracting(documents.map(\.documentKey)).subtracting(lockedByProgram)

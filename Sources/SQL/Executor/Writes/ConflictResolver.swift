@@ -37,7 +37,7 @@ final class ConflictResolver {
     let indexes = plan.arbiter.indexes.prefix { !$0.deferral.isDeferrable }
     hasDeferrableKey = indexes.count < plan.arbiter.indexes.count
     arbiter = try Arbiter(
-      hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: indexes.map(\.relation), updates: update != nil,
+      hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: indexes.map(\.relation), action: plan.onConflict,
       of: store.writes)
     names = plan.arbiter.names(in: plan.table)
     isReadCommitted = store.keyValues.base.options.isolation == .readCommitted

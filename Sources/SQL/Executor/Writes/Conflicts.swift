@@ -102,18 +102,25 @@ struct Arbiter {
   let table: TableDescriptor
   let hasPrimaryKey: Bool
   let updates: Bool
+  /// How a row that is met is locked. As in PostgreSQL, the columns that an update names decide: it has no values yet.
+  let locking: RowLocking
   fileprivate let indexes: [TableWrites.Index]
 
   /// - Parameter relations: of indexes. An exclusion constraint has no such keys.
-  init(hasPrimaryKey: Bool, indexes relations: [TableID], updates: Bool, of writes: TableWrites) throws(SQLError) {
-    (table, self.hasPrimaryKey, self.updates) = (writes.table, hasPrimaryKey, updates)
+  init(hasPrimaryKey: Bool, indexes relations: [TableID], action: ConflictAction, of writes: TableWrites)
+    throws(SQLError)
+  {
+    (table, self.hasPrimaryKey) = (writes.table, hasPrimaryKey)
+    if case .update(let assignments, _) = action {
+      let namesKey = assignments.contains { writes.isKey($0.column) }
+      (updates, locking) = (true, RowLocking(strength: namesKey ? .update : .noKeyUpdate, policy: .wait))
+    } else {
+      (updates, locking) = (false, Conflicts.watching)
+    }
     let named = writes.indexes.filter { relations.contains($0.relation.id) }
     guard named.count == relations.count else { throw .tableChanged(writes.table.name) }
     indexes = named.filter { !$0.entries.index.isExclusion }
   }
-
-  /// How a row that is met is locked.
-  var locking: RowLocking { updates ? RowLocking(strength: .noKeyUpdate, policy: .wait) : Conflicts.watching }
 
   /// The document keys, in the table and in the indexes, that no two rows may share.
   fileprivate func keys(of row: Row) throws(SQLError) -> [[UInt8]] {

@@ -84,6 +84,9 @@ struct TableWrites: Sendable {
   /// Whether an update conflicts with `FOR KEY SHARE`.
   func changesKey(_ change: RowChange) -> Bool { moves(change) || !change.keeps(referableColumns) }
 
+  /// Whether a foreign key can refer to a column.
+  func isKey(_ column: Int) -> Bool { keyPositions.contains(column) || referableColumns.contains(column) }
+
   func takesKey(_ change: RowChange) -> Bool { change.old == nil || moves(change) }
 
   /// Whether an update gives up a key that another row could claim.

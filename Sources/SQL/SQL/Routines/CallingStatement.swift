@@ -1,3 +1,4 @@
+import Executor
 import Schema
 
 /// What a function that is not volatile takes from the statement that calls it.
@@ -8,4 +9,11 @@ struct CallingStatement {
   var hasSnapshot = false
   /// The catalog when the statement began.
   var catalog: CatalogSnapshot?
+}
+
+extension CallingStatement {
+  /// The statement that an executor runs.
+  init(of executor: Executor, in catalog: CatalogSnapshot) {
+    self.init(beginning: executor.beginning, hasSnapshot: executor.transaction != nil, catalog: catalog)
+  }
 }

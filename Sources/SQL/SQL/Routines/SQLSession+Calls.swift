@@ -32,8 +32,7 @@ extension SQLSession {
         try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call").first ?? []
     }
     let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
-    let caller = CallingStatement(
-      beginning: executor.beginning, hasSnapshot: executor.transaction != nil, catalog: catalog)
+    let caller = CallingStatement(of: executor, in: catalog)
     let rows = try await rows(
       of: plan.call, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink
     ) { result in

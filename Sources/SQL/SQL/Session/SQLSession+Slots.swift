@@ -42,8 +42,7 @@ extension SQLSession {
 
   /// Gives an executor what it needs to call functions.
   func attachValues(to executor: inout Executor, sink: any ResultSink) {
-    let caller = CallingStatement(
-      beginning: executor.beginning, hasSnapshot: executor.transaction != nil, catalog: catalog)
+    let caller = CallingStatement(of: executor, in: catalog)
     executor.sessionValue = { [weak self] slot, context async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
       return try await self.value(of: slot, context, from: caller, sink: sink)

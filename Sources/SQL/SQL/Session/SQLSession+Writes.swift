@@ -55,7 +55,7 @@ extension SQLSession {
   {
     var executor = given
     attachValues(to: &executor, sink: sink)
-    let caller = CallingStatement(beginning: given.beginning, hasSnapshot: given.transaction != nil, catalog: catalog)
+    let caller = CallingStatement(of: given, in: catalog)
     executor.writing = WritingStatement(
       SessionOfWrites(session: self, caller: caller, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart, for: executor)

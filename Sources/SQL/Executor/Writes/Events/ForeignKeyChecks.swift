@@ -42,12 +42,35 @@ struct ForeignKeyChecks {
     let keys = try ReferencedKeys(of: key, on: child, in: catalog)
     let references = References(of: rows, by: keys)
     let wanted = asksSnapshot ? try await keyValues.present(references.keys, in: keys.target) : references.keys
-    if keys.areEntries {
-      let entries = try await keyValues.lock(wanted, in: keys.target, Conflicts.waiting, seeing: .newest)
-      _ = try await keyValues.pin(try keys.owners(of: entries), in: keys.referenced)
+    let (found, hasWaited) = try await lock(wanted, of: keys)
+    return references.missing(
+      from: found, goneSinceSnapshot: asksSnapshot || hasWaited ? Set(wanted).subtracting(found) : [])
+  }
+
+  /// - Returns: the keys that are there. Above `READ COMMITTED`, also whether it has waited for a row of a partitioned table: PostgreSQL
+  ///   takes a new snapshot of that, and a key which goes after it is a conflict.
+  private func lock(_ wanted: [[UInt8]], of keys: ReferencedKeys) async throws(SQLError) -> (
+    found: Set<[UInt8]>, hasWaited: Bool
+  ) {
+    let asksFirst = keyValues.base.options.isolation > .readCommitted && keys.referenced.partitioning != nil
+    if asksFirst {
+      let mark = keyValues.mark()
+      do throws(SQLError) { return (try await pin(wanted, of: keys, mayWait: false), false) } catch {
+        guard error.state == .lockNotAvailable else { throw error }
+        try await keyValues.rollback(to: mark)
+      }
     }
-    let found = try await keyValues.pin(wanted, in: keys.target)
-    return references.missing(from: found, goneSinceSnapshot: asksSnapshot ? Set(wanted).subtracting(found) : [])
+    return (try await pin(wanted, of: keys, mayWait: true), asksFirst)
+  }
+
+  private func pin(_ wanted: [[UInt8]], of keys: ReferencedKeys, mayWait: Bool) async throws(SQLError) -> Set<[UInt8]> {
+    let policy: LockWaitPolicy = mayWait ? .wait : .noWait
+    if keys.areEntries {
+      let waiting = mayWait ? Conflicts.waiting : RowLocking(strength: .keyShare, policy: policy)
+      let entries = try await keyValues.lock(wanted, in: keys.target, waiting, seeing: .newest)
+      _ = try await keyValues.pin(try keys.owners(of: entries), in: keys.referenced, policy)
+    }
+    return try await keyValues.pin(wanted, in: keys.target, policy)
   }
 
   /// A row that has been deleted or has got another value since it was written asks for nothing.

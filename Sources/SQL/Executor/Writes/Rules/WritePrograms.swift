@@ -81,7 +81,7 @@ package struct Upsert: WriteProgram {
   private var updates: Bool { if case .update = action { true } else { false } }
 
   private func arbiter(in table: LeaderTable) throws(SQLError) -> Arbiter {
-    try Arbiter(hasPrimaryKey: hasPrimaryKey, indexes: indexes, updates: updates, of: table.writes)
+    try Arbiter(hasPrimaryKey: hasPrimaryKey, indexes: indexes, action: action, of: table.writes)
   }
 
   /// Its step waits for the rows that it is likely to meet, since the program itself cannot wait. A transaction keeps its locks
