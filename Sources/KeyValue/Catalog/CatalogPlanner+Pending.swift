@@ -191,7 +191,15 @@ extension CatalogPlanner {
         {
           retire(base, losing: lost, for: &table, in: &plan)
         }
-        for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
+        // Plans take the order of an index to have no NULL where its column forbids that. An older snapshot may have some.
+        let nullable = Set(catalog.tables[id]?.columns.filter { !$0.isNotNull }.map(\.id) ?? [])
+        let tightened = table.columns.indices.filter {
+          table.columns[$0].isNotNull && nullable.contains(table.columns[$0].id)
+        }
+        for (position, index) in table.indexes.enumerated()
+        where index.readableFrom == .max
+          || !tightened.isEmpty && !index.columnsUsed(of: table).isDisjoint(with: tightened)
+        {
           table.indexes[position].readableFrom = time
         }
         // Each is here once: to look for an earlier word on it takes long where a schema of hundreds of tables is made.

@@ -255,7 +255,9 @@ extension GatewayTransaction {
       throw Gateway.changed(table.name)
     }
     if options.isolation > .readCommitted || options.readTime != nil,
-      options.readTime ?? self.id.start < table.readableFrom
+      options.readTime ?? self.id.start < table.readableFrom,
+      // No plan reads such an index at the snapshot, and writers have to keep it up.
+      !table.isIndex || !catalog.incomplete.contains(id)
     {
       throw Self.tooNew(table)
     }

@@ -115,6 +115,7 @@ struct AccessPlanner {
       of: own.keys, isOneRow: own.keys.isPoints && !own.keys.hasSpan, isSorted: isSorted(table, own.keys, nil),
       needsNoLookup: true,
       isUnique: false)
+    if bestMerit.isOneRow { return (best, bestMerit) }
     for index in table.indexes where catalog.canRead(index) && !index.isInverted {
       guard let relation = catalog.tables[index.relation], impliesPredicate(of: index, condition) else { continue }
       let translation = IndexTranslation(index, of: table)

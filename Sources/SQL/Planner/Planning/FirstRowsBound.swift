@@ -59,7 +59,12 @@ package struct FirstRowsBound {
     // The groups of one table take one scan at its tablets, which only a key can beat.
     guard let probe = probes.first, plan.needsBlock || probe.isSortedBySource && !probe.readsInSteps else { return nil }
     (self.plan, self.catalog, column) = (plan, catalog, .column(place, own.type))
-    (columnName, mayBeNull, isNotBeyond) = (descriptor.name, !descriptor.isNotNull, comparison)
+    // NOT NULL may be newer than the snapshot, which then cannot read the column's indexes.
+    let position = place - leaf.offset
+    let isIndexed =
+      table.keyPositions.contains(position)
+      || table.indexes.contains { catalog.canRead($0) && $0.columnsUsed(of: table).contains(position) }
+    (columnName, mayBeNull, isNotBeyond) = (descriptor.name, !descriptor.isNotNull || !isIndexed, comparison)
   }
 
   /// The query for the rows up to the value that a probe has found; nil where no condition says that.

@@ -13,7 +13,13 @@ struct ForeignKeyChecks {
   private static let (indexedKeysMax, scannedKeysMax) = (128, 2_000)
 
   init(_ key: ForeignKey, of child: TableDescriptor, _ keyValues: KeyValueTransaction) {
-    (self.key, self.child, self.keyValues) = (key, child, keyValues)
+    (self.key, self.keyValues) = (key, keyValues)
+    // The actions search the snapshot, of which a newer index lacks entries.
+    var searched = child
+    if case let newer = keyValues.base.catalog.incomplete, !newer.isEmpty {
+      searched.indexes.removeAll { newer.contains($0.relation) }
+    }
+    self.child = searched
   }
 
   private var catalog: CatalogSnapshot { keyValues.base.catalog }
@@ -26,15 +32,19 @@ struct ForeignKeyChecks {
     try await missing(rows, asksSnapshot: snapshotCounts)
   }
 
-  /// False also where the snapshot is older than the table or an index, and so has none of its keys. PostgreSQL does not ask the
+  /// False also where the snapshot is older than the table or the index, and so has none of its keys. PostgreSQL does not ask the
   /// snapshot of a partitioned table either.
   private var snapshotCounts: Bool {
     guard keyValues.base.options.isolation > .readCommitted, let parent = catalog.tables[key.referencedTable] else {
       return false
     }
     let start = keyValues.base.id.start
-    return (parent.partitioning == nil || key.referencedPartition != nil) && parent.readableFrom <= start
-      && parent.indexes.allSatisfy { $0.readableFrom <= start }
+    guard parent.partitioning == nil || key.referencedPartition != nil, parent.readableFrom <= start else {
+      return false
+    }
+    if parent.indexes.allSatisfy({ $0.readableFrom <= start }) { return true }
+    let target = (try? ReferencedKeys(of: key, on: child, in: catalog))?.target.id
+    return parent.indexes.allSatisfy { $0.relation != target || $0.readableFrom <= start }
   }
 
   private func missing(_ rows: [Row], asksSnapshot: Bool) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
@@ -47,20 +57,23 @@ struct ForeignKeyChecks {
       from: found, goneSinceSnapshot: asksSnapshot || hasWaited ? Set(wanted).subtracting(found) : [])
   }
 
-  /// - Returns: the keys that are there. Above `READ COMMITTED`, also whether it has waited for a row of a partitioned table: PostgreSQL
-  ///   takes a new snapshot of that, and a key which goes after it is a conflict.
+  /// Whether a key that goes during the check's wait is a conflict. PostgreSQL takes a new snapshot of a partitioned table.
+  var mindsWaits: Bool {
+    keyValues.base.options.isolation > .readCommitted && catalog.tables[key.referencedTable]?.partitioning != nil
+  }
+
+  /// - Returns: the keys that are there; with `mindsWaits`, also whether it has waited.
   private func lock(_ wanted: [[UInt8]], of keys: ReferencedKeys) async throws(SQLError) -> (
     found: Set<[UInt8]>, hasWaited: Bool
   ) {
-    let asksFirst = keyValues.base.options.isolation > .readCommitted && keys.referenced.partitioning != nil
-    if asksFirst {
+    if mindsWaits {
       let mark = keyValues.mark()
       do throws(SQLError) { return (try await pin(wanted, of: keys, mayWait: false), false) } catch {
         guard error.state == .lockNotAvailable else { throw error }
         try await keyValues.rollback(to: mark)
       }
     }
-    return (try await pin(wanted, of: keys, mayWait: true), asksFirst)
+    return (try await pin(wanted, of: keys, mayWait: true), mindsWaits)
   }
 
   private func pin(_ wanted: [[UInt8]], of keys: ReferencedKeys, mayWait: Bool) async throws(SQLError) -> Set<[UInt8]> {
