@@ -82,10 +82,11 @@ extension Executor {
       let joined = planned.conditions.reduce(into: Set<Int>()) { $0.formUnion($1.columnsUsed) }
       let first = applied.filter { needed.contains($0.place) }.antiJoinsFirst(among: late, over: relations)
       let second = applied.filter { !needed.contains($0.place) && !joined.contains($0.place) }
-      let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
+      let mayEnd = plan.mayStopEarly && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
       // `WHERE pg_try_advisory_lock(id) LIMIT 1` must take no lock behind its row.
       // And a row makes all its calls before the next one makes any.
-      let interleaves = first.contains(where: \.hasEffects) && (mayEnd || applied.count(where: \.hasEffects) > 1)
+      let effectCount = applied.count(where: \.hasEffects)
+      let interleaves = mayEnd && effectCount > 0 || first.contains(where: \.hasEffects) && effectCount > 1
       // A call has to see the rows that its statement has written before it.
       let seesWrites = writing != nil && plan.subqueries.containsCall(where: \.isOrdered)
       if interleaves || seesWrites || applied.contains(where: \.isInPlace) { stages = RowByRowStage(stages) }

@@ -175,7 +175,7 @@ package struct Executor: Sendable {
     if bound.isSingleRow { return ListCursor([try await singleRow(of: bound)]) }
     if !bound.joinLocks.isEmpty { return try await openLocking(joined: try await withResults(bound)) }
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
-    let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation).demandingLocks(evaluation)
+    let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation).passingDemand(evaluation)
     if let locking = plan.locking, let cursor = try await open(plan, locking: locking) { return cursor }
     if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
     return try run(plan)

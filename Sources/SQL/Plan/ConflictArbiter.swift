@@ -8,6 +8,8 @@ package struct ConflictArbiter: Sendable {
   package var indexes: [IndexDescriptor]
   /// Whether the statement names them; otherwise they are all that the table has.
   package var isNamed: Bool
+  /// Whether `DO UPDATE` assigns to the primary key. The plan leaves out such an assignment where it changes nothing.
+  package var assignsPrimaryKey = false
 
   package init(hasPrimaryKey: Bool, indexes: [IndexDescriptor], isNamed: Bool) {
     self.hasPrimaryKey = hasPrimaryKey

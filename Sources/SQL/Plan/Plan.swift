@@ -147,7 +147,7 @@ package struct SelectPlan: Sendable {
   package var locking: RowLocking?
   /// Where it has several relations, whose rows are locked.
   package var joinLocks: [JoinLock] = []
-  /// Set where the query around it may stop after this many of its rows. It locks each further row only when that is read.
+  /// Set where the query around it may stop after this many of its rows. It locks each further row, and makes its calls, only when that is read.
   package var rowsDemanded: Int?
   /// Queries inside of its expressions.
   package var subqueries: [SubqueryPlan] = []

@@ -11,10 +11,22 @@ extension SelectPlan {
   /// Whether it makes calls with effects, all of them for output columns that do not sort. A locking query makes these for one row
   /// after the other, each before that row's lock.
   package var hasEffectsInOutputOnly: Bool {
+    var conditions = filter.map { [$0] } ?? []
+    if case .joined(let tree) = source { conditions += tree.conditions }
+    return hasEffectsBehindSort && !hasEffects(conditions)
+  }
+
+  /// Whether its output has effects, and the columns by which it sorts have none.
+  package var hasEffectsBehindSort: Bool {
     guard case .plain(let output) = shape, subqueries.contains(where: \.hasEffects) else { return false }
-    var early = sort.map { output[$0.column] } + (filter.map { [$0] } ?? [])
-    if case .joined(let tree) = source { early += tree.conditions }
-    return !early.contains(where: \.isVolatile)
-      && !subqueries.asked(by: Set(early.flatMap(\.columnsUsed))).contains { subqueries[$0].hasEffects }
+    return callsWithEffects(output) && !hasEffects(sort.map { output[$0.column] })
+  }
+
+  private func hasEffects(_ expressions: [Expression]) -> Bool {
+    expressions.contains(where: \.isVolatile) || callsWithEffects(expressions)
+  }
+
+  private func callsWithEffects(_ expressions: [Expression]) -> Bool {
+    subqueries.asked(by: Set(expressions.flatMap(\.columnsUsed))).contains { subqueries[$0].hasEffects }
   }
 }

@@ -42,6 +42,8 @@ package enum SlotSource: Sendable {
   indirect case fold(RoutineCall, operands: [Expression], inputs: Expression, first: Expression)
   /// The value, if it keeps the rules of a domain whose checks call functions.
   case domain(TableID, Expression)
+  /// An expression over the row of its arguments, under the settings that the session has by now.
+  case underSettings(Expression, [Expression])
   /// A column of an outer query: NULL until that one has a row.
   case outerColumn
   /// A call in the body of a function that has its own role or search path.
@@ -54,7 +56,7 @@ package enum SlotSource: Sendable {
       [a]
     case .advisory(_, let keys), .distribute(let keys): keys
     case .exportSnapshot, .seededRandom: []
-    case .routine(_, let arguments): arguments
+    case .routine(_, let arguments), .underSettings(_, let arguments): arguments
     case .fold(_, _, let inputs, let first): [inputs, first]
     case .domain(_, let value): [value]
     case .within(_, let call): call.arguments
@@ -72,6 +74,7 @@ package enum SlotSource: Sendable {
     case .within(let function, let call): .within(function, call.with(arguments: arguments))
     case .routine(let call, _): .routine(call, arguments)
     case .fold(let step, let operands, _, _): .fold(step, operands: operands, inputs: arguments[0], first: arguments[1])
+    case .underSettings(let value, _): .underSettings(value, arguments)
     case .domain(let id, _): .domain(id, arguments[0])
     case .nextValue: .nextValue(arguments[0])
     case .currentValue: .currentValue(arguments[0])
@@ -100,7 +103,7 @@ package enum SlotSource: Sendable {
   /// Whether it changes the session, or reads what other calls change.
   package var isOrdered: Bool {
     switch self {
-    case .currentValue, .lastValue, .currentSetting: true
+    case .currentValue, .lastValue, .currentSetting, .underSettings: true
     case .within(_, let call): call.isOrdered
     default: isVolatile
     }
@@ -116,7 +119,7 @@ package enum SlotSource: Sendable {
       .resetStatements:
       true
     case .currentValue, .lastValue, .fact, .currentSetting, .blockingBackends, .isLocalTable, .size, .outerColumn,
-      .sequenceState, .cursorKey, .domain:
+      .sequenceState, .cursorKey, .domain, .underSettings:
       false
     }
   }
@@ -179,6 +182,7 @@ package enum SessionFact: String, Sendable {
   case transaction = "txid_current"
   case encoding = "pg_client_encoding"
   case triggerDepth = "pg_trigger_depth"
+  case schema = "apus_schema"
   case channels = "apus_channels"
   case cursors = "apus_cursors"
   case preparedStatements = "apus_prepared_statements"
@@ -190,7 +194,7 @@ package enum SessionFact: String, Sendable {
     case .start, .configurationLoad: .timestampTZ
     case .query: .text
     case .transaction: .int8
-    case .encoding: .name
+    case .encoding, .schema: .name
     case .channels: .textArray
     case .cursors, .preparedStatements: SQLType(.json)
     }

@@ -131,6 +131,24 @@ extension TableDescriptor {
   package func hasUniqueColumn(among columns: [Int]) -> Bool {
     indexes.contains { ($0.isUnique || $0.isExclusion) && !$0.columnsUsed(of: self).isDisjoint(with: columns) }
   }
+
+  /// The columns of an index that a foreign key can refer to; none unless it is unique over plain columns and all rows.
+  package func referableColumns(of index: IndexDescriptor) -> [Int] {
+    guard index.isUnique, ownPredicate(of: index) == nil else { return [] }
+    let columns = index.keys.compactMap(\.column)
+    return columns.count == index.keys.count ? columns : []
+  }
+
+  /// Whether an update that names these columns locks `FOR UPDATE`, whatever their values are. PostgreSQL does so where it locks a row
+  /// before it has the new one.
+  package func hasKey(among assigned: [Int]) -> Bool {
+    userKeyPositions.contains(where: assigned.contains)
+      || indexes.contains { $0.predicate == nil && referableColumns(of: $0).contains(where: assigned.contains) }
+  }
+
+  package var hasTriggerBeforeUpdate: Bool {
+    triggers.contains { $0.timing == .before && $0.isForEachRow && $0.operations.contains(.update) }
+  }
 }
 
 extension StatementPlan.Body {

@@ -46,7 +46,7 @@ extension Executor {
   }
 
   private func batching(of locks: [RowLocking], for plan: SelectPlan) -> LockingCursor.Batching {
-    guard settings.optimizes, !plan.hasEffectsInOutputOnly else { return .single }
+    guard settings.optimizes, !plan.hasEffectsBehindSort else { return .single }
     guard !plan.sort.isEmpty, locks.contains(where: \.policy.waits) else { return .any }
     return locks.count == 1 ? .ascending(catalog.map) : .single
   }
@@ -62,30 +62,8 @@ extension Executor {
 extension Slice {
   /// How many rows of its input it is sure to read.
   /// - Parameter demanded: the same of its own reader; nil for all.
-  fileprivate func rowsRead(_ demanded: Int?) -> Int {
+  func rowsRead(_ demanded: Int?) -> Int {
     let (sum, isOverflow) = min(limit ?? .max, demanded ?? .max).addingReportingOverflow(offset)
     return isOverflow ? .max : sum
-  }
-}
-
-extension SelectPlan {
-  var mayStopEarly: Bool { limit != nil || rowsDemanded != nil }
-
-  /// The same query, whose source in FROM locks no more rows than this one reads.
-  func demandingLocks(_ evaluation: EvaluationContext) -> SelectPlan {
-    guard mayStopEarly, !source.isTable, case .plain = shape, sort.isEmpty, !isDistinct, windows.isEmpty, sets.isEmpty
-    else { return self }
-    let read: SelectPlan? =
-      switch source {
-      case .subquery(let query): query
-      case .common(let table): table.inlined
-      default: nil
-      }
-    guard var inner = read, inner.innermostLocking != nil else { return self }
-    let isFixed = limit?.isVolatile != true && offset?.isVolatile != true
-    inner.rowsDemanded = (isFixed ? try? Slice(RowLimit(of: self), evaluation) : nil)?.rowsRead(rowsDemanded) ?? 1
-    var plan = self
-    plan.source = .subquery(inner)
-    return plan
   }
 }

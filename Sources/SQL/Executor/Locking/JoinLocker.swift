@@ -22,6 +22,8 @@ final class JoinLocker: RowLocker {
   /// Whether `search` leaves out the conditions with effects, and the output. Each candidate gets them in its turn, so that
   /// `WHERE pg_try_advisory_xact_lock(id) LIMIT 1` takes no lock behind its row.
   private let evaluatesLate: Bool
+  /// Whether `search` has tested conditions with effects, and leaves out only the output.
+  private let isTested: Bool
 
   private var found: (any RowCursor)?
   /// The limit of the running search. A search without effects begins with one, as the planner then reads far fewer rows.
@@ -48,6 +50,8 @@ final class JoinLocker: RowLocker {
           .isSortedBySource
       if evaluatesLate { search = early }
     }
+    isTested = !evaluatesLate && !plan.sort.isEmpty && plan.hasEffectsBehindSort
+    if isTested { (search, evaluatesLate) = (search.withoutOutput(keeping: recheck.outputCount), true) }
     self.executor = executor
     self.recheck = recheck
     self.search = search
@@ -104,7 +108,9 @@ final class JoinLocker: RowLocker {
       var row = Pending(
         output: Array(candidate.row.prefix(recheck.outputCount)), source: recheck.source(of: candidate.row))
       if evaluatesLate {
-        guard let output = try await recheck.output(of: row.source, changed: [], executor) else { continue }
+        guard let output = try await recheck.output(of: row.source, changed: [], isTested: isTested, executor) else {
+          continue
+        }
         row.output = output
       }
       rows.append(row)

@@ -50,9 +50,16 @@ struct RowRecheck {
 
   /// - Parameter changed: the offsets of the tables whose columns in `source` are those of a newer version. A view or a policy over
   ///   such a table is evaluated again, too.
+  /// - Parameter isTested: whether the row has passed the query's condition as it is.
   /// - Returns: nil where the row does not pass any more.
-  func output(of source: Row, changed: Set<Int>, _ executor: Executor) async throws(SQLError) -> Row? {
+  func output(of source: Row, changed: Set<Int>, isTested: Bool = false, _ executor: Executor) async throws(SQLError)
+    -> Row?
+  {
     var plan = query
+    if isTested {
+      plan.filter = nil
+      plan = plan.withoutUnaskedSubqueries
+    }
     if case .joined(let tree) = query.source {
       plan.source = .joined(reading(source, in: tree, changed: changed))
     } else {

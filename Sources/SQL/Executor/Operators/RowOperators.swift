@@ -259,7 +259,7 @@ struct Slice {
     offset = clause.keepsSkippedRows ? 0 : written
     guard let count = limit else { return }
     let (sum, isOverflow) = count.addingReportingOverflow(written)
-    if clause.keepsSkippedRows { limit = isOverflow ? nil : sum }
+    if clause.keepsSkippedRows, count > 0 { limit = isOverflow ? nil : sum }
     if clause.ties == nil, !isOverflow { needed = sum }
   }
 

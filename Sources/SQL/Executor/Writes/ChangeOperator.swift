@@ -27,8 +27,7 @@ final class ChangeOperator: WriteOperator {
     /// Nil where it changes no stored row.
     var strength: RowLockStrength? {
       switch action {
-      case .update: .noKeyUpdate
-      case .delete: .update
+      case .update(let operation, _, _), .delete(let operation): operation.strength
       case .nothing, .insert: nil
       }
     }

@@ -38,6 +38,7 @@ final class ConflictResolver {
     hasDeferrableKey = indexes.count < plan.arbiter.indexes.count
     arbiter = try Arbiter(
       hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: indexes.map(\.relation), action: plan.onConflict,
+      assignsPrimaryKey: plan.arbiter.assignsPrimaryKey,
       of: store.writes)
     names = plan.arbiter.names(in: plan.table)
     isReadCommitted = store.keyValues.base.options.isolation == .readCommitted
@@ -176,8 +177,10 @@ final class ConflictResolver {
     var conflicts = try Conflicts(of: rows, by: arbiter, readsRows: sight == .snapshot)
     while var next = conflicts.nextLookUp {
       if !mayWait, next.locking.policy == .wait { next.locking.policy = .noWait }
+      // The entries of a newer index are newer than the snapshot, whatever their rows are.
+      let isNewer = sight == .snapshot && store.keyValues.base.catalog.incomplete.contains(next.relation.id)
       let found = try await store.keyValues.lock(
-        next.keys, in: next.relation, next.locking, seeing: sight, since: writer.beginning)
+        next.keys, in: next.relation, next.locking, seeing: isNewer ? .newest : sight, since: writer.beginning)
       ownKeys = Set(found.lazy.filter { $0.value.version == .own }.map(\.key))
       try conflicts.take(found.mapValues(\.row))
     }

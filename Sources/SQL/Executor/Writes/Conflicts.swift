@@ -1,5 +1,6 @@
 import Keys
 import Mutants
+import Plan
 import Schema
 import Values
 
@@ -106,13 +107,16 @@ struct Arbiter {
   let locking: RowLocking
   fileprivate let indexes: [TableWrites.Index]
 
-  /// - Parameter relations: of indexes. An exclusion constraint has no such keys.
-  init(hasPrimaryKey: Bool, indexes relations: [TableID], action: ConflictAction, of writes: TableWrites)
-    throws(SQLError)
-  {
+  /// - Parameters:
+  ///   - relations: of indexes. An exclusion constraint has no such keys.
+  ///   - assignsPrimaryKey: as in `ConflictArbiter`.
+  init(
+    hasPrimaryKey: Bool, indexes relations: [TableID], action: ConflictAction, assignsPrimaryKey: Bool,
+    of writes: TableWrites
+  ) throws(SQLError) {
     (table, self.hasPrimaryKey) = (writes.table, hasPrimaryKey)
     if case .update(let assignments, _) = action {
-      let namesKey = assignments.contains { writes.isKey($0.column) }
+      let namesKey = assignsPrimaryKey || writes.table.hasKey(among: assignments.map(\.column))
       (updates, locking) = (true, RowLocking(strength: namesKey ? .update : .noKeyUpdate, policy: .wait))
     } else {
       (updates, locking) = (false, Conflicts.watching)

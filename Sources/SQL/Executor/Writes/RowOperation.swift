@@ -16,6 +16,8 @@ final class RowOperation {
   let reactions: [Reaction]
   /// Whether a function may read or write the table between two rows.
   let callsBetweenRows: Bool
+  /// How it locks a stored row, unless the new values change a key.
+  let strength: RowLockStrength
   var returning: RowProgram?
   /// False for `ON CONFLICT DO UPDATE`.
   var mayChangePartition = true
@@ -25,6 +27,8 @@ final class RowOperation {
   private let before: [TriggerDescriptor]
   /// For row triggers, a row that moves to another partition is deleted and inserted.
   private let beforeMoves: [TriggerDescriptor]
+  /// Whether a function runs between the two steps of a move: a `BEFORE` trigger, or the `WHEN` of the delete's `AFTER` trigger.
+  private let movesInSteps: Bool
   private let constraints: RowConstraints
   private let checks: [(subject: RowCheck.Subject, program: RowProgram, error: SQLError)]
   private let isStored: Bool
@@ -48,16 +52,20 @@ final class RowOperation {
     let ofMoves =
       kind == .update && statement.firesTriggers ? whole.triggers(ofMovesBy: changed, isReplica: isReplica) : []
     let beforeMoves = ofMoves.filter { $0.timing == .before }
+    let movesInSteps =
+      !beforeMoves.isEmpty || ofMoves.contains { $0.operations.contains(.delete) && !$0.functionsOfCondition.isEmpty }
     let hasRoutineChecks = statement.firesTriggers && kind != .delete && table.hasRoutineChecks
     let called =
       (hasRoutineChecks ? table.routineChecks.flatMap(\.routines) : []) + triggers.flatMap(\.functionsOfCondition)
-    let open = beforeMoves.isEmpty ? changed : Array(table.columns.indices)
+    let open = movesInSteps ? Array(table.columns.indices) : changed
 
     (self.kind, self.table, self.executor, self.statement) = (kind, table, executor, statement)
     (self.triggers, self.before, self.beforeMoves, self.hasRoutineChecks) = (
       triggers, before, beforeMoves, hasRoutineChecks
     )
-    (isStored, actionOwner) = (table.isStored, isAction ? table.access.owner : nil)
+    (isStored, actionOwner, self.movesInSteps) = (table.isStored, isAction ? table.access.owner : nil, movesInSteps)
+    let namesKey = statement.firesTriggers && table.hasTriggerBeforeUpdate && table.hasKey(among: assigned)
+    strength = kind == .update && !namesKey ? .noKeyUpdate : .update
     constraints = RowConstraints(table, assigned: open)
     self.checks = checks.map { check in
       (
@@ -69,7 +77,7 @@ final class RowOperation {
       of: kind, on: table, changing: open, triggers: triggers, ofMoves: ofMoves, skipsForeignKeys: isReplica,
       in: catalog)
     callsBetweenRows =
-      !before.isEmpty || !beforeMoves.isEmpty
+      !before.isEmpty || movesInSteps
       || called.contains { catalog.tables[$0]?.function?.volatility == .volatile }
   }
 
@@ -118,7 +126,7 @@ final class RowOperation {
     var change = given
     // The values whose domains are tested. A value has to pass before a trigger sees it.
     var tested = given.old
-    if !before.isEmpty || !beforeMoves.isEmpty {
+    if !before.isEmpty || movesInSteps {
       if isStored, let new = given.new {
         try await requireDomains(of: new, besides: exchange(&tested, with: new), areGenerated: false)
       }

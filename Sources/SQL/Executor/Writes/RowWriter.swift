@@ -287,7 +287,7 @@ final class RowWriter {
 
   /// - Parameter areClaimed: false where rows with new keys are not there yet.
   private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool) async throws(SQLError) {
-    var (returned, count): ([Row], Int) = ([], 0)
+    var (returned, returnedBytes, count): ([Row], Int, Int) = ([], 0, 0)
     var start = entries.startIndex
     writtenCount += entries.count
     while start < entries.endIndex {
@@ -316,7 +316,13 @@ final class RowWriter {
         guard let row = operation.kind == .delete ? change.old : change.new else { continue }
         if hasCheckOptions { try await operation.requireCheckOptions(of: row) }
         count += 1
-        if let returning = operation.returning { returned.append(try await returning.values(over: row + entry.joined)) }
+        guard let values = try await operation.returning?.values(over: row + entry.joined) else { continue }
+        returned.append(values)
+        returnedBytes += values.sizeEstimate
+        if returnedBytes >= Self.windowBytesMax {
+          try await output?.append(exchange(&returned, with: []), count: 0)
+          returnedBytes = 0
+        }
       }
     }
     try await output?.append(returned, count: count)
@@ -347,14 +353,17 @@ final class RowWriter {
     guard executor.settings.optimizes, let store else { return unsettled }
     for (place, reaction) in operation.reactions.enumerated() {
       guard case .referring(let key) = reaction.kind else { continue }
-      let isSteady = standsAlone && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
+      let checks = ForeignKeyChecks(key, of: table, store.keyValues)
+      let isSteady =
+        standsAlone && !checks.mindsWaits
+        && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
       // The early lock of a deferred key shows: a transaction that deletes the key waits, and then fails in this one's place.
       let deferred = statement.deferred
       guard deferred.defers(reaction) ? deferred.isCrowded(with: writtenCount) : isSteady else { continue }
       let concerned = entries.enumerated().compactMap { index, entry -> (index: Int, row: Row)? in
         reaction.concerns(entry.change) ? entry.change.new.map { (index, $0) } : nil
       }
-      let missing = try await ForeignKeyChecks(key, of: table, store.keyValues).missing(concerned.map(\.row))
+      let missing = try await checks.missing(concerned.map(\.row))
       unsettled[place] = Set(missing.map { concerned[$0.index].index })
     }
     return unsettled

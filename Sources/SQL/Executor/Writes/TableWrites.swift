@@ -1,5 +1,6 @@
 import KeyValueLayer
 import Keys
+import Plan
 import Schema
 import Values
 
@@ -65,15 +66,15 @@ struct TableWrites: Sendable {
   let table: TableDescriptor
   let indexes: [Index]
   private let keyPositions: [Int]
-  /// The columns that a foreign key can refer to by way of an index.
-  private let referableColumns: [Int]
+  /// The keys that a foreign key can refer to by way of an index, with the partitions that have them; nil for all.
+  private let referable: [(columns: [Int], scope: PartitionScope?)]
 
   /// - Throws: 40001 where an index is gone.
   init(_ table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
     indexes = try table.indexes.map { index throws(SQLError) in try Index(index, of: table, in: catalog) }
-    referableColumns = table.indexes.flatMap { index -> [Int] in
-      let columns = index.keys.compactMap(\.column)
-      return index.isUnique && index.predicate == nil && columns.count == index.keys.count ? columns : []
+    referable = table.indexes.compactMap { index in
+      let columns = table.referableColumns(of: index)
+      return columns.isEmpty ? nil : (columns, table.scope(of: index))
     }
     (self.table, keyPositions) = (table, table.keyPositions)
   }
@@ -82,10 +83,17 @@ struct TableWrites: Sendable {
   func moves(_ change: RowChange) -> Bool { change.old != nil && change.new != nil && !change.keeps(keyPositions) }
 
   /// Whether an update conflicts with `FOR KEY SHARE`.
-  func changesKey(_ change: RowChange) -> Bool { moves(change) || !change.keeps(referableColumns) }
+  func changesKey(_ change: RowChange) -> Bool { moves(change) || changesReferable(change) }
 
-  /// Whether a foreign key can refer to a column.
-  func isKey(_ column: Int) -> Bool { keyPositions.contains(column) || referableColumns.contains(column) }
+  private func changesReferable(_ change: RowChange) -> Bool {
+    referable.contains { columns, scope in
+      guard !change.keeps(columns) else { return false }
+      guard let scope, let place = table.partitionPosition, case .int2(let number)? = change.old?[place] else {
+        return true
+      }
+      return scope.numbers.contains(number)
+    }
+  }
 
   func takesKey(_ change: RowChange) -> Bool { change.old == nil || moves(change) }
 
@@ -106,13 +114,15 @@ struct TableWrites: Sendable {
       writes.batch.insert(changes.compactMap { takesKey($0) ? $0.new : nil }, into: table)
     }
     var additions = WriteBatch()
-    for index in indexes where changes.contains(where: { !$0.keeps(index.columns) }) {
+    for index in indexes {
+      let concernedCount = changes.count { !$0.keeps(index.columns) }
+      if concernedCount == 0 { continue }
       func entries(of changes: [RowChange]) throws(SQLError) -> EntryChanges {
         var entries = EntryChanges(index.entries, relation: index.relation)
         for change in changes { try entries.add(change) }
         return entries
       }
-      let concerned = changes.filter { !$0.keeps(index.columns) }
+      let concerned = concernedCount == changes.count ? changes : changes.filter { !$0.keeps(index.columns) }
       let adding =
         parts.contains(.indexes)
         ? concerned : concerned.filter { parts.contains(index.makesClaims || takesKey($0) ? .entryClaims : .entries) }
@@ -129,9 +139,9 @@ struct TableWrites: Sendable {
 
   /// The keys of the rows that stay in their places, and get other values in a unique key.
   func rekeyed(by changes: [RowChange]) throws(SQLError) -> [[UInt8]] {
-    if referableColumns.isEmpty { return [] }
+    if referable.isEmpty { return [] }
     var keys: [[UInt8]] = []
-    for change in changes where change.keeps(keyPositions) && !change.keeps(referableColumns) {
+    for change in changes where change.keeps(keyPositions) && changesReferable(change) {
       if let old = change.old { keys.append(try table.documentKey(for: old)) }
     }
     return keys

@@ -89,6 +89,38 @@ extension ExpressionBinder {
     return .column(SubqueryPlan.valueBase + number, type)
   }
 
+  /// Whether the statement's own `set_config` may change what the expression at hand gives: its role, time zone or styles.
+  var followsSettings: Bool {
+    context.sessionLog.setsBuiltIn && subqueries != nil && grouping == nil && !context.isForDefinition
+      && context.names == nil
+      && context.calledFunctions == nil && !context.roles.isInPolicy && context.function == FunctionContext()
+  }
+
+  /// Makes a call of an expression that depends on settings. Any other stays as it is.
+  mutating func underSettings(_ value: Expression) -> Expression {
+    if case .call(let id, _, _) = value, FunctionCatalog.function(id)?.returnsSet != false { return value }
+    var arguments: [Expression] = []
+    let own = value.replacing { node in
+      switch node {
+      case .column, .parameter: arguments.append(node)
+      default: return nil
+      }
+      return .column(arguments.count - 1, node.type)
+    }
+    guard own.volatility == .stable, !arguments.contains(where: { $0.type.kind == .unknown }) else { return value }
+    return guardedCall(.underSettings(own, arguments), value.type, writtenAs: [value])
+  }
+
+  /// A call for each row that gets there.
+  mutating func guardedCall(_ source: SlotSource, _ type: SQLType, writtenAs parts: [Expression]) -> Expression {
+    let (number, written) = (subqueries?.count ?? 0, writing(of: parts))
+    let call = callForEachRow(source, source.arguments, type)
+    subqueries?[number].writing = written
+    // With a guard of its own it gets those of AND and OR, too.
+    subqueries?[number].guards = [.constant(.bool(true), .boolean)]
+    return call
+  }
+
   /// `SubqueryPlan.writing` of a value that these expressions make.
   func writing(of parts: [Expression]) -> [UInt8] {
     parts.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }.fingerprint

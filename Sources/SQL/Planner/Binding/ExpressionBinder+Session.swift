@@ -29,14 +29,15 @@ extension ExpressionBinder {
     case "CURRENT_ROLE", "CURRENT_USER", "USER", "SESSION_USER":
       return try user(isOfSession: name == "SESSION_USER")
     case "CURRENT_CATALOG": return .constant(.text(context.facts.database), SQLType(.name))
-    case "CURRENT_SCHEMA":
-      return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
+    case "CURRENT_SCHEMA": return currentSchema()
     default: throw .unsupported(name, at: location)
     }
   }
 
-  /// The first schema of the search path that exists.
-  private var currentSchema: String? { context.searchPath.first { context.schemaExists($0) } }
+  private mutating func currentSchema() -> Expression {
+    let known = Expression.constant(context.currentSchema, SQLType(.name))
+    return followsSettings ? guardedCall(.fact(.schema), known.type, writtenAs: [known]) : known
+  }
 
   /// Functions whose value comes from the session; nil for any other name.
   mutating func sessionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
@@ -74,7 +75,7 @@ extension ExpressionBinder {
     case ("pg_collation_for", 1): return try collationName(of: call.arguments[0])
     case ("version", 0): return .constant(.text(ServerVersion.text), .text)
     case ("current_database", 0): return .constant(.text(context.facts.database), SQLType(.name))
-    case ("current_schema", 0): return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
+    case ("current_schema", 0): return currentSchema()
     case ("pg_backend_pid", 0):
       context.sessionUse.note()
       return .constant(.int4(context.facts.processID), .int4)
@@ -220,6 +221,9 @@ extension ExpressionBinder {
 }
 
 extension BindingContext {
+  /// The first schema of the search path that exists.
+  package var currentSchema: Datum { searchPath.first(where: schemaExists).map { .text($0) } ?? .null }
+
   /// Whether there is such a schema that objects can be made in; not that of temporary tables.
   package func schemaExists(_ name: String) -> Bool {
     TemporarySchema.processID(of: name) == nil

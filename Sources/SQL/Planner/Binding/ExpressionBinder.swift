@@ -156,7 +156,8 @@ package struct ExpressionBinder {
       context.depth.leave(1)
       isInsideExpression = !isRoot
     }
-    let bound = try bindNode(syntax)
+    var bound = try bindNode(syntax)
+    if followsSettings { bound = underSettings(bound) }
     // Casts and comparisons of rows make it deeper than its text.
     if isRoot, bound.isTooDeep { throw Nesting.tooDeep }
     if isInsideAggregate || grouping == nil { return bound }

@@ -66,6 +66,9 @@ final class SessionAccessLog: Sendable {
 
   var access: SessionAccess { state.withLock { $0 } }
 
+  /// Whether it has a `set_config` of a setting that is not the application's own.
+  var setsBuiltIn: Bool { state.withLock { $0.directChanges.hasAllSettings } }
+
   func note(_ call: SlotSource) { state.withLock { $0.add(call) } }
 }
 
@@ -77,6 +80,7 @@ extension SlotSource {
     case .currentValue, .lastValue, .sequenceState: .sequences
     case .currentSetting(let name, _): .setting(named: name)
     case .routine(let call, _) where call.function.volatility == .stable: .settings
+    case .underSettings, .fact(.schema): .settings
     default: SessionValues()
     }
   }

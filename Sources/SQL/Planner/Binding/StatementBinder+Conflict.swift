@@ -11,7 +11,7 @@ extension StatementBinder {
   ) throws(SQLError) -> (ConflictAction, ConflictArbiter) {
     guard let syntax else { return (.fail, .primaryKey) }
     let ofValues = takeSubqueries()
-    let arbiter = try self.arbiter(of: syntax, table, scope)
+    var arbiter = try self.arbiter(of: syntax, table, scope)
     subqueries = ofValues
     guard let assignments = syntax.assignments else { return (.doNothing, arbiter) }
 
@@ -25,7 +25,9 @@ extension StatementBinder {
     }
     var binder = self.binder(Scopes([scope, excluded]), clause: "ON CONFLICT DO UPDATE")
     binder.rowsAreMany = true
-    var bound = try bindAssignments(assignments, table, &binder).filter { assignment in
+    let all = try bindAssignments(assignments, table, &binder)
+    arbiter.assignsPrimaryKey = all.contains { table.userKeyPositions.contains($0.column) }
+    var bound = all.filter { assignment in
       guard table.keyPositions.contains(assignment.column), case .column(let place, _) = assignment.value else {
         return true
       }

@@ -16,7 +16,7 @@ extension SelectPlan {
       }
       return subquery.hasEffects || subquery.isOrderedCall && limit != nil && subquery.routineCall != nil
     }
-    if !joinLocks.isEmpty, hasEffectsInOutputOnly { return self }
+    if !joinLocks.isEmpty, hasEffectsBehindSort { return self }
     guard !isDistinct, !sort.isEmpty || limit != nil || !sets.isEmpty, subqueries.contains(where: isLate) else {
       return self
     }
@@ -26,12 +26,14 @@ extension SelectPlan {
         && subqueries.asked(by: output[place].columnsUsed).contains { isLate(subqueries[$0]) }
     }
     if late.isEmpty { return self }
-    // The rows that OFFSET skips get their calls, too. Both queries then compute the counts, which have to come out the same.
+    // The rows that OFFSET skips get their calls, too. Only this query can tell ties.
     let counts = [limit, offset].compactMap { $0 }
     let counting = subqueries.asked(by: Set(counts.flatMap(\.columnsUsed)))
-    let skipsLast =
-      offset != nil && !counts.contains(where: \.isVolatile)
+    // It keeps its limit if both queries can compute the counts.
+    let keepsLimit =
+      !counts.contains(where: \.isVolatile)
       && !counting.contains { subqueries[$0].hasEffects || subqueries[$0].isVolatile }
+    let skipsLast = offset != nil && (keepsLimit || !hasTies)
     let moved = subqueries.asked(by: Set(late.flatMap { output[$0].columnsUsed })).union(skipsLast ? counting : [])
       .sorted()
     /// Has the inner query yield each column that the expression reads.
@@ -56,9 +58,13 @@ extension SelectPlan {
     inner.showAllColumns()
     inner.isUnplanned = false
     if skipsLast {
-      (outer.limit, outer.offset, inner.keepsSkippedRows) = (
-        hasTies ? nil : limit.map(lifted), offset.map(lifted), true
-      )
+      (outer.limit, outer.offset) = (hasTies ? nil : limit.map(lifted), offset.map(lifted))
+      if keepsLimit {
+        inner.keepsSkippedRows = true
+      } else {
+        (inner.limit, inner.offset) = (nil, nil)
+        for number in counting { inner.subqueries[number].isPruned = true }
+      }
     }
     outer.source = .subquery(inner)
     return outer

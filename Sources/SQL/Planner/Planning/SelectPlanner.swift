@@ -26,7 +26,8 @@ package enum SelectPlanner {
       plan.source = .subquery(view)
     }
     if case .subquery(var inner) = plan.source, let filter = plan.filter {
-      let rest = inner.taking(filter.conjuncts)
+      // As in PostgreSQL, a subquery locks only the rows that pass these conditions.
+      let rest = inner.taking(filter.conjuncts, narrowsLocks: true)
       if rest.count < filter.conjuncts.count {
         plan.filter = Expression.conjunction(rest)
         if inner.subqueries.isEmpty, inner.hasNoWay { improve(&inner, in: catalog) }
@@ -158,7 +159,7 @@ extension SelectPlan {
   /// Reads a table of WITH as a query in FROM, where no other place reads it. That is known once the statement is bound.
   fileprivate mutating func inlineCommonTable(isLate: Bool) {
     guard case .common(let table) = source, case .query(let query) = table.rows, locking == nil,
-      filter != nil || limit != nil, !query.isVolatile
+      filter != nil || limit != nil, !query.isVolatile, query.innermostLocking == nil
     else { return }
     isPlannedLate = !isLate
     if isLate, table.inlined != nil { source = .subquery(query) }
@@ -175,8 +176,9 @@ extension SelectPlan {
 
   /// Takes over conditions on its output where that changes no other row: those that it can test before it groups.
   /// - Returns: the others.
-  mutating func taking(_ conditions: [Expression]) -> [Expression] {
-    guard limit == nil, offset == nil, sets.isEmpty, locking == nil, joinLocks.isEmpty, groupingSets == nil
+  mutating func taking(_ conditions: [Expression], narrowsLocks: Bool = false) -> [Expression] {
+    guard limit == nil, offset == nil, sets.isEmpty, narrowsLocks || locking == nil && joinLocks.isEmpty,
+      groupingSets == nil
     else { return conditions }
     if case .indexOnly = source { return conditions }
     let output: [Expression?]

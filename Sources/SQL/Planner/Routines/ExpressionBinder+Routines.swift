@@ -21,13 +21,7 @@ extension ExpressionBinder {
   /// A value that the session computes for each row, by running the functions of an object.
   mutating func sessionCall(_ source: SlotSource, of object: TableID, _ type: SQLType) -> Expression {
     context.routineUse.note()
-    let number = subqueries?.count ?? 0
-    let value = callForEachRow(source, source.arguments, type)
-    let written = writing(of: [.constant(.oid(object.rawValue), .oid)] + source.arguments)
-    subqueries?[number].writing = written
-    // With a guard of its own it gets those of AND and OR, too.
-    subqueries?[number].guards = [.constant(.bool(true), .boolean)]
-    return value
+    return guardedCall(source, type, writtenAs: [.constant(.oid(object.rawValue), .oid)] + source.arguments)
   }
 
   func routine(of call: OwnCall) -> RoutineCall {

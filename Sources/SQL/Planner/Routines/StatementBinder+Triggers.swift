@@ -75,6 +75,7 @@ extension StatementBinder {
   func inliningTriggers(_ direct: ChangePlan.Direct, of plan: ChangePlan) -> ChangePlan.Direct? {
     if context.skipsTriggers { return direct }
     let table = plan.table
+    if table.hasTriggerBeforeUpdate, table.hasKey(among: plan.assignments.map(\.column)) { return nil }
     let triggers = context.catalog.withPartitionTriggers(table).triggers(
       for: direct.assignments == nil ? .delete : .update, assigned: plan.assignments.map(\.column),
       isReplica: context.isReplica)

@@ -1,5 +1,6 @@
 import Keys
 import Plan
+import Planner
 import Schema
 import SystemCatalog
 import Values
@@ -19,6 +20,7 @@ extension SQLSession {
     switch fact {
     case .clientAddress: return address(activity.status.clientAddress)
     case .clientPort: return activity.status.clientPort.map { .int4(Int32($0)) } ?? .null
+    case .schema: return bindingContext().currentSchema
     case .processID: return .int4(facts.processID)
     case .serverAddress: return address(server.map { String($0.host) })
     case .serverPort: return server.flatMap { Int32($0.port) }.map { .int4($0) } ?? .null

@@ -139,6 +139,13 @@ extension SQLSession {
       let sequence = try sequence(named: name, needing: .update, in: function)
       try await setValue(value, of: sequence, isCalled: try await flag(isCalled))
       return .int8(value)
+    case .underSettings(let value, let arguments):
+      var row: Row = []
+      for argument in arguments { row.append(try await evaluate(argument, context)) }
+      return try await queryLoop.compute(unless: value.isCheap) {
+        [row, now = evaluation(parameters: [])] () throws(SQLError) in
+        try value.evaluate(row: row, now)
+      }
     case .outerColumn: return .null
     case .setSeed(let seed):
       guard case .float8(let seed) = try await evaluate(seed, context) else { return .null }

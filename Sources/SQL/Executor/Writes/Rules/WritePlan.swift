@@ -178,7 +178,7 @@ package final class WritePlan: Sendable {
     var upsert = Upsert(
       table: id, version: version, rows: rows, action: plan.onConflict.mapped { $0.foldConstants(evaluation) },
       returning: returning, hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: plan.arbiter.indexes.map(\.relation))
-    upsert.session = session
+    (upsert.assignsPrimaryKey, upsert.session) = (plan.arbiter.assignsPrimaryKey, session)
     return WholeWrite(.upsert(upsert))
   }
 

@@ -57,6 +57,8 @@ package struct Upsert: WriteProgram {
   var hasPrimaryKey: Bool
   /// The relations of the indexes among its arbiters.
   var indexes: [TableID]
+  /// As in `ConflictArbiter`.
+  var assignsPrimaryKey = false
   /// As a mutation's.
   var session: SessionContext?
 
@@ -81,7 +83,9 @@ package struct Upsert: WriteProgram {
   private var updates: Bool { if case .update = action { true } else { false } }
 
   private func arbiter(in table: LeaderTable) throws(SQLError) -> Arbiter {
-    try Arbiter(hasPrimaryKey: hasPrimaryKey, indexes: indexes, action: action, of: table.writes)
+    try Arbiter(
+      hasPrimaryKey: hasPrimaryKey, indexes: indexes, action: action, assignsPrimaryKey: assignsPrimaryKey,
+      of: table.writes)
   }
 
   /// Its step waits for the rows that it is likely to meet, since the program itself cannot wait. A transaction keeps its locks
@@ -167,6 +171,7 @@ extension Upsert {
     writer.write(mutation)
     writer.write(hasPrimaryKey)
     writer.writeArray(indexes) { $0.writeVarint(UInt64($1.rawValue)) }
+    writer.write(assignsPrimaryKey)
     return writer.bytes
   }
 
@@ -177,6 +182,6 @@ extension Upsert {
       table: mutation.table, version: mutation.schemaVersion, rows: rows, action: action, returning: mutation.returning,
       hasPrimaryKey: try reader.readBool(),
       indexes: try reader.readArray { reader throws(CodingError) in try reader.readTableID() })
-    session = mutation.session
+    (assignsPrimaryKey, session) = (try reader.readBool(), mutation.session)
   }
 }

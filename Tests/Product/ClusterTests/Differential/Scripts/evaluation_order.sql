@@ -149,6 +149,32 @@ SELECT f('tie', 0) FROM three ORDER BY k / 2 OFFSET 1 FETCH FIRST ROW WITH TIES
 SELECT f('set', generate_series(1, 2)) FROM three WHERE k = 1 OFFSET 1
 SELECT (SELECT f('inner ' || t.k, k) FROM three ORDER BY k LIMIT 1 OFFSET t.k - 1) FROM three t ORDER BY t.k -- ordered
 SELECT made()
+SELECT f('none', k) FROM three ORDER BY k / 2 OFFSET 1 FETCH FIRST 0 ROWS WITH TIES
+SELECT f('row ' || k, k) FROM three ORDER BY k LIMIT 1 OFFSET f('offset', 1)
+SELECT made()
+-- A query in FROM makes its calls for the rows that are read
+SELECT * FROM (SELECT k, f('sorted ' || k, k) FROM three ORDER BY k) q LIMIT 1
+WITH q AS (SELECT g, f('with ' || g, g) AS v FROM generate_series(1, 9) g) SELECT * FROM q WHERE v > 1 LIMIT 1
+SELECT g FROM (SELECT g FROM generate_series(1, 9) g WHERE f('tested ' || g, g) > 2) q LIMIT 1
+SELECT f('branch ' || g, g) FROM generate_series(1, 3) g UNION ALL SELECT f('second', 0) LIMIT 1
+SELECT EXISTS (SELECT * FROM (SELECT f('exists ' || g, g) FROM generate_series(1, 5) g OFFSET 1) q)
+SELECT made()
+SELECT k, f('output ' || k, k) FROM three WHERE f('filter', k) > 0 ORDER BY -k FOR UPDATE -- ordered
+SELECT made()
+-- A row leaves its partition, with the WHEN of that delete, before the next one checks it
+CREATE TABLE moving (k int CHECK (f('check', k) > 0)) PARTITION BY LIST (k)
+CREATE TABLE moving_one PARTITION OF moving FOR VALUES IN (1)
+CREATE TABLE moving_two PARTITION OF moving FOR VALUES IN (2)
+CREATE FUNCTION nothing() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RETURN NULL; END$$
+CREATE TRIGGER gone AFTER DELETE ON moving FOR EACH ROW WHEN (f('when', OLD.k) > 0) EXECUTE FUNCTION nothing()
+INSERT INTO moving VALUES (1)
+UPDATE moving SET k = 2 RETURNING tableoid::regclass::text
+SELECT made()
+-- Expressions follow the statement's set_config
+SELECT set_config('TimeZone', 'Asia/Tokyo', true), timestamptz '2020-01-01 20:00+00'::date
+WITH s AS (SELECT set_config('TimeZone', 'Asia/Tokyo', true)) SELECT (timestamptz '2020-01-01 20:00+00' + k * interval '2 hours')::text FROM s, three
+SELECT set_config('search_path', 'pg_catalog', true), current_schema(), current_schema
+SELECT set_config('role', 'pg_monitor', true), current_user, upper(current_role)
 -- A value passes its domain before a trigger sees it
 CREATE DOMAIN counted AS int CHECK (f('domain', VALUE) > 0)
 CREATE DOMAIN above_zero AS int CHECK (VALUE > 0)
