@@ -85,7 +85,9 @@ def takes_freed_value(step: Outcomes) -> bool:
 
 
 def meets_hidden_row(step: Outcomes) -> bool:
-    """ON CONFLICT DO UPDATE fails on a hidden row, also where its WHERE would skip that row"""
+    """ON CONFLICT DO UPDATE asks the policies before its WHERE sees the row"""
+    if re.search(r"DO UPDATE .* WHERE .*sets\(", step.text) and "(USING expression)" in step.other.answer.message:
+        return not step.mine.answer.state
     return "(USING expression)" in step.mine.answer.message and not step.other.answer.state and "DO UPDATE" in step.text
 
 
@@ -138,6 +140,18 @@ def meets_dangling_row(step: Outcomes) -> bool:
     return step.fail_with("23503") == (True, False) and not replace(step.schema, rows=step.theirs.rows(step.schema)).is_sound()
 
 
+def deletes_skipped_move(step: Outcomes) -> bool:
+    """a row that leaves its partition, and that a trigger keeps out of the next, counts as deleted for foreign keys"""
+    deleting = " ".join(render(each.text) for each in step.case.steps if "DELETE" in words(each.text))
+    referenced = {each.parent for each in step.schema.references if each.parent not in deleting and "UPDATE" in step.text}
+    parents = {each.table.name for each in step.schema.relations if each.table.partition_key} & referenced
+    definitions, left = "\n".join(render(part.text) for part in step.schema.parts), step.theirs.rows(step.schema)
+    return any(
+        len(left[name]) < len(step.schema.rows[name]) and re.search(f"BEFORE .*INSERT.* ON {name} FOR EACH ROW", definitions)
+        for name in parents
+    )
+
+
 RULES: tuple[Callable[[Outcomes], bool], ...] = (
     exchanges_keys,
     follows_moved_row,
@@ -151,4 +165,5 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     meets_entry_at_once,
     checks_changed_references,
     meets_dangling_row,
+    deletes_skipped_move,
 )
