@@ -34,6 +34,10 @@ package struct NeededHistory: Sendable {
 
   /// The retired relations that are not held, and have left the window or are beyond a count. Temporary ones go first.
   package func needless(of retired: [StorageID: RetiredRelation], keeping count: Int) -> [StorageID] {
+    // An idle catalog asks twice a second.
+    guard retired.count > count || retired.indices.contains(where: { retired.values[$0].until < windowStart }) else {
+      return []
+    }
     let free = retired.filter { !isHeld($0.value) }.map { key, value in
       (rank: TemporarySchema.processID(of: value.relation.schema) == nil ? 1 : 0, until: value.until, key: key)
     }
