@@ -7,17 +7,18 @@ import Synchronization
 ///
 /// The catalog says who belongs. Until this node's catalog is current it may not know of nodes that came meanwhile, nor they be
 /// reached without it: they vote on the catalog perhaps. So the configuration, and what nodes say themselves when they connect,
-/// count until then.
+/// count until then. A node that is configured alone waits with this until its catalog shows other voters: if it has begun a cluster
+/// of its own with an empty disk, the nodes of its former cluster would draw it into their Raft groups.
 final class ClusterMembers: Sendable {
   private struct State {
     var registered: [NodeID: Address] = [:]
     var gone: Set<NodeID> = []
     /// Of nodes that introduced themselves: what a node says itself is the newest.
     var said: [NodeID: Address] = [:]
-    var catalogIsCurrent = false
+    var admitsStrangers: Bool
     var changed: @Sendable () -> Void = {}
   }
-  private let state = Mutex(State())
+  private let state: Mutex<State>
   /// Those of the configuration, this node included.
   private let configured: [NodeID: Address]
   /// The configured addresses are from the time when this node joined, so the catalog's are newer.
@@ -26,6 +27,7 @@ final class ClusterMembers: Sendable {
   init(_ configured: [NodeID: Address], areRemembered: Bool) {
     self.configured = configured
     self.areRemembered = areRemembered
+    state = Mutex(State(admitsStrangers: configured.count > 1))
   }
 
   /// Calls `body` when anything is not as it was; from any thread.
@@ -39,7 +41,7 @@ final class ClusterMembers: Sendable {
 
   private func addresses(_ state: State) -> [NodeID: Address] {
     var all = state.registered.merging(configured) { areRemembered ? $0 : $1 }
-    for (node, address) in state.said where all[node] != nil || !state.catalogIsCurrent { all[node] = address }
+    for (node, address) in state.said where all[node] != nil || state.admitsStrangers { all[node] = address }
     return all.filter { !state.gone.contains($0.key) }
   }
 
@@ -47,7 +49,7 @@ final class ClusterMembers: Sendable {
   func objection(to node: NodeID) -> String? {
     state.withLock { state in
       if state.gone.contains(node) { return "node \(node.rawValue) was decommissioned" }
-      if state.catalogIsCurrent, addresses(state)[node] == nil {
+      if !state.admitsStrangers, addresses(state)[node] == nil {
         return "node \(node.rawValue) is not a member of this cluster; a new node starts with --join"
       }
       return nil
@@ -56,9 +58,9 @@ final class ClusterMembers: Sendable {
 
   private func change(_ body: (inout State) -> Void) {
     let isNews = state.withLock { state in
-      let before = (addresses(state), state.catalogIsCurrent)
+      let before = (addresses(state), state.admitsStrangers)
       body(&state)
-      return before != (addresses(state), state.catalogIsCurrent)
+      return before != (addresses(state), state.admitsStrangers)
     }
     if isNews { state.withLock { $0.changed }() }
   }
@@ -75,6 +77,9 @@ final class ClusterMembers: Sendable {
 
   func introduced(_ node: NodeID, at address: Address) { change { $0.said[node] = address } }
 
+  /// This node cannot bring its catalog up to date alone.
+  func catalogNeedsOthers() { change { $0.admitsStrangers = true } }
+
   /// From now on the catalog alone says who belongs to the cluster, beside the configuration.
-  func catalogIsCurrent() { change { $0.catalogIsCurrent = true } }
+  func catalogIsCurrent() { change { $0.admitsStrangers = false } }
 }

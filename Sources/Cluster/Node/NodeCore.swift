@@ -391,8 +391,11 @@ package final class NodeCore: Sendable {
   /// A node that was away must not answer from the catalog it went away with: it waits until it has everything that
   /// was committed when it came back.
   private func catchUpWithCatalog(mayMissReplicas: Bool) async {
+    let host = tablets.host(of: .catalog)
     while !stopped.withLock({ $0 }) {
-      if await tablets.host(of: .catalog).catchUp(.catalog) { break }
+      let (voters, isLost) = await (host.voters(of: .catalog), host.isRebuilding(.catalog))
+      if isLost || voters != [configuration.node] { members.catalogNeedsOthers() }
+      if await host.catchUp(.catalog) { break }
       await runtime.loops[0].sleep(nanoseconds: 20_000_000)
     }
     hasCaughtUp.withLock { $0 = true }

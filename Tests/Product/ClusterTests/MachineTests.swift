@@ -12,6 +12,16 @@ struct MachineTests {
     return cluster
   }
 
+  /// Compiles a C file of `Fixtures` for `LD_PRELOAD`, and returns the library's path.
+  private func library(_ name: String, in cluster: LocalCluster) throws -> String {
+    try FileManager.default.createDirectory(at: cluster.directory, withIntermediateDirectories: true)
+    let source = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/\(name).c").path
+    let library = cluster.directory.path + "/\(name).so"
+    let compiled = try Program.run("/usr/bin/env", ["clang", "-shared", "-fPIC", "-o", library, source])
+    try #require(compiled.status == 0, "\(compiled.text)")
+    return library
+  }
+
   private func log(of node: Int, in cluster: LocalCluster) throws -> String {
     try String(contentsOf: cluster.directory.appendingPathComponent("node\(node)/apus.log"), encoding: .utf8)
   }
@@ -103,7 +113,7 @@ struct MachineTests {
   func troubleOfOtherNode() throws {
     var cluster = try cluster("trouble", nodes: 3)
     let files = FileManager.default
-    let (data, library) = (cluster.directory.path + "/node3", cluster.directory.path + "/quota.so")
+    let data = cluster.directory.path + "/node3"
     defer {
       _ = try? cluster.destroy()
       try? files.removeItem(at: cluster.directory)
@@ -114,9 +124,7 @@ struct MachineTests {
     try cluster.node(3, "stop")
     try files.removeItem(atPath: data + "/tablets")
     try files.removeItem(atPath: data + "/wal")
-    let source = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/quota.c").path
-    try #require(try Program.run("/usr/bin/env", ["clang", "-shared", "-fPIC", "-o", library, source]).status == 0)
-    cluster.environment = ["LD_PRELOAD": library, "QUOTA_DIRECTORY": data]
+    cluster.environment = ["LD_PRELOAD": try library("quota", in: cluster), "QUOTA_DIRECTORY": data]
     try cluster.node(3, "start")
     try Wait.until("the check lists the repair, which is over", seconds: 60) {
       let check = try cluster.apus("check")
@@ -134,7 +142,7 @@ struct MachineTests {
 
   @Test("A node that has begun a cluster of its own with an empty disk raises an alarm while the others call it")
   func loneNode() throws {
-    let cluster = try cluster("lone", nodes: 3)
+    var cluster = try cluster("lone", nodes: 3)
     let (files, home) = (FileManager.default, cluster.directory.appendingPathComponent("node1"))
     defer {
       _ = try? cluster.destroy()
@@ -149,6 +157,8 @@ struct MachineTests {
     try files.removeItem(at: home)
     try files.createDirectory(at: home, withIntermediateDirectories: false)
     try alone.joined(separator: "\n").write(to: settings, atomically: false, encoding: .utf8)
+    // The others then call before its catalog has a leader.
+    cluster.environment["LD_PRELOAD"] = try library("slow_syncs", in: cluster)
     try cluster.node(1, "start")
     try Wait.until("its status says so", seconds: 60) {
       let status = try cluster.apus("status", "--check")
@@ -160,16 +170,14 @@ struct MachineTests {
   func fullQuota() throws {
     var cluster = try cluster("quota", nodes: 1)
     let files = FileManager.default
-    let (data, library) = (cluster.directory.path + "/node1", cluster.directory.path + "/quota.so")
+    let data = cluster.directory.path + "/node1"
     defer {
       _ = try? cluster.destroy()
       try? files.removeItem(at: cluster.directory)
     }
-    try files.createDirectory(at: cluster.directory, withIntermediateDirectories: true)
-    let source = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/quota.c").path
-    let compiled = try Program.run("/usr/bin/env", ["clang", "-shared", "-fPIC", "-o", library, source])
-    try #require(compiled.status == 0, "\(compiled.text)")
-    cluster.environment = ["LD_PRELOAD": library, "QUOTA_DIRECTORY": data, "APUS_TABLET_SPLIT_MIB": "0"]
+    cluster.environment = [
+      "LD_PRELOAD": try library("quota", in: cluster), "QUOTA_DIRECTORY": data, "APUS_TABLET_SPLIT_MIB": "0",
+    ]
     try cluster.start()
     func count() -> [[String?]]? {
       try? PostgresConnection(cluster.targets[0]).execute("SELECT count(*) FROM t", timeout: .seconds(10)).rows
