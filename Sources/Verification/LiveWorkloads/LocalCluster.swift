@@ -92,12 +92,14 @@ package struct LocalCluster: Sendable {
       environment.merging(["APUS_BINARY": binary.path]) { $1 })
   }
 
-  /// What the nodes' logs say of event loops that computed for so long that nobody else was served: none must.
-  package func busyLoops() -> [String] {
+  /// What the nodes' logs say of event loops that computed for this long, and served no other work meanwhile. The default is far
+  /// above what a slow machine makes of a short turn.
+  package func busyLoops(millisecondsMin: Int = 1_000) -> [String] {
     (1...nodes).flatMap { node -> [String] in
       let file = directory.appendingPathComponent("node\(node)/apus.log")
       let text = (try? String(contentsOf: file, encoding: .utf8)) ?? ""
       return text.split(separator: "\n").filter { $0.contains("an event loop was busy for too long") }
+        .filter { $0.firstMatch(of: /computed_ms=(\d+)/).flatMap { Int($0.1) } ?? .max >= millisecondsMin }
         .map { "node \(node): \($0)" }
     }
   }

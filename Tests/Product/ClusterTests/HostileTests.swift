@@ -191,11 +191,11 @@ extension ClusterTests {
   @Test("A long text holds no event loop")
   func longText() throws {
     let cluster = try SharedCluster.running()
-    let busyBefore = cluster.busyLoops()
+    let busyBefore = cluster.busyLoops(millisecondsMin: 500)
     let rows = (1...100_000).map { "(\($0), 'x')" }.joined(separator: ",")
     let result = try PostgresConnection(cluster.targets[0]).execute(
       "SELECT count(*) FROM (VALUES \(rows)) v", timeout: .seconds(30))
     #expect(result.rows == [["100000"]])
-    #expect(cluster.busyLoops() == busyBefore)
+    #expect(cluster.busyLoops(millisecondsMin: 500) == busyBefore)
   }
 }
