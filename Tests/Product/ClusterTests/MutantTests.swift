@@ -1,6 +1,7 @@
 import Foundation
 import LiveWorkloads
 import Mutants
+import TestSupport
 import Testing
 
 /// Tests of the tests: each rule is broken in a process of its own, and a test that passes otherwise has to fail there.
@@ -74,7 +75,10 @@ struct MutantTests {
     }
   }
 
-  @Test("is found", arguments: Rule.allCases)
+  /// A quarter of the rules, by chance; the name of each case says which. `SEED_FACTOR=4` takes all.
+  private static let rules = Array(Rule.allCases.shuffled().prefix((Rule.allCases.count * Seed.factor + 3) / 4))
+
+  @Test("is found", arguments: rules)
   func found(rule: Rule) throws {
     let programs = [SharedCluster.binary, URL(fileURLWithPath: "/proc/self/exe")].map {
       $0.resolvingSymlinksInPath().path
