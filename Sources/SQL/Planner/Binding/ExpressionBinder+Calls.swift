@@ -32,18 +32,11 @@ extension ExpressionBinder {
       context.sessionLog.note(source)
       return parameters.addSlot(source, type: type)
     }
-    guard let number = subqueries?.count else {
+    guard subqueries != nil else {
       throw .unsupported(
         "\(name) for each row in \(clause)", hint: "Call it in a statement of its own.", at: call.location)
     }
-    let value = callForEachRow(source, arguments, type)
-    // With a guard of its own it gets those of AND and OR, too.
-    subqueries?[number].guards = [.constant(.bool(true), .boolean)]
-    if !source.isVolatile {
-      let written = writing(of: [.constant(.text(name), .text)] + arguments)
-      subqueries?[number].writing = written
-    }
-    return value
+    return guardedCall(source, type, writtenAs: source.isVolatile ? nil : [.constant(.text(name), .text)] + arguments)
   }
 
   /// Whether a call that reads no row gives the same value, effect and error before the statement as in its place.
@@ -90,14 +83,23 @@ extension ExpressionBinder {
   }
 
   /// Whether the statement's own `set_config` may change what the expression at hand gives: its role, time zone or styles.
-  var followsSettings: Bool {
-    context.sessionLog.setsBuiltIn && subqueries != nil && grouping == nil && !context.isForDefinition
-      && context.names == nil
+  private var maySeeOtherSettings: Bool {
+    context.sessionLog.setsBuiltIn && subqueries != nil && grouping == nil && clause != "GROUP BY"
+      && !context.isForDefinition && context.names == nil
       && context.calledFunctions == nil && !context.roles.isInPolicy && context.function == FunctionContext()
   }
 
-  /// Makes a call of an expression that depends on settings. Any other stays as it is.
+  /// Whether an expression that depends on settings has to be a call. A statement's first binding only notes that it has one,
+  /// so that the second treats those before and behind the `set_config` alike.
+  func followsSettings() -> Bool {
+    guard maySeeOtherSettings else { return false }
+    context.sessionLog.noteReadOfSettings()
+    return context.sessionAccess != nil
+  }
+
+  /// Makes a call of an expression that has to follow the statement's settings. Any other stays as it is.
   mutating func underSettings(_ value: Expression) -> Expression {
+    guard maySeeOtherSettings else { return value }
     if case .call(let id, _, _) = value, FunctionCatalog.function(id)?.returnsSet != false { return value }
     var arguments: [Expression] = []
     let own = value.replacing { node in
@@ -107,15 +109,18 @@ extension ExpressionBinder {
       }
       return .column(arguments.count - 1, node.type)
     }
-    guard own.volatility == .stable, !arguments.contains(where: { $0.type.kind == .unknown }) else { return value }
+    guard own.volatility == .stable, !arguments.contains(where: { $0.type.kind == .unknown }), followsSettings() else {
+      return value
+    }
     return guardedCall(.underSettings(own, arguments), value.type, writtenAs: [value])
   }
 
   /// A call for each row that gets there.
-  mutating func guardedCall(_ source: SlotSource, _ type: SQLType, writtenAs parts: [Expression]) -> Expression {
-    let (number, written) = (subqueries?.count ?? 0, writing(of: parts))
+  /// - Parameter parts: nil where no other call counts as the same.
+  mutating func guardedCall(_ source: SlotSource, _ type: SQLType, writtenAs parts: [Expression]?) -> Expression {
+    let (number, written) = (subqueries?.count ?? 0, parts.map(writing))
     let call = callForEachRow(source, source.arguments, type)
-    subqueries?[number].writing = written
+    if let written { subqueries?[number].writing = written }
     // With a guard of its own it gets those of AND and OR, too.
     subqueries?[number].guards = [.constant(.bool(true), .boolean)]
     return call

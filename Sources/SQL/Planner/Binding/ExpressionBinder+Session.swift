@@ -36,7 +36,7 @@ extension ExpressionBinder {
 
   private mutating func currentSchema() -> Expression {
     let known = Expression.constant(context.currentSchema, SQLType(.name))
-    return followsSettings ? guardedCall(.fact(.schema), known.type, writtenAs: [known]) : known
+    return followsSettings() ? guardedCall(.fact(.schema), known.type, writtenAs: [known]) : known
   }
 
   /// Functions whose value comes from the session; nil for any other name.

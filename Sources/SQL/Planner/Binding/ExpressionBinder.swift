@@ -83,8 +83,9 @@ package struct ExpressionBinder {
           + TypeCatalog.format(bound.type.unmodified),
         hint: "You will need to rewrite or cast the expression.", at: location)
     }
-    return try coerce(
+    let value = try coerce(
       bound, to: SQLType(column.type.kind.collated(by: nil), column.type.modifier), .assignment, at: location)
+    return underSettings(value)
   }
 
   /// Converts, and lets a parameter of unknown type take the type on.
@@ -156,8 +157,7 @@ package struct ExpressionBinder {
       context.depth.leave(1)
       isInsideExpression = !isRoot
     }
-    var bound = try bindNode(syntax)
-    if followsSettings { bound = underSettings(bound) }
+    let bound = underSettings(try bindNode(syntax))
     // Casts and comparisons of rows make it deeper than its text.
     if isRoot, bound.isTooDeep { throw Nesting.tooDeep }
     if isInsideAggregate || grouping == nil { return bound }

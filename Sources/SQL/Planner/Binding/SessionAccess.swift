@@ -70,6 +70,8 @@ final class SessionAccessLog: Sendable {
   var setsBuiltIn: Bool { state.withLock { $0.directChanges.hasAllSettings } }
 
   func note(_ call: SlotSource) { state.withLock { $0.add(call) } }
+
+  func noteReadOfSettings() { state.withLock { $0.reads.add(.settings) } }
 }
 
 extension SlotSource {
@@ -116,6 +118,8 @@ extension BindingContext {
     if !access.changes.isEmpty, syntax.writtenRelations.contains(where: { defaultsReadSettings(of: $0.relation) }) {
       access.reads.add(.settings)
     }
+    // An expression that stands before the call gets its settings in the next row.
+    if sessionLog.setsBuiltIn, !syntax.computesEachCallOnce { access.reads.add(.settings) }
     guard hasEarlyEffect || !access.reads.isEmpty, !isForDefinition, names == nil else { return nil }
     var ofTables = SessionValues()
     for write in syntax.writtenRelations {

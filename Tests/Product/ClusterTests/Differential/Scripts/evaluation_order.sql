@@ -172,6 +172,12 @@ UPDATE moving SET k = 2 RETURNING tableoid::regclass::text
 SELECT made()
 -- Expressions follow the statement's set_config
 SELECT set_config('TimeZone', 'Asia/Tokyo', true), timestamptz '2020-01-01 20:00+00'::date
+SELECT (timestamptz '2020-01-01 20:00+00' + k * interval '0')::text, set_config('TimeZone', 'Asia/Tokyo', true) FROM three
+CREATE TABLE zoned (k int PRIMARY KEY, zone text, at timestamptz DEFAULT '2020-01-01 20:00+00', shown text); INSERT INTO zoned VALUES (1), (2)
+UPDATE zoned SET zone = set_config('TimeZone', 'Asia/Tokyo', true), shown = at RETURNING shown
+INSERT INTO zoned (k, zone, shown) VALUES (9, set_config('TimeZone', 'Asia/Tokyo', true), timestamptz '2020-01-01 20:00+00') RETURNING shown
+SELECT at::date, count(*), set_config('DateStyle', 'ISO, YMD', true) FROM zoned GROUP BY at::date
+SELECT DISTINCT at::date, set_config('DateStyle', 'ISO, YMD', true) FROM zoned ORDER BY at::date
 WITH s AS (SELECT set_config('TimeZone', 'Asia/Tokyo', true)) SELECT (timestamptz '2020-01-01 20:00+00' + k * interval '2 hours')::text FROM s, three
 SELECT set_config('search_path', 'pg_catalog', true), current_schema(), current_schema
 SELECT set_config('role', 'pg_monitor', true), current_user, upper(current_role)
