@@ -13,17 +13,20 @@ import Values
 /// locked row turns out to have changed, the query's expressions run over the new version and the rows that the old one was
 /// joined to (`RowRecheck`).
 final class JoinLocker: RowLocker {
+  /// What the search leaves to each candidate's turn.
+  private enum LeftOut {
+    case nothing, output
+    /// So that `WHERE pg_try_advisory_xact_lock(id) LIMIT 1` takes no lock behind its row.
+    case outputAndConditionsWithEffects
+  }
+
   private let executor: Executor
   private let locks: [JoinLock]
   private let beginning: SavepointMark?
   private let recheck: RowRecheck
   /// Yields the output, and behind it the `recheck.columnsRead` of the source.
   private let search: SelectPlan
-  /// Whether `search` leaves out the conditions with effects, and the output. Each candidate gets them in its turn, so that
-  /// `WHERE pg_try_advisory_xact_lock(id) LIMIT 1` takes no lock behind its row.
-  private let evaluatesLate: Bool
-  /// Whether `search` has tested conditions with effects, and leaves out only the output.
-  private let isTested: Bool
+  private let leftOut: LeftOut
 
   private var found: (any RowCursor)?
   /// The limit of the running search. A search without effects begins with one, as the planner then reads far fewer rows.
@@ -37,25 +40,27 @@ final class JoinLocker: RowLocker {
   init(_ plan: SelectPlan, _ executor: Executor) {
     let recheck = RowRecheck(plan)
     var search = recheck.search(sortedBy: plan.sort)
-    var evaluatesLate = false
+    var leftOut = LeftOut.nothing
     if plan.hasEffectsInOutputOnly {
-      (search, evaluatesLate) = (search.withoutOutput(keeping: recheck.outputCount), true)
+      (search, leftOut) = (search.withoutOutput(keeping: recheck.outputCount), .outputAndConditionsWithEffects)
     } else if plan.mayStopEarly, let early = search.withoutEffects(keeping: recheck.outputCount) {
       var probe = early
       probe.limit = .constant(.int8(1), .int8)
       // PostgreSQL tests all rows, too, where it has to sort them.
-      evaluatesLate =
-        plan.sort.isEmpty
+      if plan.sort.isEmpty
         || probe.keepingKeysOrImproved(in: executor.catalog).plannedLate(in: executor.catalog, executor.evaluation)
           .isSortedBySource
-      if evaluatesLate { search = early }
+      {
+        (search, leftOut) = (early, .outputAndConditionsWithEffects)
+      }
     }
-    isTested = !evaluatesLate && !plan.sort.isEmpty && plan.hasEffectsBehindSort
-    if isTested { (search, evaluatesLate) = (search.withoutOutput(keeping: recheck.outputCount), true) }
+    if leftOut == .nothing, !plan.sort.isEmpty, plan.hasEffectsBehindSort {
+      (search, leftOut) = (search.withoutOutput(keeping: recheck.outputCount), .output)
+    }
     self.executor = executor
     self.recheck = recheck
     self.search = search
-    self.evaluatesLate = evaluatesLate
+    self.leftOut = leftOut
     (locks, beginning) = (plan.joinLocks, executor.beginning ?? executor.transaction?.mark())
     mayLimitSearch = plan.mayStopEarly && !search.isVolatile && search.innermostLocking == nil
   }
@@ -107,7 +112,8 @@ final class JoinLocker: RowLocker {
     for candidate in candidates {
       var row = Pending(
         output: Array(candidate.row.prefix(recheck.outputCount)), source: recheck.source(of: candidate.row))
-      if evaluatesLate {
+      if leftOut != .nothing {
+        let isTested = leftOut == .output
         guard let output = try await recheck.output(of: row.source, changed: [], isTested: isTested, executor) else {
           continue
         }
