@@ -39,6 +39,8 @@ package final class StatementPlan: Sendable {
   package let writes: Bool
   /// Whether its rows come of several reads that must be of one snapshot.
   package let readsInSteps: Bool
+  /// Whether each row has to be written before the next is computed, because a call could tell the difference.
+  package let writesRowByRow: Bool
 
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
@@ -57,6 +59,7 @@ package final class StatementPlan: Sendable {
     rowAccess = isOneStep ? body.rowAccess : .several
     writes = !changes.isEmpty || body.writes
     readsInSteps = body.readsInSteps
+    writesRowByRow = writes && Self.writesRowByRow(Self.parts(of: body, behind: changes), runsRoutines: runsRoutines)
   }
 
   /// The types of the user's parameters as a client sees them: a domain has its own id.

@@ -4,9 +4,7 @@ import Schema
 import Values
 
 extension StatementPlan {
-  /// Whether each row has to be written before the next is computed, because a call could tell the difference.
-  package var writesRowByRow: Bool {
-    let parts = parts
+  static func writesRowByRow(_ parts: [Body], runsRoutines: Bool) -> Bool {
     if parts.count > 1, runsRoutines || shareSequence(parts) { return true }
     return parts.contains { part in
       var late = part.returning?.subqueries ?? []
@@ -21,7 +19,7 @@ extension StatementPlan {
   }
 
   /// Whether two parts may take numbers of one sequence.
-  private func shareSequence(_ parts: [Body]) -> Bool {
+  private static func shareSequence(_ parts: [Body]) -> Bool {
     let drawn = parts.map(\.sequencesDrawn).filter { !$0.isEmpty }
     let all = Set(drawn.joined())
     return drawn.count > 1 && (all.contains(nil) || all.count < drawn.joined().count)

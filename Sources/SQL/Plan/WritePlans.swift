@@ -139,12 +139,13 @@ extension TableDescriptor {
     return columns.count == index.keys.count ? columns : []
   }
 
-  /// Whether an update that names these columns locks `FOR UPDATE`, whatever their values are. PostgreSQL does so where it locks a row
-  /// before it has the new one.
-  package func hasKey(among assigned: [Int]) -> Bool {
-    userKeyPositions.contains(where: assigned.contains)
-      || indexes.contains { $0.predicate == nil && referableColumns(of: $0).contains(where: assigned.contains) }
+  /// An update that names one of these locks `FOR UPDATE`, whatever its value is. PostgreSQL does so where it locks a row before it
+  /// has the new one.
+  package var lockingColumns: [Int] {
+    userKeyPositions + indexes.filter { $0.predicate == nil }.flatMap(referableColumns)
   }
+
+  package func hasKey(among assigned: [Int]) -> Bool { lockingColumns.contains(where: assigned.contains) }
 
   package var hasTriggerBeforeUpdate: Bool {
     triggers.contains { $0.timing == .before && $0.isForEachRow && $0.operations.contains(.update) }
@@ -192,7 +193,9 @@ extension StatementPlan.Body {
 
 extension StatementPlan {
   /// The changes of WITH, and then the statement behind it.
-  package var parts: [Body] {
+  package var parts: [Body] { Self.parts(of: body, behind: changes) }
+
+  static func parts(of body: Body, behind changes: [CommonTable]) -> [Body] {
     changes.compactMap { if case .change(let part) = $0.rows { part } else { nil } } + [body]
   }
 

@@ -18,6 +18,7 @@ final class ProgramRun: LocalTransaction {
   /// The keys that it locks for their own sake.
   private var locked: [[UInt8]] = []
   private var written: [RowCodec] = []
+  private var lastEvaluator: MutationEvaluator?
 
   private static let (bytesMax, writesMax, fewWrites) = (1 << 20, 10_000, 16)
 
@@ -102,7 +103,11 @@ final class ProgramRun: LocalTransaction {
     }
     if operation.onlyHolds {
       // What is left are the keys that only the step has locked.
-      operation.evaluatedKeys.removeAll(where: Set(wishes.flatMap(\.keys)).contains)
+      if operation.evaluatedKeys.count <= Self.fewWrites {
+        operation.evaluatedKeys.removeAll { key in wishes.contains { $0.keys.contains(key) } }
+      } else {
+        operation.evaluatedKeys.removeAll(where: Set(wishes.flatMap(\.keys)).contains)
+      }
     }
     operation.lockedByProgram = locked
     guard let transaction = operation.transaction, let statement else { return operation.documents += writes }
@@ -152,7 +157,10 @@ final class ProgramRun: LocalTransaction {
   // MARK: Declining
 
   private func evaluator(of id: TableID, version: UInt32) throws(SQLError) -> MutationEvaluator {
-    guard case .success(let found) = leader.evaluator(of: id, version: version, in: context) else { throw .needsSteps }
+    if let last = lastEvaluator, last.codec.table.id == id, last.codec.table.version == version { return last }
+    guard case .success(let found) = leader.evaluator(of: id, version: version, in: context, after: lastEvaluator)
+    else { throw .needsSteps }
+    lastEvaluator = found
     return found
   }
 

@@ -207,8 +207,9 @@ extension TabletLeader {
   }
 
   /// What evaluates mutations of a relation, if the request and this node mean the same version of it.
+  /// - Parameter earlier: an evaluator of the same request, whose context it shares.
   func evaluator(
-    of id: TableID, version: UInt32, in transaction: TransactionContext?
+    of id: TableID, version: UInt32, in transaction: TransactionContext?, after earlier: MutationEvaluator? = nil
   ) -> Result<MutationEvaluator, Refused> {
     let catalog = environment.catalog.current
     guard let table = catalog.table(id, version: version) else {
@@ -227,7 +228,7 @@ extension TabletLeader {
     guard !table.isFrozen else { return .failure(Refused(answer: .failed(.beingRewritten(table.name)))) }
     return .success(
       MutationEvaluator(
-        codec: held.codec, bounds: held.bounds, context: environment.evaluation.context,
+        codec: held.codec, bounds: held.bounds, context: earlier?.context ?? environment.evaluation.context,
         limits: transaction == nil ? MutationLimits() : .ofTransaction))
   }
 

@@ -192,12 +192,14 @@ final class ChangeOperator: WriteOperator {
   private func begin() async throws(SQLError) -> Run? {
     var operations = try self.operations()
     for operation in operations { try await operation.begin() }
-    if !plan.subqueries.isEmpty { try await resolveSubqueries() }
+    let results = plan.subqueries.isEmpty ? nil : try await fixedSubqueries()
+    if let results { plan.direct?.put(results) }
     if !statement.hasParts, let first = operations.first, let change = try TabletChange(plan, first, executor),
       try await change.execute(isDeclined: isDeclined, output)
     {
       return nil
     }
+    if let results { plan.put(results) }
     if executor.transaction == nil {
       executor = try await executor.inTransaction()
       operations = try self.operations()
@@ -258,7 +260,7 @@ final class ChangeOperator: WriteOperator {
   }
 
   /// Computes the subqueries that are the same for all rows once, for the search and for a row that is evaluated again.
-  private func resolveSubqueries() async throws(SQLError) {
+  private func fixedSubqueries() async throws(SQLError) -> [Expression?] {
     let conditions = plan.direct.map { $0.filter.map { [$0] } ?? [] } ?? Array(plan.conditions.suffix(1))
     let choosing = plan.subqueries.asked(by: Set(conditions.flatMap(\.columnsUsed)))
     let assigned = plan.subqueries.asked(by: Set((plan.direct?.assignments ?? []).flatMap(\.value.columnsUsed)))
@@ -266,7 +268,7 @@ final class ChangeOperator: WriteOperator {
     for number in wanted.indices where !choosing.contains(number) && !assigned.contains(number) {
       wanted[number].isPruned = true
     }
-    plan = plan.putting(try await executor.results(of: wanted, rowsCanAsk: true, choosing: choosing))
+    return try await executor.results(of: wanted, rowsCanAsk: true, choosing: choosing)
   }
 }
 
@@ -281,21 +283,27 @@ extension ChangePlan.Action {
   }
 }
 
+// The values of some subqueries, written into the expressions that ask for them.
+
+extension [Assignment] {
+  fileprivate func putting(_ results: [Expression?]) -> Self {
+    map { Assignment(column: $0.column, value: $0.value.putting(results)) }
+  }
+}
+
+extension ChangePlan.Direct {
+  fileprivate mutating func put(_ results: [Expression?]) {
+    (filter, assignments) = (filter?.putting(results), assignments?.putting(results))
+  }
+}
+
 extension ChangePlan {
-  /// With the values of some subqueries written into its expressions.
-  fileprivate func putting(_ results: [Expression?]) -> ChangePlan {
-    func put(_ assignments: [Assignment]) -> [Assignment] {
-      assignments.map { Assignment(column: $0.column, value: $0.value.putting(results)) }
-    }
-    var plan = self
-    (plan.search, plan.subqueries) = (search.putting(results), subqueries.putting(results))
-    plan.search.pruneUnaskedSubqueries()
-    plan.conditions = conditions.map { $0.putting(results) }
+  fileprivate mutating func put(_ results: [Expression?]) {
+    (search, subqueries) = (search.putting(results), subqueries.putting(results))
+    search.pruneUnaskedSubqueries()
+    conditions = conditions.map { $0.putting(results) }
     for place in clauses.indices {
-      if case .update(let own) = clauses[place].action { plan.clauses[place].action = .update(put(own)) }
+      if case .update(let own) = clauses[place].action { clauses[place].action = .update(own.putting(results)) }
     }
-    plan.direct?.filter = direct?.filter?.putting(results)
-    plan.direct?.assignments = direct?.assignments.map(put)
-    return plan
   }
 }

@@ -116,7 +116,7 @@ struct Arbiter {
   ) throws(SQLError) {
     (table, self.hasPrimaryKey) = (writes.table, hasPrimaryKey)
     if case .update(let assignments, _) = action {
-      let namesKey = assignsPrimaryKey || writes.table.hasKey(among: assignments.map(\.column))
+      let namesKey = assignsPrimaryKey || assignments.contains { writes.lockingColumns.contains($0.column) }
       (updates, locking) = (true, RowLocking(strength: namesKey ? .update : .noKeyUpdate, policy: .wait))
     } else {
       (updates, locking) = (false, Conflicts.watching)

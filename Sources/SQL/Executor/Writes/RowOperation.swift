@@ -29,7 +29,9 @@ final class RowOperation {
   private let beforeMoves: [TriggerDescriptor]
   /// Whether a function runs between the two steps of a move: a `BEFORE` trigger, or the `WHEN` of the delete's `AFTER` trigger.
   private let movesInSteps: Bool
-  private let constraints: RowConstraints
+  /// The columns that may get other values.
+  private let open: [Int]
+  private lazy var constraints = RowConstraints(table, assigned: open)
   private let checks: [(subject: RowCheck.Subject, program: RowProgram, error: SQLError)]
   private let isStored: Bool
   private let hasRoutineChecks: Bool
@@ -66,7 +68,7 @@ final class RowOperation {
     (isStored, actionOwner, self.movesInSteps) = (table.isStored, isAction ? table.access.owner : nil, movesInSteps)
     let namesKey = statement.firesTriggers && table.hasTriggerBeforeUpdate && table.hasKey(among: assigned)
     strength = kind == .update && !namesKey ? .noKeyUpdate : .update
-    constraints = RowConstraints(table, assigned: open)
+    self.open = open
     self.checks = checks.map { check in
       (
         check.subject, RowProgram([check.condition], check.subqueries, behind: table.columns.count, executor),

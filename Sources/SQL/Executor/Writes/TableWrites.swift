@@ -65,6 +65,8 @@ struct TableWrites: Sendable {
 
   let table: TableDescriptor
   let indexes: [Index]
+  /// The columns whose assignment makes an upsert lock `FOR UPDATE`.
+  let lockingColumns: [Int]
   private let keyPositions: [Int]
   /// The keys that a foreign key can refer to by way of an index, with the partitions that have them; nil for all.
   private let referable: [(columns: [Int], scope: PartitionScope?)]
@@ -77,6 +79,7 @@ struct TableWrites: Sendable {
       return columns.isEmpty ? nil : (columns, table.scope(of: index))
     }
     (self.table, keyPositions) = (table, table.keyPositions)
+    lockingColumns = table.lockingColumns
   }
 
   /// Whether the row gets another key, or another spelling of it.
