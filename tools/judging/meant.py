@@ -61,9 +61,11 @@ def exchanges_keys(step: Outcomes) -> bool:
 
 
 def follows_moved_row(step: Outcomes) -> bool:
-    """an updated row keeps its place, so the next statement of a block may meet its trigger's write in another order"""
+    """an updated row keeps its place, so the next statement of a block takes its rows in another order"""
     mine, other = step.fail_with("27000")
-    return step.kind == "block" and step.text.count(" AS t") > 1 and mine != other
+    differing = (step.ours.tables - step.theirs.tables) + (step.theirs.tables - step.ours.tables)
+    is_seen = bool(differing) and all(table == "log" and " sees " in (text or "") for table, text in differing)
+    return step.kind == "block" and step.text.count(" AS t") > 1 and (mine != other or is_seen)
 
 
 def cascades_to_moved_row(step: Outcomes) -> bool:
@@ -121,6 +123,11 @@ def shares_changed_key(step: Outcomes) -> bool:
     return has_waited and step.has_unique_index and (step.mine.answer.state, step.other.answer.state) == (None, "40001")
 
 
+def skips_newer_lock(step: Outcomes) -> bool:
+    """a leader keeps one lock for all versions of a row, so SKIP LOCKED and NOWAIT never wait"""
+    return re.search("FOR KEY SHARE.* (SKIP LOCKED|NOWAIT)", step.text) is not None and step.other.waited and not step.mine.waited
+
+
 def meets_entry_at_once(step: Outcomes) -> bool:
     """an INSERT of a taken unique value does not wait for an update of other columns"""
     is_taken = step.mine.answer.state == "23505" or re.search("ON CONFLICT.* DO NOTHING", step.text) is not None
@@ -162,6 +169,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     takes_new_row,
     locks_before_checks,
     shares_changed_key,
+    skips_newer_lock,
     meets_entry_at_once,
     checks_changed_references,
     meets_dangling_row,
