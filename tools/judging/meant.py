@@ -151,7 +151,7 @@ def deletes_skipped_move(step: Outcomes) -> bool:
     """a row that leaves its partition, and that a trigger keeps out of the next, counts as deleted for foreign keys"""
     deleting = " ".join(render(each.text) for each in step.case.steps if "DELETE" in words(each.text))
     referenced = {each.parent for each in step.schema.references if each.parent not in deleting and "UPDATE" in step.text}
-    parents = {each.table.name for each in step.schema.relations if each.table.partition_key} & referenced
+    parents = {each.table.name for each in step.schema.relations if each.table.partition_key} & referenced & set(step.schema.rows)
     definitions, left = "\n".join(render(part.text) for part in step.schema.parts), step.theirs.rows(step.schema)
     return any(
         len(left[name]) < len(step.schema.rows[name]) and re.search(f"BEFORE .*INSERT.* ON {name} FOR EACH ROW", definitions)
