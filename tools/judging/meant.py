@@ -113,8 +113,9 @@ def takes_new_row(step: Outcomes) -> bool:
 
 
 def locks_before_checks(step: Outcomes) -> bool:
-    """an UPDATE waits for its row before it tests the new values"""
-    return "UPDATE" in step.text and step.mine.waited and not step.other.waited and step.other.answer.state in ("23502", "23514")
+    """an UPDATE locks its row before it tests the new values"""
+    meets_change = step.mine.waited and not step.other.waited or step.mine.answer.state == "27000"
+    return "UPDATE" in step.text and meets_change and step.other.answer.state in ("23502", "23514")
 
 
 def shares_changed_key(step: Outcomes) -> bool:
