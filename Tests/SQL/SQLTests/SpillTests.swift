@@ -97,6 +97,21 @@ struct SpillTests {
     try await space.becomesEmpty()
   }
 
+  @Test("The rows of RETURNING go through files, too")
+  func returned() async throws {
+    let space = try Space()
+    let sessions = [try await TestSession(limits: Self.limits(nil)), try await space.session(), try await TestSession()]
+    var said: [[Substring]] = []
+    for session in sessions {
+      _ = await session.transcript("CREATE TABLE t (k int PRIMARY KEY)")
+      let insert = "INSERT INTO t SELECT generate_series(1, 500) RETURNING k, repeat('x', 500)"
+      said.append(await session.transcript(insert).split(separator: "\n"))
+    }
+    #expect(said[0].contains { $0.hasPrefix("ERROR: 53200") })
+    #expect(said[1] == said[2] && said[1].last == "INSERT 0 500")
+    try await space.becomesEmpty()
+  }
+
   @Test("EXPLAIN shows what went through files")
   func explained() async throws {
     let space = try Space()
