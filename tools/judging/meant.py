@@ -65,7 +65,13 @@ def follows_moved_row(step: Outcomes) -> bool:
     mine, other = step.fail_with("27000")
     differing = (step.ours.tables - step.theirs.tables) + (step.theirs.tables - step.ours.tables)
     is_seen = bool(differing) and all(table == "log" and " sees " in (text or "") for table, text in differing)
-    return step.kind == "block" and step.text.count(" AS t") > 1 and (mine != other or is_seen)
+    return step.kind == "block" and step.text.count(" AS t") > 1 and (mine != other or is_seen or step.is_order_of_calls)
+
+
+def joins_in_other_order(step: Outcomes) -> bool:
+    """a join may yield its rows in an order that none of PostgreSQL's plans has"""
+    mine, other = ([call.split()[0] for call in each.answer.notices] for each in (step.mine, step.other))
+    return step.is_order_of_calls and mine == other and re.search(r"(USING|FROM) \w+ AS s WHERE t\.", step.text) is not None
 
 
 def cascades_to_moved_row(step: Outcomes) -> bool:
@@ -163,6 +169,7 @@ def deletes_skipped_move(step: Outcomes) -> bool:
 RULES: tuple[Callable[[Outcomes], bool], ...] = (
     exchanges_keys,
     follows_moved_row,
+    joins_in_other_order,
     cascades_to_moved_row,
     takes_freed_value,
     meets_hidden_row,
