@@ -154,6 +154,16 @@ def meets_dangling_row(step: Outcomes) -> bool:
     return step.fail_with("23503") == (True, False) and not replace(step.schema, rows=step.theirs.rows(step.schema)).is_sound()
 
 
+def checks_gone_row(step: Outcomes) -> bool:
+    """a row is known by its key, so a deferred check locks the key that a row referred to which is gone, and may deadlock"""
+    definitions = "\n".join(render(part.text) for part in step.schema.parts)
+    deferred = re.findall(r"ALTER TABLE (\w+) .*FOREIGN KEY.*INITIALLY DEFERRED", definitions)
+    others = " ".join(render(each.text) for each in step.case.steps if each.session != step.case.steps[step.number].session)
+    return step.fail_with("40P01") == (True, False) and any(
+        f"INSERT INTO {name} " in others and f"DELETE FROM {name} " in definitions + others for name in deferred
+    )
+
+
 def deletes_skipped_move(step: Outcomes) -> bool:
     """a row that leaves its partition, and that a trigger keeps out of the next, counts as deleted for foreign keys"""
     deleting = " ".join(render(each.text) for each in step.case.steps if "DELETE" in words(each.text))
@@ -181,5 +191,6 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     meets_entry_at_once,
     checks_changed_references,
     meets_dangling_row,
+    checks_gone_row,
     deletes_skipped_move,
 )
