@@ -113,9 +113,13 @@ final class RowOperation {
     }
   }
 
-  /// Nil where no trigger looks at the statement as a whole.
+  /// Nil where no trigger looks at the statement as a whole. As in PostgreSQL, one of other columns counts too: the first part of a
+  /// statement decides which `BEFORE` triggers fire, and the last one which `AFTER` triggers do.
   var statementEvents: StatementEvents? {
-    guard triggers.contains(where: { !$0.isForEachRow || $0.hasTransitionTable }) else { return nil }
+    guard
+      triggers.contains(where: { !$0.isForEachRow || $0.hasTransitionTable })
+        || table.triggers.contains(where: { !$0.isForEachRow && $0.operations.contains(kind) })
+    else { return nil }
     return statement.queue.events(of: kind, on: table.id)
   }
 
