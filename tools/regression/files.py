@@ -1,15 +1,12 @@
 """PostgreSQL's regression files: which ones run, where they come from, and what each needs beforehand."""
 
 import re
-import shutil
-import subprocess
-import sys
-import tempfile
 from functools import cache
 from pathlib import Path
 
+from .debian import unpack_source
 from .script import Script, Statement
-from .servers import ROOT, run
+from .servers import ROOT
 
 NAMES = """
     aggregates alter_table arrays boolean case constraints copy2 create_index create_view date delete domain enum
@@ -30,37 +27,9 @@ CACHE = ROOT / ".build/regress"
 
 
 def download() -> Path:
-    """Unpacks the files from Debian's source package. The system's apt configuration stays as it is."""
-    if (CACHE / "specs").exists():
-        return CACHE
-    CACHE.parent.mkdir(exist_ok=True)
-    run(ROOT / "tools/install-dependencies", "bzip2")
-    with tempfile.TemporaryDirectory(dir=CACHE.parent) as name:
-        home = Path(name)
-        for directory in ("sources", "lists/partial", "cache", "regress"):
-            (home / directory).mkdir(parents=True)
-        for path in [*Path("/etc/apt").glob("sources.list"), *Path("/etc/apt/sources.list.d").glob("*")]:
-            entries = re.sub(r"(?m)^deb-src\s.*", "", path.read_text())
-            if "bookworm" in entries and "debian" in entries:
-                entries = re.sub(r"(?m)^deb\s", "deb-src ", re.sub(r"(?m)^Types:.*", "Types: deb-src", entries))
-                (home / "sources" / path.name).write_text(entries)
-        places = {"Etc::SourceList": "/dev/null", "Etc::SourceParts": home / "sources"}
-        places |= {"State::Lists": home / "lists", "Cache": home / "cache"}
-        options = [f"-oDir::{key}={value}" for key, value in places.items()]
-        run("apt-get", *options, "update")
-        listed = run("apt-cache", *options, "showsrc", "--only-source", "postgresql-15")
-        # A mirror may list a version whose files it lacks.
-        for version in re.findall(r"(?m)^Version: (\S+)", listed):
-            command = ["apt-get", *options, "source", "--download-only", f"postgresql-15={version}"]
-            if subprocess.run(command, cwd=home, capture_output=True, check=False).returncode == 0:
-                break
-        else:
-            sys.exit("error: apt cannot download the source of postgresql-15\nhint: name the files with --source")
+    if not (CACHE / "specs").exists():
         members = ["*/src/test/regress/sql", "*/src/test/regress/data", "*/src/test/isolation/specs"]
-        archive = next(home.glob("*.orig.tar.*"))
-        run("tar", "-xf", archive, "-C", home / "regress", "--strip-components=4", "--wildcards", *members)
-        shutil.rmtree(CACHE, ignore_errors=True)
-        shutil.move(home / "regress", CACHE)
+        unpack_source("postgresql-15", members, 4, CACHE)
     return CACHE
 
 
