@@ -1,0 +1,1 @@
+"""The parts of the tools that check the Redis protocol."""

@@ -1,0 +1,35 @@
+"""When two replies agree: Redis leaves the order of some open, and the time to live depends on the clock."""
+
+from dataclasses import replace
+
+from .client import Command, Reply
+from .commands import RELAYS
+
+UNORDERED = set(b"KEYS HKEYS HVALS HGETALL HRANDFIELD SMEMBERS SINTER SUNION SDIFF SPOP SRANDMEMBER ZRANDMEMBER".split())
+TOLERANCES = {b"TTL": 300, b"EXPIRETIME": 300, b"PTTL": 300_000, b"PEXPIRETIME": 300_000}
+
+
+def subject(words: Command) -> Command:
+    """The command that gives the reply, which a script may relay."""
+    return words[3:] if len(words) > 3 and words[1] in RELAYS else words
+
+
+def in_order(words: Command, reply: Reply) -> Reply:
+    name, items = words[0].upper(), reply.items
+    if name not in UNORDERED:
+        return reply
+    has_pairs = name == b"HGETALL" or words[-1].upper() in (b"WITHVALUES", b"WITHSCORES")
+    step = 2 if has_pairs and not any(item.items for item in items) else 1
+    groups = sorted(items[start : start + step] for start in range(0, len(items), step))
+    return replace(reply, items=tuple(item for group in groups for item in group))
+
+
+def agree(words: Command, theirs: Reply, ours: Reply, with_texts: bool) -> bool:
+    words = subject(words)
+    if theirs.kind != ours.kind or len(theirs.items) != len(ours.items):
+        return False
+    if theirs.kind == "-" and not with_texts:
+        return theirs.text.split()[:1] == ours.text.split()[:1]
+    if theirs.kind == ":" and int(theirs.text) > 0 and words[0].upper() in TOLERANCES:
+        return abs(int(theirs.text) - int(ours.text)) <= TOLERANCES[words[0].upper()]
+    return in_order(words, theirs) == in_order(words, ours)
