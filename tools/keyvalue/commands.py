@@ -125,7 +125,7 @@ FAMILIES = {
     "connection": """
         (PING [$v]|ECHO $v)
         SELECT (0|0|1|-1|99)
-        !(PUBLISH $m $v|NOSUCH $k|FLUSHDB [SYNC|ASYNC|x]|CLIENT GETNAME|CLIENT SETNAME $m)""",
+        !(PUBLISH $m $v|NOSUCH $k|CLIENT GETNAME|CLIENT SETNAME $m)""",
 }
 
 # These scripts answer as the command in their arguments does.

@@ -16,6 +16,8 @@ namespace eval driver {
   variable seen {} commands 0 failure {} occurrences {}
   # These settings choose how Redis stores its data. Like --ignore-encoding, the driver does not ask a server to have them.
   variable storage {-max-(ziplist|listpack|intset)-|^list-compress-depth$|^stream-node-max-|^save$}
+  # The files send these between tests, and ignore the replies.
+  variable setup {{function flush} {memory usage}}
 }
 
 proc driver::report {name outcome message} {
@@ -66,7 +68,7 @@ rename ::redis::__dispatch__ driver::dispatch
 proc ::redis::__dispatch__ {id method args} {
   set name [string tolower $method]
   lassign [string tolower [lrange $args 0 1]] verb setting
-  set is_optional [expr {$name eq "config" && [regexp -- $driver::storage $setting] || "$name $verb" eq "function flush"}]
+  set is_optional [expr {$name eq "config" && [regexp -- $driver::storage $setting] || "$name $verb" in $driver::setup}]
   # Redis's `test` writes its name to the server's log.
   if {"$name $verb" eq "debug log"} return
   if {$is_optional} {
@@ -100,6 +102,7 @@ proc ::redis::redis_read_reply {id fd} {
     dict set driver::seen -[string range $reply 0 200] {}
     return -code error $reply
   }
+  if {$::redis::readraw($id) && [string match -* $reply]} {dict set driver::seen [string range $reply 0 200] {}}
   return $reply
 }
 

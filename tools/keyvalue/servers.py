@@ -8,12 +8,15 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
 from hosting.hosts import require, wait_until
 from regression import servers
+from regression.client import Session
 from regression.servers import ROOT, run
+
+from .client import Client
 
 # The scripts in cluster/ add this to a node's SQL port.
 KV_OFFSET = 1000
@@ -45,11 +48,22 @@ def redis(home: Path, port: int, *settings: str) -> Iterator[int]:
         yield pid
 
 
+def split(port: int, database: int, tablets: int) -> None:
+    # The first command on a key creates the table.
+    with closing(Client(port)) as client:
+        client.ask("SELECT", database)
+        client.ask("GET", "")
+    with closing(Session(port - KV_OFFSET, "apus", timeout=120)) as session:
+        answer = session.run(f"ALTER TABLE kv{database}.data SPLIT INTO {tablets} TABLETS")
+        require(not answer.state, f"database {database} cannot be split: {answer.message}")
+
+
 def add_options(parser: argparse.ArgumentParser, port: int, nodes: int) -> None:
     add = parser.add_argument
     binary = os.environ.get("APUS_BINARY", ROOT / ".build/release/apus")
     add("--binary", type=Path, default=binary, help="the program (default: APUS_BINARY, or the release build)")
     add("--nodes", type=int, choices=range(1, 10), default=nodes, metavar="N", help=f"of the cluster (default {nodes})")
+    add("--tablets", type=int, choices=range(1, 65), default=1, metavar="N", help="split the keys into N tablets (default 1)")
     add("--port", type=int, default=port, help=f"the first node's SQL port; Redis gets the ninth behind it (default {port})")
     add("--apus", type=int, nargs="+", metavar="PORT", help="use the nodes with these Redis ports, and DELETE ALL THEIR KEYS")
     add("--self-check", action="store_true", help="put a second Redis in the place of Apus, which shows false alarms")
@@ -57,8 +71,8 @@ def add_options(parser: argparse.ArgumentParser, port: int, nodes: int) -> None:
 
 
 @contextmanager
-def both(options: argparse.Namespace, *settings: str) -> Iterator[tuple[int, list[int]]]:
-    """The port of Redis, and those of the nodes, for the options of `add_options`."""
+def both(options: argparse.Namespace, database: int, *settings: str) -> Iterator[tuple[int, list[int]]]:
+    """The port of Redis, and those of the nodes, for the options of `add_options`. `--tablets` splits this database."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("interrupted"))
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="apus-redis-")))
@@ -70,5 +84,7 @@ def both(options: argparse.Namespace, *settings: str) -> Iterator[tuple[int, lis
             require(options.binary.is_file(), f"there is no {options.binary}; run tools/build, or name a program with --binary")
             os.environ["APUS_BINARY"] = str(options.binary.resolve())
             stack.enter_context(servers.apus(directory, options.port, options.nodes, is_built=True))
+        if options.tablets > 1 and not options.self_check:
+            split(ports[0], database, options.tablets)
         stack.enter_context(redis(directory / "redis", options.port + 9, *settings))
         yield options.port + 9, ports

@@ -10,7 +10,7 @@ from .client import Client, Command, Reply, command
 from .commands import expand
 
 CLIENTS = 3
-FEATURES = [*commands.FAMILIES, "scripts", "multi", "pipelines", "scans", "expiry", "waits", "messages"]
+FEATURES = [*commands.FAMILIES, "scripts", "multi", "pipelines", "scans", "expiry", "waits", "messages", "flushes"]
 Exchanges = Iterator[tuple[Command, Reply]]
 
 
@@ -221,6 +221,9 @@ def sequence(seed: int, length: int, without: Sequence[str]) -> list[Step]:
                 head = expand("(SCAN|HSCAN $h|SSCAN $t|ZSCAN $z)", chance)
                 types = " [TYPE (string|list|zset)]" if head == (b"SCAN",) else ""
                 return Scan(client, head, expand("[MATCH $glob] [COUNT (1|3|100)]" + types, chance))
+            # Apus refuses it in MULTI and in scripts.
+            case "flushes":
+                return Send(client, (expand("(FLUSHDB|FLUSHALL) [SYNC|ASYNC|x]", chance),))
             case "expiry":
                 return Lapse(client, chance.choice(commands.ANY_KEY))
             case "waits":
@@ -230,6 +233,6 @@ def sequence(seed: int, length: int, without: Sequence[str]) -> list[Step]:
                 return Message(client, chance.choice(("", "P")), chance.choice(commands.MEMBERS))
         return Send(client, batch(1))
 
-    weights = {"plain": 70, "multi": 14, "pipelines": 7, "scans": 4, "expiry": 2, "waits": 2, "messages": 1}
+    weights = {"plain": 350, "multi": 70, "pipelines": 35, "scans": 20, "expiry": 10, "waits": 10, "messages": 5, "flushes": 1}
     kinds = [kind for kind, weight in weights.items() if kind not in without for _ in range(weight)]
     return [*(step(chance.choice(kinds), chance.randrange(CLIENTS)) for _ in range(length)), Contents()]
