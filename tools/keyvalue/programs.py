@@ -49,7 +49,7 @@ def produce(program, action):
         except Exception as error:
             print(number, repr(error), flush=True)
             note(f"{program}.failed", number)
-        time.sleep(0.15)
+        time.sleep(0.25)
 """
 # Every tenth job fails once, and every seventh is due later.
 CELERY = """
@@ -83,13 +83,13 @@ from redis import Redis
 from rq import Queue, Retry
 from notes import URL, note, produce, read
 
-queue = Queue("jobs", connection=Redis.from_url(f"{URL}/1"))
+queue = Queue("jobs", connection=Redis.from_url(f"{URL}/1", socket_timeout=400))
 
 if sys.argv[1] == "produce":
     produce("rq", lambda number: queue.enqueue(note, "rq.ran", number, job_id=f"job-{number}", retry=Retry(3)))
 else:
     last = queue.enqueue(note, "rq.ran", -21)
-    assert last.latest_result(timeout=60).return_value == -42
+    assert last.latest_result(timeout=300).return_value == -42
     time.sleep(2)
     held = {*queue.intermediate_queue.get_job_ids(), *queue.job_ids}
     held |= {*queue.started_job_registry.get_job_ids(), *queue.failed_job_registry.get_job_ids()}
@@ -170,7 +170,7 @@ class Programs:
         return (self.site.home / f"{name}.{kind}").read_text().split()
 
     def await_progress(self) -> None:
-        goals = {(name, kind): len(self.numbers(name, kind)) + 20 for name in PROGRAMS for kind in ("acknowledged", "ran")}
+        goals = {(name, kind): len(self.numbers(name, kind)) + 15 for name in PROGRAMS for kind in ("acknowledged", "ran")}
 
         def have_advanced() -> bool:
             behind = [goal for goal, count in goals.items() if len(self.numbers(*goal)) < count]

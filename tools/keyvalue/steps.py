@@ -164,6 +164,24 @@ class Message:
 
 
 @dataclass(frozen=True)
+class Flush:
+    """A flush, outside MULTI and scripts, where Apus refuses it. No client watches: Apus would count a missing key as changed."""
+
+    client: int
+    words: Command
+
+    def script(self) -> list[tuple[int, Command]]:
+        return [*((client, command("UNWATCH")) for client in range(CLIENTS)), (self.client, self.words)]
+
+    def run(self, clients: Sequence[Client]) -> Exchanges:
+        for client, words in self.script():
+            yield from exchange(clients[client], words)
+
+    def lines(self) -> list[str]:
+        return [line(*each) for each in self.script()]
+
+
+@dataclass(frozen=True)
 class Contents:
     """All keys of the two databases in use, with their types, values and expiries."""
 
@@ -189,7 +207,7 @@ class Contents:
         return ["# then all keys of databases 0 and 1 are read"]
 
 
-Step = Send | Scan | Lapse | Wake | Message | Contents
+Step = Send | Scan | Lapse | Wake | Message | Flush | Contents
 WAKES = (
     (b"l1", "(BLPOP|BRPOP) l1 0", "(LPUSH|RPUSH) l1 {$m}"),
     (b"l1", "BLMOVE l1 moved (LEFT|RIGHT) (LEFT|RIGHT) 0", "RPUSH l1 {$m}"),
@@ -221,9 +239,8 @@ def sequence(seed: int, length: int, without: Sequence[str]) -> list[Step]:
                 head = expand("(SCAN|HSCAN $h|SSCAN $t|ZSCAN $z)", chance)
                 types = " [TYPE (string|list|zset)]" if head == (b"SCAN",) else ""
                 return Scan(client, head, expand("[MATCH $glob] [COUNT (1|3|100)]" + types, chance))
-            # Apus refuses it in MULTI and in scripts.
             case "flushes":
-                return Send(client, (expand("(FLUSHDB|FLUSHALL) [SYNC|ASYNC|x]", chance),))
+                return Flush(client, expand("(FLUSHDB|FLUSHALL) [SYNC|ASYNC|x]", chance))
             case "expiry":
                 return Lapse(client, chance.choice(commands.ANY_KEY))
             case "waits":
