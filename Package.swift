@@ -78,6 +78,7 @@ let libraries: [Target] = [
   library("CLibSSL", pkgConfig: "libssl", package: "libssl-dev"),
   library("CCrypt", pkgConfig: "libxcrypt", package: "libcrypt-dev"),
   library("CZstd", pkgConfig: "libzstd", package: "libzstd-dev"),
+  .systemLibrary(name: "CFloatText", path: "Sources/Base/C/CFloatText"),
   library("CCurl", pkgConfig: "libcurl", package: "libcurl4-openssl-dev"),
   // RocksDB is linked statically: as a shared library it pays for each inner call and thread-local counter, a fifth of a scan.
   .target(
@@ -88,6 +89,10 @@ let libraries: [Target] = [
     ]),
   .target(
     name: "CICU", path: "Sources/Base/C/CICU", linkerSettings: [.linkedLibrary("icui18n"), .linkedLibrary("icuuc")]),
+  // Lua and its two libraries are linked statically, so the package depends on none of them.
+  .target(
+    name: "CLua", path: "Sources/Base/C/CLua",
+    linkerSettings: [":liblua5.1-cjson.a", ":liblua5.1-bitop.a", ":liblua5.1.a"].map { .linkedLibrary($0) }),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
 ]
 
@@ -194,13 +199,21 @@ let modules: [Target] = [
       "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ]),
 
-  // Fronts: the PostgreSQL protocol, and the shell.
+  // Fronts: the PostgreSQL and Redis protocols, and their clients.
   module(
     "Fronts/PostgresWire",
     [
       "Encodings", "Mutants", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionState", "Values", nio,
       nioPosix, logging,
     ]),
+  module(
+    "Fronts/RedisWire",
+    [
+      "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "Node", "Passwords",
+      "Runtime",
+      "Schema", "Security", "Tablet", "Transactions", "Transport", "Values", nio, nioPosix, deque,
+    ]),
+  module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module("Fronts/PostgresClient", ["CLibPQ", "Encodings"]),
   module("Fronts/SQLShell", ["CEditLine", "Encodings", "Mutants", "PostgresClient"]),
 
@@ -209,7 +222,8 @@ let modules: [Target] = [
     "Process/Server",
     [
       "BackupFiles", "Backups", "Catalog", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node", "Passwords",
-      "PlacementRules", "PostgresWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage", "Tablet",
+      "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
+      "Tablet",
       "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
     ], settings: cold),
 
@@ -218,16 +232,18 @@ let modules: [Target] = [
   module(
     "Verification/Simulation",
     [
-      "BackupFiles", "Backups", "Catalog", "Checkers", "Coding", "Executor", "Keys", "Node", "Raft", "Runtime", "SQL",
+      "BackupFiles", "Backups", "Catalog", "Checkers", "Coding", "Executor", "Keys", "Node", "Raft", "RedisWire",
+      "Runtime", "SQL",
       "Schema",
       "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ]),
-  module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", yams], settings: cold),
+  module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
 
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "Functions", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "S3Client",
+      "BackupFiles", "Backups", "Functions", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "RedisClient",
+      "S3Client",
       "SQLShell", "Schema", "Security", "Server", "Simulation", logging, argumentParser,
     ],
     swiftSettings: cold,
@@ -274,18 +290,20 @@ let suites: [Target] = [
   suite(
     "Fronts/PostgresWireTests",
     ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
+  suite("Fronts/RedisWireTests", ["RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(
     "Verification/SimulationTests",
     [
-      "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Runtime", "Schema",
+      "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "RedisWire",
+      "Runtime", "Schema",
       "Simulation", "Tablet", "TestSupport", "Values", logging,
     ]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
   suite(
-    "Product/ClusterTests", ["LiveWorkloads", "Mutants", "PostgresClient", "TestSupport"],
+    "Product/ClusterTests", ["LiveWorkloads", "Mutants", "PostgresClient", "RedisClient", "TestSupport"],
     exclude: [
       "terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts",
       "Monitoring/alerts-test.yml",

@@ -22,7 +22,7 @@ parse_dir() {
 }
 
 # The cluster's own description: the greatest number of a node (nodes), those that it began with (founders), those that have
-# left for good (gone), sql_port, cluster, secure, and the build that it runs (configuration).
+# left for good (gone), sql_port, cluster, secure, whether its nodes have a Redis port (redis), and the build that it runs (configuration).
 configuration=release
 load_cluster() {
   [ -f "$dir/cluster.conf" ] || die "there is no cluster in $dir" "cluster/start makes one"
@@ -50,8 +50,8 @@ make_secrets() {
 join_port_of() { if [ -n "${secure:-}" ]; then rpc_port_of "$1"; else sql_port_of "$1"; fi; }
 
 save_cluster() {
-  printf 'nodes=%s\nfounders=%s\ngone="%s"\nsql_port=%s\ncluster=%s\nsecure=%s\nconfiguration=%s\n' \
-    "$nodes" "${founders:-$nodes}" "${gone:-}" "$sql_port" "$cluster" "${secure:-}" "$configuration" >"$dir/cluster.conf.new"
+  printf 'nodes=%s\nfounders=%s\ngone="%s"\nsql_port=%s\ncluster=%s\nsecure=%s\nredis=%s\nconfiguration=%s\n' \
+    "$nodes" "${founders:-$nodes}" "${gone:-}" "$sql_port" "$cluster" "${secure:-}" "${redis:-}" "$configuration" >"$dir/cluster.conf.new"
   mv "$dir/cluster.conf.new" "$dir/cluster.conf"
 }
 
@@ -114,6 +114,7 @@ loops_per_node() {
 apus_binary() { echo "${APUS_BINARY:-$root/.build/$configuration/apus}"; }
 
 sql_port_of() { echo $((sql_port + $1 - 1)); }
+kv_port_of() { echo $((sql_port + 1000 + $1 - 1)); }
 rpc_port_of() { echo $((sql_port + 2000 + $1 - 1)); }
 http_port_of() { echo $((sql_port + 3000 + $1 - 1)); }
 
@@ -138,6 +139,10 @@ start_node() { # number
   mkdir -p "$home"
   # The program has Swift's runtime in it, which prints the backtrace of a crash only if it finds the toolchain.
   if swift=$(command -v swift); then export SWIFT_ROOT=${SWIFT_ROOT:-$(dirname "$(dirname "$(realpath "$swift")")")}; fi
+  # Not in the node's file: an older program, to which an upgrade may go back, would refuse the setting there.
+  local APUS_KV_PORT=0
+  [ -z "${redis:-}" ] || APUS_KV_PORT=$(kv_port_of "$number")
+  export APUS_KV_PORT
   # A session of its own: the nodes outlive the terminal.
   setsid "$(apus_binary)" start --config "$home/apus.yaml" >>"$home/apus.log" 2>&1 </dev/null &
   pid=$!

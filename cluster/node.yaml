@@ -9,6 +9,8 @@ zone: a
 data_directory: .apus/node1    # one directory for each node, never shared
 sql_host: 127.0.0.1            # for SQL clients; without certificates, only those on loopback get in
 sql_port: 5433
+kv_host: ""                    # for Redis clients, if not sql_host
+kv_port: 0                     # 0: no such port
 rpc_host: 127.0.0.1            # for other nodes
 rpc_port: 7433
 http_host: 127.0.0.1           # for /livez, /readyz, /metrics and /status
@@ -42,4 +44,4 @@ history_window: 900            # seconds for which old row versions stay readabl
 history_hold_max: 86400        # seconds for which an open snapshot, a cursor or a statement keeps them (sys.history_holds)
 copy_mib_per_second: 64        # what the node sends and fetches of data for new replicas
 scrub_interval: 86400          # seconds between two passes over all stores that look for damage, at 4 MiB/s
-connections_max: 10000         # SQL clients at once; fewer where ulimit -n is low, of which the node keeps a third
+connections_max: 10000         # SQL clients at once, and as many of Redis; fewer where ulimit -n is low, of which the node keeps a third

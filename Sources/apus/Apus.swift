@@ -5,10 +5,10 @@ import Server
 struct Apus: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "apus",
-    abstract: "A distributed SQL database that speaks PostgreSQL.",
+    abstract: "A distributed SQL database that speaks PostgreSQL, with keys and values for Redis clients.",
     version: "apus \(ApusVersion.text)",
     subcommands: [
-      StartCommand.self, SetupCommand.self, DemoCommand.self, SQLCommand.self, StatusCommand.self,
+      StartCommand.self, SetupCommand.self, DemoCommand.self, SQLCommand.self, KeyValueCommand.self, StatusCommand.self,
       TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
       TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self, CertCommand.self,

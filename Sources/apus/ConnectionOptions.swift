@@ -1,6 +1,8 @@
 import ArgumentParser
 import Foundation
 import PostgresClient
+import Security
+import Server
 import Synchronization
 
 /// How a command reaches a node and logs in: psql's options, and libpq's environment and files.
@@ -49,5 +51,31 @@ struct ConnectionOptions: ParsableArguments {
     else { return false }
     Self.typedPassword.withLock { $0 = typed }
     return true
+  }
+
+  func requiresTLS() throws -> Bool {
+    let mode = try target().parameters["sslmode"] ?? ProcessInfo.processInfo.environment["PGSSLMODE"] ?? ""
+    return ["require", "verify-ca", "verify-full"].contains(mode)
+  }
+
+  /// For the ports where no libpq logs in.
+  func login() throws -> HTTPClient.Login {
+    let parameters = try target().resolved.parameters
+    func path(_ name: String, or file: String) -> String {
+      parameters[name] ?? "\(NSHomeDirectory())/.postgresql/\(file)"
+    }
+    let root = path("sslrootcert", or: "root.crt")
+    guard let pem = try SecretFile.read(root) else {
+      throw SecurityError(
+        "the node is secure, and there is no \(root)\nhint: set PGSSLROOTCERT to the cluster's ca.crt")
+    }
+    var login = HTTPClient.Login(
+      trust: try Trust(try Certificate.read(pem: pem, from: root)), user: parameters["user"] ?? "")
+    (login.password, login.checksName) = (parameters["password"], parameters["sslmode"] != "verify-ca")
+    let certificate = path("sslcert", or: "postgresql.crt")
+    if FileManager.default.fileExists(atPath: certificate) {
+      login.identity = try TLSIdentity(certificate: certificate, key: path("sslkey", or: "postgresql.key"))
+    }
+    return login
   }
 }

@@ -4,6 +4,7 @@ import Server
 
 /// The nodes of `apus demo`, in a temporary directory.
 struct DemoCluster {
+  static let redisOffset = 1000
   static let rpcOffset = 2000
   static let httpOffset = 3000
   static let firstPorts = 1024...(65535 - httpOffset - zones.count + 1)
@@ -85,6 +86,7 @@ struct DemoCluster {
       node: \(index + 1)
       zone: \(Self.zones[index])
       sql_port: \(sqlPort + index)
+      kv_port: \(sqlPort + Self.redisOffset + index)
       rpc_port: \(sqlPort + Self.rpcOffset + index)
       http_port: \(sqlPort + Self.httpOffset + index)
       loops: \(NodeConfiguration.loops(amongNodes: Self.zones.count))
@@ -122,7 +124,9 @@ struct DemoCluster {
 
   /// Whether all nodes can listen, if the first one has this SQL port.
   static func portsAreFree(from sqlPort: Int) -> Bool {
-    zones.indices.allSatisfy { index in [0, rpcOffset, httpOffset].allSatisfy { isFree(sqlPort + $0 + index) } }
+    zones.indices.allSatisfy { index in
+      [0, redisOffset, rpcOffset, httpOffset].allSatisfy { isFree(sqlPort + $0 + index) }
+    }
   }
 
   private static func isFree(_ port: Int) -> Bool {

@@ -12,7 +12,8 @@ struct DemoCommand: ParsableCommand {
   @Option(
     name: .long,
     help:
-      "The first node's SQL port (default: the first free one from 5433). A node also takes port+2000 and port+3000.")
+      "The first node's SQL port (default: the first free one from 5433). A node also takes port+1000, port+2000 and port+3000."
+  )
   var sqlPort: Int?
 
   func validate() throws {
@@ -37,6 +38,7 @@ struct DemoCommand: ParsableCommand {
     let greeting = """
       Three nodes run in \(cluster.directory). Their data is removed when this shell ends.
         clients   postgresql://apus@127.0.0.1:\(port)/apus   (also ports \(port + 1) and \(port + 2))
+        Redis     redis://127.0.0.1:\(port + DemoCluster.redisOffset)
         web page  http://127.0.0.1:\(port + DemoCluster.httpOffset)/
 
 

@@ -101,35 +101,14 @@ struct NodePages: ParsableArguments {
   }
 
   private func fetch(_ page: String, from address: Address) async throws -> Data {
-    let mode = try connection.target().parameters["sslmode"] ?? ProcessInfo.processInfo.environment["PGSSLMODE"] ?? ""
-    let needsTLS = ["require", "verify-ca", "verify-full"].contains(mode) || http?.hasPrefix("https://") == true
-    var answer = try await HTTPClient.get("/\(page)", from: address, as: needsTLS ? try login() : nil)
-    if answer.status == 426 { answer = try await HTTPClient.get("/\(page)", from: address, as: try login()) }
+    let needsTLS = try connection.requiresTLS() || http?.hasPrefix("https://") == true
+    var answer = try await HTTPClient.get("/\(page)", from: address, as: needsTLS ? try connection.login() : nil)
+    if answer.status == 426 { answer = try await HTTPClient.get("/\(page)", from: address, as: try connection.login()) }
     if answer.status == 401, try connection.askForPassword() {
-      answer = try await HTTPClient.get("/\(page)", from: address, as: try login())
+      answer = try await HTTPClient.get("/\(page)", from: address, as: try connection.login())
     }
     guard [401, 403, 421, 429].contains(answer.status) else { return Data(answer.body) }
     let hint = answer.status == 401 ? "\nhint: set PGUSER, and PGPASSWORD or PGSSLCERT and PGSSLKEY" : ""
     throw SecurityError(String(decoding: answer.body.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self) + hint)
-  }
-
-  private func login() throws -> HTTPClient.Login {
-    let parameters = try connection.target().resolved.parameters
-    func path(_ name: String, or file: String) -> String {
-      parameters[name] ?? "\(NSHomeDirectory())/.postgresql/\(file)"
-    }
-    let root = path("sslrootcert", or: "root.crt")
-    guard let pem = try SecretFile.read(root) else {
-      throw SecurityError(
-        "the node is secure, and there is no \(root)\nhint: set PGSSLROOTCERT to the cluster's ca.crt")
-    }
-    var login = HTTPClient.Login(
-      trust: try Trust(try Certificate.read(pem: pem, from: root)), user: parameters["user"] ?? "")
-    (login.password, login.checksName) = (parameters["password"], parameters["sslmode"] != "verify-ca")
-    let certificate = path("sslcert", or: "postgresql.crt")
-    if FileManager.default.fileExists(atPath: certificate) {
-      login.identity = try TLSIdentity(certificate: certificate, key: path("sslkey", or: "postgresql.key"))
-    }
-    return login
   }
 }

@@ -6,6 +6,7 @@ import Logging
 import NIOCore
 import Node
 import PostgresWire
+import RedisWire
 import Runtime
 import SQL
 import Security
@@ -17,23 +18,25 @@ import Storage
   import Darwin
 #endif
 
-/// A running node: its core, and the doors for SQL clients and operators.
+/// A running node: its core, and the ports for SQL clients, Redis clients and operators.
 package final class ApusNode: Sendable {
   package let core: NodeCore
   let sql: PostgresServer
   let http: HTTPServer
   let runtime: Runtime
 
-  private let httpGuard: HTTPGuard
+  private let keyValues: KeyValueService
+  private let passwords: PasswordChecker?
   private let files: SecurityFiles?
   private let backups: BackupService
 
   private init(
-    core: NodeCore, sql: PostgresServer, http: HTTPServer, httpGuard: HTTPGuard, files: SecurityFiles?,
-    backups: BackupService, runtime: Runtime
+    core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
+    files: SecurityFiles?, backups: BackupService, runtime: Runtime
   ) {
     self.backups = backups
-    self.httpGuard = httpGuard
+    self.keyValues = keyValues
+    self.passwords = passwords
     self.files = files
     self.core = core
     self.sql = sql
@@ -143,6 +146,15 @@ package final class ApusNode: Sendable {
     backups.start()
     limits.backups = backups
     let sessions = SQLSessionFactory(dataPlane: node.gateway, runtime: runtime, limits: limits)
+    let passwords = gatekeeper.map { PasswordChecker(for: $0, runtime: runtime) }
+    var redis = RedisServer.Settings(
+      address: Address(
+        host: configuration.kvHost.isEmpty ? configuration.sqlHost : configuration.kvHost, port: configuration.kvPort))
+    (redis.connectionsMax, redis.release) = (configuration.connectionsMax, ApusVersion.text)
+    (redis.gatekeeper, redis.passwords) = (gatekeeper, passwords)
+    let keyValues = try await listening(for: "Redis clients", setting: "kv_port", on: redis.address) {
+      try await KeyValueService(on: node, sessions: sessions, settings: redis)
+    }
     let factory = GatedSessions(core: node, inner: sessions)
     let sql = try await listening(for: "SQL clients", setting: "sql_port", on: sqlAddress) {
       try await PostgresServer.start(
@@ -153,11 +165,11 @@ package final class ApusNode: Sendable {
     SessionServices.serve(sessions.registry, of: sql, on: node)
     StatementServices.serve(sessions.registry.statements, on: node)
     let status = StatusPages(
-      node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
+      node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
       alarms: NodeAlarms(of: node, security: security), started: runtime.clock.wallMicroseconds())
-    let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, roles: roles, runtime: runtime)
+    let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
       try await HTTPServer.start(
         host: configuration.httpHost, port: configuration.httpPort, loop: runtime.loops[0], gatekeeper: gatekeeper
@@ -166,11 +178,13 @@ package final class ApusNode: Sendable {
     logger.notice(
       "serving",
       metadata: [
-        "sql": "\(sqlAddress)", "rpc": "\(rpc)", "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
+        "sql": "\(sqlAddress)", "kv": configuration.kvPort == 0 ? "none" : "\(redis.address)", "rpc": "\(rpc)",
+        "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
         "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
     return ApusNode(
-      core: node, sql: sql, http: http, httpGuard: httpGuard, files: files, backups: backups, runtime: runtime)
+      core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
+      runtime: runtime)
   }
 
   /// Says which address could not be had, where the system only says that one could not.
@@ -194,9 +208,10 @@ package final class ApusNode: Sendable {
   /// Ends clients' sessions, flushes, closes.
   package func stop() async {
     backups.stop()
+    await keyValues.stop()
     await sql.stop(gracefully: true)
     await http.stop()
-    httpGuard.stop()
+    passwords?.stop()
     files?.stop()
     await core.stop()
     await runtime.shutdown()

@@ -19,6 +19,17 @@ package enum HTTPClient {
       self.trust = trust
       self.user = user
     }
+
+    /// The client's side of TLS.
+    package func session(for service: TLSContext.Service, with host: String) throws(SecurityError) -> TLSSession {
+      TLSSession(try TLSContext(service, isServer: false, identity: identity), serverName: host) {
+        chain throws(SecurityError) in
+        try trust.verify(chain, for: .server)
+        guard !checksName || chain[0].names(host) else {
+          throw SecurityError("the node's certificate is not for \(host)")
+        }
+      }
+    }
   }
 
   private static let bodyBytesMax = 1 << 30
@@ -27,7 +38,6 @@ package enum HTTPClient {
   package static func get(_ path: String, from address: Address, as login: Login?) async throws
     -> (status: Int, body: [UInt8])
   {
-    let context = try login.map { try TLSContext(.http, isServer: false, identity: $0.identity) }
     var headers = HTTPHeaders([("Host", "\(address)"), ("Connection", "close")])
     if let login, let password = login.password {
       headers.add(name: "Authorization", value: "Basic " + Base64.encode(Array("\(login.user):\(password)".utf8)))
@@ -37,14 +47,8 @@ package enum HTTPClient {
       .connect(host: address.host, port: address.port) { channel in
         channel.eventLoop.makeCompletedFuture {
           let pipeline = channel.pipeline.syncOperations
-          if let login, let context {
-            let session = TLSSession(context, serverName: address.host) { chain throws(SecurityError) in
-              try login.trust.verify(chain, for: .server)
-              guard !login.checksName || chain[0].names(address.host) else {
-                throw SecurityError("the node's certificate is not for \(address.host)")
-              }
-            }
-            try pipeline.addHandler(TLSHandler(client: session))
+          if let login {
+            try pipeline.addHandler(TLSHandler(client: try login.session(for: .http, with: address.host)))
           }
           try pipeline.addHTTPClientHandlers()
           let exchange = Exchange(head, answer: channel.eventLoop.makePromise())

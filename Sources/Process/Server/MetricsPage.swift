@@ -3,6 +3,7 @@ import Histograms
 import Keys
 import Node
 import PostgresWire
+import RedisWire
 import SessionState
 import Tablet
 
@@ -11,6 +12,7 @@ import Tablet
 struct MetricsPage {
   var node: NodeCore
   var sql: PostgresServer
+  var keyValues: RedisCounters
   var sessions: SessionRegistry
   var droppedLogLines: Int
   var standstills: (count: Int, nanoseconds: UInt64)
@@ -91,6 +93,12 @@ struct MetricsPage {
       "apus_backup_failing", "Whether the schedule's last attempt has failed.", backups.record.failure == nil ? 0 : 1)
     if let age = backups.ageSeconds {
       page.gauge("apus_backup_age_seconds", "Since the time of the newest backup; with a schedule, of its newest.", age)
+    }
+
+    for name in RedisCounters.Name.allCases {
+      let (metric, help) = KeyValueService.metric(for: name)
+      let value = Double(keyValues[name])
+      if metric.hasSuffix("_total") { page.counter(metric, help, value) } else { page.gauge(metric, help, value) }
     }
 
     let wire = sql.counters

@@ -22,6 +22,10 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var dataDirectory = ".apus/node1"
   package var sqlHost = "127.0.0.1"
   package var sqlPort = 5433
+  /// Empty: `sqlHost`.
+  package var kvHost = ""
+  /// 0 for none.
+  package var kvPort = 0
   package var rpcHost = "127.0.0.1"
   package var rpcPort = 7433
   package var httpHost = "127.0.0.1"
@@ -116,6 +120,8 @@ extension NodeConfiguration {
     text("data_directory", "Where the node keeps its data.") { $0.dataDirectory = $1 },
     text("sql_host", "The address for SQL clients.") { $0.sqlHost = Address.host($1) },
     number("sql_port", "The port for SQL clients.", 1...65535) { $0.sqlPort = $1 },
+    optional("kv_host", "The address for Redis clients, if not sql_host.") { $0.kvHost = Address.host($1) },
+    number("kv_port", "The port for Redis clients; 0 for none.", 0...65535) { $0.kvPort = $1 },
     text("rpc_host", "The address for other nodes.") { $0.rpcHost = Address.host($1) },
     number("rpc_port", "The port for other nodes.", 1...65535) { $0.rpcPort = $1 },
     text("http_host", "The address for /livez, /readyz, /metrics and /status.") { $0.httpHost = Address.host($1) },
@@ -217,7 +223,9 @@ extension NodeConfiguration {
     number("scrub_interval", "Seconds between two passes over all stores that look for damage.", 1...31_536_000) {
       $0.scrubIntervalSeconds = $1
     },
-    number("connections_max", "SQL clients at once.", 1...1_000_000) { $0.connectionsMax = $1 },
+    number("connections_max", "SQL clients at once, and as many Redis clients.", 1...1_000_000) {
+      $0.connectionsMax = $1
+    },
   ]
 
   private static let logLevels = "trace, debug, info, notice, warning, error or critical"

@@ -4,6 +4,7 @@ import Foundation
 import Keys
 import Node
 import PostgresWire
+import RedisWire
 import Schema
 import SessionState
 import Tablet
@@ -12,6 +13,7 @@ import Tablet
 struct StatusPages: Sendable {
   var node: NodeCore
   var sql: PostgresServer
+  var keyValues: RedisCounters
   var sessions: SessionRegistry
   var standstills: Standstills
   var spillSpace: SpillSpace?
@@ -36,7 +38,8 @@ struct StatusPages: Sendable {
       return HTTPResponse(
         status: 200, contentType: "text/plain; version=0.0.4; charset=utf-8",
         body: await MetricsPage(
-          node: node, sql: sql, sessions: sessions, droppedLogLines: log.droppedCount, standstills: standstills.counts,
+          node: node, sql: sql, keyValues: keyValues, sessions: sessions, droppedLogLines: log.droppedCount,
+          standstills: standstills.counts,
           security: security, backups: backups.status,
           started: started
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)

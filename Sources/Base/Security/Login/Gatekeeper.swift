@@ -35,9 +35,13 @@ package struct LoginAttempt: Sendable {
   package let address: String
   let tlsVersion: String?
   let certificate: Certificate?
+  let port: String
 
-  /// - Parameter tls: of a session that `Gatekeeper.accept` has made.
-  package init(user: String, database: String?, address: String, tls: TLSFacts?) {
+  /// - Parameters:
+  ///   - tls: of a session that `Gatekeeper.accept` has made.
+  ///   - port: its name in the audit log, if it is neither that of SQL nor that of HTTP.
+  package init(user: String, database: String?, address: String, tls: TLSFacts?, port: String? = nil) {
+    self.port = port ?? (database == nil ? "http" : "sql")
     self.user = user
     self.database = database
     self.address = address
@@ -46,7 +50,7 @@ package struct LoginAttempt: Sendable {
   }
 }
 
-/// Decides who logs in to a secure node, over SQL and HTTP alike. The audit log gets the cause of a refusal; the client gets one
+/// Decides who logs in to a secure node, on all ports alike. The audit log gets the cause of a refusal; the client gets one
 /// of a few fixed answers.
 package final class Gatekeeper: Sendable {
   package enum Verdict: Sendable {
@@ -188,7 +192,7 @@ package final class Gatekeeper: Sendable {
     fields["user"] = short(attempt.user)
     fields["address"] = "\(attempt.address)"
     fields["tls"] = "\(attempt.tlsVersion ?? "none")"
-    fields["port"] = attempt.database == nil ? "http" : "sql"
+    fields["port"] = "\(attempt.port)"
     fields["database"] = attempt.database.map(short)
     return fields
   }

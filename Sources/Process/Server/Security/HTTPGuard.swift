@@ -2,33 +2,22 @@ import Foundation
 import Passwords
 import Runtime
 import Security
-import Synchronization
 
 /// Decides which HTTP requests get a page.
 final class HTTPGuard: Sendable {
   private let names: Set<String>
   private let gatekeeper: Gatekeeper?
   private let roles: CatalogRoles
-  /// Deriving a key from a password takes milliseconds, which an event loop does not have.
-  private let worker: (any BlockingWorker)?
-  private let loop: any Loop
-  private let waitingCount = Atomic(0)
-  /// Digests of passwords that were right, so that a scrape derives no key.
-  private let proved = Mutex<[ScramVerifier: [UInt8]]>([:])
+  private let passwords: PasswordChecker?
 
-  private static let waitingMax = 64
-
-  init(_ configuration: NodeConfiguration, gatekeeper: Gatekeeper?, roles: CatalogRoles, runtime: Runtime) {
+  init(_ configuration: NodeConfiguration, gatekeeper: Gatekeeper?, passwords: PasswordChecker?, roles: CatalogRoles) {
     let (sql, rpc, http) = configuration.advertisedAddresses(listedAs: roles.node.configuration.advertise)
     let own = ["localhost", ProcessInfo.processInfo.hostName, configuration.httpHost, sql.host, rpc.host, http.host]
     names = Set((own + configuration.httpNames).map { $0.lowercased() })
     self.gatekeeper = gatekeeper
     self.roles = roles
-    worker = gatekeeper.map { _ in runtime.blocking.makeWorker(named: "passwords") }
-    loop = runtime.loops[0]
+    self.passwords = passwords
   }
-
-  func stop() { worker?.shutdown() }
 
   func respond(to request: HTTPRequest, page: (HTTPRequest) async -> HTTPResponse) async -> HTTPResponse {
     guard ["/livez", "/healthz", "/readyz"].contains(request.path) else {
@@ -56,11 +45,13 @@ final class HTTPGuard: Sendable {
     case .admit: break
     case .refuse: return Self.unauthorized
     case .ask(let verifier):
-      guard let password = login?.password else { return Self.unauthorized }
-      guard gatekeeper.mayGuess(attempt), let isRight = await matches(password, verifier) else {
+      guard let password = login?.password, let passwords else { return Self.unauthorized }
+      switch await passwords.check(password, of: attempt, against: verifier) {
+      case nil: break
+      case .tooManyFailures:
         return HTTPResponse(status: 429, body: "too many logins have failed; try again in a minute\n")
+      case .some: return Self.unauthorized
       }
-      guard gatekeeper.conclude(attempt, proved: isRight ? verifier : nil) == nil else { return Self.unauthorized }
     }
     return roles.mayMonitor(user) ? nil : HTTPResponse(status: 403, body: "this page needs the role pg_monitor\n")
   }
@@ -80,23 +71,5 @@ final class HTTPGuard: Sendable {
       let password = String(validating: bytes[(colon + 1)...], as: UTF8.self)
     else { return nil }
     return (user, password)
-  }
-
-  /// Nil where too many requests wait.
-  private func matches(_ password: String, _ verifier: ScramVerifier) async -> Bool? {
-    let digest = Digest.hmac(key: verifier.salt, password.utf8)
-    if let known = proved.withLock({ $0[verifier] }), Digest.areEqual(known, digest) { return true }
-    defer { waitingCount.subtract(1, ordering: .relaxed) }
-    guard waitingCount.add(1, ordering: .relaxed).oldValue < Self.waitingMax, let worker else { return nil }
-    let isRight = await withCheckedContinuation { done in
-      worker.submit(on: loop, { verifier.matches(password) }, completion: { done.resume(returning: try? $0.get()) })
-    }
-    if isRight == true {
-      proved.withLock { proved in
-        if proved.count >= 1000 { proved = [:] }
-        proved[verifier] = digest
-      }
-    }
-    return isRight
   }
 }

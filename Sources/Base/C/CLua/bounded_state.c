@@ -1,0 +1,130 @@
+#include <lua5.1/lualib.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "CLua.h"
+#include "bounds.h"
+
+int luaopen_bit(lua_State *state);
+int luaopen_cjson(lua_State *state);
+
+enum { steps_per_hook = 100 };
+
+typedef struct {
+  size_t bytes;
+  size_t bytes_max;
+  long steps_left;
+  long last_second;
+  bool is_enforced;
+  void *context;
+} bounds;
+
+static bounds *bounds_of(lua_State *state) {
+  void *found = NULL;
+  lua_getallocf(state, &found);
+  return found;
+}
+
+// NOLINTNEXTLINE(bugprone-easily-swappable-parameters): Lua defines the signature.
+static void *allocate(void *owner, void *block, size_t old_size, size_t new_size) {
+  bounds *own = owner;
+  if (new_size == 0) {
+    free(block);
+    own->bytes -= old_size;
+    return NULL;
+  }
+  if (own->is_enforced && new_size > old_size &&
+      (new_size > own->bytes_max || own->bytes - old_size + new_size > own->bytes_max)) {
+    return NULL;
+  }
+  void *moved = realloc(block, new_size);
+  if (moved != NULL) own->bytes += new_size - old_size;
+  return moved;
+}
+
+static long seconds_now(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+  return now.tv_sec;
+}
+
+static void count_steps(lua_State *state, lua_Debug *place) {
+  (void)place;
+  apus_lua_spend(state, steps_per_hook);
+}
+
+void apus_lua_spend(lua_State *state, long steps) {
+  bounds *own = bounds_of(state);
+  // One instruction may copy many megabytes.
+  own->steps_left = seconds_now() > own->last_second ? 0 : own->steps_left - steps;
+  if (own->steps_left > 0) return;
+  // From here on every instruction fails, so a script that catches the error cannot go on.
+  lua_sethook(state, count_steps, LUA_MASKCOUNT, 1);
+  lua_pushliteral(state, "out of steps");
+  lua_error(state);
+}
+
+static int spend(lua_State *state) {
+  double steps = lua_tonumber(state, 1);
+  if (steps > 0) apus_lua_spend(state, steps < 1e12 ? (long)steps : (long)1e12);
+  return 0;
+}
+
+static void open_library(lua_State *state, const char *name, lua_CFunction open) {
+  lua_pushcfunction(state, open);
+  lua_pushstring(state, name);
+  lua_call(state, 1, 1);
+  if (*name != 0) lua_setglobal(state, name);
+  lua_settop(state, 0);
+}
+
+lua_State *apus_lua_open(apus_lua_limits limits, void *context) {
+  bounds *own = malloc(sizeof(bounds));
+  if (own == NULL) return NULL;
+  *own = (bounds){.bytes_max = limits.bytes, .steps_left = limits.steps, .context = context};
+  own->last_second = seconds_now() + limits.seconds;
+  lua_State *state = lua_newstate(allocate, own);
+  if (state == NULL) {
+    free(own);
+    return NULL;
+  }
+  open_library(state, "", luaopen_base);
+  open_library(state, LUA_TABLIBNAME, luaopen_table);
+  open_library(state, LUA_STRLIBNAME, luaopen_string);
+  open_library(state, LUA_MATHLIBNAME, luaopen_math);
+  open_library(state, LUA_DBLIBNAME, luaopen_debug);
+  open_library(state, "bit", luaopen_bit);
+  open_library(state, "cjson", luaopen_cjson);
+  lua_getglobal(state, LUA_STRLIBNAME);
+  apus_lua_open_patterns(state);
+  lua_getglobal(state, LUA_DBLIBNAME);
+  lua_pushcfunction(state, spend);
+  lua_setfield(state, -2, "spend");
+  lua_settop(state, 0);
+  lua_sethook(state, count_steps, LUA_MASKCOUNT, steps_per_hook);
+  return state;
+}
+
+void apus_lua_close(lua_State *state) {
+  bounds *own = bounds_of(state);
+  own->is_enforced = false;
+  lua_close(state);
+  free(own);
+}
+
+void *apus_lua_context(lua_State *state) { return bounds_of(state)->context; }
+
+void apus_lua_enforce(lua_State *state, bool is_enforced) { bounds_of(state)->is_enforced = is_enforced; }
+
+bool apus_lua_is_out_of_steps(lua_State *state) { return bounds_of(state)->steps_left <= 0; }
+
+int apus_lua_call_or_raise(lua_State *state) {
+  lua_pushvalue(state, lua_upvalueindex(1));
+  lua_insert(state, 1);
+  lua_call(state, lua_gettop(state) - 1, 1);
+  if (!lua_istable(state, 1)) return 1;
+  lua_getfield(state, 1, "err");
+  bool is_error = lua_isstring(state, 2);
+  lua_settop(state, 1);
+  return is_error ? lua_error(state) : 1;
+}

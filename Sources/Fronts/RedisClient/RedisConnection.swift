@@ -1,0 +1,121 @@
+import Glibc
+import NIOCore
+import Security
+
+/// One connection to a Redis port. Every call blocks, and one thread uses it at a time.
+package final class RedisConnection {
+  package struct Failure: Error, CustomStringConvertible {
+    package let description: String
+  }
+
+  private let descriptor: Int32
+  private let tls: TLSSession?
+  private var input = ByteBuffer()
+
+  /// - Parameters:
+  ///   - tls: a client's session that has not begun.
+  ///   - timeoutSeconds: for connecting, and for each wait for the server.
+  package init(host: String = "127.0.0.1", port: Int, tls: TLSSession? = nil, timeoutSeconds: Int = 120) throws {
+    (descriptor, self.tls) = (try Self.connect(to: host, port: port, timeoutSeconds: timeoutSeconds), tls)
+    while let tls, !tls.isEstablished {
+      try write(tls.takeOutput())
+      try fill()
+    }
+  }
+
+  deinit { close(descriptor) }
+
+  private static func connect(to host: String, port: Int, timeoutSeconds: Int) throws -> Int32 {
+    var (hints, found): (addrinfo, UnsafeMutablePointer<addrinfo>?) = (addrinfo(), nil)
+    hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
+    guard getaddrinfo(host, "\(port)", &hints, &found) == 0, let first = found else {
+      throw Failure(description: "the host \(host) is not known")
+    }
+    defer { freeaddrinfo(first) }
+    var problem = ""
+    for address in sequence(first: first, next: { $0.pointee.ai_next }).map(\.pointee) {
+      let descriptor = socket(address.ai_family, address.ai_socktype | Int32(SOCK_CLOEXEC.rawValue), 0)
+      var (limit, on) = (timeval(tv_sec: timeoutSeconds, tv_usec: 0), Int32(1))
+      for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
+        setsockopt(descriptor, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
+      }
+      setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, &on, 4)
+      if Glibc.connect(descriptor, address.ai_addr, address.ai_addrlen) == 0 { return descriptor }
+      problem = String(cString: strerror(errno))
+      close(descriptor)
+    }
+    throw Failure(description: "cannot connect to \(host):\(port): \(problem)")
+  }
+
+  // MARK: Commands
+
+  @discardableResult
+  package func call(_ words: String...) throws -> RedisValue { try pipeline([words])[0] }
+
+  /// Sends all commands before it reads a reply.
+  @discardableResult
+  package func pipeline(_ commands: [[String]]) throws -> [RedisValue] {
+    try send(commands.map { $0.map { Array($0.utf8) } })
+    return try commands.map { _ in try receive() }
+  }
+
+  package func send(_ commands: [[[UInt8]]]) throws {
+    var bytes = ByteBuffer()
+    for command in commands {
+      bytes.writeString("*\(command.count)\r\n")
+      for argument in command {
+        bytes.writeString("$\(argument.count)\r\n")
+        bytes.writeBytes(argument)
+        bytes.writeString("\r\n")
+      }
+    }
+    tls?.encrypt(bytes)
+    try write(tls == nil ? bytes : tls?.takeOutput())
+  }
+
+  package func receive() throws -> RedisValue {
+    while !input.readableBytesView.contains(10) { try fill() }
+    let length = input.readableBytesView.prefix { $0 != 10 }.count
+    let line = input.readString(length: length + 1).map { String($0.dropLast()) } ?? ""
+    let rest = String(line.dropFirst())
+    switch (line.first, Int(rest)) {
+    case ("+", _): return .status(rest)
+    case ("-", _): return .error(rest)
+    case (":", let number?): return .integer(number)
+    case ("$", -1), ("*", -1): return .null
+    case ("*", let count?) where count >= 0: return .array(try (0..<count).map { _ in try receive() })
+    case ("$", let count?) where (0..<1 << 30).contains(count):
+      while input.readableBytes < count + 2 { try fill() }
+      return .bulk(Array((input.readBytes(length: count + 2) ?? []).dropLast(2)))
+    default: throw Failure(description: "what answers does not speak the Redis protocol")
+    }
+  }
+
+  // MARK: Bytes
+
+  private func write(_ bytes: ByteBuffer?) throws {
+    var rest = bytes ?? ByteBuffer()
+    while rest.readableBytes > 0 {
+      let count = rest.withUnsafeReadableBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
+      if count < 0, errno == EINTR { continue }
+      guard count > 0 else { throw Self.lost }
+      rest.moveReaderIndex(forwardBy: count)
+    }
+  }
+
+  private func fill() throws {
+    var (bytes, count) = (ByteBuffer(), 0)
+    bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: 16 << 10) { room in
+      repeat { count = recv(descriptor, room.baseAddress, room.count, 0) } while count < 0 && errno == EINTR
+      return max(0, count)
+    }
+    guard count > 0 else { throw count == 0 ? Failure(description: "the server has closed the connection") : Self.lost }
+    input.discardReadBytes()
+    input.writeImmutableBuffer(try tls?.decrypt(bytes) ?? bytes)
+    try write(tls?.takeOutput())
+  }
+
+  private static var lost: Failure {
+    Failure(description: errno == EAGAIN ? "the server does not answer in time" : String(cString: strerror(errno)))
+  }
+}

@@ -1,0 +1,100 @@
+import Runtime
+import Schema
+import Synchronization
+
+/// The clients of one node that wait for keys, in the order of their arrival.
+///
+/// A waiting client holds no lock, and only runs its command again. The node that has filled a key tells all nodes. That message may be
+/// lost, so a client also tries again each second.
+final class BlockedClients: Sendable {
+  private struct Untold {
+    var keys: [ReadyKey] = []
+    var known: Set<ReadyKey> = []
+    var isTelling = false
+  }
+
+  private let peers: Peers
+  private let counters: RedisCounters
+  private let queues = Mutex<[ReadyKey: [Waiter]]>([:])
+  private let untold = Mutex(Untold())
+
+  private static var pollNanoseconds: UInt64 { 1_000_000_000 }
+
+  init(_ peers: Peers, _ counters: RedisCounters) { (self.peers, self.counters) = (peers, counters) }
+
+  // MARK: Waiting
+
+  /// Runs a blocking command until it has a reply, or its time is over.
+  /// - Returns: nil where the client has left.
+  func run(_ call: Call, as role: RoleID, for socket: ClientSocket, _ dispatcher: Dispatcher, _ services: RedisServices)
+    async -> Reply?
+  {
+    let (waiter, clock) = (Waiter(), services.runtime.clock)
+    let keys = Set(call.keys.map { ReadyKey(database: call.database, kind: call.command.awaited ?? .none, key: $0) })
+    // It is in the queues before its first attempt, so no change can fall between the two.
+    queues.withLock { for key in keys { $0[key, default: []].append(waiter) } }
+    let began = clock.monotonicNanoseconds()
+    var outcome = await dispatcher.run([Request([call])], as: role)
+    var reply: Reply? = outcome.replies[0]
+    if case .aggregate(.blocked, let items)? = reply, case .integer(let timeout) = items[0] {
+      let arguments = items.compactMap { item -> Bytes? in if case .bulk(let bytes) = item { bytes } else { nil } }
+      let again = Request([Call(call.command, arguments, in: call.database)], mode: .woken)
+      let end = timeout == 0 || timeout > 1 << 42 ? .max : began + UInt64(timeout) * 1_000_000
+      counters.add(.blockedClients)
+      socket.flush()
+      socket.inputEnded = waiter.wake
+      while reply?.isBlocked == true {
+        let left = end - min(end, clock.monotonicNanoseconds())
+        if !socket.isInputOver { await waiter.sleep(nanoseconds: min(left, Self.pollNanoseconds), on: socket.loop) }
+        if socket.isInputOver || clock.monotonicNanoseconds() >= end {
+          reply = socket.isInputOver ? nil : .nullArray
+          break
+        }
+        waiter.beginAttempt()
+        outcome = await dispatcher.run([again], as: role)
+        reply = outcome.replies[0]
+      }
+      socket.inputEnded = nil
+      counters.add(.blockedClients, -1)
+    }
+    // It leaves the queues before it serves others. So it only waits for clients that leave later, and there is no cycle.
+    queues.withLock { queues in
+      for key in keys {
+        queues[key]?.removeAll { $0 === waiter }
+        if queues[key]?.isEmpty == true { queues[key] = nil }
+      }
+    }
+    await services.announce(outcome)
+    waiter.finish()
+    return reply
+  }
+
+  // MARK: Waking
+
+  /// Tells the other nodes in the background, and serves the clients of this one.
+  func announce(_ keys: [ReadyKey]) async {
+    let starts = untold.withLock { untold in
+      for key in keys where untold.keys.count < 10_000 && untold.known.insert(key).inserted { untold.keys.append(key) }
+      return !exchange(&untold.isTelling, with: true)
+    }
+    if starts { peers.loop.spawn { await self.tellPeers() } }
+    await serve(keys)
+  }
+
+  private func tellPeers() async {
+    while true {
+      let keys = untold.withLock { exchange(&$0, with: Untold(isTelling: !$0.keys.isEmpty)).keys }
+      if keys.isEmpty { return }
+      _ = try? await peers.ask(.ready(keys))
+    }
+  }
+
+  /// Gives each key's clients their turn, until one finds nothing. All readers of a stream find the same.
+  func serve(_ keys: [ReadyKey]) async {
+    for key in keys {
+      for waiter in queues.withLock({ $0[key] ?? [] }) {
+        if key.kind == .stream { waiter.wake() } else if await !waiter.offerTurn() { break }
+      }
+    }
+  }
+}

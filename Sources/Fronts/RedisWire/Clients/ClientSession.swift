@@ -1,0 +1,181 @@
+import Schema
+
+/// One client, from its first command to its last. It runs in one task on the socket's loop.
+final class ClientSession: @unchecked Sendable {
+  // `@unchecked`: confined to that loop.
+
+  private let socket: ClientSocket
+  private let server: ServerState
+  private let dispatcher: Dispatcher
+  private let identity: ClientIdentity
+  private let subscriber: Subscriber
+  private var pipeline = Pipeline()
+  private var multi = Multi()
+  private var isLeaving = false
+
+  private var services: RedisServices { server.services }
+
+  init(_ socket: ClientSocket, _ identity: ClientIdentity, _ server: ServerState, _ dispatcher: Dispatcher) {
+    (self.socket, self.identity, self.server, self.dispatcher) = (socket, identity, server, dispatcher)
+    subscriber = Subscriber(socket, server.services)
+  }
+
+  func run() async {
+    do throws(RequestDecoder.Failure) {
+      while !isLeaving, !socket.isAborted {
+        if let arguments = try socket.nextCommand() {
+          await take(arguments)
+          try requireMemory()
+          if pipeline.isFull || socket.isOutputLarge { await drain() }
+          continue
+        }
+        await drain()
+        socket.flush()
+        try requireMemory()
+        guard await socket.awaitInput() else { break }
+      }
+    } catch {
+      services.counters.add(.protocolViolations)
+      await drain()
+      if case .malformed(let reason) = error { socket.write(CommandError("Protocol error: \(reason)").reply) }
+    }
+    subscriber.leaveAll()
+    socket.close()
+  }
+
+  private func requireMemory() throws(RequestDecoder.Failure) {
+    socket.keptBytes = multi.byteCount + subscriber.byteCount + pipeline.byteCount
+    if socket.hasMemory { return }
+    throw .malformed("the node has no memory for what this client has sent")
+  }
+
+  /// Runs the requests that have gathered, and writes their replies.
+  private func drain() async {
+    repeat {
+      if !pipeline.isEmpty {
+        for reply in await pipeline.next(by: dispatcher, as: identity.role, services) { socket.write(reply) }
+      }
+      if socket.isOutputLarge { await socket.awaitRoom() }
+    } while !pipeline.isEmpty && !socket.isAborted
+  }
+
+  private func send(_ reply: Reply) { if pipeline.isEmpty { socket.write(reply) } else { pipeline.add(reply) } }
+
+  // MARK: One command
+
+  private func take(_ arguments: [Bytes]) async {
+    services.counters.add(.commands)
+    let call: Call
+    do {
+      call = Call(try CommandTable.command(for: arguments), arguments, in: identity.database)
+      var own: SessionCommand?
+      if case .session(let command) = call.command.action { own = command }
+      if !identity.isServed, own?.runsBeforeLogin != true { try await identity.requireLogin() }
+      if subscriber.isSubscribed, !socket.isRESP3, own?.runsWhileSubscribed != true {
+        throw CommandError(
+          "Can't execute '\(call.command.name)': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
+            + "in this context")
+      }
+      if multi.isOpen, own?.runsInMulti != true {
+        try multi.queue(call)
+        return send(.status("QUEUED"))
+      }
+    } catch {
+      multi.noteFailure()
+      return send(services.reply(for: error))
+    }
+    do { try await run(call) } catch { send(services.reply(for: error)) }
+  }
+
+  private func run(_ call: Call) async throws {
+    guard case .session(let command) = call.command.action else {
+      guard call.command.awaited != nil else { return pipeline.add(Request([call])) }
+      await drain()
+      guard socket.isOpen,
+        let reply = await services.blocked.run(call, as: identity.role, for: socket, dispatcher, services)
+      else { return isLeaving = true }
+      return send(reply)
+    }
+    switch command {
+    case .multi:
+      try multi.open()
+      send(.ok)
+    case .exec: await execute(try multi.take(database: identity.database))
+    default:
+      await drain()
+      if let reply = try await reply(to: command, call.arguments) { send(reply) }
+    }
+  }
+
+  private func execute(_ plan: Multi.Plan) async {
+    if let request = plan.request, plan.isRequestAlone { return pipeline.add(request) }
+    await drain()
+    var found: ArraySlice<Reply> = []
+    if let request = plan.request {
+      let reply = await reply(to: request)
+      guard case .aggregate(.array, let all) = reply else { return send(reply) }
+      found = all[...]
+    }
+    var replies: [Reply] = []
+    for part in plan.parts {
+      guard case .afterwards(let command, let arguments) = part else {
+        replies.append(found.removeFirst())
+        continue
+      }
+      do { replies.append(try await reply(to: command, arguments) ?? .ok) } catch {
+        replies.append(services.reply(for: error))
+      }
+    }
+    send(.array(replies))
+  }
+
+  private func reply(to request: Request) async -> Reply {
+    let outcome = await dispatcher.run([request], as: identity.role)
+    await services.announce(outcome)
+    return outcome.replies[0]
+  }
+
+  /// - Returns: nil where the command has written its replies itself.
+  private func reply(to command: SessionCommand, _ arguments: [Bytes]) async throws -> Reply? {
+    if let privileges = command.privileges(for: arguments) {
+      try services.databases.require(privileges, onDatabase: identity.database, of: identity.role)
+    }
+    var args = Arguments(arguments)
+    switch command {
+    case .auth: try await identity.authenticate(&args)
+    case .hello: return try await identity.hello(&args)
+    case .client: return try identity.client(&args)
+    case .select: identity.database = try args.database()
+    case .quit: isLeaving = true
+    case .reset:
+      subscriber.leaveAll()
+      identity.reset()
+      multi = Multi()
+      return .status("RESET")
+    case .watch: return try await watch(arguments.dropFirst())
+    case .discard where !multi.isOpen: throw CommandError("DISCARD without MULTI")
+    case .discard, .unwatch: multi = Multi()
+    case .subscribe, .psubscribe:
+      try subscriber.subscribe(to: arguments.dropFirst(), arePatterns: command == .psubscribe)
+      return nil
+    case .unsubscribe, .punsubscribe:
+      try subscriber.unsubscribe(from: arguments.dropFirst(), arePatterns: command == .punsubscribe)
+      return nil
+    case .ping where subscriber.isSubscribed && !socket.isRESP3 && arguments.count <= 2:
+      return .array([.text("pong"), .bulk(args.rest().first ?? [])])
+    default: return try await ServerCommands(server: server, client: identity).reply(to: command, &args)
+    }
+    return .ok
+  }
+
+  private func watch(_ given: ArraySlice<Bytes>) async throws -> Reply {
+    let keys = try multi.unwatched(among: given, in: identity.database)
+    if keys.isEmpty { return .ok }
+    let reply = await reply(to: Request([Call(internal: InternalCommands.watch, keys, in: identity.database)]))
+    guard case .aggregate(.array, let versions) = reply else { return reply }
+    for case (let key, .integer(let version)) in zip(keys, versions) {
+      multi.watch(key, in: identity.database, at: version)
+    }
+    return .ok
+  }
+}

@@ -1,0 +1,131 @@
+import Glibc
+import Keys
+import Schema
+import Values
+
+/// Commands about the server, its scripts and its channels.
+struct ServerCommands {
+  let server: ServerState
+  let client: ClientIdentity
+
+  /// The release whose behaviour Apus has. Clients choose their commands by it.
+  static var redisVersion: String { "7.0.15" }
+
+  private var services: RedisServices { server.services }
+
+  func reply(to command: SessionCommand, _ args: inout Arguments) async throws -> Reply {
+    if let reply = try command.plainReply(to: args.all, services) { return reply }
+    switch command {
+    case .publish:
+      return .integer(try await services.channels.publish(Publication(channel: args.all[1], payload: args.all[2])))
+    case .pubsub: return try await subscriptions(&args)
+    case .flushdb: return try await flush(client.database..<client.database + 1, &args)
+    case .flushall: return try await flush(0..<RedisLimits.databaseCount, &args)
+    case .script: return try await script(&args)
+    case .function:
+      // No function can be loaded, so there is none to list or remove.
+      if args.take("list") { return .array([]) }
+      guard args.take("flush") else { throw CommandError.unsupported("FUNCTION \(try args.next().quoted)") }
+      return .ok
+    case .info: return .text(info(Set(args.rest().map(\.keyword))))
+    case .config: return try server.parameters.reply(to: &args, mayChange: client.role == .superuser)
+    case .command: return try CommandDescriptions.reply(to: &args)
+    case .role: return .array([.text("master"), .integer(0), .array([])])
+    case .wait:
+      // A write is answered only when a majority has it.
+      _ = try args.integer()
+      _ = try Blocking(milliseconds: try args.integer(), now: 0)
+      return .integer(services.plane.catalog.fewestVoters / 2)
+    default: throw CommandError.unsupported("\(command.rawValue) here")
+    }
+  }
+
+  private static func readFlushMode(_ args: inout Arguments) throws {
+    if !args.isAtEnd { _ = try args.either("sync", or: "async") }
+    try args.requireEnd()
+  }
+
+  private func flush(_ databases: Range<Int>, _ args: inout Arguments) async throws -> Reply {
+    try Self.readFlushMode(&args)
+    for _ in 0..<3 {
+      do {
+        try await services.databases.empty(databases, for: client.role)
+        return .ok
+      } catch let error as SQLError where error.isTransient {}
+    }
+    throw CommandError("other clients keep changing the table; nothing was changed", code: "TRYAGAIN")
+  }
+
+  private func subscriptions(_ args: inout Arguments) async throws -> Reply {
+    let (word, census) = (try args.next(), try await services.channels.census())
+    switch (word.keyword, args.remainingCount) {
+    case ("numpat", 0): return .integer(census.patterns.count)
+    case ("numsub", _): return .array(args.rest().flatMap { [.bulk($0), .integer(census.channels[$0] ?? 0)] })
+    case ("channels", 0...1):
+      let pattern = try args.rest().first.map(Glob.init)
+      return .bulks(census.channels.keys.filter { pattern?.matches($0) ?? true }.sorted(by: KeyRange.isLess))
+    default: throw CommandError.subcommand(word, of: "pubsub")
+    }
+  }
+
+  private func script(_ args: inout Arguments) async throws -> Reply {
+    let word = try args.next()
+    switch (word.keyword, args.remainingCount) {
+    case ("load", 1):
+      let script = try Script(try args.next())
+      try await script.requireValid(services)
+      services.scripts.add(script)
+      return .text(script.digest)
+    case ("exists", 1...):
+      var flags: [Reply] = []
+      for digest in args.rest() { flags.append(.flag(try await services.scripts.source(of: digest.keyword) != nil)) }
+      return .array(flags)
+    case ("flush", _):
+      guard (try? Self.readFlushMode(&args)) != nil else {
+        throw CommandError("SCRIPT FLUSH only support SYNC|ASYNC option")
+      }
+      try await services.scripts.forgetAll()
+      return .ok
+    case ("kill", _): throw CommandError.unsupported("SCRIPT KILL")
+    case ("load", _), ("exists", _): throw CommandError.arity("script|\(word.keyword)")
+    default: throw CommandError.subcommand(word, of: "script")
+    }
+  }
+
+  /// The figures are those of this node.
+  private func info(_ wanted: Set<String>) -> String {
+    let counters = services.counters
+    let uptime = (services.runtime.clock.monotonicNanoseconds() - server.started) / 1_000_000_000
+    let sections: [(name: String, lines: [String])] = [
+      (
+        "Server",
+        [
+          "redis_version:\(Self.redisVersion)", "apus_version:\(server.settings.release)", "redis_mode:standalone",
+          "arch_bits:64", "process_id:\(getpid())", "tcp_port:\(server.settings.address.port)",
+          "uptime_in_seconds:\(uptime)",
+        ]
+      ),
+      (
+        "Clients",
+        [
+          "connected_clients:\(counters[.connections])", "maxclients:\(server.settings.connectionsMax)",
+          "blocked_clients:\(counters[.blockedClients])",
+        ]
+      ),
+      ("Memory", ["maxmemory:0", "maxmemory_policy:noeviction"]),
+      ("Persistence", ["loading:0"]),
+      (
+        "Stats",
+        [
+          "total_connections_received:\(counters[.acceptedConnections])",
+          "total_commands_processed:\(counters[.commands])", "rejected_connections:\(counters[.refusedConnections])",
+        ]
+      ),
+      ("Replication", ["role:master", "connected_slaves:0"]),
+      ("Cluster", ["cluster_enabled:0"]),
+    ]
+    let isAll = wanted.isEmpty || !wanted.isDisjoint(with: ["all", "default", "everything"])
+    return sections.filter { isAll || wanted.contains($0.name.lowercased()) }
+      .map { "# \($0.name)\r\n" + $0.lines.joined(separator: "\r\n") + "\r\n" }.joined(separator: "\r\n")
+  }
+}

@@ -1,0 +1,58 @@
+import Schema
+
+/// The commands that use no key.
+enum SessionCommand: String, CaseIterable, Sendable {
+  case auth, hello, quit, reset, select, client
+  case multi, exec, discard, watch, unwatch
+  case subscribe, psubscribe, unsubscribe, punsubscribe, publish, pubsub
+  case ping, echo, time, info, config, command, wait, role, script, function, flushdb, flushall
+
+  static let commands = allCases.map { Command($0.rawValue, $0.arity, .reads, .none, action: .session($0)) }
+
+  private var arity: Int {
+    switch self {
+    case .reset, .multi, .exec, .discard, .unwatch, .time, .role: 1
+    case .select, .echo: 2
+    case .publish, .wait: 3
+    case .hello, .quit, .unsubscribe, .punsubscribe, .ping, .info, .command, .flushdb, .flushall: -1
+    case .auth, .client, .watch, .subscribe, .psubscribe, .pubsub, .config, .script, .function: -2
+    }
+  }
+
+  /// On the client's database.
+  func privileges(for arguments: [Bytes]) -> Privileges? {
+    switch self {
+    case .publish: Databases.writePrivileges
+    case .script where arguments[1].isKeyword("flush"): Databases.writePrivileges
+    case .subscribe, .psubscribe, .pubsub, .script: .select
+    default: nil
+    }
+  }
+
+  var runsBeforeLogin: Bool { [.auth, .hello, .quit, .reset].contains(self) }
+
+  /// In RESP2, where a reply cannot be told from a message.
+  var runsWhileSubscribed: Bool { changesSubscriptions || [.ping, .quit, .reset].contains(self) }
+
+  /// Within a `MULTI` all others are queued.
+  var runsInMulti: Bool { [.multi, .exec, .discard, .watch, .quit, .reset].contains(self) }
+
+  /// The others could not be part of the transaction.
+  var mayBeQueued: Bool { !changesSubscriptions && ![.auth, .hello, .flushdb, .flushall].contains(self) }
+
+  private var changesSubscriptions: Bool { [.subscribe, .psubscribe, .unsubscribe, .punsubscribe].contains(self) }
+
+  /// The reply of a command that needs nothing of a client.
+  func plainReply(to arguments: [Bytes], _ services: RedisServices) throws -> Reply? {
+    switch self {
+    case .ping:
+      guard arguments.count <= 2 else { throw CommandError.arity("ping") }
+      return arguments.count == 2 ? .bulk(arguments[1]) : .status("PONG")
+    case .echo: return .bulk(arguments[1])
+    case .time:
+      let now = services.circumstances.clock.now().microseconds
+      return .bulks([Bytes(decimal: now / 1_000_000), Bytes(decimal: now % 1_000_000)])
+    default: return nil
+    }
+  }
+}

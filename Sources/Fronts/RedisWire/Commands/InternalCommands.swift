@@ -1,0 +1,64 @@
+import Keys
+
+/// Commands that the node sends itself, for `WATCH` and for the sweeper. No client can name them.
+enum InternalCommands {
+  /// `key…`: the version of each key.
+  static let watch = Command.write("*watch", -2, keys: .all, versions)
+  /// `key version`: whether the key still has that version.
+  static let unchanged = Command.read("*unchanged", 3, hasVersion)
+  /// `key`: deletes its head if that has expired. Both commands of the sweeper reply how many rows went.
+  static let expire = Command.write("*expire", 2, deleteExpired)
+  /// `key generation member`: deletes some rows of a dead generation, from a member on. It replies where to go on, if anywhere.
+  static let purge = Command.write("*purge", 4, deleteDead)
+
+  static func command(named name: Bytes) -> Command? {
+    [watch, unchanged, expire, purge].first { $0.name.utf8.elementsEqual(name) }
+  }
+
+  /// How long a key that does not exist can be watched, at least.
+  private static var watchMilliseconds: Int { 3_600_000 }
+  static var purgedRowsMax: Int { 400 }
+
+  /// A key that does not exist gets a row with a version. Creating and deleting the key then leaves none.
+  private static func versions(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    var versions: [Reply] = []
+    for key in args.rest() {
+      var head = try space.head(key)
+      if !head.exists, (head.expiry ?? 0) < space.now + watchMilliseconds {
+        if head.version == 0 { head.version = space.random() }
+        head.expiry = space.now + 2 * watchMilliseconds
+        space.buffer.set(head.row, at: head.documentKey, in: head.table)
+      }
+      versions.append(.integer(head.version))
+    }
+    return .array(versions)
+  }
+
+  private static func hasVersion(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    .flag(try space.head(try args.next()).version == args.integer())
+  }
+
+  private static func deleteExpired(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let head = try space.head(try args.next())
+    if head.isExpired { space.remove(head) }
+    return .array([.flag(head.isExpired)])
+  }
+
+  private static func deleteDead(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    var head = try space.head(try args.next())
+    let generation = try args.integer()
+    guard generation != head.generation, generation != 0 else { return .array([.integer(0)]) }
+    // A script's clock stands still, so it could take the head for alive.
+    if head.isExpired { space.remove(head) }
+    head.generation = generation
+    var range = try head.table.range(of: head.key, generation: generation)
+    range.lower = try head.table.documentKey(of: head.key, generation: generation, member: try args.next())
+    let query = PageQuery(table: head.table, range: range, withValues: false, limit: purgedRowsMax)
+    let end = try space.steps.walk(query, (count: 0, last: Bytes())) { state, row in
+      state = (state.count + 1, row.bytes(.member))
+      try space.delete(state.last, from: head)
+      return state.count < purgedRowsMax
+    }
+    return .array([.integer(end.count)] + (end.count < purgedRowsMax ? [] : [.bulk(end.last + [0])]))
+  }
+}

@@ -1,0 +1,82 @@
+/// Commands for keys of any type.
+enum KeyCommands {
+  static let all: [Command] = [
+    .write("del", -2, keys: .all, delete), .write("unlink", -2, keys: .all, delete),
+    .read("exists", -2, keys: .all, count), .read("touch", -2, keys: .all, count), .read("type", 2, type),
+    .write("rename", 3, keys: .two, rename), .write("renamenx", 3, keys: .two, rename),
+    .write("copy", -3, keys: .two, copy), .write("move", 3, move),
+  ]
+
+  private static var sameKey: CommandError { CommandError("source and destination objects are the same") }
+
+  private static func delete(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    var deleted: Set<Bytes> = []
+    for head in try space.heads(args.rest()) where head.exists && deleted.insert(head.key).inserted {
+      space.remove(head)
+    }
+    return .integer(deleted.count)
+  }
+
+  private static func count(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    .integer(try space.heads(args.rest()).count(where: \.exists))
+  }
+
+  private static func type(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    .status(try space.head(try args.next()).kind.name)
+  }
+
+  private static func rename(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let isConditional = args.command == "renamenx"
+    let heads = try space.heads(args.rest())
+    guard heads[0].exists else { throw CommandError.noSuchKey }
+    if isConditional, heads[1].exists { return .integer(0) }
+    if heads[0].key != heads[1].key {
+      try copy(heads[0], to: heads[1], in: space)
+      space.remove(heads[0])
+    }
+    return isConditional ? .integer(1) : .ok
+  }
+
+  private static func copy(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let (from, to) = (try args.next(), try args.next())
+    var (database, replaces) = (space.database, false)
+    while !args.isAtEnd {
+      if args.take("replace") {
+        replaces = true
+      } else if args.take("db", before: 1) {
+        database = try args.database()
+      } else {
+        throw CommandError.syntax
+      }
+    }
+    guard from != to || database != space.database else { throw sameKey }
+    let (source, target) = (try space.head(from), try space.head(to, in: database))
+    guard source.exists, replaces || !target.exists else { return .integer(0) }
+    try copy(source, to: target, in: space)
+    return .integer(1)
+  }
+
+  private static func move(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let (key, database) = (try args.next(), try args.database())
+    guard database != space.database else { throw sameKey }
+    let (source, target) = (try space.head(key), try space.head(key, in: database))
+    guard source.exists, !target.exists else { return .integer(0) }
+    try copy(source, to: target, in: space)
+    space.remove(source)
+    return .integer(1)
+  }
+
+  /// A member's row begins with its key, so all members are written again.
+  private static func copy(_ source: Head, to old: Head, in space: Keyspace) throws {
+    var target = space.replacing(old, by: source.kind)
+    (target.expiry, target.size, target.position) = (source.expiry, source.size, source.position)
+    target.value = source.value
+    if source.kind != .string {
+      try space.walk(Member.named.lowerBound..<Member.ordered.upperBound, of: source, ()) { _, member in
+        try space.put(member, in: target)
+        return true
+      }
+    }
+    space.save(target)
+  }
+}

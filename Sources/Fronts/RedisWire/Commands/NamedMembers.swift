@@ -1,0 +1,111 @@
+/// What hashes, sets and sorted sets do alike with their named members: list, page and sample them.
+struct NamedMembers {
+  let head: Head
+  let space: Keyspace
+
+  /// A collection of this size comes in one page, as in Redis.
+  private static var smallCount: Int { 128 }
+
+  /// In the order that Redis has for a small collection: fields as they were added, integers and scores ascending.
+  func all() throws -> [Member] {
+    let members = try space.collect(head.kind == .sortedSet ? Member.ordered : Member.named, of: head)
+    if head.kind == .hash { return members.sorted { ($0.position ?? 0) < ($1.position ?? 0) } }
+    return head.kind == .set ? Self.inSetOrder(members) : members
+  }
+
+  static func inSetOrder(_ members: [Member]) -> [Member] {
+    guard members.count <= 512 else { return members }
+    let numbers = members.compactMap { Numbers.integer($0.name) }
+    return numbers.count < members.count ? members : zip(numbers, members).sorted { $0.0 < $1.0 }.map(\.1)
+  }
+
+  /// The value of a field, or the score of a member.
+  static func detail(of member: Member) -> Reply { member.score.map(Reply.double) ?? .optional(member.value) }
+
+  static func reply(_ members: [Member], withDetails: Bool, as shape: Reply.Shape = .pairs) -> Reply {
+    guard withDetails else { return .bulks(members.map(\.name)) }
+    return .aggregate(shape, members.flatMap { [.bulk($0.name), detail(of: $0)] })
+  }
+
+  // MARK: Pages
+
+  /// `HSCAN`, `SSCAN` or `ZSCAN`.
+  static func scan(_ name: String, of kind: Head.Kind) -> Command {
+    .read(name, -3) { args, space in
+      let key = try args.next()
+      var options = try ScanOptions(cursor: try args.next())
+      let head = try space.head(key, of: kind)
+      if head.exists { try options.read(&args) }
+      return try NamedMembers(head: head, space: space).page(options)
+    }
+  }
+
+  private func page(_ options: ScanOptions) throws -> Reply {
+    func add(_ member: Member, to page: inout ScanOptions.Progress) {
+      guard options.matches(member.name) else { return }
+      page.items.append(.bulk(member.name))
+      if let detail = member.score.map(Numbers.text) ?? member.value { page.items.append(.bulk(detail)) }
+    }
+    var start = ScanOptions.Progress()
+    if head.size <= Self.smallCount {
+      for member in try all() { add(member, to: &start) }
+      return start.reply
+    }
+    guard let cursor = options.cursor else { return start.reply }
+    let expected = min(options.count, head.size) + head.size >> 15 + 8
+    return try space.walk(Self.named(from: cursor), of: head, expecting: expected, start) { page, member in
+      guard page.admits(bucket: member.bucket, count: options.count) else { return false }
+      try space.source.hold(bytes: member.byteCount)
+      add(member, to: &page)
+      return true
+    }.reply
+  }
+
+  private static func named(from bucket: UInt16) -> Range<Member.ID> {
+    Member.ID(Member.id(ofBucket: bucket))..<Member.named.upperBound
+  }
+
+  // MARK: Samples
+
+  /// Random members: distinct ones for a positive count, and any for a negative one.
+  func sample(_ count: Int) throws -> [Member] {
+    guard head.exists, count != 0 else { return [] }
+    if count >= head.size { return try all() }
+    try space.source.hold(bytes: count < 0 ? min(-count, 1 << 40) * 2 * RedisLimits.overheadBytes : 0)
+    var window = try window(of: min(abs(count), head.size) * 2 + Self.smallCount / 2 + head.size >> 15)
+    if window.isEmpty { return [] }
+    if count < 0 {
+      let picked = (0..<(-count)).map { _ in window[space.random() % window.count] }
+      try space.source.hold(bytes: picked.reduce(0) { $0 + $1.byteCount })
+      return picked
+    }
+    for place in window.indices.prefix(count) { window.swapAt(place, place + space.random() % (window.count - place)) }
+    return Array(window.prefix(count))
+  }
+
+  /// The members behind a random hash.
+  private func window(of count: Int) throws -> [Member] {
+    if head.size <= count { return try space.collect(Member.named, of: head) }
+    let later = Self.named(from: UInt16(truncatingIfNeeded: space.random()))
+    let found = try space.collect(later, of: head, limit: count)
+    return try found + space.collect(Member.named.lowerBound..<later.lowerBound, of: head, limit: count - found.count)
+  }
+
+  /// `HRANDFIELD` or `ZRANDMEMBER`.
+  static func sample(_ name: String, of kind: Head.Kind, option: StaticString) -> Command {
+    .read(name, -2) { args, space in
+      let key = try args.next()
+      let count = args.isAtEnd ? nil : try args.signedCount()
+      let withDetails = args.take(option)
+      try args.requireEnd()
+      if withDetails, let count, abs(count) > Int.max / 2 { throw CommandError("value is out of range") }
+      let members = try NamedMembers(head: try space.head(key, of: kind), space: space).sample(count ?? -1)
+      return count == nil ? .optional(members.first?.name) : reply(members, withDetails: withDetails)
+    }
+  }
+
+  /// `HLEN`, `SCARD` and their kin.
+  static func count(_ name: String, of kind: Head.Kind) -> Command {
+    .read(name, 2) { args, space in .integer(try space.head(try args.next(), of: kind).size) }
+  }
+}

@@ -1,0 +1,171 @@
+enum StringCommands {
+  static let all: [Command] = [
+    .read("get", 2, get), .read("mget", -2, keys: .all, getMany), .read("strlen", 2, length),
+    .read("getrange", 4, getRange), .read("substr", 4, getRange),
+    .write("set", -3, set), .write("setnx", 3, setIfAbsent), .write("setex", 4, setExpiring),
+    .write("psetex", 4, setExpiring), .write("getset", 3, exchange), .write("getdel", 2, getAndDelete),
+    .write("getex", -2, getAndExpire), .write("mset", -3, keys: .leading(last: -1, step: 2), setMany),
+    .write("msetnx", -3, keys: .leading(last: -1, step: 2), setMany), .write("append", 3, append),
+    .write("setrange", 4, setRange), .write("incr", 2, increment), .write("decr", 2, increment),
+    .write("incrby", 3, increment), .write("decrby", 3, increment), .write("incrbyfloat", 3, incrementByFloat),
+  ]
+
+  private static func value(of head: Head) -> Reply { head.kind == .string ? .bulk(head.value) : .null }
+
+  private static func store(_ value: Bytes, at head: Head, expiry: Int?, in space: Keyspace) {
+    var head = head
+    head.set(value, expiry: expiry)
+    space.save(head)
+  }
+
+  // MARK: Reading
+
+  private static func get(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    value(of: try space.head(try args.next(), of: .string))
+  }
+
+  private static func getMany(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let heads = try space.heads(args.rest())
+    // A key may be named many times, and the reply repeats its value.
+    try space.source.hold(bytes: heads.reduce(0) { $0 + $1.value.count })
+    return .array(heads.map(value))
+  }
+
+  private static func length(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    .integer(try space.head(try args.next(), of: .string).value.count)
+  }
+
+  private static func getRange(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let (key, start, stop) = (try args.next(), try args.integer(), try args.integer())
+    let value = try space.head(key, of: .string).value
+    return .bulk(Bytes(value[positions(from: start, through: stop, among: value.count)]))
+  }
+
+  /// Unlike in a list, an end before the start of a string stands for its first byte.
+  static func positions(from start: Int, through stop: Int, among count: Int) -> Range<Int> {
+    if start < 0, stop < 0, start > stop { return 0..<0 }
+    return Numbers.positions(from: start, through: stop < 0 ? max(0, count + stop) : stop, among: count)
+  }
+
+  // MARK: Setting
+
+  private static func set(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let (key, new) = (try args.next(), try args.next())
+    var (mustExist, returnsOld, expiry): (Bool?, Bool, ExpiryOption) = (nil, false, ExpiryOption())
+    while !args.isAtEnd {
+      if mustExist != true, args.take("nx") {
+        mustExist = false
+      } else if mustExist != false, args.take("xx") {
+        mustExist = true
+      } else if args.take("get") {
+        returnsOld = true
+      } else {
+        try expiry.read(&args, plainWord: "keepttl")
+      }
+    }
+    let end = try expiry.time(now: space.now, command: "set")
+    let head = returnsOld ? try space.head(key, of: .string) : try space.head(key)
+    if let mustExist, mustExist != head.exists { return returnsOld ? value(of: head) : .null }
+    store(new, at: head, expiry: expiry.isPlain && head.exists ? head.expiry : end, in: space)
+    return returnsOld ? value(of: head) : .ok
+  }
+
+  private static func setIfAbsent(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let head = try space.head(try args.next())
+    if !head.exists { store(try args.next(), at: head, expiry: nil, in: space) }
+    return .flag(!head.exists)
+  }
+
+  private static func setExpiring(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let (key, command) = (try args.next(), args.command)
+    let option = ExpiryOption(unit: command == "setex" ? .seconds : .milliseconds, amount: try args.next())
+    let end = try option.time(now: space.now, command: command)
+    store(try args.next(), at: try space.head(key), expiry: end, in: space)
+    return .ok
+  }
+
+  private static func exchange(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let head = try space.head(try args.next(), of: .string)
+    store(try args.next(), at: head, expiry: nil, in: space)
+    return value(of: head)
+  }
+
+  private static func getAndDelete(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let head = try space.head(try args.next(), of: .string)
+    if head.exists { space.remove(head) }
+    return value(of: head)
+  }
+
+  private static func getAndExpire(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let key = try args.next()
+    var expiry = ExpiryOption()
+    while !args.isAtEnd { try expiry.read(&args, plainWord: "persist") }
+    let head = try space.head(key, of: .string)
+    guard head.exists else { return .null }
+    let end = try expiry.time(now: space.now, command: "getex")
+    if let end, end <= space.now {
+      space.remove(head)
+    } else if end != nil || expiry.isPlain && head.expiry != nil {
+      store(head.value, at: head, expiry: end, in: space)
+    }
+    return value(of: head)
+  }
+
+  private static func setMany(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    guard args.remainingCount % 2 == 0 else { throw CommandError.arity(args.command) }
+    let all = args.all
+    let heads = try space.heads(stride(from: 1, to: all.count, by: 2).map { all[$0] })
+    let isConditional = all[0].isKeyword("msetnx")
+    if isConditional, heads.contains(where: \.exists) { return .integer(0) }
+    for (place, head) in heads.enumerated() { store(all[2 * place + 2], at: head, expiry: nil, in: space) }
+    return isConditional ? .integer(1) : .ok
+  }
+
+  // MARK: Changing
+
+  private static func append(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    var head = try space.head(try args.next(), of: .string)
+    let suffix = try args.next()
+    guard head.value.count + suffix.count <= RedisLimits.valueBytesMax else { throw CommandError.valueTooLong }
+    head.update(head.value + suffix)
+    space.save(head)
+    return .integer(head.value.count)
+  }
+
+  private static func setRange(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let (key, offset, part) = (try args.next(), try args.integer(), try args.next())
+    guard offset >= 0 else { throw CommandError("offset is out of range") }
+    var head = try space.head(key, of: .string)
+    if part.isEmpty { return .integer(head.value.count) }
+    guard offset <= RedisLimits.valueBytesMax - part.count else { throw CommandError.valueTooLong }
+    var value = head.value + Bytes(repeating: 0, count: max(0, offset + part.count - head.value.count))
+    value.replaceSubrange(offset..<offset + part.count, with: part)
+    head.update(value)
+    space.save(head)
+    return .integer(value.count)
+  }
+
+  private static func increment(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    let key = try args.next()
+    var amount = args.isAtEnd ? 1 : try args.integer()
+    if args.command.hasPrefix("decr") {
+      guard amount != .min else { throw CommandError("decrement would overflow") }
+      amount.negate()
+    }
+    var head = try space.head(key, of: .string)
+    guard let old = head.exists ? Numbers.integer(head.value) : 0 else { throw CommandError.notInteger }
+    let sum = try Numbers.sum(old, amount)
+    head.update(Bytes(decimal: sum))
+    space.save(head)
+    return .integer(sum)
+  }
+
+  private static func incrementByFloat(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    var head = try space.head(try args.next(), of: .string)
+    let (old, amount) = (head.exists ? head.value : Bytes(text: "0"), try args.next())
+    guard Numbers.isLongDouble(old), Numbers.isLongDouble(amount) else { throw CommandError.notFloat }
+    head.update(try Numbers.sum(old, amount))
+    space.save(head)
+    return .bulk(head.value)
+  }
+}

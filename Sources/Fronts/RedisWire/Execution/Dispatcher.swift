@@ -1,0 +1,131 @@
+import Keys
+import Runtime
+import Schema
+import Values
+
+/// Decides how the requests of one loop's clients run: in a batch at one tablet's leader, or in a transaction.
+/// It repeats what has surely not happened, and nothing else.
+final class Dispatcher: Sendable {
+  /// Some first requests, which are committed together.
+  private struct Round {
+    var count = 0
+    var writes = false
+    /// Nil for a transaction.
+    var place: Place?
+    var keyCount = 0
+    var byteCount = 0
+  }
+
+  private struct Place {
+    let table: KeyTable
+    let tablet: TabletID
+  }
+
+  let loop: any Loop
+  private let services: RedisServices
+  private let lanes: Lanes
+
+  /// A leader says `busy` of whatever keeps it from some rows. A transaction gets them in the end, and is slower.
+  private static var busyCountMax: Int { 6 }
+  private static var retryNanoseconds: UInt64 { 30_000_000_000 }
+
+  init(_ services: RedisServices, on loop: any Loop) {
+    (self.services, self.loop, lanes) = (services, loop, Lanes(services, on: loop))
+  }
+
+  /// Runs some first requests, at least one. The caller runs on the dispatcher's loop.
+  /// - Parameter stop: why the outcome before has ended at the first of them.
+  func run(_ requests: ArraySlice<Request>, as role: RoleID, after stop: Outcome.Stop = .none) async -> Outcome {
+    var (requests, stop, busyCount) = (requests, stop, 0)
+    var (giveUp, pause): (UInt64?, UInt64) = (nil, 1_000_000)
+    while true {
+      var count = 1
+      do {
+        var round = try await round(of: requests, as: role)
+        if stop == .needsTransaction { (round.count, round.place) = (1, nil) }
+        count = round.count
+        let outcome = try await run(requests.prefix(count), round, as: role, waits: stop == .busy)
+        if !outcome.replies.isEmpty { return outcome }
+        if outcome.stop == .busy { busyCount += 1 }
+        stop = busyCount > Self.busyCountMax ? .needsTransaction : outcome.stop
+      } catch let error as SQLError where error.state == .outOfMemory && count > 1 {
+        requests = requests.prefix(1)
+      } catch {
+        let now = services.runtime.clock.monotonicNanoseconds()
+        giveUp = giveUp ?? now + Self.retryNanoseconds
+        guard (error as? SQLError)?.isTransient == true, now < giveUp ?? 0,
+          await loop.sleep(nanoseconds: pause + services.runtime.random.next() % pause)
+        else { return Outcome(replies: Array(repeating: services.reply(for: error), count: count)) }
+        pause = min(2 * pause, 100_000_000)
+      }
+    }
+  }
+
+  private func run(_ requests: ArraySlice<Request>, _ round: Round, as role: RoleID, waits: Bool) async throws
+    -> Outcome
+  {
+    guard let place = round.place else { return try await TransactionRun.run(requests, as: role, services, on: loop) }
+    var purpose = Lanes.Purpose.reads
+    if round.writes {
+      let key = requests.first?.calls.lazy.compactMap(\.keys.first).first ?? []
+      let waiting = Lanes.Purpose.writesAfterWaiting(for: key)
+      purpose = waits || lanes.isInUse(waiting, place.table, place.tablet) ? waiting : .writes
+    }
+    let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount)
+    return try await lanes.run(job, for: purpose, place.table, in: place.tablet)
+  }
+
+  /// The longest run of requests for one tablet. A pipeline that keeps changing tablets is one transaction instead: its requests
+  /// must take effect in order, so the tablets' batches could not run side by side.
+  private func round(of requests: ArraySlice<Request>, as role: RoleID) async throws -> Round {
+    var (run, all) = (Round(), Round())
+    var checked: (table: KeyTable, privileges: Privileges)?
+    for request in requests {
+      let database = request.calls[0].database
+      let privileges = request.calls.reduce(into: Privileges()) { $0.formUnion($1.privileges) }
+      guard request.calls.allSatisfy({ $0.database == database && !$0.isScript }) else { break }
+      if checked?.table.database != database || checked?.privileges.isSuperset(of: privileges) != true {
+        do {
+          checked = (try await services.databases.table(database, for: role, needing: privileges), privileges)
+        } catch {
+          if all.count == 0 { throw error }
+          break
+        }
+      }
+      guard let table = checked?.table, let (tablet, keyCount) = try tablet(of: request, in: table) else { break }
+      (all.keyCount, all.byteCount) = (all.keyCount + keyCount, all.byteCount + request.byteCount)
+      if all.keyCount > Lanes.keysMax || all.byteCount > Lanes.bytesMax { break }
+      let place = run.place ?? Place(table: table, tablet: tablet)
+      let continuesRun = run.count == all.count && place.table.database == database && place.tablet == tablet
+      (all.count, all.writes) = (all.count + 1, all.writes || request.writes)
+      guard continuesRun else { continue }
+      run = all
+      run.place = place
+    }
+    if run.count == 0 { return Round(count: 1) }
+    return run.count >= 4 || all.count - run.count <= 2 ? run : all
+  }
+
+  /// Nil where the request names no key, or keys of several tablets.
+  private func tablet(of request: Request, in table: KeyTable) throws -> (TabletID, keyCount: Int)? {
+    var (sole, keyCount) = (table.soleTablet, 0)
+    for call in request.calls {
+      let keys = call.keys
+      keyCount += keys.count
+      if keyCount > Lanes.keysMax { return nil }
+      if table.soleTablet != nil { continue }
+      for key in keys {
+        guard let tablet = table.tablets.tablet(of: try table.documentKey(of: key)), sole ?? tablet == tablet else {
+          return nil
+        }
+        sole = tablet
+      }
+    }
+    return keyCount == 0 ? nil : sole.map { ($0, keyCount) }
+  }
+}
+
+extension SQLError {
+  /// Whether nothing has happened, and another attempt may succeed soon: after a conflict, or a change of the table.
+  var isTransient: Bool { [.serializationFailure, .deadlockDetected, .undefinedTable, "55006"].contains(state) }
+}

@@ -1,0 +1,101 @@
+import Runtime
+import Values
+
+/// The rows that a transaction has fetched. For others it throws a `Miss`, and the transaction fetches them.
+final class FetchedRows: RowSource {
+  enum Miss: Error {
+    case table(Int)
+    case heads([Bytes], KeyTable)
+    case members([Bytes], KeyTable)
+    case page(PageQuery)
+    /// The changes so far have to be written.
+    case room
+  }
+
+  /// Those that the running command may use.
+  var tables: [Int: KeyTable] = [:]
+  var nextPage: Page?
+  private var heads: [Bytes: Row?] = [:]
+  private var members: [Bytes: Row?] = [:]
+  private let memory: MemoryShare
+  /// Heads and replies, which stay until the transaction ends.
+  private var keptBytes = 0
+  /// What the running command holds: in all, and as of its last step.
+  private var commandBytes = (now: 0, atStep: 0)
+
+  static var changedBytesMax: Int { 1 << 20 }
+
+  init(within budget: MemoryBudget) { memory = MemoryShare(of: budget, bytesMax: RedisLimits.heldBytesMax) }
+
+  /// Whether the running command has so much that it should not compute on an event loop.
+  var isHeavy: Bool { commandBytes.now > 1 << 20 }
+
+  // MARK: For the transaction
+
+  func beginCommand() { (tables, nextPage, members, commandBytes) = ([:], nil, [:], (0, 0)) }
+
+  func rewind() { commandBytes.now = commandBytes.atStep }
+
+  func hasHead(at key: Bytes) -> Bool { heads[key] != nil }
+
+  func add(head row: Row?, at key: Bytes) throws {
+    let old = heads.updateValue(row, forKey: key)
+    keptBytes -= old.map { key.count + ($0?.storedBytes ?? 0) } ?? 0
+    try keep(bytes: key.count + (row?.storedBytes ?? 0))
+  }
+
+  func add(member row: Row?, at key: Bytes) throws {
+    members.updateValue(row, forKey: key)
+    try hold(bytes: key.count + (row?.storedBytes ?? 0))
+    commandBytes.atStep = commandBytes.now
+  }
+
+  /// The transaction has written a row.
+  func note(_ row: Row?, at key: Bytes) throws {
+    if heads[key] != nil { try add(head: row, at: key) }
+    if members[key] != nil { members.updateValue(row, forKey: key) }
+  }
+
+  func keep(bytes: Int) throws {
+    keptBytes += bytes
+    try hold(bytes: 0)
+  }
+
+  // MARK: For commands
+
+  func table(of database: Int) throws -> KeyTable {
+    guard let table = tables[database] else { throw Miss.table(database) }
+    return table
+  }
+
+  func heads(of keys: [Bytes], at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
+    let rows = documentKeys.compactMap { heads[$0] }
+    guard rows.count == keys.count else { throw Miss.heads(keys, table) }
+    return rows
+  }
+
+  func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
+    let rows = documentKeys.compactMap { members[$0] }
+    guard rows.count == documentKeys.count else {
+      throw Miss.members(documentKeys.filter { members[$0] == nil }, table)
+    }
+    return rows
+  }
+
+  func page(_ query: PageQuery) throws -> Page {
+    guard let page = nextPage.take() else { throw Miss.page(query) }
+    return page
+  }
+
+  func hold(bytes: Int) throws {
+    commandBytes.now += bytes
+    if memory.holds(keptBytes + commandBytes.now) { return }
+    let limit = memory.refusing == nil ? "\(RedisLimits.heldBytesMax >> 20) MiB" : "what memory_mib has left"
+    throw SQLError(.outOfMemory, "the request needs more memory than \(limit)")
+  }
+
+  func stepEnded(changedBytes: Int) throws {
+    commandBytes.atStep = commandBytes.now
+    if changedBytes > Self.changedBytesMax { throw Miss.room }
+  }
+}

@@ -1,0 +1,138 @@
+import DequeModule
+import KeyValueLayer
+import Keys
+import Runtime
+import Schema
+import Values
+
+/// Gathers the requests of one loop's clients into batches for the tablets' leaders.
+///
+/// A lane has few batches under way. What comes meanwhile waits and leaves together, so batches grow with the load and a lone
+/// request waits for nothing.
+final class Lanes: @unchecked Sendable {
+  // `@unchecked`: confined to its loop.
+
+  enum Purpose: Hashable {
+    case reads
+    /// It waits for no lock, so a key that a transaction holds delays no other client.
+    case writes
+    /// It waits for the locks of all its keys. Requests for one busy key share it.
+    case writesAfterWaiting(for: Bytes)
+  }
+
+  struct Job {
+    let requests: ArraySlice<Request>
+    let keyCount: Int
+    let byteCount: Int
+  }
+
+  /// Of a job, and of a batch.
+  static var keysMax: Int { LeaderWrite.rowsMax }
+  static var bytesMax: Int { 512 << 10 }
+
+  private struct Name: Hashable {
+    let tablet: TabletID
+    let table: TableID
+    let version: UInt32
+    let purpose: Purpose
+  }
+
+  private final class Lane: @unchecked Sendable {
+    let table: KeyTable
+    var waiting: Deque<(job: Job, done: UnsafeContinuation<Result<Outcome, any Error>, Never>)> = []
+    var senderCount = 0
+    var isSenderStarting = false
+    init(_ table: KeyTable) { self.table = table }
+  }
+
+  private let services: RedisServices
+  private let loop: any Loop
+  private var lanes: [Name: Lane] = [:]
+  private var plans: [Int: ReadBatchPlan] = [:]
+
+  /// A second batch keeps the leader busy while the first is replicated. More would only make each smaller.
+  private static var sendersMax: Int { 2 }
+
+  init(_ services: RedisServices, on loop: any Loop) { (self.services, self.loop) = (services, loop) }
+
+  private func name(_ purpose: Purpose, _ table: KeyTable, _ tablet: TabletID) -> Name {
+    Name(tablet: tablet, table: table.relation.id, version: table.relation.version, purpose: purpose)
+  }
+
+  func isInUse(_ purpose: Purpose, _ table: KeyTable, _ tablet: TabletID) -> Bool {
+    lanes[name(purpose, table, tablet)] != nil
+  }
+
+  func run(_ job: Job, for purpose: Purpose, _ table: KeyTable, in tablet: TabletID) async throws -> Outcome {
+    let name = name(purpose, table, tablet)
+    let lane = lanes[name] ?? Lane(table)
+    if lane.senderCount == 0 { lanes[name] = lane }
+    return try await withUnsafeContinuation { done in
+      lane.waiting.append((job, done))
+      guard !lane.isSenderStarting, lane.senderCount < Self.sendersMax else { return }
+      (lane.senderCount, lane.isSenderStarting) = (lane.senderCount + 1, true)
+      // The task starts behind the other clients that this turn of the loop has woken.
+      loop.spawn { await self.drain(lane, name) }
+    }.get()
+  }
+
+  private func drain(_ lane: Lane, _ name: Name) async {
+    lane.isSenderStarting = false
+    while !lane.waiting.isEmpty {
+      var (count, keyCount, byteCount) = (0, 0, 0)
+      for (job, _) in lane.waiting {
+        (keyCount, byteCount) = (keyCount + job.keyCount, byteCount + job.byteCount)
+        if count > 0, keyCount > Self.keysMax || byteCount > Self.bytesMax { break }
+        count += 1
+      }
+      let taken = Array(lane.waiting.prefix(count))
+      lane.waiting.removeFirst(count)
+      do {
+        let outcomes = try await send(LeaderBatch(jobs: taken.map(\.job.requests)), lane.table, name)
+        for (entry, outcome) in zip(taken, outcomes) { entry.done.resume(returning: .success(outcome)) }
+      } catch {
+        for entry in taken { entry.done.resume(returning: .failure(error)) }
+      }
+    }
+    lane.senderCount -= 1
+    if lane.senderCount == 0 { lanes[name] = nil }
+  }
+
+  private func send(_ batch: LeaderBatch, _ table: KeyTable, _ name: Name) async throws -> [Outcome] {
+    services.counters.add(.batches)
+    var rows: [Row]?
+    if name.purpose == .reads {
+      let read = plan(for: table).read(batch, in: name.tablet)
+      if case .rows(let found) = try await services.plane.run(read, deadline: nil) { rows = found }
+    } else {
+      let relation = table.relation
+      let held = HeldKeys(
+        table: relation.id, schemaVersion: relation.version,
+        keys: try heldKeys(of: batch, table, waits: name.purpose != .writes),
+        locking: RowLocking(strength: .update, policy: .wait))
+      var write = LeaderWrite(.hold(held))
+      write.program = WriteBatchProgram(
+        target: BatchTarget(table), table: table, batch: batch, circumstances: services.circumstances)
+      rows = try await services.plane.run(write, deadline: nil)?.returned
+    }
+    guard let rows else { return batch.jobs.map { _ in Outcome(stop: .needsTransaction) } }
+    guard rows.count == batch.jobs.count else { throw Outcome.malformed }
+    return try rows.map { try Outcome($0, database: table.database) }
+  }
+
+  /// A request finds its tablet by the keys that it holds. One that must not wait holds a key that no other request names.
+  private func heldKeys(of batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> [Bytes] {
+    let keys = batch.jobs.lazy.joined().flatMap(\.calls).flatMap(\.keys)
+    if waits { return try Array(keys).map { try table.documentKey(of: $0) }.sortedOnce }
+    var unique = Bytes()
+    unique.append(bigEndian: services.runtime.random.next())
+    return [try table.documentKey(of: keys.first { _ in true } ?? [], member: unique)]
+  }
+
+  private func plan(for table: KeyTable) -> ReadBatchPlan {
+    if let plan = plans[table.database], plan.table === table { return plan }
+    let plan = ReadBatchPlan(table, services.circumstances)
+    plans[table.database] = plan
+    return plan
+  }
+}

@@ -1,0 +1,174 @@
+import Coding
+import Expressions
+import KeyValueLayer
+import Keys
+import Runtime
+import Schema
+import Values
+
+/// The time and the chance of the node that runs a command.
+struct Circumstances: Sendable {
+  let clock: HybridClock
+  let random: any RandomSource
+
+  /// Hybrid time never goes back, also from one leader to the next. So a key that has expired stays so.
+  var milliseconds: Int { Int(clock.now().microseconds / 1000) }
+}
+
+/// The requests of some clients, which a tablet's leader runs one after the other in one turn of its loop.
+struct LeaderBatch: Sendable {
+  /// Each has the requests of one client, in order.
+  let jobs: [ArraySlice<Request>]
+
+  /// - Returns: an `Outcome` for each job. A job ends before its first request that cannot run here and now.
+  func run(in space: Keyspace, over rows: TabletRows) -> [Row] {
+    jobs.map { requests in
+      var outcome = Outcome()
+      for request in requests {
+        guard rows.rowCount < TabletRows.rowsMax, rows.byteCount < TabletRows.bytesMax,
+          space.buffer.byteCount < TabletRows.changedBytesMax
+        else { break }
+        let mark = space.buffer.mark
+        do {
+          outcome.replies.append(try reply(to: request, in: space, over: rows))
+        } catch {
+          space.buffer.rollBack(to: mark)
+          outcome.stop = (error as? TabletRows.Declined)?.stop ?? .needsTransaction
+          break
+        }
+      }
+      swap(&outcome.readyKeys, &space.readyKeys)
+      return outcome.row
+    }
+  }
+
+  private func reply(to request: Request, in space: Keyspace, over rows: TabletRows) throws -> Reply {
+    rows.beginRequest(changedBytes: space.buffer.byteCount)
+    space.mode = request.mode
+    var replies = Request.Replies(to: request)
+    for call in request.calls {
+      space.begin(call)
+      let own = try space.reply(to: call)
+      // What the batch has written itself is read at no cost, and the log's entry holds the replies.
+      if !space.buffer.changes.isEmpty { try rows.spend(rows: 0, bytes: own.byteCount / 2) }
+      try rows.stepEnded(changedBytes: space.buffer.byteCount)
+      if let reply = replies.add(own) { return reply }
+    }
+    return .array([])
+  }
+
+  func write(to writer: inout ByteWriter) {
+    writer.writeArray(jobs) { writer, requests in
+      writer.writeCount(requests.count)
+      for request in requests { request.write(to: &writer) }
+    }
+  }
+}
+
+extension LeaderBatch {
+  init(from reader: inout ByteReader, database: Int) throws(CodingError) {
+    jobs = try reader.readArray { reader throws(CodingError) in
+      try reader.readArray { reader throws(CodingError) in try Request(from: &reader, database: database) }[...]
+    }
+  }
+}
+
+/// What an encoded program or plan of this module begins with: a mark that none of SQL's has, and its table.
+struct BatchTarget: Sendable {
+  private static let mark: Bytes = [0xff] + Bytes(text: "redis")
+
+  let table: TableID
+  let version: UInt32
+  let database: Int
+
+  init(_ table: KeyTable) {
+    (self.table, version, database) = (table.relation.id, table.relation.version, table.database)
+  }
+
+  static func begins(_ bytes: Bytes) -> Bool { bytes.starts(with: mark) }
+
+  init(from reader: inout ByteReader) throws(CodingError) {
+    _ = try reader.readRaw(count: Self.mark.count)
+    (table, version, database) = (TableID(try reader.readFixed()), try reader.readFixed(), Int(try reader.readByte()))
+  }
+
+  var encoded: Bytes {
+    var writer = ByteWriter()
+    writer.writeRaw(Self.mark)
+    writer.writeFixed(table.rawValue)
+    writer.writeFixed(version)
+    writer.write(UInt8(database))
+    return writer.bytes
+  }
+
+  func resolved(in catalog: CatalogSnapshot) -> KeyTable? {
+    catalog.table(table, version: version).flatMap { try? KeyTable($0, database: database, in: catalog) }
+  }
+}
+
+/// A batch with writes. They go into the log as one record, with the replies, so a repeated request gets those.
+struct WriteBatchProgram: WriteProgram {
+  let target: BatchTarget
+  /// Known where the gateway is the leader.
+  let table: KeyTable?
+  let batch: LeaderBatch
+  let circumstances: Circumstances
+
+  var encoded: [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 1024)
+    writer.writeRaw(target.encoded)
+    batch.write(to: &writer)
+    return writer.bytes
+  }
+
+  func run(after _: MutationResult, over tablet: any LocalTransaction, _ context: EvaluationContext) throws(SQLError)
+    -> MutationResult
+  {
+    guard let table = table ?? target.resolved(in: tablet.catalog) else { throw .needsSteps }
+    let keyValues = LocalKeyValues(tablet)
+    let rows = TabletRows(table, .writes(keyValues))
+    let space = Keyspace(over: rows, now: circumstances.milliseconds, seed: circumstances.random.next())
+    let outcomes = batch.run(in: space, over: rows)
+    for writes in space.buffer.takeBatches() { try keyValues.write(writes) }
+    return MutationResult(affectedCount: 0, returned: outcomes)
+  }
+}
+
+extension WriteBatchProgram {
+  init(decoding bytes: Bytes, _ circumstances: Circumstances) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    let target = try BatchTarget(from: &reader)
+    let batch = try LeaderBatch(from: &reader, database: target.database)
+    self.init(target: target, table: nil, batch: batch, circumstances: circumstances)
+  }
+}
+
+/// Runs batches that only read. The batch is the one parameter, so a node gets the plan once for each version of a table.
+final class ReadBatchPlan: LeaderPlan {
+  let table: KeyTable
+  let encoded: EncodedPlan?
+  private let circumstances: Circumstances
+
+  init(_ table: KeyTable, _ circumstances: Circumstances) {
+    (self.table, self.circumstances) = (table, circumstances)
+    encoded = EncodedPlan(bytes: BatchTarget(table).encoded, readsSession: false)
+  }
+
+  var relations: [RelationUse] { [table.whole] }
+
+  func read(_ batch: LeaderBatch, in tablet: TabletID) -> LeaderRead {
+    var writer = ByteWriter(reservingCapacity: 1024)
+    batch.write(to: &writer)
+    let context = EvaluationContext(statementTime: 0, transactionTime: 0, parameters: [.bytes(writer.bytes)])
+    return LeaderRead(self, context, in: tablet)
+  }
+
+  func rows(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
+    guard case .bytes(let bytes)? = context.parameters.first else { throw .needsSteps }
+    var reader = ByteReader(bytes)
+    guard let batch = try? LeaderBatch(from: &reader, database: table.database) else { throw .needsSteps }
+    let rows = TabletRows(table, .reads(tablet))
+    let space = Keyspace(over: rows, now: circumstances.milliseconds, seed: circumstances.random.next())
+    return batch.run(in: space, over: rows)
+  }
+}

@@ -1,0 +1,108 @@
+import Coding
+import Schema
+
+/// A command with its arguments, of which the name is the first.
+struct Call: Sendable {
+  let command: Command
+  let arguments: [Bytes]
+  let database: Int
+
+  init(_ command: Command, _ arguments: [Bytes], in database: Int) {
+    (self.command, self.arguments, self.database) = (command, arguments, database)
+  }
+
+  init(internal command: Command, _ arguments: [Bytes], in database: Int) {
+    self.init(command, [Bytes(text: command.name)] + arguments, in: database)
+  }
+
+  var keys: ArraySlice<Bytes> { command.keys(in: arguments) }
+  var byteCount: Int { arguments.reduce(0) { $0 + $1.count + RedisLimits.overheadBytes } }
+  var isScript: Bool { if case .script = command.action { true } else { false } }
+
+  /// A script's calls are checked one by one.
+  var privileges: Privileges { command.access == .writes && !isScript ? Databases.writePrivileges : .select }
+}
+
+/// What takes effect as a whole and gets one reply: a command, or the commands of a `MULTI`.
+struct Request: Sendable {
+  enum Mode: UInt8, Sendable {
+    case single
+    /// A later attempt of a blocking command.
+    case woken
+    /// Within a `MULTI` or a script.
+    case atomic
+  }
+
+  let calls: [Call]
+  let mode: Mode
+  /// So many first calls check watched keys. Where one fails, nothing runs.
+  let guardCount: Int
+  let byteCount: Int
+
+  init(_ calls: [Call], mode: Mode = .single, guardCount: Int = 0) {
+    (self.calls, self.mode, self.guardCount) = (calls, mode, guardCount)
+    byteCount = calls.reduce(0) { $0 + $1.byteCount }
+  }
+
+  var writes: Bool { calls.contains { $0.command.access != .reads } }
+  var hasScript: Bool { calls.contains(where: \.isScript) }
+
+  /// Gathers the replies of a request's calls.
+  struct Replies {
+    private let request: Request
+    private var all: [Reply] = []
+    private var count = 0
+
+    init(to request: Request) { self.request = request }
+
+    /// - Returns: the request's reply, once that is known.
+    mutating func add(_ reply: Reply) -> Reply? {
+      guard request.mode == .atomic else { return reply }
+      count += 1
+      if count > request.guardCount { all.append(reply) } else if reply != .integer(1) { return .nullArray }
+      return count == request.calls.count ? .array(all) : nil
+    }
+  }
+}
+
+extension Request {
+  /// Without its database, which is the same for a whole batch.
+  func write(to writer: inout ByteWriter) {
+    writer.write(mode.rawValue)
+    writer.writeCount(guardCount)
+    writer.writeArray(calls) { writer, call in writer.writeArray(call.arguments) { $0.write($1) } }
+  }
+
+  init(from reader: inout ByteReader, database: Int) throws(CodingError) {
+    guard let mode = Mode(rawValue: try reader.readByte()) else { throw .malformed(what: "mode of a request") }
+    let guardCount = Int(clamping: try reader.readVarint())
+    let calls = try reader.readArray { reader throws(CodingError) -> Call in
+      let arguments = try reader.readArray { reader throws(CodingError) in try reader.readBytes() }
+      guard let name = arguments.first,
+        let command = CommandTable.command(named: name) ?? InternalCommands.command(named: name),
+        command.accepts(count: arguments.count)
+      else { throw .malformed(what: "command") }
+      return Call(command, arguments, in: database)
+    }
+    guard !calls.isEmpty else { throw .malformed(what: "request") }
+    self.init(calls, mode: mode, guardCount: guardCount)
+  }
+}
+
+/// What came of some first requests of a client.
+struct Outcome: Sendable {
+  /// Why a leader has not run the next request.
+  enum Stop: Int16, Sendable {
+    case none
+    /// Another request holds one of its keys, or has just changed the members that it scans.
+    case busy
+    /// It needs other tablets, or is too much for one turn of the leader's loop.
+    case needsTransaction
+  }
+
+  var replies: [Reply] = []
+  var stop = Stop.none
+  var readyKeys: [ReadyKey] = []
+  /// What scripts have published.
+  var messages: [Publication] = []
+}

@@ -1,0 +1,104 @@
+import KeyValueLayer
+import Keys
+import Schema
+import Values
+
+/// The rows of one tablet at its leader, during one turn of its loop.
+final class TabletRows: RowSource {
+  enum Access {
+    case reads(any LeaderRows)
+    case writes(LocalKeyValues)
+  }
+
+  /// The leader leaves a request to its gateway.
+  struct Declined: Error { let stop: Outcome.Stop }
+
+  /// What one request may read and write here. A batch takes no further request once it has used as much.
+  static var rowsMax: Int { 4_000 }
+  static var bytesMax: Int { 1 << 20 }
+  static var changedBytesMax: Int { 480 << 10 }
+
+  private let table: KeyTable
+  private let access: Access
+  private(set) var rowCount = 0
+  private(set) var byteCount = 0
+  private var start = (rowCount: 0, byteCount: 0, changedBytes: 0)
+
+  private static let locking = RowLocking(strength: .update, policy: .wait)
+
+  init(_ table: KeyTable, _ access: Access) { (self.table, self.access) = (table, access) }
+
+  func beginRequest(changedBytes: Int) { start = (rowCount, byteCount, changedBytes) }
+
+  func table(of database: Int) throws -> KeyTable {
+    guard database == table.database else { throw Declined(stop: .needsTransaction) }
+    return table
+  }
+
+  func heads(of keys: [Bytes], at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
+    try rows(at: documentKeys, table.withoutKey, orStop: .busy)
+  }
+
+  func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
+    try rows(at: documentKeys, table.whole, orStop: .needsTransaction)
+  }
+
+  private func rows(at keys: [Bytes], _ use: RelationUse, orStop stop: Outcome.Stop) throws -> [Row?] {
+    try spend(rows: keys.count, bytes: 0)
+    switch access {
+    case .reads(let tablet):
+      return try keys.map { key in
+        var row = KeyTable.nulls
+        guard try tablet.read(use, at: key, into: &row) else { return nil }
+        try spend(rows: 0, bytes: row.storedBytes)
+        return row
+      }
+    case .writes(let tablet):
+      // A few at a time, since each may be large.
+      var rows: [Row?] = []
+      for start in stride(from: 0, to: keys.count, by: 8) {
+        let part = keys.count <= 8 ? keys : Array(keys[start...].prefix(8))
+        guard let found = try? tablet.lock(part, in: table.relation, Self.locking) else { throw Declined(stop: stop) }
+        for key in part { rows.append(found[key]) }
+        try spend(rows: 0, bytes: found.values.reduce(0) { $0 + $1.storedBytes })
+      }
+      return rows
+    }
+  }
+
+  func page(_ query: PageQuery) throws -> Page {
+    let limit = min(query.limit, 500)
+    var rows: [Row] = []
+    switch access {
+    case .reads(let tablet):
+      var (row, bytes) = (KeyTable.nulls, 0)
+      let use = query.withValues ? table.whole : table.withoutValue
+      _ = try tablet.scan(use, [query.range], isBackward: query.isBackward, versionsMax: 8_000, into: &row) { row in
+        rows.append(row)
+        bytes += row.storedBytes
+        return rows.count < limit && bytes <= Self.bytesMax
+      }
+    case .writes(let tablet):
+      var read = table.read(.ranges([query.range]), withValues: query.withValues, limit: limit)
+      read.isBackward = query.isBackward
+      // It fails while earlier writes of the batch's keys are not applied.
+      guard let found = try? tablet.base.read(read) else { throw Declined(stop: .busy) }
+      rows = found
+    }
+    try spend(rows: rows.count, bytes: rows.reduce(0) { $0 + $1.storedBytes })
+    return Page(rows: rows, isLast: rows.count < limit)
+  }
+
+  func hold(bytes: Int) throws { if bytes > Self.bytesMax { throw Declined(stop: .needsTransaction) } }
+
+  func stepEnded(changedBytes: Int) throws {
+    if changedBytes - start.changedBytes > Self.changedBytesMax { throw Declined(stop: .needsTransaction) }
+  }
+
+  func spend(rows: Int, bytes: Int) throws {
+    (rowCount, byteCount) = (rowCount + rows, byteCount + bytes)
+    guard rowCount - start.rowCount <= Self.rowsMax, byteCount - start.byteCount <= Self.bytesMax else {
+      throw Declined(stop: .needsTransaction)
+    }
+  }
+}

@@ -1,0 +1,137 @@
+import Runtime
+import Schema
+import Values
+
+/// Runs requests as one transaction at their gateway, over any tablets and databases.
+final class TransactionRun: @unchecked Sendable {
+  // `@unchecked`: one task uses it at a time.
+
+  let services: RedisServices
+  let loop: any Loop
+  /// What scripts have published. It leaves after the commit.
+  private var messages: [Publication] = []
+  let role: RoleID
+  private let rows: FetchedRows
+  private let fetcher: RowFetcher
+  private let space: Keyspace
+  private var tables: [Int: KeyTable]
+  private var isLarge = false
+
+  /// - Throws: with nothing changed, unless the error is 40003.
+  static func run(_ requests: ArraySlice<Request>, as role: RoleID, _ services: RedisServices, on loop: any Loop)
+    async throws -> Outcome
+  {
+    var (tables, keys): ([Int: KeyTable], [Int: [Bytes]]) = ([:], [:])
+    for call in requests.lazy.flatMap(\.calls) {
+      let table = try await services.databases.table(call.database, for: role, needing: call.privileges)
+      if tables[call.database] == nil { tables[call.database] = table }
+      keys[call.database, default: []] += call.keys
+    }
+    // The thread comes before the locks: a script that holds one may be waiting for them.
+    let thread = requests.contains(where: \.hasScript) ? await services.scriptThreads.take() : nil
+    defer { if let thread { services.scriptThreads.giveBack(thread) } }
+    services.counters.add(.transactions)
+    let run = TransactionRun(tables, locks: requests.contains(where: \.writes), role, services, loop)
+    do {
+      return try await run.run(requests, keys: keys, thread)
+    } catch {
+      if (error as? SQLError)?.state != .statementCompletionUnknown { await run.fetcher.rollBack() }
+      throw error
+    }
+  }
+
+  private init(_ tables: [Int: KeyTable], locks: Bool, _ role: RoleID, _ services: RedisServices, _ loop: any Loop) {
+    (self.tables, self.role, self.services, self.loop) = (tables, role, services, loop)
+    rows = FetchedRows(within: services.runtime.memory)
+    fetcher = RowFetcher(services.plane, into: rows, locks: locks)
+    space = Keyspace(over: rows, now: 0, seed: services.runtime.random.next())
+  }
+
+  private func run(_ requests: ArraySlice<Request>, keys: [Int: [Bytes]], _ thread: (any BlockingWorker)?) async throws
+    -> Outcome
+  {
+    isLarge = requests.contains { $0.byteCount > Lanes.bytesMax }
+    try await fetcher.begin()
+    for (database, table) in tables.sorted(by: { $0.key < $1.key }) {
+      try await perform { try await self.fetcher.fetch(heads: keys[database] ?? [], in: table) }
+    }
+    space.now = services.circumstances.milliseconds
+    var all: [Reply] = []
+    for request in requests {
+      var replies = Request.Replies(to: request)
+      for call in request.calls {
+        let own: Reply
+        if call.isScript, let thread {
+          own = try await ScriptRun(call, in: self).reply(on: thread)
+        } else {
+          own = try await reply(to: call, mode: request.mode)
+        }
+        try rows.keep(bytes: own.byteCount)
+        guard let whole = replies.add(own) else { continue }
+        all.append(whole)
+        break
+      }
+    }
+    // A blocked command runs again anyway, so its attempt need not be checked by a commit.
+    if all.allSatisfy(\.isBlocked) {
+      await fetcher.rollBack()
+    } else {
+      try await perform { try await self.fetcher.commit(self.space.buffer) }
+    }
+    return Outcome(replies: all, readyKeys: space.readyKeys, messages: messages)
+  }
+
+  func publish(_ message: Publication) throws {
+    try rows.keep(bytes: message.channel.count + message.payload.count + 2 * RedisLimits.overheadBytes)
+    messages.append(message)
+  }
+
+  /// Starts a command again and again, until it has all its rows.
+  func reply(to call: Call, mode: Request.Mode) async throws -> Reply {
+    if space.buffer.byteCount > FetchedRows.changedBytesMax {
+      try await perform { try await self.fetcher.write(self.space.buffer) }
+    }
+    space.mode = mode
+    space.begin(call)
+    rows.beginCommand()
+    defer { rows.beginCommand() }
+    var miss = FetchedRows.Miss.table(call.database)
+    while true {
+      do {
+        try await perform { [miss] in try await self.supply(miss, for: call) }
+      } catch let error as CommandError {
+        return error.reply
+      }
+      do {
+        return try await perform { try self.space.reply(to: call) }
+      } catch let next as FetchedRows.Miss {
+        space.rewind()
+        rows.rewind()
+        miss = next
+      }
+    }
+  }
+
+  /// Work on much data runs on a thread for queries, since the loop also drives consensus.
+  private func perform<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value) async throws -> Value {
+    guard isLarge || rows.isHeavy || space.buffer.byteCount > 2 * FetchedRows.changedBytesMax,
+      let thread = services.runtime.queries.last
+    else { return try await work() }
+    return try await Task(executorPreference: thread) { try await work() }.value
+  }
+
+  private func supply(_ miss: FetchedRows.Miss, for call: Call) async throws {
+    switch miss {
+    case .table(let database):
+      let current = try await services.databases.table(database, for: role, needing: call.privileges)
+      let table = tables[database] ?? current
+      (tables[database], rows.tables[database]) = (table, table)
+    case .heads(let keys, let table): try await fetcher.fetch(heads: keys, in: table)
+    case .members(let keys, let table): try await fetcher.fetch(members: keys, in: table)
+    case .page(let query): try await fetcher.fetch(query)
+    case .room:
+      try await fetcher.write(space.buffer)
+      space.bufferWasEmptied()
+    }
+  }
+}

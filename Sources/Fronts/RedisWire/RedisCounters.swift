@@ -1,0 +1,17 @@
+import Synchronization
+
+/// What a node has counted of Redis clients since its start.
+package final class RedisCounters: Sendable {
+  package enum Name: Int, CaseIterable, Sendable {
+    case connections, acceptedConnections, refusedConnections, protocolViolations, blockedClients, droppedSubscribers
+    case commands, batches, transactions, unknownOutcomes, sweptRows
+  }
+
+  private final class Count: Sendable { let value = Atomic(0) }
+
+  private let counts = Name.allCases.map { _ in Count() }
+
+  package subscript(name: Name) -> Int { counts[name.rawValue].value.load(ordering: .relaxed) }
+
+  func add(_ name: Name, _ count: Int = 1) { counts[name.rawValue].value.add(count, ordering: .relaxed) }
+}

@@ -1,0 +1,77 @@
+import Coding
+import Node
+import Runtime
+import Schema
+import Synchronization
+import Tablet
+import Transactions
+
+/// A node's part in serving keys and values. Every node has one, also without a port: its tablets may lead for clients of other nodes.
+package final class RedisFront: Sendable {
+  let node: NodeCore
+  let services: RedisServices
+  /// One for each loop of the node.
+  let dispatchers: [Dispatcher]
+  private let sweeping = Mutex<Task<Void, Never>?>(nil)
+
+  /// - Parameter define: runs SQL as the superuser. It is called once for each numbered database.
+  package init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
+    let services = RedisServices(on: node, define: define)
+    (self.node, self.services) = (node, services)
+    dispatchers = node.runtime.loops.map { Dispatcher(services, on: $0) }
+    services.peers.serve { [weak services] in await services?.answer($0) ?? [] }
+  }
+
+  package var counters: RedisCounters { services.counters }
+
+  /// Lets the node's leaders run the batches that other nodes send.
+  /// - Parameters:
+  ///   - plans: decodes those of other modules; so does `programs`.
+  package func acceptBatches(besides plans: @escaping LeaderPlanDecoder, _ programs: @escaping WriteProgramDecoder) {
+    let circumstances = services.circumstances
+    services.plane.acceptPlans { bytes, catalog in
+      guard BatchTarget.begins(bytes) else { return plans(bytes, catalog) }
+      var reader = ByteReader(bytes)
+      return (try? BatchTarget(from: &reader))?.resolved(in: catalog).map { ReadBatchPlan($0, circumstances) }
+    }
+    services.plane.acceptPrograms { bytes in
+      BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, circumstances) : programs(bytes)
+    }
+  }
+
+  private var sweeper: Sweeper { Sweeper(services: services, dispatcher: dispatchers[0], tablets: node.tablets) }
+
+  package func startSweeping() {
+    let task = dispatchers[0].loop.spawn { [sweeper] in await sweeper.run() }
+    sweeping.withLock { $0 = task }
+  }
+
+  package func stop() {
+    sweeping.withLock { $0.take() }?.cancel()
+    services.scriptThreads.stop()
+  }
+
+  // MARK: Without a socket
+
+  /// Runs commands on keys as a pipeline of the superuser, or as one `MULTI`. The caller runs on the node's first loop.
+  package func execute(_ commands: [[String]], in database: Int = 0, atomically: Bool = false) async throws
+    -> [RedisReply]
+  {
+    let calls = try commands.map { words -> Call in
+      let arguments = words.map(Bytes.init(text:))
+      let command = try CommandTable.command(for: arguments)
+      guard case .data = command.action else { throw CommandError("\(command.name) needs a connection") }
+      return Call(command, arguments, in: database)
+    }
+    var pipeline = Pipeline()
+    for request in atomically ? [Request(calls, mode: .atomic)] : calls.map({ Request([$0]) }) { pipeline.add(request) }
+    var all: [Reply] = []
+    while !pipeline.isEmpty { all += await pipeline.next(by: dispatchers[0], as: .superuser, services) }
+    if atomically, case .aggregate(.array, let replies) = all[0] { return replies }
+    return all
+  }
+
+  /// One pass of the sweeper, on the node's first loop.
+  /// - Returns: how many rows it has deleted.
+  package func sweep(database: Int = 0) async throws -> Int { try await sweeper.sweep(database) }
+}

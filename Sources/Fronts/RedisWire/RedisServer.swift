@@ -1,0 +1,127 @@
+import Glibc
+import NIOCore
+import NIOPosix
+import Node
+import Runtime
+import Security
+import Synchronization
+
+/// Accepts Redis clients on one port.
+package final class RedisServer: Sendable {
+  package struct Settings: Sendable {
+    package var address: Address
+    package var connectionsMax = 10_000
+    /// The node's release, for `INFO`.
+    package var release = ""
+    /// Both are nil on a node without security, which serves only clients on loopback.
+    package var gatekeeper: Gatekeeper?
+    package var passwords: PasswordChecker?
+
+    package init(address: Address) { self.address = address }
+  }
+
+  /// Simulated loops have no sockets.
+  package struct NotARealLoop: Error {}
+
+  private let state: ServerState
+  private let listeners = Mutex<[any Channel]>([])
+
+  private static var loginNanoseconds: UInt64 { 10_000_000_000 }
+
+  private init(_ state: ServerState) { self.state = state }
+
+  /// - Throws: what the system says where it cannot bind.
+  package static func start(_ front: RedisFront, settings: Settings) async throws -> RedisServer {
+    let server = RedisServer(ServerState(front, settings))
+    let isShared = front.dispatchers.count > 1
+    // Each loop listens for itself. Sharing would also let a second server have the port; a listener that does not share finds out.
+    if isShared { try await server.listen(for: front.dispatchers[0], isShared: false).close().get() }
+    for dispatcher in front.dispatchers {
+      let listener = try await server.listen(for: dispatcher, isShared: isShared)
+      server.listeners.withLock { $0.append(listener) }
+    }
+    return server
+  }
+
+  private func listen(for dispatcher: Dispatcher, isShared: Bool) async throws -> any Channel {
+    guard let loop = dispatcher.loop as? NIOLoop else { throw NotARealLoop() }
+    return try await ServerBootstrap(group: loop.eventLoop)
+      .serverChannelOption(.backlog, value: 1024)
+      .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+      .serverChannelOption(.socketOption(.init(rawValue: SO_REUSEPORT)), value: isShared ? 1 : 0)
+      .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+      .childChannelOption(.socketOption(.so_keepalive), value: 1)
+      .childChannelOption(.allowRemoteHalfClosure, value: true)
+      .childChannelOption(.maxMessagesPerRead, value: 1)
+      .childChannelOption(.writeBufferWaterMark, value: .init(low: 64 << 10, high: 256 << 10))
+      .childChannelInitializer { channel in
+        channel.eventLoop.makeCompletedFuture { try self.accept(channel, for: dispatcher) }
+      }
+      .bind(host: state.settings.address.host, port: state.settings.address.port).get()
+  }
+
+  /// On the channel's loop.
+  private func accept(_ channel: any Channel, for dispatcher: Dispatcher) throws {
+    let (services, clients, loop) = (state.services, state.clients, dispatcher.loop)
+    let tls = state.settings.gatekeeper.map { gatekeeper in TLSHandler(server: { gatekeeper.accept(.sql) }) }
+    let socket = ClientSocket(channel, tls: tls, on: loop, memory: services.runtime.memory)
+    if let tls { try channel.pipeline.syncOperations.addHandler(tls) }
+    try channel.pipeline.syncOperations.addHandler(socket)
+    guard tls != nil || IPAddress(socket.address.host)?.isLoopback == true else {
+      let reason = "this node has no security, so it accepts only connections over loopback; give it certificates"
+      return refuse(socket, CommandError(reason, code: "DENIED"))
+    }
+    guard FileDescriptors.supply == .ample, let id = clients.admit(socket, countMax: state.settings.connectionsMax)
+    else {
+      return refuse(socket, CommandError("max number of clients reached"))
+    }
+    services.counters.add(.acceptedConnections)
+    services.counters.add(.connections)
+    let session = ClientSession(socket, ClientIdentity(id: id, socket, state), state, dispatcher)
+    let timer = loop.schedule(after: Self.loginNanoseconds) { if clients.isStranger(id) { socket.abort() } }
+    loop.spawn {
+      await session.run()
+      timer.cancel()
+      clients.update(id, to: nil)
+      services.counters.add(.connections, -1)
+    }
+  }
+
+  private func refuse(_ socket: ClientSocket, _ error: CommandError) {
+    state.services.counters.add(.refusedConnections)
+    socket.write(error.reply)
+    // The channel is active after this event.
+    socket.loop.execute { socket.close() }
+  }
+
+  /// Ends every connection after its running command, and waits a few seconds for those.
+  package func stop() async {
+    for listener in listeners.withLock({ exchange(&$0, with: []) }) { try? await listener.close().get() }
+    for socket in state.clients.sockets { socket.loop.execute { socket.stop() } }
+    for _ in 0..<500 where !state.clients.sockets.isEmpty {
+      await state.services.runtime.sleep(nanoseconds: 10_000_000)
+    }
+    for socket in state.clients.sockets { socket.loop.execute { socket.abort() } }
+  }
+}
+
+/// What the clients of one port share.
+final class ServerState: Sendable {
+  let services: RedisServices
+  let settings: RedisServer.Settings
+  let clients = ClientList()
+  let parameters = Parameters()
+  /// On the monotonic clock.
+  let started: UInt64
+  private let node: NodeCore
+
+  init(_ front: RedisFront, _ settings: RedisServer.Settings) {
+    (services, node, self.settings) = (front.services, front.node, settings)
+    started = services.runtime.clock.monotonicNanoseconds()
+  }
+
+  /// Clients know `LOADING` as a reason to connect again.
+  func requireReady() throws {
+    guard node.readiness.isReady else { throw CommandError("the node is starting up", code: "LOADING") }
+  }
+}

@@ -1,0 +1,50 @@
+import Node
+import Runtime
+import Schema
+import Transactions
+import Values
+
+/// What all Redis clients of a node share.
+final class RedisServices: Sendable {
+  let plane: any DataPlane
+  let runtime: Runtime
+  let circumstances: Circumstances
+  let counters = RedisCounters()
+  let databases: Databases
+  let peers: Peers
+  let channels: Channels
+  let blocked: BlockedClients
+  let scripts: ScriptCache
+  let scriptThreads: ScriptThreads
+
+  init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
+    (plane, runtime) = (node.gateway, node.runtime)
+    circumstances = Circumstances(clock: node.clock, random: runtime.random)
+    databases = Databases(plane, runtime: runtime, define: define)
+    peers = Peers(node.transport, plane: plane, loop: runtime.loops[0])
+    (channels, scripts) = (Channels(peers), ScriptCache(peers))
+    blocked = BlockedClients(peers, counters)
+    scriptThreads = ScriptThreads(runtime)
+  }
+
+  /// Tells subscribers and blocked clients what committed requests have done. It returns when this node's blocked clients have had their turn.
+  func announce(_ outcome: Outcome) async {
+    for message in outcome.messages { _ = try? await channels.publish(message) }
+    if !outcome.readyKeys.isEmpty { await blocked.announce(outcome.readyKeys) }
+  }
+
+  /// Only `UNKNOWN` leaves open whether the request has taken effect.
+  func reply(for error: any Error) -> Reply {
+    if let error = error as? CommandError { return error.reply }
+    guard let error = error as? SQLError else { return .error("TRYAGAIN the node is stopping; nothing was changed") }
+    switch error.state {
+    case .statementCompletionUnknown:
+      counters.add(.unknownOutcomes)
+      return .error("UNKNOWN the command may or may not have taken effect: \(error.message)")
+    case .outOfMemory, .diskFull: return .error("OOM \(error.message); nothing was changed")
+    default:
+      let mayPass = error.isTransient || [.cannotConnectNow, .lockNotAvailable, .queryCanceled].contains(error.state)
+      return .error("\(mayPass ? "TRYAGAIN" : "ERR") \(error.message); nothing was changed")
+    }
+  }
+}

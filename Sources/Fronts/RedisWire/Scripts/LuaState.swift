@@ -1,0 +1,110 @@
+import CLua
+import Values
+
+/// A Lua interpreter for one run of one script, so no run leaves anything for another. One thread uses it.
+final class LuaState {
+  private let host: ([Bytes]) -> Reply
+  private var state: OpaquePointer?
+
+  /// - Parameter host: runs the script's commands.
+  init(host: @escaping ([Bytes]) -> Reply) throws {
+    self.host = host
+    let limits = apus_lua_limits(
+      bytes: RedisLimits.scriptBytesMax, steps: RedisLimits.scriptStepsMax, seconds: RedisLimits.scriptSecondsMax)
+    state = apus_lua_open(limits, Unmanaged.passUnretained(self).toOpaque())
+    if state == nil { throw Self.outOfMemory }
+  }
+
+  deinit { if state != nil { apus_lua_close(state) } }
+
+  static func limit(_ what: String) -> SQLError {
+    SQLError(.programLimitExceeded, "the script has reached its limit of \(what)")
+  }
+
+  private static var outOfMemory: SQLError { limit("\(RedisLimits.scriptBytesMax >> 20) MiB of memory") }
+
+  /// Leaves the script on the stack as a function. Lua does not check compiled code, so only text is accepted.
+  func compile(_ script: Script) throws {
+    guard script.body.first != 27 else { throw CommandError("Error compiling script (new function): it is not text") }
+    apus_lua_enforce(state, true)
+    let status = load(script.body, as: "@user_script")
+    apus_lua_enforce(state, false)
+    if status == LUA_ERRMEM { throw Self.outOfMemory }
+    guard status == 0 else {
+      throw CommandError("Error compiling script (new function): \(LuaStack(state).bytes(at: -1).text)")
+    }
+  }
+
+  func run(_ script: Script, keys: [Bytes], arguments: [Bytes], seed: UInt64) throws -> Reply {
+    let stack = LuaStack(state)
+    guard load(try Self.prelude.get(), as: "@redis") == 0 else { throw Self.outOfMemory }
+    try compile(script)
+    for function in [Self.command, Self.raising, Self.digest] { lua_pushcclosure(state, function, 0) }
+    for reply in [.bulks(keys), .bulks(arguments), .text(script.digest), Reply.integer(Int(seed >> 34))] {
+      stack.push(reply, isRESP3: false)
+    }
+    apus_lua_enforce(state, true)
+    let status = lua_pcall(state, 8, 1, 0)
+    apus_lua_enforce(state, false)
+    if apus_lua_is_out_of_steps(state) { throw Self.limit("\(RedisLimits.scriptStepsMax) steps") }
+    var room = RedisLimits.scriptBytesMax
+    guard status == 0, let reply = stack.popReply(room: &room) else { throw Self.outOfMemory }
+    return reply
+  }
+
+  /// Compiled once, which would else take longer than most scripts.
+  private static let prelude = Result<Bytes, any Error> {
+    let compiler = try LuaState { _ in .null }
+    return try compiler.compiled(LuaPrelude.source)
+  }
+
+  private func compiled(_ source: Bytes) throws -> Bytes {
+    guard load(source, as: "@redis") == 0 else { throw SQLError(.internalError, LuaStack(state).bytes(at: -1).text) }
+    let append: lua_Writer = { _, start, count, code in
+      code?.assumingMemoryBound(to: Bytes.self).pointee += UnsafeRawBufferPointer(start: start, count: count)
+      return 0
+    }
+    var code = Bytes()
+    _ = withUnsafeMutablePointer(to: &code) { lua_dump(state, append, $0) }
+    return code
+  }
+
+  private func load(_ text: Bytes, as name: String) -> Int32 {
+    text.withUnsafeBytes { luaL_loadbuffer(state, $0.baseAddress?.assumingMemoryBound(to: CChar.self), $0.count, name) }
+  }
+
+  // MARK: What a script calls
+  // None raises an error, which would jump over Swift's frames. The prelude raises them.
+
+  /// Takes the version of the protocol and a command.
+  private static let command: lua_CFunction = { state in
+    apus_lua_enforce(state, false)
+    defer { apus_lua_enforce(state, true) }
+    let own = Unmanaged<LuaState>.fromOpaque(apus_lua_context(state)).takeUnretainedValue()
+    let stack = LuaStack(state)
+    var reply: Reply
+    do {
+      reply = own.host(try stack.arguments(from: 2))
+      let bytesLeft = RedisLimits.scriptBytesMax - Int(lua_gc(state, LUA_GCCOUNT, 0)) << 10
+      if reply.byteCount > bytesLeft { throw CommandError("the reply is too large for a script's memory") }
+    } catch {
+      reply = ((error as? CommandError) ?? .syntax).reply
+    }
+    stack.push(reply, isRESP3: lua_tonumber(state, 1) == 3)
+    return 1
+  }
+
+  /// Makes `redis.call` of `redis.pcall`, before the script runs.
+  private static let raising: lua_CFunction = { state in
+    lua_pushcclosure(state, apus_lua_call_or_raise, 1)
+    return 1
+  }
+
+  private static let digest: lua_CFunction = { state in
+    apus_lua_enforce(state, false)
+    defer { apus_lua_enforce(state, true) }
+    let stack = LuaStack(state)
+    stack.push(.text(Script.digest(of: stack.bytes(at: 1))), isRESP3: false)
+    return 1
+  }
+}

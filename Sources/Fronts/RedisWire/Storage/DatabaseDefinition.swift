@@ -1,0 +1,102 @@
+/// The SQL that creates a numbered database: its schema, its table, and the views and functions for SQL clients.
+struct DatabaseDefinition {
+  private let schema: String
+
+  init(of database: Int) { schema = KeyTable.schema(of: database) }
+
+  /// One simple query, so one transaction.
+  var text: String { ([table] + views + functions).joined(separator: ";\n") }
+
+  private var table: String {
+    """
+    CREATE SCHEMA \(schema);
+    CREATE TABLE \(schema).data (
+      key bytea, generation int8, member bytea, type int2, version int8, expires_at int8, members int8, size int8,
+      position int8, score float8, value bytea, PRIMARY KEY ((key) HASH, generation, member)
+    ) SPLIT INTO 1 TABLETS
+    """
+  }
+
+  private static let now = "(extract(epoch FROM statement_timestamp()) * 1000)::int8"
+  private static let isHead = "h.generation = 0 AND h.member = ''::bytea"
+  private static let isLive = "(h.expires_at IS NULL OR h.expires_at >= \(now))"
+
+  private var views: [String] {
+    let names = Head.Kind.allCases.dropFirst().map { "WHEN \($0.rawValue) THEN '\($0.name)'" }.joined(separator: " ")
+    let expiry = """
+      CASE WHEN h.expires_at > 9e15 THEN 'infinity' ELSE to_timestamp(h.expires_at / 1000.0) END AS expires_at
+      """
+    let name = "substr(m.member, \(Member.namedHeaderBytes + 1))"
+    return [
+      """
+      CREATE VIEW \(schema).keys AS
+      SELECT h.key, CASE h.type \(names) END AS type, coalesce(h.size, length(h.value)) AS size, \(expiry)
+      FROM \(schema).data h WHERE \(Self.isHead) AND h.type > 0 AND \(Self.isLive)
+      """,
+      """
+      CREATE VIEW \(schema).strings AS SELECT h.key, h.value, \(expiry)
+      FROM \(schema).data h WHERE \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
+      """,
+      view("hashes", of: .hash, "\(name) AS field, m.value"),
+      view("lists", of: .list, "m.position - h.position AS index, m.value"),
+      view("sets", of: .set, "\(name) AS member"),
+      view("sorted_sets", of: .sortedSet, "\(name) AS member, m.score") + " AND get_byte(m.member, 0) = 0",
+    ]
+  }
+
+  private func view(_ name: String, of kind: Head.Kind, _ columns: String) -> String {
+    """
+    CREATE VIEW \(schema).\(name) AS SELECT h.key, \(columns)
+    FROM \(schema).data h JOIN \(schema).data m ON m.key = h.key AND m.generation = h.members
+    WHERE \(Self.isHead) AND h.type = \(kind.rawValue) AND \(Self.isLive)
+    """
+  }
+
+  /// They write only heads. The members of a collection that they replace are left to the sweeper.
+  private var functions: [String] {
+    [
+      """
+      CREATE FUNCTION \(schema).get(key bytea) RETURNS bytea LANGUAGE sql STABLE AS $$
+        SELECT h.value FROM \(schema).data h
+        WHERE h.key = $1 AND \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
+      $$
+      """,
+      """
+      CREATE FUNCTION \(schema).set(key bytea, value bytea, ttl interval DEFAULT NULL) RETURNS void LANGUAGE plpgsql AS $$
+      #variable_conflict use_column
+      BEGIN
+        IF $1 IS NULL OR $2 IS NULL THEN
+          RAISE null_value_not_allowed USING MESSAGE = 'a key and its value must not be null';
+        ELSIF length($1) > \(RedisLimits.nameBytesMax) OR length($2) > \(RedisLimits.valueBytesMax) THEN
+          RAISE program_limit_exceeded USING
+            MESSAGE = 'a key may have \(RedisLimits.nameBytesMax) bytes, and a value \(RedisLimits.valueBytesMax)';
+        END IF;
+        INSERT INTO \(schema).data (key, generation, member, type, version, expires_at, value)
+        VALUES ($1, 0, '', \(Head.Kind.string.rawValue), (random() * 9e18)::int8 + 1,
+          \(Self.now) + (extract(epoch FROM $3) * 1000)::int8, $2)
+        ON CONFLICT (key, generation, member) DO UPDATE SET type = excluded.type, version = excluded.version,
+          expires_at = excluded.expires_at, members = NULL, size = NULL, position = NULL, value = excluded.value;
+      END $$
+      """,
+      """
+      CREATE FUNCTION \(schema).delete(key bytea) RETURNS boolean LANGUAGE plpgsql AS $$
+      BEGIN
+        DELETE FROM \(schema).data h WHERE h.key = $1 AND \(Self.isHead) AND h.type > 0 AND \(Self.isLive);
+        RETURN FOUND;
+      END $$
+      """,
+      """
+      CREATE FUNCTION \(schema).get(key text) RETURNS text LANGUAGE sql STABLE
+      AS $$ SELECT convert_from(\(schema).get(convert_to($1, 'UTF8')), 'UTF8') $$
+      """,
+      """
+      CREATE FUNCTION \(schema).set(key text, value text, ttl interval DEFAULT NULL) RETURNS void LANGUAGE sql
+      AS $$ SELECT \(schema).set(convert_to($1, 'UTF8'), convert_to($2, 'UTF8'), $3) $$
+      """,
+      """
+      CREATE FUNCTION \(schema).delete(key text) RETURNS boolean LANGUAGE sql
+      AS $$ SELECT \(schema).delete(convert_to($1, 'UTF8')) $$
+      """,
+    ]
+  }
+}

@@ -1,0 +1,127 @@
+import Keys
+import Runtime
+import Schema
+import Synchronization
+import Values
+
+/// Finds the tables of the numbered databases, creates each at a superuser's first use, and checks a role's privileges on it.
+final class Databases: Sendable {
+  private struct Known {
+    var catalog = CatalogSnapshot.empty
+    var tables: [Int: KeyTable] = [:]
+  }
+
+  private let plane: any DataPlane
+  private let runtime: Runtime
+  private let define: @Sendable (String) async throws -> Void
+  private let known = Mutex(Known())
+  private let creating = Mutex<Set<Int>>([])
+
+  static let writePrivileges: Privileges = [.select, .insert, .update, .delete]
+
+  init(_ plane: any DataPlane, runtime: Runtime, define: @escaping @Sendable (String) async throws -> Void) {
+    (self.plane, self.runtime, self.define) = (plane, runtime, define)
+  }
+
+  /// Nil where the database has not been used yet.
+  func existing(_ database: Int, in catalog: CatalogSnapshot) throws -> KeyTable? {
+    if let table = known.withLock({ $0.catalog === catalog ? $0.tables[database] : nil }) { return table }
+    guard let relation = catalog.table(schema: KeyTable.schema(of: database), name: KeyTable.name) else { return nil }
+    let table = try KeyTable(relation, database: database, in: catalog)
+    known.withLock { known in
+      if known.catalog !== catalog { known = Known(catalog: catalog) }
+      known.tables[database] = table
+    }
+    return table
+  }
+
+  func table(_ database: Int, for role: RoleID, needing privileges: Privileges) async throws -> KeyTable {
+    while true {
+      if !plane.catalogIsCurrent { try await plane.requireCurrentCatalog(deadline: nil) }
+      let catalog = plane.catalog
+      if let table = try existing(database, in: catalog) {
+        try require(privileges, on: table, of: role, in: catalog)
+        return table
+      }
+      guard Self.rights(of: role, in: catalog).isSuperuser else { throw Self.absent(database) }
+      try await create(database)
+    }
+  }
+
+  func require(_ privileges: Privileges, on table: KeyTable, of role: RoleID, in catalog: CatalogSnapshot) throws {
+    if role == .superuser { return }
+    let rights = Self.rights(of: role, in: catalog)
+    let relation = table.relation
+    guard let schema = catalog.schema(named: relation.schema), rights.has(.usage, on: schema) else {
+      throw CommandError("permission denied for schema \(relation.schema)", code: "NOPERM")
+    }
+    guard rights.privileges(on: relation).isSuperset(of: privileges) else {
+      throw CommandError("permission denied for table \(relation.schema).\(relation.name)", code: "NOPERM")
+    }
+  }
+
+  /// For channels and scripts, which belong to no database. It creates none.
+  func require(_ privileges: Privileges, onDatabase database: Int, of role: RoleID) throws {
+    let catalog = plane.catalog
+    if Self.rights(of: role, in: catalog).isSuperuser { return }
+    guard let table = try existing(database, in: catalog) else { throw Self.absent(database) }
+    try require(privileges, on: table, of: role, in: catalog)
+  }
+
+  static func rights(of role: RoleID, in catalog: CatalogSnapshot) -> Rights {
+    Rights(role, in: catalog, database: DatabaseDescriptor.ownName)
+  }
+
+  private static func absent(_ database: Int) -> CommandError {
+    CommandError("permission denied: no superuser has used database \(database) yet", code: "NOPERM")
+  }
+
+  /// Gives each database new, empty storage, in one change of the catalog.
+  func empty(_ databases: Range<Int>, for role: RoleID) async throws {
+    try await plane.requireCurrentCatalog(deadline: nil)
+    let catalog = plane.catalog
+    var filled: [TableID] = []
+    var hasRows = false
+    for database in databases {
+      guard let table = try existing(database, in: catalog) else { continue }
+      try require(.truncate, on: table, of: role, in: catalog)
+      filled.append(table.relation.id)
+      if hasRows { continue }
+      let anyRow = TableRead(anyRowOf: table.relation, in: table.relation.wholeRange)
+      hasRows = try await plane.read(anyRow, deadline: nil).next() != nil
+    }
+    if hasRows { _ = try await plane.change(.truncate(filled), deadline: nil) }
+  }
+
+  /// Older nodes know neither batches nor channels.
+  static func requireVersion(of catalog: CatalogSnapshot) throws {
+    guard catalog.clusterVersion >= ClusterVersion.writePrograms else {
+      throw CommandError("the Redis protocol needs cluster version 12: run apus upgrade finalize")
+    }
+  }
+
+  private func create(_ database: Int) async throws {
+    // A new cluster raises its version just after its first nodes are ready.
+    for _ in 0..<100 where plane.catalog.clusterVersion < ClusterVersion.writePrograms {
+      await runtime.sleep(nanoseconds: 10_000_000)
+    }
+    try Self.requireVersion(of: plane.catalog)
+    guard creating.withLock({ $0.insert(database).inserted }) else {
+      guard await runtime.sleep(nanoseconds: 10_000_000) else { throw CancellationError() }
+      return
+    }
+    defer { _ = creating.withLock { $0.remove(database) } }
+    do {
+      try await define(DatabaseDefinition(of: database).text)
+    } catch let error as SQLError {
+      // Another node may have created it at the same time.
+      try await plane.requireCurrentCatalog(deadline: nil)
+      if try existing(database, in: plane.catalog) != nil { return }
+      if error.state == .serializationFailure { throw error }
+      // Whatever became of the definition, the client's command has not run.
+      guard ["42", "0A"].contains(error.state.code.prefix(2)) else { throw SQLError(.cannotConnectNow, error.message) }
+      let hint = error.state == "42P06" ? "; rename or drop that schema" : ""
+      throw CommandError("database \(database) cannot be created: \(error.message)\(hint)")
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import Values
+
+/// The row that says what a key is. Its lock stands for all rows of the key.
+struct Head {
+  enum Kind: Int16, CaseIterable, Sendable {
+    /// The key does not exist. A row of this kind carries a lock, or a version for `WATCH`.
+    case none
+    case string, hash, list, set, sortedSet, stream
+
+    /// As `TYPE` says it.
+    var name: String {
+      switch self {
+      case .none: "none"
+      case .string: "string"
+      case .hash: "hash"
+      case .list: "list"
+      case .set: "set"
+      case .sortedSet: "zset"
+      case .stream: "stream"
+      }
+    }
+  }
+
+  let table: KeyTable
+  let key: Bytes
+  let documentKey: Bytes
+  var kind = Kind.none
+  /// A random number that each write replaces; 0 where the key has no row that counts.
+  var version = 0
+  /// The last millisecond in which the key exists.
+  var expiry: Int?
+  /// Of a collection's rows. It is random and never used again, so a collection is deleted with its head.
+  var generation = 0
+  var size = 0
+  /// A list's first position; a hash's next field number; a bound below the first entry of a stream.
+  var position = 0
+  /// A string; a stream's counters; a bound below the first member of a sorted set.
+  var value: Bytes = []
+  /// Whether the key has a row that has expired.
+  private(set) var isExpired = false
+  /// Whether this command has created the collection.
+  var isNew = false
+
+  var exists: Bool { kind != .none }
+
+  init(_ key: Bytes, at documentKey: Bytes, in table: KeyTable, row: Row?, now: Int) {
+    (self.table, self.key, self.documentKey) = (table, key, documentKey)
+    guard let row, case .int2(let type) = row[.type], let stored = Kind(rawValue: type) else { return }
+    if let end = row.integer(.expiresAt), end < now {
+      isExpired = true
+      return
+    }
+    (kind, version, expiry) = (stored, row.integer(.version) ?? 0, row.integer(.expiresAt))
+    (generation, size, position) = (row.integer(.members) ?? 0, row.integer(.size) ?? 0, row.integer(.position) ?? 0)
+    value = row.bytes(.value)
+  }
+
+  /// Makes it a string, whatever it was.
+  mutating func set(_ string: Bytes, expiry: Int?) { (kind, value, self.expiry) = (.string, string, expiry) }
+
+  /// Replaces a string, and keeps its expiry.
+  mutating func update(_ string: Bytes) { set(string, expiry: exists ? expiry : nil) }
+
+  var row: Row {
+    var row = Self.row(of: key, kind: kind, version: version, expiry: expiry)
+    if kind == .string || kind != .none && !value.isEmpty { row[.value] = .bytes(value) }
+    if kind != .none, kind != .string {
+      (row[.members], row[.size]) = (.int8(Int64(generation)), .int8(Int64(size)))
+      row[.position] = .int8(Int64(position))
+    }
+    return row
+  }
+
+  /// What a transaction writes to lock a key that has no row. It counts as expired.
+  static func placeholder(for key: Bytes) -> Row { row(of: key, kind: .none, version: 0, expiry: 0) }
+
+  static func isPlaceholder(_ row: Row) -> Bool { row.integer(.version) == 0 }
+
+  private static func row(of key: Bytes, kind: Kind, version: Int, expiry: Int?) -> Row {
+    var row = KeyTable.nulls
+    (row[.key], row[.generation], row[.member]) = (.bytes(key), .int8(0), .bytes([]))
+    (row[.type], row[.version]) = (.int2(kind.rawValue), .int8(Int64(version)))
+    if let expiry { row[.expiresAt] = .int8(Int64(expiry)) }
+    return row
+  }
+}

@@ -1,0 +1,120 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// One version of the table that holds a numbered database. The module's page shows its rows.
+final class KeyTable: Sendable {
+  enum Column: Int, CaseIterable {
+    case key, generation, member, type, version, expiresAt, members, size, position, score, value
+
+    var definition: (name: String, type: SQLType) {
+      switch self {
+      case .key: ("key", .bytea)
+      case .generation: ("generation", .int8)
+      case .member: ("member", .bytea)
+      case .type: ("type", .int2)
+      case .version: ("version", .int8)
+      case .expiresAt: ("expires_at", .int8)
+      case .members: ("members", .int8)
+      case .size: ("size", .int8)
+      case .position: ("position", .int8)
+      case .score: ("score", .float8)
+      case .value: ("value", .bytea)
+      }
+    }
+  }
+
+  let database: Int
+  let relation: TableDescriptor
+  /// As of the catalog that the table was found in.
+  let tablets: TabletMap
+  /// Nil where it has several.
+  let soleTablet: TabletID?
+  /// The columns that a leader reads.
+  let whole: RelationUse
+  let withoutKey: RelationUse
+  let withoutValue: RelationUse
+
+  static let name = "data"
+  static let nulls = Row(repeating: .null, count: Column.allCases.count)
+
+  static func schema(of database: Int) -> String { "kv\(database)" }
+
+  /// - Throws: where SQL has given the table something that commands would not maintain or obey.
+  init(_ relation: TableDescriptor, database: Int, in catalog: CatalogSnapshot) throws {
+    let hasColumns = relation.columns.elementsEqual(Column.allCases) {
+      $0.name == $1.definition.name && $0.type == $1.definition.type && $0.isNotNull == ($1.rawValue < 3)
+    }
+    let hasKey = relation.keyPositions == [0, 1, 2] && relation.primaryKey.hashColumnCount == 1
+    let hasRules =
+      !relation.indexes.isEmpty || !relation.triggers.isEmpty || !relation.checks.isEmpty
+      || !relation.foreignKeys.isEmpty || relation.traits.hasRowSecurity || !catalog.referencing(relation.id).isEmpty
+    guard hasColumns, hasKey, !hasRules, relation.partitioning == nil else {
+      throw CommandError(
+        "the table \(relation.schema).\(relation.name) was altered: it must keep its columns and its key, and have no "
+          + "index, trigger, constraint or row security")
+    }
+    (self.relation, self.database, tablets) = (relation, database, catalog.map)
+    let parts = catalog.map.parts(of: relation.wholeRange)
+    soleTablet = parts.count == 1 ? parts[0].tablet : nil
+    let all = Column.allCases.map(\.rawValue)
+    whole = RelationUse(relation, columns: all, of: relation)
+    withoutKey = RelationUse(relation, columns: Array(all.dropFirst(3)), of: relation)
+    withoutValue = RelationUse(relation, columns: all.dropLast(), of: relation)
+  }
+
+  // MARK: Document keys
+
+  func documentKey(of key: Bytes, generation: Int = 0, member: Bytes = []) throws -> Bytes {
+    try relation.documentKey(keyValues: [.bytes(key), .int8(Int64(generation)), .bytes(member)])
+  }
+
+  /// The rows of one generation of a collection.
+  func range(of key: Bytes, generation: Int) throws -> KeyRange {
+    try relation.keyRange(prefix: [.bytes(key), .int8(Int64(generation))], lower: nil, upper: nil)
+  }
+
+  /// The rows of all keys whose hash is `bucket` or greater.
+  func range(fromBucket bucket: UInt16) -> KeyRange {
+    let start: Bytes = [UInt8(bucket >> 8), UInt8(bucket & 0xff)]
+    return KeyRange(lower: relation.storage.keyPrefix + start, upper: relation.wholeRange.upper)
+  }
+
+  func bucket(of row: Row) throws -> Int {
+    Int(try relation.documentKey(for: row).bigEndian(at: PrimaryKey.storageIDSize) >> 48)
+  }
+
+  // MARK: Reads
+
+  /// A read of whole rows, in key order.
+  func read(_ selection: KeySelection, withValues: Bool = true, limit: Int? = nil) -> TableRead {
+    let count = Column.allCases.count
+    var read = relation.read(Array(0..<(withValues ? count : count - 1)), of: selection, where: nil, limit: limit)
+    if !withValues, case .rows(let projection, _) = read.pipeline.output {
+      read.pipeline.output = .rows(projection: projection + [.constant(.null, .bytea)], limit: limit)
+    }
+    return read
+  }
+}
+
+extension [Datum] {
+  subscript(column: KeyTable.Column) -> Datum {
+    get { self[column.rawValue] }
+    set { self[column.rawValue] = newValue }
+  }
+
+  func bytes(_ column: KeyTable.Column) -> Bytes { if case .bytes(let bytes) = self[column] { bytes } else { [] } }
+
+  func integer(_ column: KeyTable.Column) -> Int? {
+    if case .int8(let number) = self[column] { Int(number) } else { nil }
+  }
+
+  /// Whether a row of a `KeyTable` is a key's head, and no member.
+  var isHead: Bool { integer(.generation) == 0 }
+
+  /// About what a row of a `KeyTable` takes in memory.
+  var storedBytes: Int {
+    bytes(.key).count + bytes(.member).count + bytes(.value).count + 2 * RedisLimits.overheadBytes
+  }
+}

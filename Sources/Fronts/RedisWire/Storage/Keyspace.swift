@@ -1,0 +1,192 @@
+import Keys
+import Schema
+import Values
+
+/// A key that blocked clients may be waiting for.
+struct ReadyKey: Hashable, Sendable {
+  var database: Int
+  var kind: Head.Kind
+  var key: Bytes
+}
+
+/// The keys as a command sees them: heads and members, with the changes of the commands before it.
+final class Keyspace {
+  let source: any RowSource
+  let buffer = RowBuffer()
+  let steps: Steps
+  /// In milliseconds since the Unix epoch. It stands still during a request.
+  var now: Int
+  var database = 0
+  var mode = Request.Mode.single
+  var readyKeys: [ReadyKey] = []
+  private var seed: UInt64
+  private var seedOfCommand: UInt64
+  /// Where the running command began; nil once some of its changes have left the buffer.
+  private var start: RowBuffer.Mark?
+
+  init(over source: any RowSource, now: Int, seed: UInt64) {
+    (self.source, self.now, self.seed, seedOfCommand) = (source, now, seed, seed)
+    steps = Steps(over: source, buffer)
+  }
+
+  // MARK: Running a command
+
+  func begin(_ call: Call) {
+    (database, seedOfCommand, start) = (call.database, seed, buffer.mark)
+    steps.beginCommand()
+  }
+
+  /// - Throws: what the source throws.
+  func reply(to call: Call) throws -> Reply {
+    guard case .data(let body) = call.command.action else { throw SQLError.needsSteps }
+    var arguments = Arguments(call.arguments)
+    do {
+      return try body(&arguments, self)
+    } catch let error as CommandError {
+      guard let start else { throw SQLError(.programLimitExceeded, error.text) }
+      buffer.rollBack(to: start)
+      return error.reply
+    }
+  }
+
+  func bufferWasEmptied() {
+    start = nil
+    steps.bufferWasEmptied()
+  }
+
+  /// Prepares the command's next start, on which it draws the same random numbers.
+  func rewind() {
+    seed = seedOfCommand
+    steps.rewind()
+  }
+
+  /// A number above 0, by SplitMix64.
+  func random() -> Int {
+    seed &+= 0x9E37_79B9_7F4A_7C15
+    var mixed = (seed ^ (seed >> 30)) &* 0xBF58_476D_1CE4_E5B9
+    mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
+    return max(1, Int((mixed ^ (mixed >> 31)) >> 1))
+  }
+
+  func table() throws -> KeyTable { try source.table(of: database) }
+
+  // MARK: Heads
+
+  func heads(_ keys: [Bytes], in other: Int? = nil) throws -> [Head] {
+    let table = try source.table(of: other ?? database)
+    let documentKeys = try keys.map { key in
+      guard key.count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
+      return try table.documentKey(of: key)
+    }
+    let rows = try buffer.rows(at: documentKeys) { places in
+      if places.count == keys.count { return try source.heads(of: keys, at: documentKeys, in: table) }
+      return try source.heads(of: places.map { keys[$0] }, at: places.map { documentKeys[$0] }, in: table)
+    }
+    return keys.indices.map { Head(keys[$0], at: documentKeys[$0], in: table, row: rows[$0], now: now) }
+  }
+
+  func head(_ key: Bytes, in other: Int? = nil) throws -> Head { try heads([key], in: other)[0] }
+
+  /// - Throws: `WRONGTYPE` where the key exists as something else.
+  func head(_ key: Bytes, of kind: Head.Kind) throws -> Head {
+    let head = try head(key)
+    guard head.kind == kind || !head.exists else { throw CommandError.wrongType }
+    return head
+  }
+
+  /// The key's collection, or a new, empty one that `save` stores.
+  func collection(_ key: Bytes, of kind: Head.Kind) throws -> Head {
+    let head = try head(key, of: kind)
+    return head.exists ? head : replacing(head, by: kind)
+  }
+
+  /// A new, empty collection for a key.
+  func replacing(_ old: Head, by kind: Head.Kind) -> Head {
+    var head = old
+    (head.kind, head.generation, head.expiry, head.isNew) = (kind, random(), nil, true)
+    (head.size, head.position, head.value) = (0, 0, [])
+    return head
+  }
+
+  /// Stores the head with a new version. An empty collection is removed, unless it is a stream.
+  func save(_ head: Head) {
+    if head.size == 0, head.kind != .string, head.kind != .stream { return remove(head) }
+    var head = head
+    head.version = random()
+    buffer.set(head.row, at: head.documentKey, in: head.table)
+    if head.kind == .stream || head.isNew && (head.kind == .list || head.kind == .sortedSet) {
+      readyKeys.append(ReadyKey(database: head.table.database, kind: head.kind, key: head.key))
+    }
+  }
+
+  /// The members stay until the sweeper finds them.
+  func remove(_ head: Head) { buffer.set(nil, at: head.documentKey, in: head.table) }
+
+  // MARK: Members
+
+  func members(_ ids: [Bytes], of head: Head) throws -> [Member?] {
+    if !head.exists || head.isNew { return ids.map { _ in nil } }
+    let keys = try ids.map { try documentKey(of: $0, in: head) }
+    let rows = try buffer.rows(at: keys) { places in
+      try source.members(at: places.map { keys[$0] }, in: head.table)
+    }
+    return rows.map { $0.map(Member.init) }
+  }
+
+  func members(named names: some Sequence<Bytes>, of head: Head) throws -> [Member?] {
+    try members(try names.map(Member.id(named:)), of: head)
+  }
+
+  func put(_ member: Member, in head: Head) throws {
+    buffer.set(member.row(in: head), at: try documentKey(of: member.id, in: head), in: head.table)
+  }
+
+  func delete(_ id: Bytes, from head: Head) throws {
+    buffer.set(nil, at: try documentKey(of: id, in: head), in: head.table)
+  }
+
+  /// Deletes the named members that exist.
+  /// - Returns: these, each once.
+  func delete(named names: some Sequence<Bytes>, from head: inout Head) throws -> [Member] {
+    var seen: Set<Bytes> = []
+    let found = try members(named: names.filter { seen.insert($0).inserted }, of: head).compactMap { $0 }
+    for member in found { try delete(member.id, from: head) }
+    head.size -= found.count
+    return found
+  }
+
+  /// As `Steps.walk`.
+  /// - Parameter expecting: how many members `take` will probably want.
+  func walk<State>(
+    _ ids: Range<Member.ID>, of head: Head, isBackward: Bool = false, expecting: Int = .max, _ initial: State,
+    _ take: (inout State, Member) throws -> Bool
+  ) throws -> State {
+    guard head.exists else { return initial }
+    let range = KeyRange(
+      lower: try documentKey(of: ids.lowerBound.bytes, in: head),
+      upper: try documentKey(of: ids.upperBound.bytes, in: head))
+    let query = PageQuery(table: head.table, range: range, isBackward: isBackward, limit: max(1, expecting))
+    return try steps.walk(query, initial) { state, row in try take(&state, Member(row)) }
+  }
+
+  func collect(
+    _ ids: Range<Member.ID>, of head: Head, isBackward: Bool = false, skipping skip: Int = 0, limit: Int = .max
+  ) throws -> [Member] {
+    if limit <= 0 || skip >= head.size { return [] }
+    let start = (skip: skip, members: [Member]())
+    let expected = skip + min(limit, head.size + 1)
+    return try walk(ids, of: head, isBackward: isBackward, expecting: expected, start) { state, member in
+      guard state.skip == 0 else {
+        state.skip -= 1
+        return true
+      }
+      try source.hold(bytes: member.byteCount)
+      state.members.append(member)
+      return state.members.count < limit
+    }.members
+  }
+
+  private func documentKey(of id: Bytes, in head: Head) throws -> Bytes {
+    try head.table.documentKey(of: head.key, generation: head.generation, member: id)
+  }
+}

@@ -1,0 +1,40 @@
+import Keys
+import Values
+
+/// Where commands get their rows: from a tablet at its leader, or from what a transaction has fetched.
+///
+/// No call waits. A source that does not have the answer throws, and its owner decides whether the command runs again.
+protocol RowSource: AnyObject {
+  func table(of database: Int) throws -> KeyTable
+
+  /// Locks the keys, unless the request only reads.
+  /// - Parameter documentKeys: those of `keys`, in any order.
+  func heads(of keys: [Bytes], at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?]
+
+  /// Rows of a collection whose head the request has.
+  func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?]
+
+  func page(_ query: PageQuery) throws -> Page
+
+  /// The command keeps so many more bytes in memory.
+  func hold(bytes: Int) throws
+
+  /// A step of a long command is over, and the request has so many bytes of unwritten changes.
+  func stepEnded(changedBytes: Int) throws
+}
+
+/// The first rows of a range, or the last ones.
+struct PageQuery {
+  let table: KeyTable
+  var range: KeyRange
+  var isBackward = false
+  var withValues = true
+  /// A source may yield fewer.
+  var limit = Int.max
+}
+
+struct Page {
+  var rows: [Row]
+  /// False where the range may have more rows. The page then has at least one.
+  var isLast: Bool
+}

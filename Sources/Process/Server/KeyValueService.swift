@@ -1,0 +1,41 @@
+import Executor
+import Node
+import RedisWire
+import Runtime
+import SQL
+
+/// Connects the Redis front to a node, and opens its port if the node has one.
+struct KeyValueService: Sendable {
+  let front: RedisFront
+  private let server: RedisServer?
+
+  init(on node: NodeCore, sessions: SQLSessionFactory, settings: RedisServer.Settings) async throws {
+    front = RedisFront(on: node) { try await sessions.runAsSuperuser($0, on: node.runtime.loops[0]) }
+    front.acceptBatches(besides: LeaderProgram.decoder, WritePrograms.decoder)
+    server = settings.address.port == 0 ? nil : try await RedisServer.start(front, settings: settings)
+    front.startSweeping()
+  }
+
+  func stop() async {
+    await server?.stop()
+    front.stop()
+  }
+
+  static func metric(for counter: RedisCounters.Name) -> (name: String, help: String) {
+    switch counter {
+    case .connections: ("apus_kv_connections", "Redis connections open.")
+    case .acceptedConnections: ("apus_kv_connections_accepted_total", "Redis connections accepted.")
+    case .refusedConnections: ("apus_kv_connections_refused_total", "Redis connections refused.")
+    case .protocolViolations: ("apus_kv_protocol_violations_total", "Redis connections that broke the protocol.")
+    case .blockedClients: ("apus_kv_blocked_clients", "Redis clients that wait for a key.")
+    case .droppedSubscribers:
+      ("apus_kv_subscribers_dropped_total", "Subscribers that read too slowly, and were disconnected.")
+    case .commands: ("apus_kv_commands_total", "Commands from Redis clients.")
+    case .batches: ("apus_kv_batches_total", "Batches of such commands that went to a tablet's leader.")
+    case .transactions: ("apus_kv_transactions_total", "Transactions for commands that no batch could run.")
+    case .unknownOutcomes:
+      ("apus_kv_unknown_outcomes_total", "Batches and transactions that were answered with UNKNOWN.")
+    case .sweptRows: ("apus_kv_swept_rows_total", "Expired keys and members of deleted collections that were removed.")
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import Runtime
+import SQL
+import SessionState
+import Values
+
+extension SQLSessionFactory {
+  /// Runs statements of the node itself, in a session of their own, and drops what they yield.
+  func runAsSuperuser(_ sql: String, on loop: any Loop) async throws(SQLError) {
+    // No function that a user has put into `public` may stand in for a built-in one.
+    let settings = [
+      ("search_path", "pg_catalog"), ("statement_timeout", "60s"), ("default_transaction_read_only", "off"),
+    ]
+    let session = try await makeSession(user: "apus", database: "apus", settings: settings, processID: 0, loop: loop)
+    var failure: SQLError?
+    do throws(SQLError) { try await session.simpleQuery(sql, sink: NoClient()) } catch { failure = error }
+    await session.terminate()
+    if let failure { throw failure }
+  }
+}
+
+private struct NoClient: ResultSink {
+  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) {}
+  func columns(_ columns: [ResultColumn]) {}
+  func complete(tag: String) {}
+  func emptyQuery() {}
+  func notice(_ notice: SQLError, severity: NoticeSeverity) {}
+  func parameterStatus(name: String, value: String) {}
+  func copyInBegin(format: DataFormat, columnCount: Int) {}
+  func copyData() -> [UInt8]? { nil }
+  func copyOutBegin(format: DataFormat, columnCount: Int) {}
+  func copyOut(_ bytes: [UInt8], rowEnds: [Int]) {}
+  func copyOutEnd() {}
+}
