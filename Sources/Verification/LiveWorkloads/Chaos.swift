@@ -50,6 +50,8 @@ package struct Chaos {
     say("the cluster serves")
     let workload = WorkloadRun(WorkloadOptions(targets: cluster.targets, seed: seed))
     try workload.start()
+    // So that a MULTI spans tablets.
+    try PostgresConnection(cluster.targets[0]).execute("ALTER TABLE kv0.data SPLIT INTO 3 TABLETS")
     let sampler = Sampler(workload)
     defer { record.samples = sampler.stop() }
     defer { alerts?.stop() }

@@ -6,7 +6,7 @@ package struct LocalCluster: Sendable {
   /// The folder with `start`, `stop`, `node` and the others.
   package var scripts: URL
   package var directory: URL
-  /// Node 1's port for SQL; the others follow, node-to-node at +2000 and HTTP at +3000.
+  /// Node 1's port for SQL; the others follow, Redis at +1000, node-to-node at +2000 and HTTP at +3000.
   package var sqlPort: Int
   package var nodes = 3
   /// The program to run as a node.
@@ -36,6 +36,9 @@ package struct LocalCluster: Sendable {
   /// Where other nodes reach a node, and where they do so through a `LinkProxy`.
   package func nodePort(of number: Int) -> Int { sqlPort + 2_000 + number - 1 }
   package func linkPort(of number: Int) -> Int { sqlPort + 4_000 + number - 1 }
+
+  package static let redisOffset = 1_000
+  package func redisPort(of number: Int) -> Int { sqlPort + Self.redisOffset + number - 1 }
 
   package func httpPort(of number: Int) -> Int { sqlPort + 3_000 + number - 1 }
 

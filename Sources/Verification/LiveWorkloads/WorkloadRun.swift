@@ -1,5 +1,6 @@
 import Foundation
 import PostgresClient
+import RedisClient
 import Synchronization
 
 /// The workloads there are; the raw values are what `apus workload` calls them.
@@ -9,6 +10,11 @@ package enum WorkloadKind: String, CaseIterable, Sendable {
   case counter
   case bank
   case append
+  case kv
+  case multi
+
+  /// Whether it goes through the Redis port, which not every cluster has.
+  package var usesRedis: Bool { self == .kv || self == .multi }
 }
 
 package struct WorkloadOptions: Sendable {
@@ -21,6 +27,8 @@ package struct WorkloadOptions: Sendable {
   package var counterClients = 3
   package var bankClients = 3
   package var appendClients = 4
+  package var keyClients = 3
+  package var multiClients = 2
   /// Those that run.
   package var kinds: Set<WorkloadKind>
   /// After it a client gives its session up and takes the outcome for unknown.
@@ -44,6 +52,8 @@ package struct WorkloadOptions: Sendable {
     case .counter: counterClients
     case .bank: bankClients
     case .append: appendClients
+    case .kv: keyClients
+    case .multi: multiClients
     }
   }
 }
@@ -60,6 +70,8 @@ package final class WorkloadRun: Sendable {
   private let counters = CounterWorkload()
   private let bank: BankWorkload
   private let append: AppendWorkload
+  private let keys: RegisterWorkload
+  private let multi: MultiWorkload
 
   private struct Progress {
     /// When each client last had an answer that something happened, in nanoseconds since the start.
@@ -80,6 +92,11 @@ package final class WorkloadRun: Sendable {
     registers = RegisterWorkload(seed: options.seed)
     bank = BankWorkload(seed: options.seed)
     append = AppendWorkload(seed: options.seed)
+    // Keys of an earlier run must not count.
+    let prefix = "workload:\(UUID().uuidString.prefix(8)):"
+    (keys, multi) = (
+      RegisterWorkload(seed: options.seed, prefix: prefix), MultiWorkload(seed: options.seed, prefix: prefix)
+    )
     let count = WorkloadKind.allCases.reduce(0) { $0 + options.clients(of: $1) }
     progress = Mutex(
       Progress(lastSuccess: [UInt64](repeating: 0, count: count), successes: [Int](repeating: 0, count: count)))
@@ -93,6 +110,13 @@ package final class WorkloadRun: Sendable {
     let connection = try PostgresConnection(target, timeoutSeconds: 10)
     let kinds = WorkloadKind.allCases.filter(options.kinds.contains)
     for kind in kinds { for sql in schema(of: kind) { try connection.execute(sql) } }
+    if kinds.contains(where: \.usesRedis) {
+      // The first command on a key creates the database.
+      let reply = Result { try RedisWorkloadClient.connect(to: target, timeoutSeconds: 60).call("EXISTS", "workload") }
+      guard case .success(.integer) = reply else {
+        throw PostgresError(message: "the Redis port does not serve: \(reply)")
+      }
+    }
     var number = 0
     for kind in kinds {
       let body = body(of: kind)
@@ -111,10 +135,11 @@ package final class WorkloadRun: Sendable {
   private func schema(of kind: WorkloadKind) -> [String] {
     switch kind {
     case .set: SetWorkload.schema
-    case .register: RegisterWorkload.schema
+    case .register: SQLRegisters.schema
     case .counter: CounterWorkload.schema
     case .bank: BankWorkload.schema
     case .append: AppendWorkload.schema
+    case .kv, .multi: []
     }
   }
 
@@ -125,14 +150,17 @@ package final class WorkloadRun: Sendable {
     case .counter: counters.run
     case .bank: bank.run
     case .append: append.run
+    case .kv: keys.run
+    case .multi: multi.run
     }
   }
 
   /// The last reads, on one node.
-  private func check(_ kind: WorkloadKind, _ connection: PostgresConnection) throws(PostgresError) {
+  private func check(_ kind: WorkloadKind, _ connection: PostgresConnection) throws {
     switch kind {
     case .set: try set.check(connection)
-    case .register: break
+    case .register, .kv: break
+    case .multi: try multi.check(at: connection.target)
     case .counter: try counters.check(connection)
     case .bank: try bank.check(connection)
     // As a session of its own for each node.
@@ -147,6 +175,8 @@ package final class WorkloadRun: Sendable {
     case .counter: counters.report(into: &report)
     case .bank: bank.report(into: &report)
     case .append: append.report(into: &report)
+    case .kv: keys.report(into: &report)
+    case .multi: multi.report(into: &report)
     }
   }
 
@@ -163,7 +193,7 @@ package final class WorkloadRun: Sendable {
     }
     let kinds = WorkloadKind.allCases.filter(options.kinds.contains)
     for target in targets ?? options.targets {
-      do throws(PostgresError) {
+      do {
         let connection = try PostgresConnection(target, timeoutSeconds: 10)
         for kind in kinds { try check(kind, connection) }
       } catch {
@@ -195,9 +225,9 @@ package final class WorkloadRun: Sendable {
     }
   }
 
-  func failed(with error: PostgresError) {
-    progress.withLock { $0.errors[error.sqlState ?? "no answer", default: 0] += 1 }
-  }
+  func failed(with error: PostgresError) { failed(with: error.sqlState ?? "no answer") }
+
+  func failed(with code: String) { progress.withLock { $0.errors[code, default: 0] += 1 } }
 
   /// How often each client had an answer that something happened; ``everyClient(hasAnswers:since:)`` takes it.
   package var successes: [Int] { progress.withLock { $0.successes } }

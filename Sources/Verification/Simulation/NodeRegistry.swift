@@ -1,10 +1,12 @@
 import Node
+import RedisWire
 import Synchronization
 
 /// Which nodes run, and which clients wait for an answer of each: what clients and the driver of a world share.
 package final class NodeRegistry: Sendable {
   private struct State {
     var cores: [Int: NodeCore] = [:]
+    var fronts: [Int: RedisFront] = [:]
     /// Counts starts and crashes of each node: a start that a crash overtook must not be registered.
     var starts: [Int: Int] = [:]
     var waiting: [Int: [UInt64: @Sendable () -> Void]] = [:]
@@ -17,6 +19,10 @@ package final class NodeRegistry: Sendable {
   private let state = Mutex(State())
 
   package func core(of node: Int) -> NodeCore? { state.withLock { $0.cores[node] } }
+  /// Nil where that node has ended.
+  package func front(of core: NodeCore) -> RedisFront? {
+    state.withLock { state in state.cores.first { $0.value === core }.flatMap { state.fronts[$0.key] } }
+  }
   /// The nodes that run, in order.
   package var running: [Int] { state.withLock { $0.cores.keys.sorted() } }
   /// What the first node gave up for, if any did.
@@ -32,9 +38,9 @@ package final class NodeRegistry: Sendable {
     }
   }
 
-  func started(_ core: NodeCore, as node: Int, start: Int) {
+  func started(_ core: NodeCore, with front: RedisFront, as node: Int, start: Int) {
     state.withLock { state in
-      if state.starts[node] == start { state.cores[node] = core }
+      if state.starts[node] == start { (state.cores[node], state.fronts[node]) = (core, front) }
     }
   }
 
@@ -59,7 +65,7 @@ package final class NodeRegistry: Sendable {
 
   func crashed(_ node: Int) {
     let waiters = state.withLock { state -> [@Sendable () -> Void] in
-      state.cores[node] = nil
+      (state.cores[node], state.fronts[node]) = (nil, nil)
       state.starts[node, default: 0] += 1
       return (state.waiting.removeValue(forKey: node) ?? [:]).sorted { $0.key < $1.key }.map(\.value)
     }

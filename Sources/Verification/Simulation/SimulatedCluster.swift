@@ -4,6 +4,7 @@ import Glibc
 import Keys
 import Logging
 import Node
+import RedisWire
 import Runtime
 import Schema
 import Storage
@@ -218,8 +219,9 @@ package final class SimulatedCluster {
         let core = try await NodeCore.start(configuration, runtime: runtime, engine: engine, logger: nodeLogger) {
           registry.failed(node, "ended: \($0)")
         }
-        core.gateway.acceptPrograms(decodedBy: WritePrograms.decoder)
-        registry.started(core, as: node, start: start)
+        let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
+        front.acceptBatches(besides: LeaderProgram.decoder, WritePrograms.decoder)
+        registry.started(core, with: front, as: node, start: start)
       } catch {
         registry.failed(node, "cannot start: \(error)")
       }

@@ -51,7 +51,7 @@ extension ClusterTests {
     var generator = SeededGenerator(seed: seed)
     let processes = (1...3).map { cluster.processID(of: $0) }
     for (name, bytes) in Self.hostileBytes(&generator) {
-      for port in [cluster.sqlPort, cluster.sqlPort + 2000, cluster.sqlPort + 3000] {
+      for port in [cluster.sqlPort, cluster.sqlPort + 1000, cluster.sqlPort + 2000, cluster.sqlPort + 3000] {
         let socket = try Wire.Socket(port: port)
         socket.send(bytes)
         socket.finishSending()

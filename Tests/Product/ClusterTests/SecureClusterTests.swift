@@ -25,7 +25,7 @@ private struct SecureCluster {
       "PGHOST": "127.0.0.1", "PGPORT": "\(cluster.sqlPort)", "PGUSER": "apus", "PGDATABASE": "apus",
       "PGSSLROOTCERT": "ca.crt",
       "PASSWORD": password, "RPC": "127.0.0.1:\(cluster.sqlPort + 2000)", "HTTP": "127.0.0.1:\(cluster.sqlPort + 3000)",
-      "APUS": cluster.binary.path,
+      "KV": "\(cluster.redisPort(of: 1))", "APUS": cluster.binary.path,
     ]
     let prelude = #"cd "$0"; apus() { "$APUS" "$@"; }; sql() { psql -XAtw "$1" -c "${2:-SELECT current_user}"; }; "#
     return try Program.run("/usr/bin/timeout", ["100", "bash", "-c", prelude + script, certificates], variables).text
@@ -72,7 +72,7 @@ extension ClusterTests {
     #expect(!secure.log.contains(password))
   }
 
-  @Test("A secure node lets in the clients that prove a password or a certificate, over SQL and HTTP")
+  @Test("A secure node lets in the clients that prove a password or a certificate, over SQL, HTTP and Redis")
   func logins() throws {
     try secureCluster("logins", nodes: 1) { secure in
       let certificate = "sslcert=client.apus.crt sslkey=client.apus.key"
@@ -125,6 +125,23 @@ extension ClusterTests {
       try secure.expect("\(get) -u 'prom:plänted IX' https://$HTTP/status", " 200")
       try secure.expect("\(get) -u bo:planted https://$HTTP/status", " 403")
       try secure.expect("PGUSER=bo PGPASSWORD=planted apus node drain 1", "superuser")
+
+      let (redis, bo) = ("exec 3<>/dev/tcp/$PGHOST/$KV; printf", "PGUSER=bo PGPASSWORD=planted apus kv")
+      try secure.expect(#"\#(redis) 'GET a\nQUIT\n' >&3; cat <&3"#, "-NOAUTH")
+      try secure.expect(
+        #"\#(redis) 'AUTH bo planted\nQUIT\n' >&3; cat <&3"#, "only connections with TLS", cause: "port=kv")
+      try secure.expect(
+        "PGSSLCERT=client.apus.crt PGSSLKEY=client.apus.key apus kv put -p $KV a swift && echo put", "put")
+      try secure.expect("PGPASSWORD=$PASSWORD apus kv get -p $KV a", "swift")
+      try secure.expect("PGUSER=bo PGPASSWORD=wrong apus kv get -p $KV a", "WRONGPASS")
+      try secure.expect("\(bo) get -p $KV a", "NOPERM permission denied for schema kv0")
+      try secure.expect(
+        "sql '\(certificate)' 'GRANT USAGE ON SCHEMA kv0 TO bo; GRANT SELECT ON kv0.data TO bo'", "GRANT")
+      try secure.expect("\(bo) get -p $KV a; \(bo) delete -p $KV a", "swifterror: NOPERM")
+      let tls = "| openssl s_client -quiet -connect $PGHOST:$KV 2>/dev/null | cut -c 1-7 | tr -d '\\r\\n'"
+      try secure.expect(
+        #"printf 'AUTH bo planted\nPUBLISH a b\nSELECT 7\nSUBSCRIBE a\nGET a\nQUIT\n' \#(tls)"#,
+        "+OK-NOPERM+OK-NOPERM-NOPERM+OK")
       #expect(!secure.log.contains("nted"))
 
       try secure.run("apus cert revoke client.apus.crt --dir . && cp ca.crl node1/")

@@ -102,7 +102,7 @@ enum Ports {
 
   static func areFree(of cluster: LocalCluster) -> Bool {
     (0..<cluster.nodes).allSatisfy { node in
-      [0, 2000, 3000].allSatisfy { (try? Wire.Socket(port: cluster.sqlPort + node + $0)) == nil }
+      [0, 1000, 2000, 3000].allSatisfy { (try? Wire.Socket(port: cluster.sqlPort + node + $0)) == nil }
     }
   }
 }

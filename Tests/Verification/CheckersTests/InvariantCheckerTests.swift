@@ -193,3 +193,23 @@ struct InvariantCheckerTests {
     #expect(names(found) == story.expected, "\(found)")
   }
 }
+
+@Suite("The ledger of transfers")
+struct TransferLedgerTests {
+  @Test(
+    "finds a transfer that is lost, doubled, torn, or there after its refusal",
+    arguments: [
+      ([0], 1, true), ([0, 2], 2, true), ([], 0, false), ([0, 0], 2, false), ([0, 1], 2, false), ([0, 2, 2], 3, false),
+      ([0], 2, false), ([0, 7], 1, false),
+    ])
+  func verdicts(listed: [Int], moved: Int, isGood: Bool) {
+    var ledger = TransferLedger()
+    for fate in [TransferLedger.Fate.acknowledged, .refused, .unknown] {
+      ledger.end(ledger.begin(from: 0, to: 1), as: fate)
+    }
+    let balances = [-moved, moved, 0, 0, 0, 0]
+    #expect(ledger.problems(listed: listed, balances: balances).isEmpty == isGood)
+    ledger.saw(balances: [-1, 0, 0, 0, 0, 0])
+    #expect(!ledger.problems(listed: listed, balances: balances).isEmpty)
+  }
+}

@@ -76,8 +76,6 @@ package struct SQLSessionFactory: SessionFactory {
     self.limits = limits
     sharedPlans = SharedPlans(bytesMax: limits.sharedPlanBytesMax)
     start = clock.wallMicroseconds()
-    dataPlane.acceptPlans(decodedBy: LeaderProgram.decoder)
-    dataPlane.acceptPrograms(decodedBy: WritePrograms.decoder)
   }
 
   /// The startup parameter `options`: `-c name=value` or `--name=value`, blanks escaped by a backslash.

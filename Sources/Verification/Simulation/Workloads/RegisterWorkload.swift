@@ -88,19 +88,23 @@ package final class RegisterWorkload: Workload {
     let rows = try read("registers") ?? []
     let histories = histories.withLock { $0 }
     for (register, history) in histories.sorted(by: { $0.key < $1.key }) {
-      // What is there at the end is one more read.
       let last = rows.first { PairTable.integer($0[0]) == register }.flatMap { PairTable.integer($0[1]) }
-      let end = history.map { max($0.start, $0.end ?? 0) }.max() ?? 0
-      let whole = history + [RegisterOperation(.read(last), start: end + 1, end: end + 2)]
-      switch LinearizabilityChecker.check(whole) {
-      case .linearizable: continue
-      case .undecided: return "the history of register \(register) is too wide to decide"
-      case .violation(let explained):
-        let lines = whole.sorted { $0.start < $1.start }.map { "  \($0)" }.joined(separator: "\n")
-        return "register \(register) is not linearizable (\(explained) of \(whole.count) explained):\n\(lines)"
-      }
+      if let problem = Self.problem(in: history, endingWith: last, of: register) { return problem }
     }
     return nil
+  }
+
+  /// - Parameter last: what is there at the end, which is one more read.
+  static func problem(in history: [RegisterOperation], endingWith last: Int64?, of register: Int64) -> String? {
+    let end = history.map { max($0.start, $0.end ?? 0) }.max() ?? 0
+    let whole = history + [RegisterOperation(.read(last), start: end + 1, end: end + 2)]
+    switch LinearizabilityChecker.check(whole) {
+    case .linearizable: return nil
+    case .undecided: return "the history of register \(register) is too wide to decide"
+    case .violation(let explained):
+      let lines = whole.sorted { $0.start < $1.start }.map { "  \($0)" }.joined(separator: "\n")
+      return "register \(register) is not linearizable (\(explained) of \(whole.count) explained):\n\(lines)"
+    }
   }
 
   package var tally: (operations: Int, unknown: Int) {

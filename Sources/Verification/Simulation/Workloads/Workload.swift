@@ -53,13 +53,14 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case alter
   case load
   case trigger
+  case keyValue = "kv"
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
   var judgesRealTime: Bool {
     switch self {
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
-      .alter:
+      .alter, .keyValue:
       true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger: false
     }
@@ -90,6 +91,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .shape: ShapeWorkload(scale: scale)
     case .alter: AlterWorkload(scale: scale)
     case .load: LoadWorkload(scale: scale)
+    case .keyValue: KeyValueWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
     }
   }
