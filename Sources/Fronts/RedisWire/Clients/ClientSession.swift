@@ -53,6 +53,8 @@ final class ClientSession: @unchecked Sendable {
   private func drain() async {
     repeat {
       if !pipeline.isEmpty {
+        // A client of a long pipeline takes silence for a dead server.
+        socket.flush()
         for reply in await pipeline.next(by: dispatcher, as: identity.role, services) { socket.write(reply) }
       }
       if socket.isOutputLarge { await socket.awaitRoom() }
@@ -103,6 +105,7 @@ final class ClientSession: @unchecked Sendable {
     case .exec: await execute(try multi.take(database: identity.database))
     default:
       await drain()
+      socket.flushSoon()
       if let reply = try await reply(to: command, call.arguments) { send(reply) }
     }
   }

@@ -206,7 +206,9 @@ extension ClusterTests {
       try client.expect("GET cached => nil")
       try client.expect("SET other 1 => OK")
       let waiting = try redis.client(2)
-      try waiting.post("APPEND", "cached", "er")
+      // The reply of a pipeline's first command leaves while its second one waits.
+      try waiting.send([["PING"], ["APPEND", "cached", "er"]].map { $0.map { Array($0.utf8) } })
+      #expect(try waiting.receive() == .status("PONG"))
       try client.expect("INCR other => 2")
       try sql.execute("COMMIT")
       #expect(try waiting.receive() == 5)
