@@ -74,9 +74,10 @@ def joins_in_other_order(step: Outcomes) -> bool:
     return step.is_order_of_calls and mine == other and re.search(r"(USING|FROM) \w+ AS s WHERE t\.", step.text) is not None
 
 
-def cascades_to_moved_row(step: Outcomes) -> bool:
-    """an updated row keeps its place, also for the action of its table's foreign key to itself"""
-    if not step.is_order_of_calls or all(each.child != each.parent for each in step.schema.references):
+def cascades_to_written_row(step: Outcomes) -> bool:
+    """the action of a foreign key takes its rows in key order, also those that its statement has just written"""
+    is_cyclic, inserts = any(each.child == each.parent for each in step.schema.references), step.text.startswith("INSERT")
+    if not step.is_order_of_calls or not (is_cyclic or inserts and step.schema.references):
         return False
     moved = [
         call
@@ -84,7 +85,7 @@ def cascades_to_moved_row(step: Outcomes) -> bool:
         if pair[0] != pair[1]
         for call in pair
     ]
-    return all(" UPDATE " in call or call.startswith("noisy") for call in moved)
+    return all(" DELETE " in call and inserts or is_cyclic and (" UPDATE " in call or call.startswith("noisy")) for call in moved)
 
 
 def takes_freed_value(step: Outcomes) -> bool:
@@ -180,7 +181,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     exchanges_keys,
     follows_moved_row,
     joins_in_other_order,
-    cascades_to_moved_row,
+    cascades_to_written_row,
     takes_freed_value,
     meets_hidden_row,
     validates_at_commit,
