@@ -74,6 +74,11 @@ def joins_in_other_order(step: Outcomes) -> bool:
     return step.is_order_of_calls and mine == other and re.search(r"(USING|FROM) \w+ AS s WHERE t\.", step.text) is not None
 
 
+def needs_no_sort(step: Outcomes) -> bool:
+    """rows in key order need no sort, before which PostgreSQL would run the output's subqueries"""
+    return step.is_order_of_calls and re.search(r", \(SELECT \w+\(\d+\)\).* FROM \w+ AS s .*ORDER BY s\.id", step.text) is not None
+
+
 def cascades_to_written_row(step: Outcomes) -> bool:
     """the action of a foreign key takes its rows in key order, also those that its statement has just written"""
     is_cyclic, inserts = any(each.child == each.parent for each in step.schema.references), step.text.startswith("INSERT")
@@ -116,7 +121,8 @@ def takes_new_row(step: Outcomes) -> bool:
     session = step.case.steps[step.number].session
     others = " ".join(render(each.text) for each in step.case.steps if each.session != session)
     is_replaced = re.search("DELETE.*INSERT", others, re.DOTALL) is not None
-    return is_replaced and step.mine.waited and step.other.waited and step.mine.answer.tags != step.other.answer.tags
+    takes_other = step.mine.answer.tags != step.other.answer.tags or re.search(r"LIMIT \d FOR", step.text) is not None
+    return is_replaced and step.mine.waited and step.other.waited and takes_other
 
 
 def locks_before_checks(step: Outcomes) -> bool:
@@ -181,6 +187,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     exchanges_keys,
     follows_moved_row,
     joins_in_other_order,
+    needs_no_sort,
     cascades_to_written_row,
     takes_freed_value,
     meets_hidden_row,
