@@ -74,6 +74,13 @@ def joins_in_other_order(step: Outcomes) -> bool:
     return step.is_order_of_calls and mine == other and re.search(r"(USING|FROM) \w+ AS s WHERE t\.", step.text) is not None
 
 
+def merges_in_other_order(step: Outcomes) -> bool:
+    """the join of MERGE may come to another of several bad rows first"""
+    are_refused = all((each.answer.state or "").startswith("23") for each in (step.mine, step.other))
+    has_both = "THEN INSERT" in step.text and "THEN UPDATE" in step.text
+    return step.kind == "merge" and "USING (SELECT" in step.text and has_both and are_refused
+
+
 def needs_no_sort(step: Outcomes) -> bool:
     """rows in key order need no sort, before which PostgreSQL would run the output's subqueries"""
     return step.is_order_of_calls and re.search(r", \(SELECT \w+\(\d+\)\).* FROM \w+ AS s .*ORDER BY s\.id", step.text) is not None
@@ -187,6 +194,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     exchanges_keys,
     follows_moved_row,
     joins_in_other_order,
+    merges_in_other_order,
     needs_no_sort,
     cascades_to_written_row,
     takes_freed_value,
