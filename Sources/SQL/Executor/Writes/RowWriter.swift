@@ -301,24 +301,33 @@ final class RowWriter {
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
         if keepsRows { try keep(change, of: operation) }
+        // PostgreSQL asks the conditions of a moved row's update behind `RETURNING`, and fires none of these triggers.
+        var asked: [TriggerEvent] = []
         for place in operation.reactionOrder(for: change) {
           let reaction = operation.reactions[place]
           guard reaction.concerns(change) else { continue }
           if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
           if let event = reaction.triggerEvent(for: change) {
-            let holds =
-              if let known = entry.conditions[place] { known } else { try await statement.session.holds(event) }
-            guard holds, !reaction.isOnlyCondition else { continue }
+            let known = entry.conditions[place]
+            if reaction.isOnlyCondition {
+              if known == nil { asked.append(event) }
+              continue
+            }
+            let holds = if let known { known } else { try await statement.session.holds(event) }
+            guard holds else { continue }
           }
           statement.queue.append(AfterEvent(reaction, change, among: events))
         }
         // A row that has left its partition and reached no other does not count.
-        guard let row = operation.kind == .delete ? change.old : change.new else { continue }
-        if hasCheckOptions { try await operation.requireCheckOptions(of: row) }
-        count += 1
-        guard let values = try await operation.returning?.values(over: row + entry.joined) else { continue }
-        returned.append(values)
-        returnedBytes += values.sizeEstimate
+        if let row = operation.kind == .delete ? change.old : change.new {
+          if hasCheckOptions { try await operation.requireCheckOptions(of: row) }
+          count += 1
+          if let values = try await operation.returning?.values(over: row + entry.joined) {
+            returned.append(values)
+            returnedBytes += values.sizeEstimate
+          }
+        }
+        for event in asked { _ = try await statement.session.holds(event) }
         if returnedBytes >= Self.windowBytesMax {
           try await output?.append(exchange(&returned, with: []), count: 0)
           returnedBytes = 0

@@ -76,3 +76,8 @@ CREATE TRIGGER after_id AFTER UPDATE OF id ON chain EXECUTE FUNCTION named(); CR
 DELETE FROM log; UPDATE chain SET id = 11 WHERE id = 1; SELECT what FROM log ORDER BY n -- ordered
 DELETE FROM log; WITH w AS (UPDATE chain SET v = 1 WHERE id = 11) UPDATE chain SET id = 2, r = NULL WHERE id = 2; SELECT what FROM log ORDER BY n -- ordered
 DELETE FROM log; WITH w AS (UPDATE chain SET id = 2, r = 11 WHERE id = 2) UPDATE chain SET v = 2 WHERE id = 11; SELECT what FROM log ORDER BY n -- ordered
+-- The condition of an update's trigger is asked behind RETURNING, for a row that changes its partition.
+CREATE TABLE hop (id int) PARTITION BY LIST (id); CREATE TABLE hop1 PARTITION OF hop FOR VALUES IN (1); CREATE TABLE hop2 PARTITION OF hop FOR VALUES IN (2); INSERT INTO hop VALUES (1)
+CREATE FUNCTION noted(what text) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log (what) VALUES (what); RETURN true; END $$
+CREATE TRIGGER hops AFTER UPDATE ON hop FOR EACH ROW WHEN (noted('when')) EXECUTE FUNCTION named()
+DELETE FROM log; UPDATE hop SET id = 2 RETURNING noted('returning'); SELECT what FROM log ORDER BY n -- ordered
