@@ -406,9 +406,11 @@ package final class NodeCore: Sendable {
   /// The catalog tablet begins the same on every founder without asking anybody: that is how a cluster begins. Who belongs to
   /// its group later stands in its log.
   private func catalogDescriptor(founders: [NodeID]) -> TabletDescriptor {
-    TabletDescriptor(
+    // A node that began alone is still configured so when its cluster has grown.
+    let nodes = members.nodes.count > 1 ? [] : folders.nodes
+    return TabletDescriptor(
       id: .catalog, table: nil, lower: CatalogRecord.lower, upper: CatalogRecord.upper,
-      replicas: Set(members.nodes + [configuration.node]).sorted().map {
+      replicas: nodes.union(members.nodes + [configuration.node]).sorted().map {
         ReplicaDescriptor(node: $0, replica: CatalogVoters.replica(of: $0))
       }, founders: founders.map(CatalogVoters.replica))
   }
