@@ -175,7 +175,11 @@ final class ClientSession: @unchecked Sendable {
     let keys = try multi.unwatched(among: given, in: identity.database)
     if keys.isEmpty { return .ok }
     let reply = await reply(to: Request([Call(internal: InternalCommands.watch, keys, in: identity.database)]))
-    guard case .aggregate(.array, let versions) = reply else { return reply }
+    guard case .aggregate(.array, let versions) = reply else {
+      // An `EXEC` that follows in the same pipeline must not run unguarded.
+      for key in keys { multi.watch(key, in: identity.database, at: -1) }
+      return reply
+    }
     for case (let key, .integer(let version)) in zip(keys, versions) {
       multi.watch(key, in: identity.database, at: version)
     }

@@ -52,10 +52,12 @@ final class TransactionRun: @unchecked Sendable {
   {
     isLarge = requests.contains { $0.byteCount > Lanes.bytesMax }
     try await fetcher.begin()
+    // A snapshot's keys expire by its own time, and locked ones by the time of the locks.
+    space.now = services.circumstances.milliseconds
     for (database, table) in tables.sorted(by: { $0.key < $1.key }) {
       try await perform { try await self.fetcher.fetch(heads: keys[database] ?? [], in: table) }
     }
-    space.now = services.circumstances.milliseconds
+    if requests.contains(where: \.writes) { space.now = services.circumstances.milliseconds }
     var all: [Reply] = []
     for request in requests {
       var replies = Request.Replies(to: request)

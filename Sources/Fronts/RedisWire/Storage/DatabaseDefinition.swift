@@ -18,6 +18,8 @@ struct DatabaseDefinition {
   }
 
   private static let now = "(extract(epoch FROM statement_timestamp()) * 1000)::int8"
+  /// Not by `random()`, which repeats itself after `setseed`.
+  private static let newVersion = "('x' || left(md5(gen_random_uuid()::text), 15))::bit(60)::int8 + 1"
   private static let isHead = "h.generation = 0 AND h.member = ''::bytea"
   private static let isLive = "(h.expires_at IS NULL OR h.expires_at >= \(now))"
 
@@ -40,7 +42,7 @@ struct DatabaseDefinition {
       view("hashes", of: .hash, "\(name) AS field, m.value"),
       view("lists", of: .list, "m.position - h.position AS index, m.value"),
       view("sets", of: .set, "\(name) AS member"),
-      view("sorted_sets", of: .sortedSet, "\(name) AS member, m.score") + " AND get_byte(m.member, 0) = 0",
+      view("sorted_sets", of: .sortedSet, "\(name) AS member, m.score") + #" AND m.member < '\x01'::bytea"#,
     ]
   }
 
@@ -72,8 +74,8 @@ struct DatabaseDefinition {
             MESSAGE = 'a key may have \(RedisLimits.nameBytesMax) bytes, and a value \(RedisLimits.valueBytesMax)';
         END IF;
         INSERT INTO \(schema).data (key, generation, member, type, version, expires_at, value)
-        VALUES ($1, 0, '', \(Head.Kind.string.rawValue), (random() * 9e18)::int8 + 1,
-          \(Self.now) + (extract(epoch FROM $3) * 1000)::int8, $2)
+        VALUES ($1, 0, '', \(Head.Kind.string.rawValue), \(Self.newVersion),
+          (extract(epoch FROM clock_timestamp()) * 1000)::int8 + (extract(epoch FROM $3) * 1000)::int8, $2)
         ON CONFLICT (key, generation, member) DO UPDATE SET type = excluded.type, version = excluded.version,
           expires_at = excluded.expires_at, members = NULL, size = NULL, position = NULL, value = excluded.value;
       END $$
