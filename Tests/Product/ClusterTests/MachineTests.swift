@@ -166,6 +166,29 @@ struct MachineTests {
     }
   }
 
+  @Test("A node that began alone rebuilds a damaged catalog from the nodes that have joined")
+  func grownNode() throws {
+    var cluster = try cluster("grown", nodes: 1)
+    defer {
+      _ = try? cluster.destroy()
+      try? FileManager.default.removeItem(at: cluster.directory)
+    }
+    try cluster.start()
+    for _ in 1...2 { _ = try cluster.addNode() }
+    try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE t (k int); INSERT INTO t VALUES (7)")
+    try Wait.until("every tablet has three voters", seconds: 120) {
+      try cluster.apus("status", "--check").status == 0
+        && PostgresConnection(cluster.targets[0]).execute("SELECT DISTINCT replicas FROM sys.tablets").rows == [
+          ["1,2,3"]
+        ]
+    }
+    try cluster.node(1, "stop")
+    let catalog = cluster.directory.appendingPathComponent("node1/tablets/t1").path
+    try #require(try Program.run("/usr/bin/find", [catalog, "-name", "MANIFEST-*", "-delete"]).status == 0)
+    try cluster.node(1, "start")
+    #expect(try PostgresConnection(cluster.targets[0]).execute("TABLE t").rows == [["7"]])
+  }
+
   @Test("A full quota is a full disk: the node reads, starts again, and writes when there is room")
   func fullQuota() throws {
     var cluster = try cluster("quota", nodes: 1)

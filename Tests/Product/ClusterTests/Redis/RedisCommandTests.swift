@@ -216,6 +216,21 @@ extension ClusterTests {
         "MGET cached h => [newer a string]\nEXISTS l => 0\nPERSIST cached => 1\nMULTI => OK\nEXEC => nil")
       #expect(try lines("SELECT kv0.get('cached'), count(*) FROM kv0.strings") == ["newer 3"])
 
+      // Neither the seed nor the age of the statement shows in a key.
+      let seeded = "SELECT setseed(0); SELECT kv0.set('cached', 'again')"
+      try sql.execute(seeded)
+      try client.expect("WATCH cached => OK")
+      try sql.execute(seeded)
+      try client.expect("MULTI => OK\nEXEC => nil")
+      let late =
+        "SELECT pg_sleep(0.05), kv0.set('late', 'x', '1 hour'), statement_timestamp() + interval '1 hour 40 ms'"
+      let bound = try #require(try sql.execute(late).rows[0][2])
+      #expect(try lines("SELECT expires_at > '\(bound)' FROM kv0.keys WHERE key = 'late'") == ["t"])
+      // With many keys the view's conditions reach the heads.
+      try client.pipeline((1...3_000).map { ["ZADD", "z\($0)", "1", "m"] })
+      try sql.execute("ANALYZE kv0.data")
+      #expect(try lines("SELECT count(*) FROM kv0.sorted_sets") == ["3001"])
+
       try sql.execute("CREATE INDEX unmaintained ON kv0.data (size)")
       try client.expect("SET a 1 => !ERR")
       try sql.execute("DROP INDEX kv0.unmaintained")
