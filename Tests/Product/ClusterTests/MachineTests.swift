@@ -177,10 +177,9 @@ struct MachineTests {
     for _ in 1...2 { _ = try cluster.addNode() }
     try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE t (k int); INSERT INTO t VALUES (7)")
     try Wait.until("every tablet has three voters", seconds: 120) {
-      try cluster.apus("status", "--check").status == 0
-        && PostgresConnection(cluster.targets[0]).execute("SELECT DISTINCT replicas FROM sys.tablets").rows == [
-          ["1,2,3"]
-        ]
+      let replicas = try PostgresConnection(cluster.targets[0]).execute("SELECT replicas FROM sys.tablets").rows
+      let status = try cluster.apus("status", "--check")
+      return replicas == [["n1, n2, n3"]] && status.status == 0 && !status.text.contains("being copied")
     }
     try cluster.node(1, "stop")
     let catalog = cluster.directory.appendingPathComponent("node1/tablets/t1").path
