@@ -28,8 +28,21 @@ extension ExpressionBinder {
     let source = context.function == FunctionContext() ? source : .within(context.function, source)
     let arguments = source.arguments
     let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
-    guard readsRow || source.isVolatile && rowsAreMany || subqueries != nil && !mayPrecedeStatement(source) else {
+    let followsRows = source.isVolatile && rowsAreMany || subqueries != nil && !mayPrecedeStatement(source)
+    guard readsRow || followsRows && clause != "a window's frame" else {
       context.sessionLog.note(source)
+      // Two reads of a setting are one value, so that GROUP BY and DISTINCT find an expression again.
+      func areSame(_ one: SlotSource, _ other: SlotSource) -> Bool {
+        switch (one, other) {
+        case (.within(let a, let one), .within(let b, let other)): a == b && areSame(one, other)
+        case (.currentSetting, .currentSetting): one.arguments.elementsEqual(other.arguments) { $0.isSame(as: $1) }
+        default: false
+        }
+      }
+      let slots = parameters.slots
+      if let known = slots.lastIndex(where: { $0.isVolatile || areSame($0, source) }), !slots[known].isVolatile {
+        return .parameter(parameters.types.count - slots.count + known, type)
+      }
       return parameters.addSlot(source, type: type)
     }
     guard subqueries != nil else {
@@ -85,6 +98,7 @@ extension ExpressionBinder {
   /// Whether the statement's own `set_config` may change what the expression at hand gives: its role, time zone or styles.
   private var maySeeOtherSettings: Bool {
     context.sessionLog.setsBuiltIn && subqueries != nil && grouping == nil && clause != "GROUP BY"
+      && clause != "a window's frame"
       && !context.isForDefinition && context.names == nil
       && context.calledFunctions == nil && !context.roles.isInPolicy && context.function == FunctionContext()
   }

@@ -39,7 +39,10 @@ extension ExpressionBinder {
       throw .unsupported(
         "a set-returning function in the call of a window function", hint: "Put it into FROM.", at: call.location)
     }
-    if let known = outer.firstIndex(where: bound.isSame) { return .column(WindowCall.valueBase + known, bound.type) }
+    let sought = bound.mapped(withFirstSubqueries)
+    if let known = outer.firstIndex(where: { sought.isSame(as: $0.mapped(withFirstSubqueries)) }) {
+      return .column(WindowCall.valueBase + known, bound.type)
+    }
     windowCalls = outer + [bound]
     return .column(WindowCall.valueBase + outer.count, bound.type)
   }
@@ -74,6 +77,8 @@ extension ExpressionBinder {
     case .preceding(let count): (offset, isPreceding) = (count, true)
     case .following(let count): (offset, isPreceding) = (count, false)
     }
+    let around = exchange(&clause, with: "a window's frame")
+    defer { clause = around }
     let given = try bindUnsettled(offset)
     let inputs = [given] + (subqueries?.inputs(of: [given]) ?? [])
     if inputs.flatMap(\.columnsUsed).contains(where: { $0 < SubqueryPlan.valueBase || $0 >= SetCall.valueBase }) {
