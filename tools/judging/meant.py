@@ -168,6 +168,12 @@ def meets_dangling_row(step: Outcomes) -> bool:
     return step.fail_with("23503") == (True, False) and not replace(step.schema, rows=step.theirs.rows(step.schema)).is_sound()
 
 
+def holds_later_rows(step: Outcomes) -> bool:
+    """an INSERT asks all tablets at once, so it holds its later keys while it waits for one"""
+    has_several_rows = re.match(r"INSERT INTO .* VALUES \(.*\), \(", step.text) is not None
+    return has_several_rows and step.mine.waited and step.other.waited and step.fail_with("40P01") == (True, False)
+
+
 def checks_gone_row(step: Outcomes) -> bool:
     """a row is known by its key, so a deferred check locks the key that a row referred to which is gone, and may deadlock"""
     definitions = "\n".join(render(part.text) for part in step.schema.parts)
@@ -207,6 +213,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     meets_entry_at_once,
     checks_changed_references,
     meets_dangling_row,
+    holds_later_rows,
     checks_gone_row,
     deletes_skipped_move,
 )
