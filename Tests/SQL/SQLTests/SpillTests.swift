@@ -100,7 +100,9 @@ struct SpillTests {
   @Test("The rows of RETURNING go through files, too")
   func returned() async throws {
     let space = try Space()
-    let sessions = [try await TestSession(limits: Self.limits(nil)), try await space.session(), try await TestSession()]
+    let sessions = [
+      try await TestSession(limits: Self.limits(nil)), try await space.session(), try await TestSession(),
+    ]
     var said: [[Substring]] = []
     for session in sessions {
       _ = await session.transcript("CREATE TABLE t (k int PRIMARY KEY)")
