@@ -83,7 +83,8 @@ def merges_in_other_order(step: Outcomes) -> bool:
 
 def needs_no_sort(step: Outcomes) -> bool:
     """rows in key order need no sort, before which PostgreSQL would run the output's subqueries"""
-    return step.is_order_of_calls and re.search(r", \(SELECT \w+\(\d+\)\).* FROM \w+ AS s .*ORDER BY s\.id", step.text) is not None
+    is_sorted = re.search(r", \(SELECT \w+\(\d+\)\).* FROM \w+ AS s .*ORDER BY s\.id", step.text) is not None
+    return step.is_order_of_calls and is_sorted
 
 
 def cascades_to_written_row(step: Outcomes) -> bool:

@@ -1,5 +1,4 @@
 // Makes each sync of a process that has this library in LD_PRELOAD take 150 ms more.
-#define _GNU_SOURCE
 #include <sys/syscall.h>
 #include <unistd.h>
 
