@@ -81,6 +81,11 @@ def merges_in_other_order(step: Outcomes) -> bool:
     return step.kind == "merge" and "USING (SELECT" in step.text and has_both and are_refused
 
 
+def reads_setting_once(step: Outcomes) -> bool:
+    """the tablets need a condition's settings, so it does not see what a function in the output sets"""
+    return re.search(r"SELECT [^;]*sets\([^;]* FROM [^;]* WHERE [^;]*current_setting", step.text) is not None
+
+
 def needs_no_sort(step: Outcomes) -> bool:
     """rows in key order need no sort, before which PostgreSQL would run the output's subqueries"""
     is_sorted = re.search(r", \(SELECT \w+\(\d+\)\).* FROM \w+ AS s .*ORDER BY s\.id", step.text) is not None
@@ -202,6 +207,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     follows_moved_row,
     joins_in_other_order,
     merges_in_other_order,
+    reads_setting_once,
     needs_no_sort,
     cascades_to_written_row,
     takes_freed_value,
