@@ -173,13 +173,15 @@ SELECT made()
 -- Expressions follow the statement's set_config
 SELECT set_config('TimeZone', 'Asia/Tokyo', true), timestamptz '2020-01-01 20:00+00'::date
 SELECT (timestamptz '2020-01-01 20:00+00' + k * interval '0')::text, set_config('TimeZone', 'Asia/Tokyo', true) FROM three
-CREATE TABLE zoned (k int PRIMARY KEY, zone text, at timestamptz DEFAULT '2020-01-01 20:00+00', shown text); INSERT INTO zoned VALUES (1), (2)
+CREATE TABLE zoned (k int PRIMARY KEY, zone text, at timestamptz DEFAULT '2020-01-01 20:00+00', shown text)
+INSERT INTO zoned VALUES (1), (2)
 UPDATE zoned SET zone = set_config('TimeZone', 'Asia/Tokyo', true), shown = at RETURNING shown
 INSERT INTO zoned (k, zone, shown) VALUES (9, set_config('TimeZone', 'Asia/Tokyo', true), timestamptz '2020-01-01 20:00+00') RETURNING shown
 SELECT at::date, count(*), set_config('DateStyle', 'ISO, YMD', true) FROM zoned GROUP BY at::date
 SELECT DISTINCT max(at::date) OVER (), set_config('role', 'none', true) FROM zoned ORDER BY max(at::date) OVER ()
 SELECT count(*) OVER (ORDER BY at RANGE now() - current_date PRECEDING), set_config('TimeZone', 'UTC', true) FROM zoned
-CREATE FUNCTION steady() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'; CREATE FUNCTION idle() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'
+CREATE FUNCTION steady() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'
+CREATE FUNCTION idle() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'
 SELECT idle(), count(*) OVER (ORDER BY k ROWS BETWEEN current_setting('extra_float_digits')::int PRECEDING AND steady() FOLLOWING) FROM zoned
 SELECT idle(), count(*) OVER (ORDER BY k ROWS idle() PRECEDING), count(*) OVER (ORDER BY k ROWS (SELECT 1) PRECEDING) FROM zoned
 SELECT date_trunc('day', at AT TIME ZONE current_setting('TimeZone')), count(*) FROM zoned GROUP BY 1

@@ -70,14 +70,27 @@ CREATE VIEW open_d AS SELECT id + 1 AS next, id FROM d WHERE id > 0
 UPDATE d SET id = id + 100 WHERE id IN (SELECT id FROM open_d ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id
 SELECT id, (SELECT next FROM open_d o WHERE o.id = d.id FOR UPDATE) FROM d WHERE EXISTS (SELECT FROM open_d o WHERE o.id = d.id FOR SHARE)
 -- Of the parts that update one table, the first decides on the BEFORE triggers of the statement, and the last on its AFTER triggers.
-CREATE TABLE chain (id int PRIMARY KEY, r int REFERENCES chain ON UPDATE CASCADE, v int); INSERT INTO chain VALUES (1, NULL, 0), (2, 1, 0)
+CREATE TABLE chain (id int PRIMARY KEY, r int REFERENCES chain ON UPDATE CASCADE, v int)
+INSERT INTO chain VALUES (1, NULL, 0), (2, 1, 0)
 CREATE FUNCTION named() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log (what) VALUES (TG_NAME); RETURN NULL; END $$
-CREATE TRIGGER after_id AFTER UPDATE OF id ON chain EXECUTE FUNCTION named(); CREATE TRIGGER before_r BEFORE UPDATE OF r ON chain EXECUTE FUNCTION named()
-DELETE FROM log; UPDATE chain SET id = 11 WHERE id = 1; SELECT what FROM log ORDER BY n -- ordered
-DELETE FROM log; WITH w AS (UPDATE chain SET v = 1 WHERE id = 11) UPDATE chain SET id = 2, r = NULL WHERE id = 2; SELECT what FROM log ORDER BY n -- ordered
-DELETE FROM log; WITH w AS (UPDATE chain SET id = 2, r = 11 WHERE id = 2) UPDATE chain SET v = 2 WHERE id = 11; SELECT what FROM log ORDER BY n -- ordered
+CREATE TRIGGER after_id AFTER UPDATE OF id ON chain EXECUTE FUNCTION named()
+CREATE TRIGGER before_r BEFORE UPDATE OF r ON chain EXECUTE FUNCTION named()
+DELETE FROM log
+UPDATE chain SET id = 11 WHERE id = 1
+SELECT what FROM log ORDER BY n -- ordered
+DELETE FROM log
+WITH w AS (UPDATE chain SET v = 1 WHERE id = 11) UPDATE chain SET id = 2, r = NULL WHERE id = 2
+SELECT what FROM log ORDER BY n -- ordered
+DELETE FROM log
+WITH w AS (UPDATE chain SET id = 2, r = 11 WHERE id = 2) UPDATE chain SET v = 2 WHERE id = 11
+SELECT what FROM log ORDER BY n -- ordered
 -- The condition of an update's trigger is asked behind RETURNING, for a row that changes its partition.
-CREATE TABLE hop (id int) PARTITION BY LIST (id); CREATE TABLE hop1 PARTITION OF hop FOR VALUES IN (1); CREATE TABLE hop2 PARTITION OF hop FOR VALUES IN (2); INSERT INTO hop VALUES (1)
+CREATE TABLE hop (id int) PARTITION BY LIST (id)
+CREATE TABLE hop1 PARTITION OF hop FOR VALUES IN (1)
+CREATE TABLE hop2 PARTITION OF hop FOR VALUES IN (2)
+INSERT INTO hop VALUES (1)
 CREATE FUNCTION noted(what text) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log (what) VALUES (what); RETURN true; END $$
 CREATE TRIGGER hops AFTER UPDATE ON hop FOR EACH ROW WHEN (noted('when')) EXECUTE FUNCTION named()
-DELETE FROM log; UPDATE hop SET id = 2 RETURNING noted('returning'); SELECT what FROM log ORDER BY n -- ordered
+DELETE FROM log
+UPDATE hop SET id = 2 RETURNING noted('returning')
+SELECT what FROM log ORDER BY n -- ordered
