@@ -26,6 +26,7 @@ extension ClusterTests {
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
         "composed_functions", "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
+        "trigger_order",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
