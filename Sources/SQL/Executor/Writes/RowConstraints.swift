@@ -4,7 +4,7 @@ import Schema
 import Values
 
 /// The generated columns of a table, and the constraints that need no other row and no session.
-struct RowConstraints: Sendable {
+final class RowConstraints: Sendable {
   private let table: TableDescriptor
   private let generated: [(column: Int, value: CompiledExpression)]
   private let partitionPosition: Int?
