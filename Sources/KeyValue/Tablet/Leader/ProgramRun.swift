@@ -103,11 +103,7 @@ final class ProgramRun: LocalTransaction {
     }
     if operation.onlyHolds {
       // What is left are the keys that only the step has locked.
-      if operation.evaluatedKeys.count <= Self.fewWrites {
-        operation.evaluatedKeys.removeAll { key in wishes.contains { $0.keys.contains(key) } }
-      } else {
-        operation.evaluatedKeys.removeAll(where: Set(wishes.flatMap(\.keys)).contains)
-      }
+      operation.evaluatedKeys.removeAll(where: Set(wishes.flatMap(\.keys)).contains)
     }
     operation.lockedByProgram = locked
     guard let transaction = operation.transaction, let statement else { return operation.documents += writes }
