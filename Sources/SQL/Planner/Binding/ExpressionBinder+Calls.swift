@@ -27,9 +27,8 @@ extension ExpressionBinder {
     let name = call.name.last ?? ""
     let source = context.function == FunctionContext() ? source : .within(context.function, source)
     let arguments = source.arguments
-    let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
     let followsRows = source.isVolatile && rowsAreMany || subqueries != nil && !mayPrecedeStatement(source)
-    guard readsRow || followsRows && clause != "a window's frame" else {
+    guard readsRow(source) || followsRows && !isInFrame else {
       context.sessionLog.note(source)
       // Two reads of a setting are one value, so that GROUP BY and DISTINCT find an expression again.
       func areSame(_ one: SlotSource, _ other: SlotSource) -> Bool {
@@ -50,6 +49,10 @@ extension ExpressionBinder {
         "\(name) for each row in \(clause)", hint: "Call it in a statement of its own.", at: call.location)
     }
     return guardedCall(source, type, writtenAs: source.isVolatile ? nil : [.constant(.text(name), .text)] + arguments)
+  }
+
+  func readsRow(_ call: SlotSource) -> Bool {
+    call.arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
   }
 
   /// Whether a call that reads no row gives the same value, effect and error before the statement as in its place.
@@ -98,7 +101,7 @@ extension ExpressionBinder {
   /// Whether the statement's own `set_config` may change what the expression at hand gives: its role, time zone or styles.
   private var maySeeOtherSettings: Bool {
     context.sessionLog.setsBuiltIn && subqueries != nil && grouping == nil && clause != "GROUP BY"
-      && clause != "a window's frame"
+      && !isInFrame
       && !context.isForDefinition && context.names == nil
       && context.calledFunctions == nil && !context.roles.isInPolicy && context.function == FunctionContext()
   }

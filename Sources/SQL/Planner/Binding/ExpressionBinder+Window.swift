@@ -4,6 +4,11 @@ import Syntax
 import Values
 
 extension ExpressionBinder {
+  private static let frameClause = "a window's frame"
+
+  /// Whether it binds an offset of a frame, which is computed once and for no row.
+  var isInFrame: Bool { clause == Self.frameClause }
+
   /// Binds `f(…) OVER (…)`.
   mutating func windowFunction(
     _ name: String, _ call: FunctionCallSyntax, over syntax: WindowSyntax
@@ -77,7 +82,7 @@ extension ExpressionBinder {
     case .preceding(let count): (offset, isPreceding) = (count, true)
     case .following(let count): (offset, isPreceding) = (count, false)
     }
-    let around = exchange(&clause, with: "a window's frame")
+    let around = exchange(&clause, with: Self.frameClause)
     defer { clause = around }
     let given = try bindUnsettled(offset)
     let inputs = [given] + (subqueries?.inputs(of: [given]) ?? [])

@@ -21,9 +21,7 @@ extension ExpressionBinder {
   /// A value that the session computes for each row, by running the functions of an object.
   mutating func sessionCall(_ source: SlotSource, of object: TableID, _ type: SQLType) -> Expression {
     context.routineUse.note()
-    if clause == "a window's frame",
-      !source.arguments.contains(where: { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) })
-    {
+    if isInFrame, !readsRow(source) {
       context.sessionLog.note(source)
       return parameters.addSlot(source, type: type)
     }
