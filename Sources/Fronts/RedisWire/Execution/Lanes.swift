@@ -38,6 +38,7 @@ final class Lanes: @unchecked Sendable {
   }
 
   private final class Lane: @unchecked Sendable {
+    // `@unchecked`: confined to the loop of its `Lanes`.
     let table: KeyTable
     var waiting: Deque<(job: Job, done: UnsafeContinuation<Result<Outcome, any Error>, Never>)> = []
     var senderCount = 0
