@@ -45,7 +45,10 @@ extension ExpressionBinder {
         "a set-returning function in the call of a window function", hint: "Put it into FROM.", at: call.location)
     }
     let sought = bound.mapped(withFirstSubqueries)
-    if let known = outer.firstIndex(where: { sought.isSame(as: $0.mapped(withFirstSubqueries)) }) {
+    // Each call computes its own volatile arguments, also where another one is written alike.
+    let (all, arguments) = (subqueries ?? [], bound.arguments + (bound.aggregate?.parts ?? []))
+    let hasEffects = all.asked(by: Set(arguments.flatMap(\.columnsUsed))).contains { all[$0].hasEffects }
+    if !hasEffects, let known = outer.firstIndex(where: { sought.isSame(as: $0.mapped(withFirstSubqueries)) }) {
       return .column(WindowCall.valueBase + known, bound.type)
     }
     windowCalls = outer + [bound]

@@ -184,6 +184,10 @@ CREATE FUNCTION steady() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN 1;
 CREATE FUNCTION idle() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'
 SELECT idle(), count(*) OVER (ORDER BY k ROWS BETWEEN current_setting('extra_float_digits')::int PRECEDING AND steady() FOLLOWING) FROM zoned
 SELECT idle(), count(*) OVER (ORDER BY k ROWS idle() PRECEDING), count(*) OVER (ORDER BY k ROWS (SELECT 1) PRECEDING) FROM zoned
+CREATE SEQUENCE window_turns
+CREATE FUNCTION turn() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN nextval('window_turns'); END $$
+SELECT sum(turn()) OVER (), sum(turn()) OVER () FROM generate_series(1, 1)
+SELECT sum((SELECT turn())) OVER (), sum((SELECT turn())) OVER () FROM generate_series(1, 1)
 SELECT date_trunc('day', at AT TIME ZONE current_setting('TimeZone')), count(*) FROM zoned GROUP BY 1
 SELECT DISTINCT at AT TIME ZONE current_setting('TimeZone') FROM zoned ORDER BY at AT TIME ZONE current_setting('TimeZone')
 SELECT current_setting('TimeZone'), set_config('TimeZone', 'Asia/Tokyo', true), current_setting('TimeZone'), current_setting('DateStyle')
