@@ -1,4 +1,5 @@
 import Coding
+import Keys
 import Node
 import Runtime
 import Schema
@@ -51,18 +52,25 @@ package final class RedisFront: Sendable {
     services.scriptThreads.stop()
   }
 
+  /// The numbered databases whose schemas have only what their first use has created: these objects, and a read that yields any key.
+  package static func databases(in catalog: CatalogSnapshot) -> [(objects: [TableID], anyKey: TableRead)] {
+    (0..<RedisLimits.databaseCount).compactMap { database in
+      let name = KeyTable.schema(of: database)
+      guard let schema = catalog.schema(named: name), let relation = catalog.table(schema: name, name: KeyTable.name),
+        let table = try? KeyTable(relation, database: database, in: catalog)
+      else { return nil }
+      let objects = catalog.objects(in: name)
+      return DatabaseDefinition(of: database).creates(objects) ? ([schema.id] + objects.map(\.id), table.anyKey) : nil
+    }
+  }
+
   // MARK: Without a socket
 
   /// Runs commands on keys as a pipeline of the superuser, or as one `MULTI`. The caller runs on the node's first loop.
   package func execute(_ commands: [[String]], in database: Int = 0, atomically: Bool = false) async throws
     -> [RedisReply]
   {
-    let calls = try commands.map { words -> Call in
-      let arguments = words.map(Bytes.init(text:))
-      let command = try CommandTable.command(for: arguments)
-      guard case .data = command.action else { throw CommandError("\(command.name) needs a connection") }
-      return Call(command, arguments, in: database)
-    }
+    let calls = try commands.map { try Call($0, in: database) }
     var pipeline = Pipeline()
     for request in atomically ? [Request(calls, mode: .atomic)] : calls.map({ Request([$0]) }) { pipeline.add(request) }
     var all: [Reply] = []

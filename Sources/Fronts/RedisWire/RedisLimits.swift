@@ -22,6 +22,7 @@ package enum RedisLimits {
   package static var scriptBytesMax: Int { 64 << 20 }
   package static var scriptSecondsMax: Int { 30 }
 
+  static var lockWaitMilliseconds: UInt64 { 30_000 }
   /// What an argument or a row takes in memory beside its bytes.
   static var overheadBytes: Int { 48 }
 }

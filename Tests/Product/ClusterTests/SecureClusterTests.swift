@@ -159,8 +159,15 @@ extension ClusterTests {
       try secure.expect("sql user=ann", "no host rule admits", cause: "no host rule matches")
       try secure.expect("echo 'host all all all ldap' >rules", "", cause: "rules, line 1: the method")
       try secure.expect("sql 'sslcert=client.apus.crt sslkey=client.apus.key' 'SELECT 6 * 7'", "42")
+      try secure.expect(
+        "PGPASSWORD=$PASSWORD apus kv get -p $KV a", "DENIED the login needs another client certificate")
+      try secure.expect("PGUSER=ann PGPASSWORD=x apus kv get -p $KV a", "DENIED no host rule")
+      try secure.expect(
+        "PGSSLCERT=client.apus.crt PGSSLKEY=client.apus.key apus kv put -p $KV a b && echo stored", "stored")
       try secure.run("echo 'host all all 127.0.0.0/8 trust' >rules")
       try Wait.until("the new rules are in force") { try secure.run("sql sslmode=disable") == "apus\n" }
+      try secure.expect(
+        #"exec 3<>/dev/tcp/$PGHOST/$KV; printf 'AUTH any\nSTRLEN a\nQUIT\n' >&3; tr -d '\r\n' <&3"#, "+OK:1+OK")
       try secure.expect("sql user=ghost", "no host rule admits", cause: "no such role that may log in")
     }
   }

@@ -143,7 +143,7 @@ extension Sample {
     batch.append(values.map(\.value), at: Array(values.indices))
     let membership = MembershipRequest(tablet: tablet, change: .vote([1, 2]))
     let probe = DeadlockProbe(path: [id], target: id)
-    return try mutations + stepRequests + stepAnswers + leaderReads() + [
+    return try mutations + stepRequests + stepAnswers + leaderReads() + redisMessages() + [
       Sample("read", bytes: reading.encoded()) { try ReadRequest(decoding: $0).encoded() },
       Sample("read through a mark", bytes: marked.encoded()) { try ReadRequest(decoding: $0).encoded() },
       Sample("snapshot time", bytes: SnapshotTimeRequest(tablet: tablet, ranges: [.everything], waits: true).encoded())

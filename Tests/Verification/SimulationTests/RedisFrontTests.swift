@@ -1,5 +1,6 @@
 import Node
 import RedisWire
+import Runtime
 import Simulation
 import Testing
 import Values
@@ -56,6 +57,56 @@ struct RedisFrontTests {
     }
     #expect(try execute([["INCR", "count"]]) == [.integer(21)])
     #expect(recordCount - before <= 6)
+  }
+
+  @Test(
+    "never find a key expired that a slower writer keeps, however slow they read",
+    arguments: [["EXISTS"], ["EXISTS", "a", "b", "c", "d"], ["KEYS"]])
+  func keptAtItsDeadline(read: [String]) throws {
+    _ = try cluster.run(on: 1) { try await $0.run("ALTER TABLE kv0.data SPLIT INTO 3 TABLETS", timeout: "60s") }
+    let rounds = try cluster.run(on: 2) { [registry = cluster.registry] core in
+      let front = try #require(registry.front(of: core))
+      var rounds: [(wasKept: Bool, wasMissed: Bool)] = []
+      for round in 0..<24 {
+        let key = "lease \(round)"
+        let now = Int(core.clock.now().microseconds / 1000)
+        _ = try await front.execute([["SET", key, "x", "PXAT", "\(now + 200)"]])
+        let left = max(0, now + 200 - Int(core.clock.now().microseconds / 1000))
+        await core.runtime.sleep(nanoseconds: UInt64(max(0, left * 1_000 - 1_000 * (round / 2) + 1_000)) * 1_000)
+        // Odd rounds write in a transaction across tablets.
+        let others = round % 2 == 0 ? [] : [["DEL", "a", "b", "c", "d"]]
+        async let kept = front.execute([["PERSIST", key]] + others, atomically: true)[0]
+        var wasMissed = false
+        while core.clock.now().microseconds / 1000 < now + 206 {
+          wasMissed =
+            try await [.integer(0), .aggregate(.array, [])].contains(front.execute([read + [key]])[0]) || wasMissed
+          await core.runtime.sleep(nanoseconds: 300_000)
+        }
+        rounds.append((try await kept == .integer(1), wasMissed))
+      }
+      return rounds
+    }
+    #expect(!rounds.contains { $0.wasKept && $0.wasMissed })
+    #expect(rounds.contains { $0.wasKept } && rounds.contains { $0.wasMissed })
+  }
+
+  @Test("see no other client's key come while a MULTI that writes walks over all keys")
+  func walksInWrites() throws {
+    let replies = try cluster.run(on: 2) { [registry = cluster.registry] core in
+      let front = try #require(registry.front(of: core))
+      let writer = Task(executorPreference: core.runtime.loops[0]) {
+        var count = 0
+        while !Task.isCancelled { count += try await front.execute([["SET", "new \(count)", "x"]]).count }
+      }
+      defer { writer.cancel() }
+      let commands = [["DBSIZE"], ["SET", "own", "x"]] + Array(repeating: ["DBSIZE"], count: 30)
+      async let rival = front.execute([["DEL", "none"], ["RANDOMKEY"]], atomically: true)
+      let replies = try await front.execute(commands, atomically: true)
+      #expect(try await rival.count == 2)
+      return replies
+    }
+    guard case .integer(let before) = replies[0] else { throw cluster.failed("DBSIZE has replied \(replies[0])") }
+    #expect(replies.dropFirst(2) == Array(repeating: .integer(before + 1), count: 30)[...])
   }
 
   @Test("leave expired keys and deleted collections to the sweeper, which keeps what lives")

@@ -19,6 +19,8 @@ final class BlockedClients: Sendable {
   private let untold = Mutex(Untold())
 
   private static var pollNanoseconds: UInt64 { 1_000_000_000 }
+  /// A pop has so long to get its locks, however short its timeout is.
+  private static var attemptNanosecondsMin: UInt64 { 1_000_000_000 }
 
   init(_ peers: Peers, _ counters: RedisCounters) { (self.peers, self.counters) = (peers, counters) }
 
@@ -34,24 +36,33 @@ final class BlockedClients: Sendable {
     // It is in the queues before its first attempt, so no change can fall between the two.
     queues.withLock { for key in keys { $0[key, default: []].append(waiter) } }
     let began = clock.monotonicNanoseconds()
-    var outcome = await dispatcher.run([Request([call])], as: role)
+    func end(after timeout: Int) -> UInt64 {
+      timeout == 0 || timeout > 1 << 42 ? .max : began + UInt64(timeout) * 1_000_000
+    }
+    func attempt(_ request: Request) async -> Outcome {
+      guard request.isPop else { return await dispatcher.run([request], as: role) }
+      let giveUp = max(end(after: Blocking(ofPop: call)?.timeoutMilliseconds ?? 0), began + Self.attemptNanosecondsMin)
+      let left = giveUp == .max ? nil : giveUp - min(giveUp, clock.monotonicNanoseconds())
+      return await Self.pop(request, as: role, for: socket, within: left, dispatcher)
+    }
+    var outcome = await attempt(Request([call]))
     var reply: Reply? = outcome.replies[0]
     if case .aggregate(.blocked, let items)? = reply, case .integer(let timeout) = items[0] {
       let arguments = items.compactMap { item -> Bytes? in if case .bulk(let bytes) = item { bytes } else { nil } }
       let again = Request([Call(call.command, arguments, in: call.database)], mode: .woken)
-      let end = timeout == 0 || timeout > 1 << 42 ? .max : began + UInt64(timeout) * 1_000_000
+      let until = end(after: timeout)
       counters.add(.blockedClients)
       socket.flush()
       socket.inputEnded = waiter.wake
       while reply?.isBlocked == true {
-        let left = end - min(end, clock.monotonicNanoseconds())
+        let left = until - min(until, clock.monotonicNanoseconds())
         if !socket.isInputOver { await waiter.sleep(nanoseconds: min(left, Self.pollNanoseconds), on: socket.loop) }
-        if socket.isInputOver || clock.monotonicNanoseconds() >= end {
+        if socket.isInputOver || clock.monotonicNanoseconds() >= until {
           reply = socket.isInputOver ? nil : .nullArray
           break
         }
         waiter.beginAttempt()
-        outcome = await dispatcher.run([again], as: role)
+        outcome = await attempt(again)
         reply = outcome.replies[0]
       }
       socket.inputEnded = nil
@@ -66,7 +77,23 @@ final class BlockedClients: Sendable {
     }
     await services.announce(outcome)
     waiter.finish()
-    return reply
+    return reply == .nullArray && socket.isInputOver && call.command.access == .writes ? nil : reply
+  }
+
+  /// One attempt, which is given up when the client leaves or the time is over.
+  private static func pop(
+    _ request: Request, as role: RoleID, for socket: ClientSocket, within nanoseconds: UInt64?, _ dispatcher: Dispatcher
+  ) async -> Outcome {
+    if socket.isInputOver { return Outcome(replies: [.nullArray]) }
+    let task = Task(executorPreference: socket.loop) { await dispatcher.run([request], as: role) }
+    let timer = nanoseconds.map { socket.loop.schedule(after: $0) { task.cancel() } }
+    let before = socket.inputEnded
+    socket.inputEnded = { task.cancel() }
+    defer {
+      timer?.cancel()
+      socket.inputEnded = before
+    }
+    return await task.value
   }
 
   // MARK: Waking

@@ -6,9 +6,9 @@ import Transport
 
 /// What the Redis fronts of a cluster's nodes ask each other. Nothing of it is stored, and a node that is not heard is left out.
 package final class Peers: Sendable {
-  enum Question: Sendable {
+  package enum Question: Sendable {
     /// Answered by the count of subscribers. Without a payload it only asks for that.
-    case publish(channel: Bytes, payload: Bytes?)
+    case publish(channel: [UInt8], payload: [UInt8]?)
     case subscriptions
     case ready([ReadyKey])
     case script(digest: String)
@@ -48,7 +48,7 @@ package final class Peers: Sendable {
 }
 
 extension Peers.Question {
-  var encoded: Bytes {
+  package var encoded: [UInt8] {
     var writer = ByteWriter()
     switch self {
     case .publish(let channel, let payload):
@@ -70,7 +70,7 @@ extension Peers.Question {
     return writer.bytes
   }
 
-  init(decoding bytes: Bytes) throws(CodingError) {
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
     switch try reader.readByte() {
     case 1:

@@ -15,6 +15,12 @@ struct Blocking {
     timeoutMilliseconds = milliseconds
   }
 
+  /// Of a blocking pop; nil where its argument is malformed.
+  init?(ofPop call: Call) {
+    let place = if case .counted = call.command.keys { 1 } else { call.arguments.count - 1 }
+    try? self.init(seconds: call.arguments[place], now: 0)
+  }
+
   /// - Parameters:
   ///   - arguments: for the next attempts.
   ///   - nothing: the reply in a `MULTI` or a script, where no command blocks.

@@ -52,6 +52,9 @@ final class Command: Sendable {
     Command(name, arity, .writes, keys, awaits: awaits, action: .data(body))
   }
 
+  /// Whether it reads all keys of a database.
+  var walksKeys: Bool { if case .data = action, case .none = keys { true } else { false } }
+
   func accepts(count: Int) -> Bool { arity < 0 ? count >= -arity : count == arity }
 
   /// None where the arguments are malformed: the command says what is wrong with them.

@@ -52,7 +52,7 @@ struct ScanOptions {
   }
 }
 
-/// Commands that walk over all keys of a database. They lock none.
+/// Commands that walk over all keys of a database. In a request that writes, they hold the whole table.
 enum KeyScans {
   static let all: [Command] = [
     .read("scan", -2, keys: .none, scan), .read("keys", 2, keys: .none, keys), .read("dbsize", 1, keys: .none, count),
@@ -69,6 +69,7 @@ enum KeyScans {
     return try space.steps.walk(query, skipsMembers: true, initial) { state, row in
       guard row.isHead else { return true }
       let head = Head(row.bytes(.key), at: [], in: table, row: row, now: space.now)
+      if head.isExpired, row.isKey { try space.source.met(expired: row, in: table, isNamed: false) }
       return try !head.exists || take(&state, head, row)
     }
   }

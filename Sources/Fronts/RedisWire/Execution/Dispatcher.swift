@@ -34,6 +34,7 @@ final class Dispatcher: Sendable {
   }
 
   /// Runs some first requests, at least one. The caller runs on the dispatcher's loop.
+  /// A blocking pop whose task is cancelled before its commit takes nothing, and replies as after its timeout.
   /// - Parameter stop: why the outcome before has ended at the first of them.
   func run(_ requests: ArraySlice<Request>, as role: RoleID, after stop: Outcome.Stop = .none) async -> Outcome {
     var (requests, stop, busyCount) = (requests, stop, 0)
@@ -51,11 +52,15 @@ final class Dispatcher: Sendable {
       } catch let error as SQLError where error.state == .outOfMemory && count > 1 {
         requests = requests.prefix(1)
       } catch {
+        if Task.isCancelled, requests.first?.isPop == true, (error as? SQLError)?.state != .statementCompletionUnknown {
+          return Outcome(replies: [.nullArray])
+        }
         let now = services.runtime.clock.monotonicNanoseconds()
         giveUp = giveUp ?? now + Self.retryNanoseconds
-        guard (error as? SQLError)?.isTransient == true, now < giveUp ?? 0,
-          await loop.sleep(nanoseconds: pause + services.runtime.random.next() % pause)
-        else { return Outcome(replies: Array(repeating: services.reply(for: error), count: count)) }
+        guard (error as? SQLError)?.isTransient == true, now < giveUp ?? 0, !Task.isCancelled else {
+          return Outcome(replies: Array(repeating: services.reply(for: error), count: count))
+        }
+        await loop.sleep(nanoseconds: pause + services.runtime.random.next() % pause)
         pause = min(2 * pause, 100_000_000)
       }
     }
@@ -65,8 +70,9 @@ final class Dispatcher: Sendable {
     -> Outcome
   {
     guard let place = round.place else { return try await TransactionRun.run(requests, as: role, services, on: loop) }
+    if requests.count == 1, requests.first?.isPop == true { return try await lanes.run(alone: requests, place.table) }
     var purpose = Lanes.Purpose.reads
-    if round.writes {
+    if round.writes || waits {
       let key = requests.first?.calls.lazy.compactMap(\.keys.first).first ?? []
       let waiting = Lanes.Purpose.writesAfterWaiting(for: key)
       purpose = waits || lanes.isInUse(waiting, place.table, place.tablet) ? waiting : .writes
@@ -106,13 +112,13 @@ final class Dispatcher: Sendable {
     return run.count >= 4 || all.count - run.count <= 2 ? run : all
   }
 
-  /// Nil where the request names no key, or keys of several tablets.
+  /// Nil where the request names no key, walks over all keys, or has keys of several tablets.
   private func tablet(of request: Request, in table: KeyTable) throws -> (TabletID, keyCount: Int)? {
     var (sole, keyCount) = (table.soleTablet, 0)
     for call in request.calls {
       let keys = call.keys
       keyCount += keys.count
-      if keyCount > Lanes.keysMax { return nil }
+      if keyCount > Lanes.keysMax || call.command.walksKeys { return nil }
       if table.soleTablet != nil { continue }
       for key in keys {
         guard let tablet = table.tablets.tablet(of: try table.documentKey(of: key)), sole ?? tablet == tablet else {

@@ -12,9 +12,16 @@ final class FetchedRows: RowSource {
     case room
   }
 
+  struct ExpiredHead {
+    let row: Row
+    let isNamed: Bool
+  }
+
   /// Those that the running command may use.
   var tables: [Int: KeyTable] = [:]
   var nextPage: Page?
+  /// By database, the heads that commands have taken for expired since the transaction last looked.
+  var expired: [Int: [ExpiredHead]] = [:]
   private var heads: [Bytes: Row?] = [:]
   private var members: [Bytes: Row?] = [:]
   private let memory: MemoryShare
@@ -85,6 +92,10 @@ final class FetchedRows: RowSource {
   func page(_ query: PageQuery) throws -> Page {
     guard let page = nextPage.take() else { throw Miss.page(query) }
     return page
+  }
+
+  func met(expired head: Row, in table: KeyTable, isNamed: Bool) {
+    expired[table.database, default: []].append(ExpiredHead(row: head, isNamed: isNamed))
   }
 
   func hold(bytes: Int) throws {

@@ -101,21 +101,49 @@ final class Lanes: @unchecked Sendable {
 
   private func send(_ batch: LeaderBatch, _ table: KeyTable, _ name: Name) async throws -> [Outcome] {
     services.counters.add(.batches)
-    var rows: [Row]?
-    if name.purpose == .reads {
-      let read = plan(for: table).read(batch, in: name.tablet)
-      if case .rows(let found) = try await services.plane.run(read, deadline: nil) { rows = found }
-    } else {
-      let relation = table.relation
-      let held = HeldKeys(
-        table: relation.id, schemaVersion: relation.version,
-        keys: try heldKeys(of: batch, table, waits: name.purpose != .writes),
-        locking: RowLocking(strength: .update, policy: .wait))
-      var write = LeaderWrite(.hold(held))
-      write.program = WriteBatchProgram(
-        target: BatchTarget(table), table: table, batch: batch, circumstances: services.circumstances)
-      rows = try await services.plane.run(write, deadline: nil)?.returned
+    guard name.purpose == .reads else {
+      let write = try write(batch, table, waits: name.purpose != .writes)
+      return try outcomes(in: try await services.plane.run(write, deadline: nil)?.returned, of: batch, table)
     }
+    let answer = try await services.plane.run(plan(for: table).read(batch, in: name.tablet), deadline: nil)
+    guard case .rows(let rows) = answer else { return try outcomes(in: nil, of: batch, table) }
+    return try outcomes(in: rows, of: batch, table)
+  }
+
+  /// Runs a blocking pop as a batch in a transaction of its own. Its caller can cancel that while it waits for a lock or a leader.
+  func run(alone requests: ArraySlice<Request>, _ table: KeyTable) async throws -> Outcome {
+    services.counters.add(.batches)
+    let batch = LeaderBatch(jobs: [requests])
+    let transaction = services.plane.begin(
+      TransactionOptions(lockTimeoutMilliseconds: RedisLimits.lockWaitMilliseconds))
+    do {
+      let result = try await transaction.run(try write(batch, table, waits: true), deadline: nil)
+      let outcome = try outcomes(in: result?.returned, of: batch, table)[0]
+      if outcome.replies.allSatisfy(\.isBlocked) {
+        await transaction.rollback()
+      } else {
+        try await transaction.commitUnlessCancelled(on: loop)
+      }
+      return outcome
+    } catch {
+      await transaction.rollback()
+      throw error
+    }
+  }
+
+  private func write(_ batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> LeaderWrite {
+    let held = HeldKeys(
+      table: table.relation.id, schemaVersion: table.relation.version,
+      keys: try heldKeys(of: batch, table, waits: waits),
+      locking: RowLocking(strength: .update, policy: .wait))
+    var write = LeaderWrite(.hold(held))
+    write.program = WriteBatchProgram(
+      target: BatchTarget(table), table: table, batch: batch, circumstances: services.circumstances)
+    return write
+  }
+
+  /// - Parameter rows: nil where the leader has declined.
+  private func outcomes(in rows: [Row]?, of batch: LeaderBatch, _ table: KeyTable) throws -> [Outcome] {
     guard let rows else { return batch.jobs.map { _ in Outcome(stop: .needsTransaction) } }
     guard rows.count == batch.jobs.count else { throw Outcome.malformed }
     return try rows.map { try Outcome($0, database: table.database) }

@@ -16,9 +16,11 @@ struct Circumstances: Sendable {
 }
 
 /// The requests of some clients, which a tablet's leader runs one after the other in one turn of its loop.
-struct LeaderBatch: Sendable {
+package struct LeaderBatch: Sendable {
   /// Each has the requests of one client, in order.
   let jobs: [ArraySlice<Request>]
+
+  package init(jobs: [ArraySlice<Request>]) { self.jobs = jobs }
 
   /// - Returns: an `Outcome` for each job. A job ends before its first request that cannot run here and now.
   func run(in space: Keyspace, over rows: TabletRows) -> [Row] {
@@ -57,7 +59,7 @@ struct LeaderBatch: Sendable {
     return .array([])
   }
 
-  func write(to writer: inout ByteWriter) {
+  package func write(to writer: inout ByteWriter) {
     writer.writeArray(jobs) { writer, requests in
       writer.writeCount(requests.count)
       for request in requests { request.write(to: &writer) }
@@ -66,7 +68,7 @@ struct LeaderBatch: Sendable {
 }
 
 extension LeaderBatch {
-  init(from reader: inout ByteReader, database: Int) throws(CodingError) {
+  package init(from reader: inout ByteReader, database: Int) throws(CodingError) {
     jobs = try reader.readArray { reader throws(CodingError) in
       try reader.readArray { reader throws(CodingError) in try Request(from: &reader, database: database) }[...]
     }
@@ -74,25 +76,27 @@ extension LeaderBatch {
 }
 
 /// What an encoded program or plan of this module begins with: a mark that none of SQL's has, and its table.
-struct BatchTarget: Sendable {
+package struct BatchTarget: Sendable {
   private static let mark: Bytes = [0xff] + Bytes(text: "redis")
 
   let table: TableID
   let version: UInt32
   let database: Int
 
-  init(_ table: KeyTable) {
-    (self.table, version, database) = (table.relation.id, table.relation.version, table.database)
+  package init(_ table: TableDescriptor, database: Int) {
+    (self.table, version, self.database) = (table.id, table.version, database)
   }
+
+  init(_ table: KeyTable) { self.init(table.relation, database: table.database) }
 
   static func begins(_ bytes: Bytes) -> Bool { bytes.starts(with: mark) }
 
-  init(from reader: inout ByteReader) throws(CodingError) {
+  package init(from reader: inout ByteReader) throws(CodingError) {
     _ = try reader.readRaw(count: Self.mark.count)
     (table, version, database) = (TableID(try reader.readFixed()), try reader.readFixed(), Int(try reader.readByte()))
   }
 
-  var encoded: Bytes {
+  package var encoded: [UInt8] {
     var writer = ByteWriter()
     writer.writeRaw(Self.mark)
     writer.writeFixed(table.rawValue)

@@ -2,7 +2,7 @@ import Values
 
 /// A leader answers with rows. An outcome is one row: its stop, the count of its replies, these flattened, and its ready keys.
 extension Outcome {
-  var row: Row {
+  package var row: Row {
     var row: Row = [.int2(stop.rawValue), .int4(Int32(replies.count))]
     row.reserveCapacity(2 + replies.count)
     for reply in replies { Self.append(reply, to: &row) }
@@ -10,7 +10,7 @@ extension Outcome {
     return row
   }
 
-  init(_ row: Row, database: Int) throws {
+  package init(_ row: Row, database: Int) throws {
     var rest = row[...]
     guard case .int2(let number)? = rest.popFirst(), let stop = Stop(rawValue: number) else { throw Self.malformed }
     self.init(replies: try Self.replies(from: &rest), stop: stop)

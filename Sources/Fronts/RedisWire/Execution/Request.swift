@@ -2,7 +2,7 @@ import Coding
 import Schema
 
 /// A command with its arguments, of which the name is the first.
-struct Call: Sendable {
+package struct Call: Sendable {
   let command: Command
   let arguments: [Bytes]
   let database: Int
@@ -15,6 +15,13 @@ struct Call: Sendable {
     self.init(command, [Bytes(text: command.name)] + arguments, in: database)
   }
 
+  /// A command on keys.
+  package init(_ words: [String], in database: Int) throws {
+    let arguments = words.map(Bytes.init(text:))
+    self.init(try CommandTable.command(for: arguments), arguments, in: database)
+    guard case .data = command.action else { throw CommandError("\(command.name) needs a connection") }
+  }
+
   var keys: ArraySlice<Bytes> { command.keys(in: arguments) }
   var byteCount: Int { arguments.reduce(0) { $0 + $1.count + RedisLimits.overheadBytes } }
   var isScript: Bool { if case .script = command.action { true } else { false } }
@@ -24,8 +31,8 @@ struct Call: Sendable {
 }
 
 /// What takes effect as a whole and gets one reply: a command, or the commands of a `MULTI`.
-struct Request: Sendable {
-  enum Mode: UInt8, Sendable {
+package struct Request: Sendable {
+  package enum Mode: UInt8, Sendable {
     case single
     /// A later attempt of a blocking command.
     case woken
@@ -39,12 +46,14 @@ struct Request: Sendable {
   let guardCount: Int
   let byteCount: Int
 
-  init(_ calls: [Call], mode: Mode = .single, guardCount: Int = 0) {
+  package init(_ calls: [Call], mode: Mode = .single, guardCount: Int = 0) {
     (self.calls, self.mode, self.guardCount) = (calls, mode, guardCount)
     byteCount = calls.reduce(0) { $0 + $1.byteCount }
   }
 
   var writes: Bool { calls.contains { $0.command.access != .reads } }
+  /// Whether it is a blocking command that takes an element.
+  var isPop: Bool { mode != .atomic && calls[0].command.awaited != nil && writes }
   var hasScript: Bool { calls.contains(where: \.isScript) }
 
   /// Gathers the replies of a request's calls.
@@ -90,19 +99,23 @@ extension Request {
 }
 
 /// What came of some first requests of a client.
-struct Outcome: Sendable {
+package struct Outcome: Sendable {
   /// Why a leader has not run the next request.
-  enum Stop: Int16, Sendable {
+  package enum Stop: Int16, Sendable {
     case none
-    /// Another request holds one of its keys, or has just changed the members that it scans.
+    /// Another request holds one of its keys, or has just changed the members that it scans. Or it only reads, and a key has expired.
     case busy
     /// It needs other tablets, or is too much for one turn of the leader's loop.
     case needsTransaction
   }
 
-  var replies: [Reply] = []
-  var stop = Stop.none
-  var readyKeys: [ReadyKey] = []
+  var replies: [Reply]
+  var stop: Stop
+  var readyKeys: [ReadyKey]
   /// What scripts have published.
   var messages: [Publication] = []
+
+  package init(replies: [RedisReply] = [], stop: Stop = .none, readyKeys: [ReadyKey] = []) {
+    (self.replies, self.stop, self.readyKeys) = (replies, stop, readyKeys)
+  }
 }

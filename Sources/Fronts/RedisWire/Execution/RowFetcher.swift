@@ -1,5 +1,6 @@
 import KeyValueLayer
 import Keys
+import Runtime
 import Schema
 import Values
 
@@ -9,21 +10,70 @@ import Values
 final class RowFetcher {
   private let layer: KeyValueTransaction
   private let rows: FetchedRows
-  private let locks: Bool
+  private let services: RedisServices
+  let locks: Bool
+  private(set) var heldDatabases: Set<Int> = []
   /// Keys that had no row, and have one now only to be locked.
   private var placeholders: [Bytes: KeyTable] = [:]
 
   private static var rowsMax: Int { 4_000 }
-  private static var lockTimeoutMilliseconds: UInt64 { 30_000 }
 
-  init(_ plane: any DataPlane, into rows: FetchedRows, locks: Bool) {
+  init(_ services: RedisServices, into rows: FetchedRows, locks: Bool) {
     let options = TransactionOptions(
       isolation: locks ? .readCommitted : .repeatableRead, isReadOnly: !locks,
-      lockTimeoutMilliseconds: Self.lockTimeoutMilliseconds)
-    (layer, self.rows, self.locks) = (KeyValueTransaction(plane.begin(options), deadline: nil), rows, locks)
+      lockTimeoutMilliseconds: RedisLimits.lockWaitMilliseconds)
+    layer = KeyValueTransaction(services.plane.begin(options), deadline: nil)
+    (self.services, self.rows, self.locks) = (services, rows, locks)
   }
 
   func begin() async throws { if !locks { try await layer.base.fixSnapshot() } }
+
+  /// Keeps all others from writing to a database, as `LOCK TABLE` does: by a change of its table that changes nothing.
+  /// - Returns: the table's new version.
+  func hold(_ table: KeyTable) async throws -> KeyTable {
+    let changed = SQLError(.serializationFailure, "the table of database \(table.database) has changed")
+    var relation = table.relation
+    while true {
+      do {
+        _ = try await layer.base.change(.redefine(relation), deadline: nil)
+        break
+      } catch {
+        guard error.state == .objectNotInPrerequisiteState else { throw error }
+        // Another holder was first.
+        guard let newer = layer.base.catalog.tables[relation.id], newer.version > relation.version else {
+          throw changed
+        }
+        relation = newer
+      }
+    }
+    let catalog = layer.base.catalog
+    guard let own = catalog.tables[relation.id] else { throw changed }
+    heldDatabases.insert(table.database)
+    return try KeyTable(own, database: table.database, in: catalog)
+  }
+
+  /// Waits for the writers of keys that have expired in the snapshot. Later writers find them expired, too.
+  /// - Throws: 40001 where a writer may have found one alive. A long walk meets keys that were swept or set anew since, and goes on.
+  func confirm(_ heads: [FetchedRows.ExpiredHead], in table: KeyTable) async throws {
+    for start in stride(from: 0, to: heads.count, by: Lanes.keysMax) {
+      let part = heads[start...].prefix(Lanes.keysMax)
+      let keys = try part.map { try table.relation.documentKey(for: $0.row) }
+      let options = TransactionOptions(lockTimeoutMilliseconds: RedisLimits.lockWaitMilliseconds)
+      let brief = KeyValueTransaction(services.plane.begin(options), deadline: nil)
+      let newest: [Bytes: Row]
+      do {
+        newest = try await brief.lock(keys, in: table.relation, .init(strength: .share, policy: .wait), seeing: .newest)
+      } catch {
+        await brief.base.rollback()
+        throw error
+      }
+      await brief.base.rollback()
+      for (head, key) in zip(part, keys) where newest[key]?.integer(.version) != head.row.integer(.version) {
+        guard head.isNamed || newest[key].map({ Head.descends($0, from: head.row) }) == true else { continue }
+        throw SQLError(.serializationFailure, "a key was written while it expired")
+      }
+    }
+  }
 
   // MARK: Reads
 
@@ -43,10 +93,20 @@ final class RowFetcher {
         for (key, row) in try await layer.lock(part, in: table.relation, locking, seeing: .newest) {
           missing[key] = nil
           if Head.isPlaceholder(row) { placeholders[key] = table }
-          try rows.add(head: Head.isPlaceholder(row) ? nil : row, at: key)
+          try rows.add(head: Head.isPlaceholder(row) ? nil : aged(row, in: table), at: key)
         }
       }
     }
+  }
+
+  /// A script's clock stands still, but others may have found a key expired before the script locked it.
+  private func aged(_ head: Row, in table: KeyTable) -> Row {
+    guard let end = head.integer(.expiresAt), end < services.circumstances.milliseconds,
+      !heldDatabases.contains(table.database)
+    else { return head }
+    var head = head
+    head[.expiresAt] = .int8(0)
+    return head
   }
 
   /// Only a write locks a key that has no row. Tablet after tablet, so that two transactions do not wait for each other.
@@ -128,10 +188,15 @@ final class RowFetcher {
   }
 
   /// Also where nothing was written: only a commit shows that no lock was lost.
-  func commit(_ buffer: RowBuffer) async throws {
-    if locks { try await write(buffer, isLast: true) }
-    try await layer.commit()
-  }
+  func commit(on loop: any Loop) async throws { try await layer.base.commitUnlessCancelled(on: loop) }
 
   func rollBack() async { await layer.base.rollback() }
+}
+
+extension Transaction {
+  /// A commit that has begun ignores a cancellation, which would leave its outcome unknown.
+  func commitUnlessCancelled(on loop: any Loop) async throws {
+    try Task.checkCancellation()
+    try await Task(executorPreference: loop) { try await self.commit(deadline: nil) }.value
+  }
 }

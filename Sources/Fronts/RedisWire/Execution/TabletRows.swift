@@ -89,6 +89,10 @@ final class TabletRows: RowSource {
     return Page(rows: rows, isLast: rows.count < limit)
   }
 
+  func met(expired head: Row, in table: KeyTable, isNamed: Bool) throws {
+    if case .reads = access { throw Declined(stop: .busy) }
+  }
+
   func hold(bytes: Int) throws { if bytes > Self.bytesMax { throw Declined(stop: .needsTransaction) } }
 
   func stepEnded(changedBytes: Int) throws {

@@ -6,6 +6,9 @@ import Values
 final class TransactionRun: @unchecked Sendable {
   // `@unchecked`: one task uses it at a time.
 
+  /// A script that may write has begun to walk over a database which the transaction does not hold.
+  private struct NotHeld: Error { let database: Int }
+
   let services: RedisServices
   let loop: any Loop
   /// What scripts have published. It leaves after the commit.
@@ -31,27 +34,37 @@ final class TransactionRun: @unchecked Sendable {
     let thread = requests.contains(where: \.hasScript) ? await services.scriptThreads.take() : nil
     defer { if let thread { services.scriptThreads.giveBack(thread) } }
     services.counters.add(.transactions)
-    let run = TransactionRun(tables, locks: requests.contains(where: \.writes), role, services, loop)
-    do {
-      return try await run.run(requests, keys: keys, thread)
-    } catch {
-      if (error as? SQLError)?.state != .statementCompletionUnknown { await run.fetcher.rollBack() }
-      throw error
+    let locks = requests.contains(where: \.writes)
+    var held = locks ? Set(requests.flatMap(\.calls).filter(\.command.walksKeys).map(\.database)) : []
+    while true {
+      let run = TransactionRun(tables, locks: locks, role, services, loop)
+      do {
+        return try await run.run(requests, keys: keys, holding: held, thread)
+      } catch {
+        if (error as? SQLError)?.state != .statementCompletionUnknown { await run.fetcher.rollBack() }
+        // Tables come before keys, or two such scripts would wait for each other.
+        guard let missing = error as? NotHeld else { throw error }
+        held.insert(missing.database)
+      }
     }
   }
 
   private init(_ tables: [Int: KeyTable], locks: Bool, _ role: RoleID, _ services: RedisServices, _ loop: any Loop) {
     (self.tables, self.role, self.services, self.loop) = (tables, role, services, loop)
     rows = FetchedRows(within: services.runtime.memory)
-    fetcher = RowFetcher(services.plane, into: rows, locks: locks)
+    fetcher = RowFetcher(services, into: rows, locks: locks)
     space = Keyspace(over: rows, now: 0, seed: services.runtime.random.next())
   }
 
-  private func run(_ requests: ArraySlice<Request>, keys: [Int: [Bytes]], _ thread: (any BlockingWorker)?) async throws
-    -> Outcome
-  {
+  private func run(
+    _ requests: ArraySlice<Request>, keys: [Int: [Bytes]], holding held: Set<Int>, _ thread: (any BlockingWorker)?
+  ) async throws -> Outcome {
     isLarge = requests.contains { $0.byteCount > Lanes.bytesMax }
     try await fetcher.begin()
+    for database in held.sorted() {
+      tables[database] = try await fetcher.hold(
+        try await services.databases.table(database, for: role, needing: .select))
+    }
     // A snapshot's keys expire by its own time, and locked ones by the time of the locks.
     space.now = services.circumstances.milliseconds
     for (database, table) in tables.sorted(by: { $0.key < $1.key }) {
@@ -78,9 +91,12 @@ final class TransactionRun: @unchecked Sendable {
     if all.allSatisfy(\.isBlocked) {
       await fetcher.rollBack()
     } else {
-      try await perform { try await self.fetcher.commit(self.space.buffer) }
+      if fetcher.locks { try await perform { try await self.fetcher.write(self.space.buffer, isLast: true) } }
+      try await fetcher.commit(on: loop)
     }
-    return Outcome(replies: all, readyKeys: space.readyKeys, messages: messages)
+    var outcome = Outcome(replies: all, readyKeys: space.readyKeys)
+    outcome.messages = messages
+    return outcome
   }
 
   func publish(_ message: Publication) throws {
@@ -104,13 +120,27 @@ final class TransactionRun: @unchecked Sendable {
       } catch let error as CommandError {
         return error.reply
       }
+      if fetcher.locks, call.command.walksKeys, !fetcher.heldDatabases.contains(call.database) {
+        throw NotHeld(database: call.database)
+      }
+      var reply: Reply?
       do {
-        return try await perform { try self.space.reply(to: call) }
+        reply = try await perform { try self.space.reply(to: call) }
       } catch let next as FetchedRows.Miss {
         space.rewind()
         rows.rewind()
         miss = next
       }
+      try await confirmExpiries()
+      if let reply { return reply }
+    }
+  }
+
+  private func confirmExpiries() async throws {
+    let expired = exchange(&rows.expired, with: [:])
+    if fetcher.locks { return }
+    for (database, heads) in expired.sorted(by: { $0.key < $1.key }) {
+      if let table = tables[database] { try await fetcher.confirm(heads, in: table) }
     }
   }
 

@@ -1,3 +1,5 @@
+import Schema
+
 /// The SQL that creates a numbered database: its schema, its table, and the views and functions for SQL clients.
 struct DatabaseDefinition {
   private let schema: String
@@ -6,6 +8,13 @@ struct DatabaseDefinition {
 
   /// One simple query, so one transaction.
   var text: String { ([table] + views + functions).joined(separator: ";\n") }
+
+  /// Whether a schema with the table has no object beyond those of the text.
+  func creates(_ objects: [TableDescriptor]) -> Bool {
+    let others = objects.filter { $0.function == nil && $0.name != KeyTable.name }
+    return objects.count == 1 + views.count + functions.count
+      && others.allSatisfy { !$0.isTable && text.contains("CREATE VIEW \(schema).\($0.name) AS") }
+  }
 
   private var table: String {
     """

@@ -1,8 +1,8 @@
 import Values
 
 /// The row that says what a key is. Its lock stands for all rows of the key.
-struct Head {
-  enum Kind: Int16, CaseIterable, Sendable {
+package struct Head {
+  package enum Kind: Int16, CaseIterable, Sendable {
     /// The key does not exist. A row of this kind carries a lock, or a version for `WATCH`.
     case none
     case string, hash, list, set, sortedSet, stream
@@ -25,7 +25,7 @@ struct Head {
   let key: Bytes
   let documentKey: Bytes
   var kind = Kind.none
-  /// A random number that each write replaces; 0 where the key has no row that counts.
+  /// Random for a new key, and one more after each write; 0 where the key has no row that counts.
   var version = 0
   /// The last millisecond in which the key exists.
   var expiry: Int?
@@ -75,6 +75,11 @@ struct Head {
   static func placeholder(for key: Bytes) -> Row { row(of: key, kind: .none, version: 0, expiry: 0) }
 
   static func isPlaceholder(_ row: Row) -> Bool { row.integer(.version) == 0 }
+
+  /// Whether a later row of a key has come from an earlier one by writes that found the key alive.
+  static func descends(_ later: Row, from earlier: Row) -> Bool {
+    (1..<1 << 32).contains((later.integer(.version) ?? 0) &- (earlier.integer(.version) ?? 0))
+  }
 
   private static func row(of key: Bytes, kind: Kind, version: Int, expiry: Int?) -> Row {
     var row = KeyTable.nulls

@@ -96,6 +96,14 @@ final class KeyTable: Sendable {
     }
     return read
   }
+
+  /// Yields a row if the database has a key, expired or not.
+  var anyKey: TableRead {
+    let type = Expression.column(Column.type.rawValue, .int2)
+    let others = [Datum.null, .int2(Head.Kind.none.rawValue)]
+    let isKey = Expression.and(others.map { .isDistinct(type, .constant($0, .int2)) })
+    return relation.read([Column.type.rawValue], of: .ranges([relation.wholeRange]), where: isKey, limit: 1)
+  }
 }
 
 extension [Datum] {
@@ -112,6 +120,9 @@ extension [Datum] {
 
   /// Whether a row of a `KeyTable` is a key's head, and no member.
   var isHead: Bool { integer(.generation) == 0 }
+
+  /// Whether it is the head of a key, expired or not.
+  var isKey: Bool { if case .int2(let type) = self[.type] { type != Head.Kind.none.rawValue } else { false } }
 
   /// About what a row of a `KeyTable` takes in memory.
   var storedBytes: Int {

@@ -3,10 +3,14 @@ import Schema
 import Values
 
 /// A key that blocked clients may be waiting for.
-struct ReadyKey: Hashable, Sendable {
-  var database: Int
-  var kind: Head.Kind
-  var key: Bytes
+package struct ReadyKey: Hashable, Sendable {
+  let database: Int
+  let kind: Head.Kind
+  let key: Bytes
+
+  package init(database: Int, kind: Head.Kind, key: [UInt8]) {
+    (self.database, self.kind, self.key) = (database, kind, key)
+  }
 }
 
 /// The keys as a command sees them: heads and members, with the changes of the commands before it.
@@ -82,7 +86,11 @@ final class Keyspace {
       if places.count == keys.count { return try source.heads(of: keys, at: documentKeys, in: table) }
       return try source.heads(of: places.map { keys[$0] }, at: places.map { documentKeys[$0] }, in: table)
     }
-    return keys.indices.map { Head(keys[$0], at: documentKeys[$0], in: table, row: rows[$0], now: now) }
+    return try keys.indices.map { place in
+      let head = Head(keys[place], at: documentKeys[place], in: table, row: rows[place], now: now)
+      if head.isExpired, let row = rows[place], row.isKey { try source.met(expired: row, in: table, isNamed: true) }
+      return head
+    }
   }
 
   func head(_ key: Bytes, in other: Int? = nil) throws -> Head { try heads([key], in: other)[0] }
@@ -112,7 +120,7 @@ final class Keyspace {
   func save(_ head: Head) {
     if head.size == 0, head.kind != .string, head.kind != .stream { return remove(head) }
     var head = head
-    head.version = random()
+    head.version = head.version == 0 ? random() : head.version &+ 1
     buffer.set(head.row, at: head.documentKey, in: head.table)
     if head.kind == .stream || head.isNew && (head.kind == .list || head.kind == .sortedSet) {
       readyKeys.append(ReadyKey(database: head.table.database, kind: head.kind, key: head.key))

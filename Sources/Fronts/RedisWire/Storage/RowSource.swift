@@ -16,6 +16,10 @@ protocol RowSource: AnyObject {
 
   func page(_ query: PageQuery) throws -> Page
 
+  /// The command has taken a head for expired. That is only final under the key's lock: a writer that began in time may keep the key.
+  /// - Parameter isNamed: false where a walk over all keys has met it.
+  func met(expired head: Row, in table: KeyTable, isNamed: Bool) throws
+
   /// The command keeps so many more bytes in memory.
   func hold(bytes: Int) throws
 

@@ -42,6 +42,44 @@ extension ClusterTests {
     }
   }
 
+  @Test(
+    "A blocking pop that waits for a lock keeps its timeout, and takes nothing for a client that has left",
+    arguments: [1, 4])
+  func redisPopsBehindLocks(tabletCount: Int) throws {
+    try RedisCluster.with { redis in
+      let client = try redis.client()
+      try client.expect("RPUSH jobs a => 1")
+      if tabletCount > 1 { try redis.sql.execute("ALTER TABLE kv0.data SPLIT INTO \(tabletCount) TABLETS") }
+      try redis.sql.execute("BEGIN; SELECT kv0.set('jobs', 'held')")
+      defer { _ = try? redis.sql.execute("ROLLBACK") }
+      var leaving: RedisConnection? = try redis.client(2)
+      try leaving?.post("BLPOP", "a", "b", "c", "jobs", "0")
+      func waitingCount() throws -> Int {
+        try redis.sql.execute("SELECT 1 FROM sys.transactions WHERE is_waiting").rows.count
+      }
+      try Wait.until("the pop waits") { try waitingCount() == 1 }
+      try client.expect("BLMPOP 0.01 1 jobs LEFT => nil")
+      leaving = nil
+      try Wait.until("the client is gone") { try redis.metric("connections", of: 2) == 0 }
+      try redis.sql.execute("ROLLBACK")
+      try client.expect("BLPOP jobs 0.01 => [jobs a]")
+    }
+  }
+
+  @Test(
+    "A node without security refuses a Redis client that is not on loopback",
+    .enabled(if: RedisCluster.ownAddress != nil))
+  func redisLoopbackRule() throws {
+    try RedisCluster.with { redis in
+      let script = """
+        import socket, sys
+        print(socket.create_connection(("127.0.0.1", sys.argv[1]), 60, (sys.argv[2], 0)).makefile().read())
+        """
+      let (port, source) = ("\(redis.cluster.redisPort(of: 1))", try #require(RedisCluster.ownAddress))
+      #expect(try Program.run("/usr/bin/env", ["python3", "-c", script, port, source]).text.hasPrefix("-DENIED"))
+    }
+  }
+
   @Test("The Redis port refuses what is beyond its limits, and drops a subscriber that does not read")
   func redisLimits() throws {
     try RedisCluster.with { redis in

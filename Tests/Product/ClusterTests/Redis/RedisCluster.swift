@@ -17,6 +17,10 @@ struct RedisCluster {
     try body(RedisCluster(cluster: cluster, sql: sql))
   }
 
+  /// An IPv4 address of this machine beside loopback, if it has one.
+  static let ownAddress = (try? Program.run("/usr/bin/env", ["hostname", "-I"]))?.text.firstMatch(of: /\d+(?:\.\d+){3}/)
+    .map { String($0.output) }
+
   func client(_ node: Int = 1) throws -> RedisConnection { try RedisConnection(port: cluster.redisPort(of: node)) }
 
   func metric(_ name: String, of node: Int = 1) throws -> Int? {

@@ -124,6 +124,8 @@ extension ClusterTests {
         )
       }
       #expect(try other.call("KEYS", "*") == ["a"])
+      let long = String(repeating: "k", count: 65_537)
+      try watcher.expect("WATCH a \(long) => !ERR\nMULTI => OK\nSET a 5 => QUEUED\nEXEC => nil\nGET a => 3")
     }
   }
 
@@ -168,6 +170,10 @@ extension ClusterTests {
       #expect(try client.call("EVAL_RO", "return redis.call('incr', 'n')", "0").errorCode == "ERR")
       // Only the script with a plain error has kept its write.
       #expect(try client.call("GET", "n") == "5")
+      // Its walk makes it begin again, with the table's lock.
+      let walk =
+        "return {redis.call('incr', 'n'), redis.call('keys', '*'), redis.call('del', 'n'), redis.call('dbsize')}"
+      #expect(try client.call("EVAL", walk, "0") == [6, ["n"], 1, 0])
     }
   }
 

@@ -1,0 +1,50 @@
+import Coding
+import RedisWire
+import Values
+
+/// What the Redis fronts of two nodes send each other. The log keeps the outcome of a batch that writes.
+extension Sample {
+  static func redisMessages() throws -> [Sample] {
+    let (get, pop) = (try Call(["GET", "a"], in: 3), try Call(["BLPOP", "b", "0"], in: 3))
+    let batch = LeaderBatch(jobs: [
+      [Request([get]), Request([pop], mode: .woken)], [Request([get, pop], mode: .atomic, guardCount: 1)],
+    ])
+    let kinds: [Head.Kind] = [.list, .sortedSet, .stream]
+    let ready = kinds.map { ReadyKey(database: 3, kind: $0, key: [98]) }
+    let shapes: [RedisReply.Shape] = [.array, .set, .map, .push, .pairs, .keyed, .blocked]
+    let replies: [RedisReply] =
+      [.ok, .null, .nullArray, .status("s"), .error("e"), .integer(-1), .double(1.5), .bulk([97])]
+      + shapes.map { .aggregate($0, [.ok, .null]) }
+    let outcomes = [
+      Outcome(replies: replies, readyKeys: ready), Outcome(stop: .busy), Outcome(stop: .needsTransaction),
+    ]
+    let questions: [(String, Peers.Question)] = [
+      ("publish", .publish(channel: [99], payload: [112])), ("audience", .publish(channel: [99], payload: nil)),
+      ("subscriptions", .subscriptions), ("ready keys", .ready(ready)), ("script", .script(digest: "0a")),
+      ("forget scripts", .forgetScripts),
+    ]
+    return [
+      try Sample("redis batch target", BatchTarget(Example.table([.int4]), database: 3)) {
+        $0.writeRaw($1.encoded)
+      } read: {
+        try BatchTarget(from: &$0)
+      },
+      try Sample("redis batch", batch) {
+        $1.write(to: &$0)
+      } read: {
+        try LeaderBatch(from: &$0, database: 3)
+      },
+      try Sample("redis outcomes", outcomes) { writer, outcomes in
+        writer.writeArray(outcomes) { writer, outcome in writer.writeArray(outcome.row) { $0.write($1) } }
+      } read: { reader in
+        let rows = try reader.readArray { reader throws(CodingError) in
+          try reader.readArray { reader throws(CodingError) in try reader.readDatum() }
+        }
+        return try rows.map { try Outcome($0, database: 3) }
+      },
+    ]
+      + questions.map { name, question in
+        Sample("redis question \(name)", bytes: question.encoded) { try Peers.Question(decoding: $0).encoded }
+      }
+  }
+}
