@@ -26,9 +26,14 @@ extension BackupService {
           .objectNotInPrerequisiteState,
           "the backup is of cluster version \(newest.clusterVersion), and this one is older")
       }
-      var selection = try await job.perform {
+      var unused: [UnusedSchema] = []
+      // One that cannot be read counts as used. A restore under a new name does not depend on it.
+      for schema in settings.automaticSchemas(live) where (try? await schema.isEmpty(at: gateway)) == true {
+        unused.append(schema)
+      }
+      var selection = try await job.perform { [unused] in
         let image = try CatalogImage(at: point.time, from: point.catalogRuns)
-        return try self.select(scope, of: image, only: newest.database, into: live)
+        return try self.select(scope, of: image, only: newest.database, into: live, replacing: unused)
       }
       selection.adoption.defersPlacement = defersPlacement
       try selection.requireRules(in: live)
@@ -59,7 +64,8 @@ extension BackupService {
 
   /// - Parameter only: the one database that the backup has, if it has not all.
   private func select(
-    _ scope: RestoreScope, of image: CatalogImage, only: String?, into live: CatalogSnapshot
+    _ scope: RestoreScope, of image: CatalogImage, only: String?, into live: CatalogSnapshot,
+    replacing unused: [UnusedSchema]
   ) throws -> Selection {
     func source(_ name: String) throws -> DatabaseName? {
       guard let only, database(named: only) != database(named: name) else { return database(named: name) }
@@ -67,10 +73,11 @@ extension BackupService {
     }
     switch scope {
     case .all:
-      guard let only else { return try Selection(cluster: image, into: live) }
-      return try select(.database(only, as: only), of: image, only: only, into: live)
+      guard let only else { return try Selection(cluster: image, into: live, replacing: unused) }
+      return try select(.database(only, as: only), of: image, only: only, into: live, replacing: unused)
     case .database(let name, let new):
-      return try Selection(database: try source(name), of: image, as: database(named: new), record: nil, into: live)
+      return try Selection(
+        database: try source(name), of: image, as: database(named: new), record: nil, into: live, replacing: unused)
     case .table(let name, let schema, let table, let into, let newSchema, let newName):
       return try Selection(
         table: TableName(schema: schema, name: table), in: try source(name), of: image,

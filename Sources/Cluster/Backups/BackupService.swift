@@ -24,6 +24,8 @@ package final class BackupService: BackupPlane {
     package var copiedBytes = 2 << 20
     /// Those under which clients reach the cluster's own database.
     package var ownDatabases: Set<String> = [DatabaseDescriptor.ownName]
+    /// Finds the schemas that may be unused.
+    package var automaticSchemas: @Sendable (CatalogSnapshot) -> [UnusedSchema] = { _ in [] }
 
     package init() {}
   }

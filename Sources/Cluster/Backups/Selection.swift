@@ -11,6 +11,8 @@ struct Selection: Sendable {
   private let live: CatalogSnapshot
   var adoption = Adoption()
   var warnings: [String] = []
+  /// What the restore drops first.
+  private(set) var replaced: [UnusedSchema] = []
   /// Above every id of the image.
   private var lastID: UInt32
 
@@ -21,8 +23,9 @@ struct Selection: Sendable {
   }
 
   /// Everything, for a cluster that has nothing.
-  init(cluster image: CatalogImage, into live: CatalogSnapshot) throws {
+  init(cluster image: CatalogImage, into live: CatalogSnapshot, replacing unused: [UnusedSchema] = []) throws {
     self.init(image, live)
+    replaced = unused
     try requireEmpty("the cluster") { !$0.isShared }
     if let rule = image.catalog.tablespaces[TablespaceDescriptor.clusterID], live.tablespaces[rule.id] == nil {
       adoption.tablespaces.append(rule)
@@ -50,7 +53,7 @@ struct Selection: Sendable {
   ///   - record: the new database's; nil for a copy of the old one's.
   init(
     database source: DatabaseName?, of image: CatalogImage, as target: DatabaseName?, record: TableDescriptor?,
-    into live: CatalogSnapshot
+    into live: CatalogSnapshot, replacing unused: [UnusedSchema] = []
   ) throws {
     self.init(image, live)
     try requireDatabase(source)
@@ -64,6 +67,7 @@ struct Selection: Sendable {
       if source == nil { try renumberPublicSchema() }
       adoption.objects.append(TableDescriptor(.schema, id: drawID(), schema: "", name: target.prefix))
     } else {
+      replaced = unused
       try requireEmpty("the cluster's own database") { $0.isIn(nil) }
     }
     for var object in objects where object.isIn(source) {
@@ -129,7 +133,8 @@ struct Selection: Sendable {
   }
 
   private func requireEmpty(_ what: String, where counts: (TableDescriptor) -> Bool) throws {
-    let found = live.tables.values.filter { $0.isLasting && $0.id != TableDescriptor.publicSchema.id && counts($0) }
+    let ignored = Set(replaced.flatMap(\.objects) + [TableDescriptor.publicSchema.id])
+    let found = live.tables.values.filter { $0.isLasting && !ignored.contains($0.id) && counts($0) }
     guard let first = found.min(by: { $0.id < $1.id }) else { return }
     throw SQLError(
       .objectNotInPrerequisiteState, "\(what) is not empty: it has \(first.shownKind.replacing("\u{1f}", with: " "))",

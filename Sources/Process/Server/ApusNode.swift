@@ -141,6 +141,7 @@ package final class ApusNode: Sendable {
       absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking, loop: runtime.loops[0])
     var backupSettings = BackupService.Settings()
     backupSettings.ownDatabases = limits.databases
+    backupSettings.automaticSchemas = { RedisFront.databases(in: $0).map(UnusedSchema.init) }
     let backups = BackupService(
       on: node, settings: backupSettings, logger: logger, open: BackupAccess.opener(files: runtime.files))
     backups.start()

@@ -1,6 +1,7 @@
 import Foundation
 import LiveWorkloads
 import PostgresClient
+import RedisClient
 import Testing
 
 /// Clusters and backups that earlier releases have stored. `tools/make-fixture` has made each, with that release's answers.
@@ -53,6 +54,11 @@ extension ClusterTests {
 
     try cluster.start()
     let restore = ["restore", "--port", "\(cluster.sqlPort)"] + source
+    // Redis clients may connect early. Their databases count only with a key.
+    let redis = try RedisConnection(port: cluster.redisPort(of: 2))
+    try redis.expect("WATCH a => OK\nSELECT 1 => OK\nSET a 1 => OK")
+    #expect(try Program.run(cluster.binary.path, restore).text.contains("is not empty: it has schema kv1"))
+    try redis.expect("DEL a => 1")
     try run(restore, with: cluster)
     try fixture.expectTranscript("tablets", port: cluster.sqlPort)
     try fixture.expectTranscript("reads", port: cluster.sqlPort + 1)
