@@ -1,10 +1,10 @@
 import Foundation
 import PostgresClient
+import RedisClient
 import Server
 
 /// The nodes of `apus demo`, in a temporary directory.
 struct DemoCluster {
-  static let redisOffset = 1000
   static let rpcOffset = 2000
   static let httpOffset = 3000
   static let firstPorts = 1024...(65535 - httpOffset - zones.count + 1)
@@ -86,7 +86,7 @@ struct DemoCluster {
       node: \(index + 1)
       zone: \(Self.zones[index])
       sql_port: \(sqlPort + index)
-      kv_port: \(sqlPort + Self.redisOffset + index)
+      kv_port: \(sqlPort + RedisConnection.portOffset + index)
       rpc_port: \(sqlPort + Self.rpcOffset + index)
       http_port: \(sqlPort + Self.httpOffset + index)
       loops: \(NodeConfiguration.loops(amongNodes: Self.zones.count))
@@ -125,7 +125,7 @@ struct DemoCluster {
   /// Whether all nodes can listen, if the first one has this SQL port.
   static func portsAreFree(from sqlPort: Int) -> Bool {
     zones.indices.allSatisfy { index in
-      [0, redisOffset, rpcOffset, httpOffset].allSatisfy { isFree(sqlPort + $0 + index) }
+      [0, RedisConnection.portOffset, rpcOffset, httpOffset].allSatisfy { isFree(sqlPort + $0 + index) }
     }
   }
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import PostgresClient
+import RedisClient
 import SQLShell
 
 /// `apus demo`: three nodes on this machine for as long as a shell is open.
@@ -38,7 +39,7 @@ struct DemoCommand: ParsableCommand {
     let greeting = """
       Three nodes run in \(cluster.directory). Their data is removed when this shell ends.
         clients   postgresql://apus@127.0.0.1:\(port)/apus   (also ports \(port + 1) and \(port + 2))
-        Redis     redis://127.0.0.1:\(port + DemoCluster.redisOffset)
+        Redis     redis://127.0.0.1:\(port + RedisConnection.portOffset)
         web page  http://127.0.0.1:\(port + DemoCluster.httpOffset)/
 
 

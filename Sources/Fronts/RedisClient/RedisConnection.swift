@@ -8,6 +8,9 @@ package final class RedisConnection {
     package let description: String
   }
 
+  /// `cluster/start` and `apus demo` put a node's Redis port so far above its SQL port.
+  package static let portOffset = 1_000
+
   private let descriptor: Int32
   private let tls: TLSSession?
   private var input = ByteBuffer()

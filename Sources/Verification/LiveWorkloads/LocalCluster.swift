@@ -1,5 +1,6 @@
 import Foundation
 import PostgresClient
+import RedisClient
 
 /// A cluster of real processes on this machine, by the scripts in `cluster/`.
 package struct LocalCluster: Sendable {
@@ -37,8 +38,7 @@ package struct LocalCluster: Sendable {
   package func nodePort(of number: Int) -> Int { sqlPort + 2_000 + number - 1 }
   package func linkPort(of number: Int) -> Int { sqlPort + 4_000 + number - 1 }
 
-  package static let redisOffset = 1_000
-  package func redisPort(of number: Int) -> Int { sqlPort + Self.redisOffset + number - 1 }
+  package func redisPort(of number: Int) -> Int { sqlPort + RedisConnection.portOffset + number - 1 }
 
   package func httpPort(of number: Int) -> Int { sqlPort + 3_000 + number - 1 }
 

@@ -24,7 +24,8 @@ final class RedisWorkloadClient {
   /// The port is where the cluster's scripts put it.
   static func connect(to target: PostgresConnection.Target, timeoutSeconds: Int) throws -> RedisConnection {
     let host = target.host.isEmpty ? target.resolved.host : target.host
-    return try RedisConnection(host: host, port: target.port + LocalCluster.redisOffset, timeoutSeconds: timeoutSeconds)
+    return try RedisConnection(
+      host: host, port: target.port + RedisConnection.portOffset, timeoutSeconds: timeoutSeconds)
   }
 
   /// Only the last command may change something.
