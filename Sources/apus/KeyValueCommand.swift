@@ -33,7 +33,8 @@ struct KeyValueCommand: ParsableCommand {
     @OptionGroup var port: RedisPort
     @Option(help: "Seconds after which the key expires.") var ttl: Int?
     @Argument var key: String
-    @Argument(help: "Standard input where it is left out.") var value: String?
+    @Argument(help: "Standard input where it is left out. Put -- before a value that begins with a dash.") var value:
+      String?
 
     func run() throws {
       let bytes = value.map { Array($0.utf8) } ?? Array(FileHandle.standardInput.readDataToEndOfFile())

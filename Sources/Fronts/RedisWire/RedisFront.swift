@@ -29,14 +29,16 @@ package final class RedisFront: Sendable {
   /// - Parameters:
   ///   - plans: decodes those of other modules; so does `programs`.
   package func acceptBatches(besides plans: @escaping LeaderPlanDecoder, _ programs: @escaping WriteProgramDecoder) {
-    let circumstances = services.circumstances
+    let (tables, circumstances) = (services.databases.known, services.circumstances)
     services.plane.acceptPlans { bytes, catalog in
       guard BatchTarget.begins(bytes) else { return plans(bytes, catalog) }
       var reader = ByteReader(bytes)
-      return (try? BatchTarget(from: &reader))?.resolved(in: catalog).map { ReadBatchPlan($0, circumstances) }
+      return (try? BatchTarget(from: &reader))?.resolved(in: catalog, by: tables).map {
+        ReadBatchPlan($0, circumstances)
+      }
     }
     services.plane.acceptPrograms { bytes in
-      BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, circumstances) : programs(bytes)
+      BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, tables, circumstances) : programs(bytes)
     }
   }
 

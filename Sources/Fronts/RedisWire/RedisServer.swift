@@ -11,8 +11,9 @@ package final class RedisServer: Sendable {
   package struct Settings: Sendable {
     package var address: Address
     package var connectionsMax = 10_000
-    /// The node's release, for `INFO`.
+    /// Both for `INFO`.
     package var release = ""
+    package var residentBytes: @Sendable () -> Int = { 0 }
     /// Both are nil on a node without security, which serves only clients on loopback.
     package var gatekeeper: Gatekeeper?
     package var passwords: PasswordChecker?

@@ -152,6 +152,7 @@ package final class ApusNode: Sendable {
       address: Address(
         host: configuration.kvHost.isEmpty ? configuration.sqlHost : configuration.kvHost, port: configuration.kvPort))
     (redis.connectionsMax, redis.release) = (configuration.connectionsMax, ApusVersion.text)
+    redis.residentBytes = { ProcessFacts.read().residentBytes }
     (redis.gatekeeper, redis.passwords) = (gatekeeper, passwords)
     let keyValues = try await listening(for: "Redis clients", setting: "kv_port", on: redis.address) {
       try await KeyValueService(on: node, sessions: sessions, settings: redis)

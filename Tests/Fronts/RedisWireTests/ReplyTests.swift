@@ -12,6 +12,7 @@ struct ReplyTests {
     arguments: [
       (RedisReply.null, "$-1|", "_|"), (.nullArray, "*-1|", "_|"), (.error("ERR a\r\nb"), "-ERR a  b|", "-ERR a  b|"),
       (.double(0.1), "$19|0.10000000000000001|", ",0.10000000000000001|"), (.double(-.infinity), "$4|-inf|", ",-inf|"),
+      (.integer(0), ":0|", ":0|"), (.integer(.min), ":-9223372036854775808|", ":-9223372036854775808|"),
       (.aggregate(.map, pair), "*2|$1|a|$3|1.5|", "%1|$1|a|,1.5|"),
       (.aggregate(.pairs, pair), "*2|$1|a|$3|1.5|", "*1|*2|$1|a|,1.5|"),
       (.aggregate(.keyed, pair), "*1|*2|$1|a|$3|1.5|", "%1|$1|a|,1.5|"),

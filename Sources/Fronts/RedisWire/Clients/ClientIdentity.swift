@@ -12,6 +12,7 @@ final class ClientIdentity {
 
   private let socket: ClientSocket
   private let server: ServerState
+  private let began: UInt64
   private var user: String?
   private var name: Bytes = []
   private var hasTriedCertificate = false
@@ -20,6 +21,7 @@ final class ClientIdentity {
 
   init(id: Int, _ socket: ClientSocket, _ server: ServerState) {
     (self.id, self.socket, self.server) = (id, socket, server)
+    began = server.services.runtime.clock.monotonicNanoseconds()
     reset()
   }
 
@@ -132,12 +134,14 @@ final class ClientIdentity {
     return .map(items.flatMap { [.text($0.0), $0.1] })
   }
 
-  func client(_ args: inout Arguments) throws -> Reply {
+  func client(_ args: inout Arguments, connection: String) throws -> Reply {
     let word = try args.next()
     switch (word.keyword, args.remainingCount) {
     case ("id", 0): return .integer(id)
     case ("getname", 0): return name.isEmpty ? .null : .bulk(name)
-    case ("info", 0): return .text(server.clients.lines { other, _ in other == id })
+    case ("info", 0):
+      let age = (server.services.runtime.clock.monotonicNanoseconds() - began) / 1_000_000_000
+      return .text("\(server.clients.lines { other, _ in other == id }.dropLast()) age=\(age) \(connection)\n")
     case ("list", 0):
       let rights = Databases.rights(of: role, in: server.services.plane.catalog)
       return .text(server.clients.lines { _, card in rights.hasPrivileges(of: card.role) })

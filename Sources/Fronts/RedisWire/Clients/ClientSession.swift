@@ -50,7 +50,7 @@ final class ClientSession: @unchecked Sendable {
   }
 
   /// Runs the requests that have gathered, and writes their replies.
-  private func drain() async {
+  private nonisolated(nonsending) func drain() async {
     repeat {
       if !pipeline.isEmpty {
         // A client of a long pipeline takes silence for a dead server.
@@ -65,7 +65,7 @@ final class ClientSession: @unchecked Sendable {
 
   // MARK: One command
 
-  private func take(_ arguments: [Bytes]) async {
+  private nonisolated(nonsending) func take(_ arguments: [Bytes]) async {
     services.counters.add(.commands)
     let call: Call
     do {
@@ -89,7 +89,7 @@ final class ClientSession: @unchecked Sendable {
     do { try await run(call) } catch { send(services.reply(for: error)) }
   }
 
-  private func run(_ call: Call) async throws {
+  private nonisolated(nonsending) func run(_ call: Call) async throws {
     guard case .session(let command) = call.command.action else {
       guard call.command.awaited != nil else { return pipeline.add(Request([call])) }
       await drain()
@@ -147,7 +147,7 @@ final class ClientSession: @unchecked Sendable {
     switch command {
     case .auth: try await identity.authenticate(&args)
     case .hello: return try await identity.hello(&args)
-    case .client: return try identity.client(&args)
+    case .client: return try identity.client(&args, connection: connectionFacts)
     case .select: identity.database = try args.database()
     case .quit: isLeaving = true
     case .reset:
@@ -166,9 +166,19 @@ final class ClientSession: @unchecked Sendable {
       return nil
     case .ping where subscriber.isSubscribed && !socket.isRESP3 && arguments.count <= 2:
       return .array([.text("pong"), .bulk(args.rest().first ?? [])])
-    default: return try await ServerCommands(server: server, client: identity).reply(to: command, &args)
+    default:
+      return try await ServerCommands(server: server, client: identity, dispatcher: dispatcher).reply(
+        to: command, &args)
     }
     return .ok
+  }
+
+  /// For `CLIENT INFO`, as Redis names them. A node has one buffer for input and one for output.
+  private var connectionFacts: String {
+    let (input, output) = (socket.decoder.byteCount, socket.outputBytes)
+    return
+      "idle=0 sub=\(subscriber.count(ofPatterns: false)) psub=\(subscriber.count(ofPatterns: true)) multi=-1 qbuf=\(input) "
+      + "qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=\(output) tot-mem=\(input + output + socket.keptBytes)"
   }
 
   private func watch(_ given: ArraySlice<Bytes>) async throws -> Reply {

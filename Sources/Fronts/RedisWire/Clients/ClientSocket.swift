@@ -23,6 +23,7 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   private let channel: any Channel
   private let tls: TLSHandler?
   private let memory: MemoryShare
+  private var context: ChannelHandlerContext?
   private var output = ByteBuffer()
   private var waiting: (for: Wait, UnsafeContinuation<Void, Never>)?
   /// Of large replies that the channel has.
@@ -36,6 +37,8 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   /// Beyond it, the socket stops reading while the session has work.
   private static var inputBytesSoftMax: Int { 1 << 20 }
   private static var flushBytes: Int { 64 << 10 }
+  /// A buffer of up to this size is used again.
+  private static var keptOutputBytesMax: Int { 4 << 10 }
 
   init(_ channel: any Channel, tls: TLSHandler?, on loop: any Loop, memory budget: MemoryBudget) {
     (self.channel, self.tls, self.loop, memory) = (channel, tls, loop, MemoryShare(of: budget))
@@ -45,6 +48,10 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   var tlsFacts: TLSFacts? { tls?.session.flatMap { $0.isEstablished ? $0.facts : nil } }
 
   // MARK: Events
+
+  func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+
+  func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     decoder.append(unwrapInboundIn(data))
@@ -102,7 +109,7 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   }
 
   /// - Returns: false where no more will come.
-  func awaitInput() async -> Bool {
+  nonisolated(nonsending) func awaitInput() async -> Bool {
     if hasNewInput { return true }
     if isInputOver { return false }
     setReading(true)
@@ -114,15 +121,21 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
 
   func write(_ reply: Reply) { if isOpen { output.write(reply, isRESP3: isRESP3) } }
 
+  var outputBytes: Int { output.readableBytes + unsentBytes }
+
   var hasRoomForBacklog: Bool { output.readableBytes <= RedisLimits.backlogBytesMax && hasMemory }
   var isOutputLarge: Bool { output.readableBytes >= Self.flushBytes }
 
   /// What a client is not ready for stays here, where it can be counted.
   func flush() {
     guard output.readableBytes > 0, channel.isWritable else { return }
+    let count = output.readableBytes
+    guard count >= Self.flushBytes else {
+      context?.writeAndFlush(NIOAny(output), promise: nil)
+      if output.capacity > Self.keptOutputBytesMax { output = ByteBuffer() } else { output.clear() }
+      return
+    }
     let bytes = exchange(&output, with: ByteBuffer())
-    let count = bytes.readableBytes
-    guard count >= Self.flushBytes else { return channel.writeAndFlush(bytes, promise: nil) }
     unsentBytes += count
     channel.writeAndFlush(bytes).whenComplete { _ in
       self.unsentBytes -= count

@@ -22,7 +22,9 @@ struct Pipeline {
 
   /// Runs some first requests.
   /// - Returns: the replies that are due then.
-  mutating func next(by dispatcher: Dispatcher, as role: RoleID, _ services: RedisServices) async -> [Reply] {
+  nonisolated(nonsending) mutating func next(by dispatcher: Dispatcher, as role: RoleID, _ services: RedisServices)
+    async -> [Reply]
+  {
     var outcome = Outcome()
     if !requests.isEmpty { outcome = await dispatcher.run(requests, as: role, after: stop) }
     if !outcome.readyKeys.isEmpty || !outcome.messages.isEmpty { await services.announce(outcome) }

@@ -7,6 +7,7 @@ import Values
 struct ServerCommands {
   let server: ServerState
   let client: ClientIdentity
+  let dispatcher: Dispatcher
 
   /// The release whose behaviour Apus has. Clients choose their commands by it.
   static var redisVersion: String { "7.0.15" }
@@ -27,7 +28,9 @@ struct ServerCommands {
       if args.take("list") { return .array([]) }
       guard args.take("flush") else { throw CommandError.unsupported("FUNCTION \(try args.next().quoted)") }
       return .ok
-    case .info: return .text(info(Set(args.rest().map(\.keyword))))
+    case .info:
+      let wanted = Set(args.rest().map(\.keyword))
+      return .text(info(wanted, keyspace: wanted.contains("keyspace") ? try await keyspace() : nil))
     case .config: return try server.parameters.reply(to: &args, mayChange: client.role == .superuser)
     case .command: return try CommandDescriptions.reply(to: &args)
     case .role: return .array([.text("master"), .integer(0), .array([])])
@@ -92,8 +95,26 @@ struct ServerCommands {
     }
   }
 
-  /// The figures are those of this node.
-  private func info(_ wanted: Set<String>) -> String {
+  /// A line for each database with keys that the client may read. It reads them all.
+  private func keyspace() async throws -> [String] {
+    try await services.plane.requireCurrentCatalog(deadline: nil)
+    var lines: [String] = []
+    for database in 0..<RedisLimits.databaseCount {
+      guard (try? services.databases.tableAtOnce(database, for: client.role, needing: .select)) != nil else { continue }
+      let request = Request([Call(internal: KeyScans.census, [], in: database)])
+      let reply = await dispatcher.run([request], as: client.role).replies[0]
+      if case .error(let text) = reply { throw CommandError(text: text) }
+      if case .bulk(let figures) = reply { lines.append("db\(database):\(figures.text)") }
+    }
+    return lines
+  }
+
+  /// The figures are those of this node, but for the keyspace.
+  private func info(_ wanted: Set<String>, keyspace: [String]?) -> String {
+    var usage = rusage()
+    getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
+    let memory = [("used_memory", server.settings.residentBytes()), ("used_memory_peak", usage.ru_maxrss << 10)]
+      .flatMap { name, bytes in ["\(name):\(bytes)", "\(name)_human:\(bytes >> 20)M"] }
     let counters = services.counters
     let uptime = (services.runtime.clock.monotonicNanoseconds() - server.started) / 1_000_000_000
     let sections: [(name: String, lines: [String])] = [
@@ -102,7 +123,7 @@ struct ServerCommands {
         [
           "redis_version:\(Self.redisVersion)", "apus_version:\(server.settings.release)", "redis_mode:standalone",
           "arch_bits:64", "process_id:\(getpid())", "tcp_port:\(server.settings.address.port)",
-          "uptime_in_seconds:\(uptime)",
+          "uptime_in_seconds:\(uptime)", "uptime_in_days:\(uptime / 86_400)",
         ]
       ),
       (
@@ -112,7 +133,7 @@ struct ServerCommands {
           "blocked_clients:\(counters[.blockedClients])",
         ]
       ),
-      ("Memory", ["maxmemory:0", "maxmemory_policy:noeviction"]),
+      ("Memory", memory + ["maxmemory:0", "maxmemory_policy:noeviction"]),
       ("Persistence", ["loading:0"]),
       (
         "Stats",
@@ -125,7 +146,8 @@ struct ServerCommands {
       ("Cluster", ["cluster_enabled:0"]),
     ]
     let isAll = wanted.isEmpty || !wanted.isDisjoint(with: ["all", "default", "everything"])
-    return sections.filter { isAll || wanted.contains($0.name.lowercased()) }
-      .map { "# \($0.name)\r\n" + $0.lines.joined(separator: "\r\n") + "\r\n" }.joined(separator: "\r\n")
+    var shown = sections.filter { isAll || wanted.contains($0.name.lowercased()) }
+    if let keyspace { shown.append(("Keyspace", keyspace)) }
+    return shown.map { (["# \($0.name)"] + $0.lines + [""]).joined(separator: "\r\n") }.joined(separator: "\r\n")
   }
 }

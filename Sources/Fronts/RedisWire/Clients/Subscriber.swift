@@ -14,6 +14,8 @@ final class Subscriber: @unchecked Sendable {
 
   var isSubscribed: Bool { !topics.isEmpty }
 
+  func count(ofPatterns: Bool) -> Int { topics.count { $0.isPattern == ofPatterns } }
+
   func subscribe(to names: ArraySlice<Bytes>, arePatterns: Bool) throws {
     let wanted = try Self.topics(names, arePatterns: arePatterns)
     guard wanted.reduce(byteCount, { $0 + Self.cost(of: $1) }) <= RedisLimits.keptNameBytesMax else {

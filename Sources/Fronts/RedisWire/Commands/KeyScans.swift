@@ -59,6 +59,17 @@ enum KeyScans {
     .read("randomkey", 1, keys: .none, randomKey),
   ]
 
+  /// For `INFO`: a database's figures, or null where it has no key.
+  static let census = Command.read("*census", 1, keys: .none) { _, space in
+    let all = try walk(in: space, (keys: 0, expiring: 0, left: 0.0)) { all, head, _ in
+      all.keys += 1
+      if let end = head.expiry { (all.expiring, all.left) = (all.expiring + 1, all.left + Double(end - space.now)) }
+      return true
+    }
+    let mean = Int(min(all.left / Double(max(1, all.expiring)), 9e18))
+    return all.keys == 0 ? .null : .text("keys=\(all.keys),expires=\(all.expiring),avg_ttl=\(mean)")
+  }
+
   /// Hands the keys that exist to `take`, with their rows.
   private static func walk<State>(
     from bucket: UInt16 = 0, expecting: Int = .max, in space: Keyspace, _ initial: State,

@@ -36,13 +36,22 @@ final class Dispatcher: Sendable {
   /// Runs some first requests, at least one. The caller runs on the dispatcher's loop.
   /// A blocking pop whose task is cancelled before its commit takes nothing, and replies as after its timeout.
   /// - Parameter stop: why the outcome before has ended at the first of them.
-  func run(_ requests: ArraySlice<Request>, as role: RoleID, after stop: Outcome.Stop = .none) async -> Outcome {
+  nonisolated(nonsending) func run(_ requests: ArraySlice<Request>, as role: RoleID, after stop: Outcome.Stop = .none)
+    async -> Outcome
+  {
     var (requests, stop, busyCount) = (requests, stop, 0)
     var (giveUp, pause): (UInt64?, UInt64) = (nil, 1_000_000)
     while true {
       var count = 1
       do {
-        var round = try await round(of: requests, as: role)
+        var round: Round
+        if let found = try self.round(of: requests, as: role) {
+          round = found
+        } else {
+          let first = requests[requests.startIndex]
+          let table = try await services.databases.table(first.calls[0].database, for: role, needing: first.privileges)
+          round = try self.round(of: requests, as: role, checked: (table, first.privileges)) ?? Round(count: 1)
+        }
         if stop == .needsTransaction { (round.count, round.place) = (1, nil) }
         count = round.count
         let outcome = try await run(requests.prefix(count), round, as: role, waits: stop == .busy)
@@ -66,16 +75,17 @@ final class Dispatcher: Sendable {
     }
   }
 
-  private func run(_ requests: ArraySlice<Request>, _ round: Round, as role: RoleID, waits: Bool) async throws
+  private nonisolated(nonsending) func run(
+    _ requests: ArraySlice<Request>, _ round: Round, as role: RoleID, waits: Bool
+  ) async throws
     -> Outcome
   {
     guard let place = round.place else { return try await TransactionRun.run(requests, as: role, services, on: loop) }
     if requests.count == 1, requests.first?.isPop == true { return try await lanes.run(alone: requests, place.table) }
     var purpose = Lanes.Purpose.reads
     if round.writes || waits {
-      let key = requests.first?.calls.lazy.compactMap(\.keys.first).first ?? []
-      let waiting = Lanes.Purpose.writesAfterWaiting(for: key)
-      purpose = waits || lanes.isInUse(waiting, place.table, place.tablet) ? waiting : .writes
+      let key = requests.first?.firstKey ?? []
+      purpose = waits || lanes.isAwaited(key, place.table, place.tablet) ? .writesAfterWaiting(for: key) : .writes
     }
     let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount)
     return try await lanes.run(job, for: purpose, place.table, in: place.tablet)
@@ -83,16 +93,21 @@ final class Dispatcher: Sendable {
 
   /// The longest run of requests for one tablet. A pipeline that keeps changing tablets is one transaction instead: its requests
   /// must take effect in order, so the tablets' batches could not run side by side.
-  private func round(of requests: ArraySlice<Request>, as role: RoleID) async throws -> Round {
-    var (run, all) = (Round(), Round())
-    var checked: (table: KeyTable, privileges: Privileges)?
+  /// - Returns: nil where the first request has to wait for its table.
+  private func round(
+    of requests: ArraySlice<Request>, as role: RoleID, checked: (table: KeyTable, privileges: Privileges)? = nil
+  ) throws -> Round? {
+    var (run, all, checked) = (Round(), Round(), checked)
     for request in requests {
       let database = request.calls[0].database
-      let privileges = request.calls.reduce(into: Privileges()) { $0.formUnion($1.privileges) }
+      let privileges = request.privileges
       guard request.calls.allSatisfy({ $0.database == database && !$0.isScript }) else { break }
       if checked?.table.database != database || checked?.privileges.isSuperset(of: privileges) != true {
         do {
-          checked = (try await services.databases.table(database, for: role, needing: privileges), privileges)
+          checked = try services.databases.tableAtOnce(database, for: role, needing: privileges).map {
+            ($0, privileges)
+          }
+          if checked == nil, all.count == 0 { return nil }
         } catch {
           if all.count == 0 { throw error }
           break

@@ -5,7 +5,7 @@ import Values
 final class FetchedRows: RowSource {
   enum Miss: Error {
     case table(Int)
-    case heads([Bytes], KeyTable)
+    case head(Bytes, KeyTable)
     case members([Bytes], KeyTable)
     case page(PageQuery)
     /// The changes so far have to be written.
@@ -75,10 +75,9 @@ final class FetchedRows: RowSource {
     return table
   }
 
-  func heads(of keys: [Bytes], at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
-    let rows = documentKeys.compactMap { heads[$0] }
-    guard rows.count == keys.count else { throw Miss.heads(keys, table) }
-    return rows
+  func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row? {
+    guard let row = heads[documentKey] else { throw Miss.head(key, table) }
+    return row
   }
 
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {

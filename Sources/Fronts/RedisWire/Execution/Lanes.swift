@@ -18,6 +18,8 @@ final class Lanes: @unchecked Sendable {
     case writes
     /// It waits for the locks of all its keys. Requests for one busy key share it.
     case writesAfterWaiting(for: Bytes)
+
+    var waits: Bool { if case .writesAfterWaiting = self { true } else { false } }
   }
 
   struct Job {
@@ -35,6 +37,11 @@ final class Lanes: @unchecked Sendable {
     let table: TableID
     let version: UInt32
     let purpose: Purpose
+
+    func hash(into hasher: inout Hasher) {
+      hasher.combine(tablet)
+      if case .writesAfterWaiting(let key) = purpose { hasher.combine(key) }
+    }
   }
 
   private final class Lane: @unchecked Sendable {
@@ -49,6 +56,7 @@ final class Lanes: @unchecked Sendable {
   private let services: RedisServices
   private let loop: any Loop
   private var lanes: [Name: Lane] = [:]
+  private var waitingLaneCount = 0
   private var plans: [Int: ReadBatchPlan] = [:]
 
   /// A second batch keeps the leader busy while the first is replicated. More would only make each smaller.
@@ -60,14 +68,20 @@ final class Lanes: @unchecked Sendable {
     Name(tablet: tablet, table: table.relation.id, version: table.relation.version, purpose: purpose)
   }
 
-  func isInUse(_ purpose: Purpose, _ table: KeyTable, _ tablet: TabletID) -> Bool {
-    lanes[name(purpose, table, tablet)] != nil
+  /// Whether other requests wait for this key.
+  func isAwaited(_ key: Bytes, _ table: KeyTable, _ tablet: TabletID) -> Bool {
+    waitingLaneCount > 0 && lanes[name(.writesAfterWaiting(for: key), table, tablet)] != nil
   }
 
-  func run(_ job: Job, for purpose: Purpose, _ table: KeyTable, in tablet: TabletID) async throws -> Outcome {
+  nonisolated(nonsending) func run(_ job: Job, for purpose: Purpose, _ table: KeyTable, in tablet: TabletID)
+    async throws -> Outcome
+  {
     let name = name(purpose, table, tablet)
     let lane = lanes[name] ?? Lane(table)
-    if lane.senderCount == 0 { lanes[name] = lane }
+    if lane.senderCount == 0 {
+      lanes[name] = lane
+      if purpose.waits { waitingLaneCount += 1 }
+    }
     return try await withUnsafeContinuation { done in
       lane.waiting.append((job, done))
       guard !lane.isSenderStarting, lane.senderCount < Self.sendersMax else { return }
@@ -96,13 +110,15 @@ final class Lanes: @unchecked Sendable {
       }
     }
     lane.senderCount -= 1
-    if lane.senderCount == 0 { lanes[name] = nil }
+    guard lane.senderCount == 0 else { return }
+    lanes[name] = nil
+    if name.purpose.waits { waitingLaneCount -= 1 }
   }
 
   private func send(_ batch: LeaderBatch, _ table: KeyTable, _ name: Name) async throws -> [Outcome] {
     services.counters.add(.batches)
     guard name.purpose == .reads else {
-      let write = try write(batch, table, waits: name.purpose != .writes)
+      let write = try write(batch, table, waits: name.purpose.waits)
       return try outcomes(in: try await services.plane.run(write, deadline: nil)?.returned, of: batch, table)
     }
     let answer = try await services.plane.run(plan(for: table).read(batch, in: name.tablet), deadline: nil)
@@ -138,7 +154,7 @@ final class Lanes: @unchecked Sendable {
       locking: RowLocking(strength: .update, policy: .wait))
     var write = LeaderWrite(.hold(held))
     write.program = WriteBatchProgram(
-      target: BatchTarget(table), table: table, batch: batch, circumstances: services.circumstances)
+      target: BatchTarget(table), tables: services.databases.known, batch: batch, circumstances: services.circumstances)
     return write
   }
 
@@ -151,11 +167,12 @@ final class Lanes: @unchecked Sendable {
 
   /// A request finds its tablet by the keys that it holds. One that must not wait holds a key that no other request names.
   private func heldKeys(of batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> [Bytes] {
-    let keys = batch.jobs.lazy.joined().flatMap(\.calls).flatMap(\.keys)
-    if waits { return try Array(keys).map { try table.documentKey(of: $0) }.sortedOnce }
+    if waits {
+      return try batch.jobs.joined().flatMap(\.calls).flatMap(\.keys).map { try table.documentKey(of: $0) }.sortedOnce
+    }
     var unique = Bytes()
     unique.append(bigEndian: services.runtime.random.next())
-    return [try table.documentKey(of: keys.first { _ in true } ?? [], member: unique)]
+    return [try table.documentKey(of: batch.jobs[0].first?.firstKey ?? [], member: unique)]
   }
 
   private func plan(for table: KeyTable) -> ReadBatchPlan {

@@ -105,16 +105,19 @@ package struct BatchTarget: Sendable {
     return writer.bytes
   }
 
-  func resolved(in catalog: CatalogSnapshot) -> KeyTable? {
-    catalog.table(table, version: version).flatMap { try? KeyTable($0, database: database, in: catalog) }
+  /// Nil where the catalog has another version of the table.
+  func resolved(in catalog: CatalogSnapshot, by tables: KnownTables) -> KeyTable? {
+    guard database < RedisLimits.databaseCount, let found = try? tables.table(of: database, in: catalog) else {
+      return nil
+    }
+    return found.relation.id == table && found.relation.version == version ? found : nil
   }
 }
 
 /// A batch with writes. They go into the log as one record, with the replies, so a repeated request gets those.
 struct WriteBatchProgram: WriteProgram {
   let target: BatchTarget
-  /// Known where the gateway is the leader.
-  let table: KeyTable?
+  let tables: KnownTables
   let batch: LeaderBatch
   let circumstances: Circumstances
 
@@ -128,7 +131,7 @@ struct WriteBatchProgram: WriteProgram {
   func run(after _: MutationResult, over tablet: any LocalTransaction, _ context: EvaluationContext) throws(SQLError)
     -> MutationResult
   {
-    guard let table = table ?? target.resolved(in: tablet.catalog) else { throw .needsSteps }
+    guard let table = target.resolved(in: tablet.catalog, by: tables) else { throw .needsSteps }
     let keyValues = LocalKeyValues(tablet)
     let rows = TabletRows(table, .writes(keyValues))
     let space = Keyspace(over: rows, now: circumstances.milliseconds, seed: circumstances.random.next())
@@ -139,11 +142,11 @@ struct WriteBatchProgram: WriteProgram {
 }
 
 extension WriteBatchProgram {
-  init(decoding bytes: Bytes, _ circumstances: Circumstances) throws(CodingError) {
+  init(decoding bytes: Bytes, _ tables: KnownTables, _ circumstances: Circumstances) throws(CodingError) {
     var reader = ByteReader(bytes)
     let target = try BatchTarget(from: &reader)
     let batch = try LeaderBatch(from: &reader, database: target.database)
-    self.init(target: target, table: nil, batch: batch, circumstances: circumstances)
+    self.init(target: target, tables: tables, batch: batch, circumstances: circumstances)
   }
 }
 

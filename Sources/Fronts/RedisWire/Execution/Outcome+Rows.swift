@@ -3,8 +3,10 @@ import Values
 /// A leader answers with rows. An outcome is one row: its stop, the count of its replies, these flattened, and its ready keys.
 extension Outcome {
   package var row: Row {
-    var row: Row = [.int2(stop.rawValue), .int4(Int32(replies.count))]
+    var row = Row()
     row.reserveCapacity(2 + replies.count)
+    row.append(.int2(stop.rawValue))
+    row.append(.int4(Int32(replies.count)))
     for reply in replies { Self.append(reply, to: &row) }
     for ready in readyKeys { row += [.int2(ready.kind.rawValue), .bytes(ready.key)] }
     return row

@@ -45,15 +45,22 @@ package struct Request: Sendable {
   /// So many first calls check watched keys. Where one fails, nothing runs.
   let guardCount: Int
   let byteCount: Int
+  let writes: Bool
 
   package init(_ calls: [Call], mode: Mode = .single, guardCount: Int = 0) {
     (self.calls, self.mode, self.guardCount) = (calls, mode, guardCount)
     byteCount = calls.reduce(0) { $0 + $1.byteCount }
+    writes = calls.contains { $0.command.access != .reads }
   }
 
-  var writes: Bool { calls.contains { $0.command.access != .reads } }
+  var firstKey: Bytes? {
+    for call in calls { if let key = call.keys.first { return key } }
+    return nil
+  }
+
   /// Whether it is a blocking command that takes an element.
   var isPop: Bool { mode != .atomic && calls[0].command.awaited != nil && writes }
+  var privileges: Privileges { calls.reduce(into: Privileges()) { $0.formUnion($1.privileges) } }
   var hasScript: Bool { calls.contains(where: \.isScript) }
 
   /// Gathers the replies of a request's calls.

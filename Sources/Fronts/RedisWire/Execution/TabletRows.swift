@@ -35,35 +35,28 @@ final class TabletRows: RowSource {
     return table
   }
 
-  func heads(of keys: [Bytes], at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
-    try rows(at: documentKeys, table.withoutKey, orStop: .busy)
+  func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row? {
+    try row(at: documentKey, table.withoutKey, orStop: .busy)
   }
 
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
-    try rows(at: documentKeys, table.whole, orStop: .needsTransaction)
+    try documentKeys.map { try row(at: $0, table.whole, orStop: .needsTransaction) }
   }
 
-  private func rows(at keys: [Bytes], _ use: RelationUse, orStop stop: Outcome.Stop) throws -> [Row?] {
-    try spend(rows: keys.count, bytes: 0)
+  private func row(at key: Bytes, _ use: RelationUse, orStop stop: Outcome.Stop) throws -> Row? {
+    let found: Row?
     switch access {
     case .reads(let tablet):
-      return try keys.map { key in
-        var row = KeyTable.nulls
-        guard try tablet.read(use, at: key, into: &row) else { return nil }
-        try spend(rows: 0, bytes: row.storedBytes)
-        return row
-      }
+      var row = KeyTable.nulls
+      found = try tablet.read(use, at: key, into: &row) ? row : nil
     case .writes(let tablet):
-      // A few at a time, since each may be large.
-      var rows: [Row?] = []
-      for start in stride(from: 0, to: keys.count, by: 8) {
-        let part = keys.count <= 8 ? keys : Array(keys[start...].prefix(8))
-        guard let found = try? tablet.lock(part, in: table.relation, Self.locking) else { throw Declined(stop: stop) }
-        for key in part { rows.append(found[key]) }
-        try spend(rows: 0, bytes: found.values.reduce(0) { $0 + $1.storedBytes })
+      guard let rows = try? tablet.base.lock([key], in: table.relation, Self.locking, columns: use.columns) else {
+        throw Declined(stop: stop)
       }
-      return rows
+      found = rows[0]
     }
+    try spend(rows: 1, bytes: found?.storedBytes ?? 0)
+    return found
   }
 
   func page(_ query: PageQuery) throws -> Page {

@@ -158,7 +158,8 @@ final class TransactionRun: @unchecked Sendable {
       let current = try await services.databases.table(database, for: role, needing: call.privileges)
       let table = tables[database] ?? current
       (tables[database], rows.tables[database]) = (table, table)
-    case .heads(let keys, let table): try await fetcher.fetch(heads: keys, in: table)
+    case .head(let key, let table):
+      try await fetcher.fetch(heads: [key] + (table.database == call.database ? call.keys : []), in: table)
     case .members(let keys, let table): try await fetcher.fetch(members: keys, in: table)
     case .page(let query): try await fetcher.fetch(query)
     case .room:

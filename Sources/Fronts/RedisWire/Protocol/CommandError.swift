@@ -5,6 +5,8 @@ package struct CommandError: Error, Equatable {
 
   package init(_ message: String, code: String = "ERR") { text = "\(code) \(message)" }
 
+  init(text: String) { self.text = text }
+
   var reply: Reply { .error(text) }
 
   static var syntax: Self { Self("syntax error") }

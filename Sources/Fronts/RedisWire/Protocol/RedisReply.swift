@@ -82,9 +82,14 @@ extension ByteBuffer {
   }
 
   private mutating func write(_ number: Int, after mark: StaticString) {
-    writeStaticString(mark)
-    writeString(String(number))
-    writeStaticString("\r\n")
+    writeWithUnsafeMutableBytes(minimumWritableBytes: 24) { line in
+      var (rest, end) = (number.magnitude, number < 0 ? 2 : 1)
+      repeat { (rest, end) = (rest / 10, end + 1) } while rest > 0
+      (line[0], line[1], line[end], line[end + 1]) = (mark.utf8Start[0], UInt8(ascii: "-"), 13, 10)
+      rest = number.magnitude
+      for place in ((number < 0 ? 2 : 1)..<end).reversed() { (line[place], rest) = (48 + UInt8(rest % 10), rest / 10) }
+      return end + 2
+    }
   }
 
   /// A line end within the text would end the reply early.

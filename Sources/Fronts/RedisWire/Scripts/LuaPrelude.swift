@@ -84,10 +84,13 @@ enum LuaPrelude {
     refusing(cjson, "cjson")
     struct = refusing({}, "struct")
     local floor = math.floor
-    function math.randomseed(number) seed = floor(number) end
+    function math.randomseed(number) seed = (number < 0 and -floor(-number) or floor(number)) % 2^32 * 2^16 + 0x330e end
+    math.randomseed(seed)
     function math.random(low, high)
-      seed = (seed % 2147483646 + 1) * 48271 % 2147483647
-      local share = seed / 2147483647
+      -- As lrand48. A product of two halves fits a double.
+      local upper, lower = floor(seed / 2^24), seed % 2^24
+      seed = (0xece66d * lower + 11 + (0xece66d * upper + 0x5de * lower) % 2^24 * 2^24) % 2^48
+      local share = floor(seed / 2^17) % 2147483647 / 2147483647
       if not low then return share elseif not high then low, high = 1, low end
       low, high = floor(low), floor(high)
       if low > high then error("bad argument to 'random' (interval is empty)", 2) end
@@ -108,7 +111,9 @@ enum LuaPrelude {
       LOG_DEBUG = 0, LOG_VERBOSE = 1, LOG_NOTICE = 2, LOG_WARNING = 3,
       error_reply = failure,
       log = function() end,
-      set_repl = function() error("redis.set_repl is not supported", 2) end,
+      REPL_NONE = 0, REPL_AOF = 1, REPL_SLAVE = 2, REPL_REPLICA = 2, REPL_ALL = 3,
+      set_repl = function(mode) if mode ~= 3 then error("redis.set_repl is not supported, but for REPL_ALL", 2) end end,
+      acl_check_cmd = function() error("redis.acl_check_cmd is not supported", 2) end,
       replicate_commands = function() return true end,
       pcall = protected, call = raising(protected),
       status_reply = function(text) return type(text) == "string" and {ok = text} or failure() end,

@@ -6,15 +6,10 @@ import Values
 
 /// Finds the tables of the numbered databases, creates each at a superuser's first use, and checks a role's privileges on it.
 final class Databases: Sendable {
-  private struct Known {
-    var catalog = CatalogSnapshot.empty
-    var tables: [Int: KeyTable] = [:]
-  }
-
+  let known = KnownTables()
   private let plane: any DataPlane
   private let runtime: Runtime
   private let define: @Sendable (String) async throws -> Void
-  private let known = Mutex(Known())
   private let creating = Mutex<Set<Int>>([])
 
   static let writePrivileges: Privileges = [.select, .insert, .update, .delete]
@@ -23,23 +18,21 @@ final class Databases: Sendable {
     (self.plane, self.runtime, self.define) = (plane, runtime, define)
   }
 
-  /// Nil where the database has not been used yet.
-  func existing(_ database: Int, in catalog: CatalogSnapshot) throws -> KeyTable? {
-    if let table = known.withLock({ $0.catalog === catalog ? $0.tables[database] : nil }) { return table }
-    guard let relation = catalog.table(schema: KeyTable.schema(of: database), name: KeyTable.name) else { return nil }
-    let table = try KeyTable(relation, database: database, in: catalog)
-    known.withLock { known in
-      if known.catalog !== catalog { known = Known(catalog: catalog) }
-      known.tables[database] = table
-    }
+  /// Nil where the caller has to wait for the catalog, or for the table's creation.
+  func tableAtOnce(_ database: Int, for role: RoleID, needing privileges: Privileges) throws -> KeyTable? {
+    guard plane.catalogIsCurrent else { return nil }
+    let catalog = plane.catalog
+    guard let table = try known.table(of: database, in: catalog) else { return nil }
+    try require(privileges, on: table, of: role, in: catalog)
     return table
   }
 
   func table(_ database: Int, for role: RoleID, needing privileges: Privileges) async throws -> KeyTable {
     while true {
-      if !plane.catalogIsCurrent { try await plane.requireCurrentCatalog(deadline: nil) }
+      if let table = try tableAtOnce(database, for: role, needing: privileges) { return table }
+      try await plane.requireCurrentCatalog(deadline: nil)
       let catalog = plane.catalog
-      if let table = try existing(database, in: catalog) {
+      if let table = try known.table(of: database, in: catalog) {
         try require(privileges, on: table, of: role, in: catalog)
         return table
       }
@@ -64,7 +57,7 @@ final class Databases: Sendable {
   func require(_ privileges: Privileges, onDatabase database: Int, of role: RoleID) throws {
     let catalog = plane.catalog
     if Self.rights(of: role, in: catalog).isSuperuser { return }
-    guard let table = try existing(database, in: catalog) else { throw Self.absent(database) }
+    guard let table = try known.table(of: database, in: catalog) else { throw Self.absent(database) }
     try require(privileges, on: table, of: role, in: catalog)
   }
 
@@ -83,7 +76,7 @@ final class Databases: Sendable {
     var filled: [TableID] = []
     var hasRows = false
     for database in databases {
-      guard let table = try existing(database, in: catalog) else { continue }
+      guard let table = try known.table(of: database, in: catalog) else { continue }
       try require(.truncate, on: table, of: role, in: catalog)
       filled.append(table.relation.id)
       if hasRows { continue }
@@ -116,7 +109,7 @@ final class Databases: Sendable {
     } catch let error as SQLError {
       // Another node may have created it at the same time.
       try await plane.requireCurrentCatalog(deadline: nil)
-      if try existing(database, in: plane.catalog) != nil { return }
+      if try known.table(of: database, in: plane.catalog) != nil { return }
       if error.state == .serializationFailure { throw error }
       // Whatever became of the definition, the client's command has not run.
       guard ["42", "0A"].contains(error.state.code.prefix(2)) else { throw SQLError(.cannotConnectNow, error.message) }

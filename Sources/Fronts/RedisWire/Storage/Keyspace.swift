@@ -76,24 +76,20 @@ final class Keyspace {
 
   // MARK: Heads
 
-  func heads(_ keys: [Bytes], in other: Int? = nil) throws -> [Head] {
+  func head(_ key: Bytes, in other: Int? = nil) throws -> Head {
     let table = try source.table(of: other ?? database)
-    let documentKeys = try keys.map { key in
-      guard key.count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
-      return try table.documentKey(of: key)
-    }
-    let rows = try buffer.rows(at: documentKeys) { places in
-      if places.count == keys.count { return try source.heads(of: keys, at: documentKeys, in: table) }
-      return try source.heads(of: places.map { keys[$0] }, at: places.map { documentKeys[$0] }, in: table)
-    }
-    return try keys.indices.map { place in
-      let head = Head(keys[place], at: documentKeys[place], in: table, row: rows[place], now: now)
-      if head.isExpired, let row = rows[place], row.isKey { try source.met(expired: row, in: table, isNamed: true) }
-      return head
-    }
+    guard key.count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
+    let documentKey = try table.documentKey(of: key)
+    let row =
+      if let change = buffer.changes[documentKey] { change.row } else {
+        try source.head(of: key, at: documentKey, in: table)
+      }
+    let head = Head(key, at: documentKey, in: table, row: row, now: now)
+    if head.isExpired, let row, row.isKey { try source.met(expired: row, in: table, isNamed: true) }
+    return head
   }
 
-  func head(_ key: Bytes, in other: Int? = nil) throws -> Head { try heads([key], in: other)[0] }
+  func heads(_ keys: [Bytes]) throws -> [Head] { try keys.map { try head($0) } }
 
   /// - Throws: `WRONGTYPE` where the key exists as something else.
   func head(_ key: Bytes, of kind: Head.Kind) throws -> Head {

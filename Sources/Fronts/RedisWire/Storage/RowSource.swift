@@ -7,9 +7,8 @@ import Values
 protocol RowSource: AnyObject {
   func table(of database: Int) throws -> KeyTable
 
-  /// Locks the keys, unless the request only reads.
-  /// - Parameter documentKeys: those of `keys`, in any order.
-  func heads(of keys: [Bytes], at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?]
+  /// Locks the key, unless the request only reads.
+  func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row?
 
   /// Rows of a collection whose head the request has.
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?]

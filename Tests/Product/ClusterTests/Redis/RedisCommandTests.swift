@@ -170,6 +170,8 @@ extension ClusterTests {
       #expect(try client.call("EVAL_RO", "return redis.call('incr', 'n')", "0").errorCode == "ERR")
       // Only the script with a plain error has kept its write.
       #expect(try client.call("GET", "n") == "5")
+      let draws = "local all = {} for s = 1, 3 do math.randomseed(s) all[s] = math.random(100) end return all"
+      #expect(try client.call("EVAL", draws, "0") == [5, 92, 79])
       // Its walk makes it begin again, with the table's lock.
       let walk =
         "return {redis.call('incr', 'n'), redis.call('keys', '*'), redis.call('del', 'n'), redis.call('dbsize')}"
@@ -205,6 +207,8 @@ extension ClusterTests {
           #"\x0033c166 0 \x76"#, #"\x017fffffffffffffff -1 \x61"#, #"\x018000000000000000 0 \x62"#, #"\x00f0906d  "#,
           #"\x0100000000000000010000000000000002  \x01660176"#, #"\x00f0906d  "#, #"\x01bff80000000000006d  "#,
         ])
+
+      #expect(try client.call("INFO", "keyspace").brief == "# Keyspace\r\ndb0:keys=5,expires=0,avg_ttl=0\r\n")
 
       try sql.execute("BEGIN; SELECT kv0.set('cached', 'never'); ROLLBACK")
       try sql.execute("BEGIN; SELECT kv0.set('cached', 'new', '1 hour'), kv0.set('h', 'a string'), kv0.delete('l')")
