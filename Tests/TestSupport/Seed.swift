@@ -26,3 +26,8 @@ public struct Seed: RandomNumberGenerator, CustomStringConvertible, Sendable {
     return mixed ^ mixed >> 31
   }
 }
+
+extension Collection {
+  /// A quarter of a test's cases, by chance; a failure names its case. `SEED_FACTOR=4` takes all.
+  public var usualShare: [Element] { Array(shuffled().prefix((count * Seed.factor + 3) / 4)) }
+}

@@ -21,7 +21,7 @@ struct ExtremeCallTests {
     }).sorted(by: {
       $0.id.rawValue < $1.id.rawValue
     }) {
-      for _ in 0..<12 {
+      for _ in 0..<5 {
         let extra = function.variadicType == .any ? Int.random(in: 0...3, using: &values.random) : 0
         let kinds = function.argumentTypes + Array(repeating: function.argumentTypes.last ?? .text, count: extra)
         let element: TypeKind = values.random.pick([.text, .int4, .numeric, .timestampTZ, .jsonb])

@@ -75,10 +75,7 @@ struct MutantTests {
     }
   }
 
-  /// A quarter of the rules, by chance; the name of each case says which. `SEED_FACTOR=4` takes all.
-  private static let rules = Array(Rule.allCases.shuffled().prefix((Rule.allCases.count * Seed.factor + 3) / 4))
-
-  @Test("is found", arguments: rules)
+  @Test("is found", arguments: Rule.allCases.usualShare)
   func found(rule: Rule) throws {
     let programs = [SharedCluster.binary, URL(fileURLWithPath: "/proc/self/exe")].map {
       $0.resolvingSymlinksInPath().path

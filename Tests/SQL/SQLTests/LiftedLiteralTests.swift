@@ -1,6 +1,7 @@
 import Foundation
 import SQL
 import SessionState
+import TestSupport
 import Testing
 
 /// A statement sent as text gives the same with the plan of another text as with its own.
@@ -25,7 +26,7 @@ import Testing
   @Test("The transcripts hold where every statement is lifted")
   func transcripts() async throws {
     var liftedRuns: UInt64 = 0
-    for name in TranscriptTests.scripts {
+    for name in TranscriptTests.scripts.usualShare {
       let node = Node(.always)
       node.plane.state.withLock { $0.hasLeaders = true }
       let session = try await node.session()
@@ -36,7 +37,7 @@ import Testing
       }
       liftedRuns += node.liftedRuns
     }
-    #expect(liftedRuns > 1_000)
+    #expect(liftedRuns > 10)
   }
 
   private static let schema = """

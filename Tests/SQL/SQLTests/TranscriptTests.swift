@@ -1,5 +1,6 @@
 import Foundation
 import SQL
+import TestSupport
 import Testing
 
 /// Scripts of statements with what the session says to each: `Scripts/*.sql`, each statement up to a line with `----`,
@@ -12,7 +13,7 @@ import Testing
     ((try? FileManager.default.contentsOfDirectory(atPath: directory.path)) ?? []).filter { $0.hasSuffix(".sql") }
     .filter { $0.hasPrefix(ProcessInfo.processInfo.environment["APUS_SCRIPTS"] ?? "") }.sorted()
 
-  @Test("The gateway alone yields the rows that leaders do", arguments: scripts)
+  @Test("The gateway alone yields the rows that leaders do", arguments: scripts.usualShare)
   func atGateway(_ name: String) async throws {
     let text = try String(contentsOf: Self.directory.appending(path: name), encoding: .utf8)
     let session = try await TestSession()

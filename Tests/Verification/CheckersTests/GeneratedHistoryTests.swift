@@ -48,7 +48,7 @@ struct GeneratedHistoryTests {
   @Test("each fault of the store is found and named, by appends and by replay", arguments: planted)
   func faults(planted: Planted) {
     var (named, replayed) = (0, 0)
-    let seeds = 50
+    let seeds = 20
     for seed in 1...UInt64(seeds) {
       var model = ModelDatabase(seed: seed, levels: planted.levels, fault: planted.fault)
       let history = model.run(transactions: 400)

@@ -44,7 +44,7 @@ struct SimulationTests {
     "a count from a cursor is increased",
   ]
 
-  @Test("of five nodes keep them too", arguments: [1_001, 1_002, 1_003, 1_004] as [UInt64])
+  @Test("of five nodes keep them too", arguments: ([1_001, 1_002, 1_003, 1_004] as [UInt64]).usualShare)
   func fiveNodes(seed: UInt64) throws {
     let campaign = Campaign(nodes: 5)
     try campaign.run(seed: seed)

@@ -1,4 +1,5 @@
 import PostgresClient
+import TestSupport
 import Testing
 
 extension ClusterTests {
@@ -16,7 +17,7 @@ extension ClusterTests {
       "?",
     ]
 
-    @Test("yield the types that PostgreSQL says", arguments: operators)
+    @Test("yield the types that PostgreSQL says", arguments: operators.usualShare)
     func types(of name: String) throws {
       let comparison = try Comparison()
       var differences: [String] = []

@@ -6,17 +6,17 @@ import Testing
 extension ClusterTests {
   /// Steps of two or three sessions, drawn at random: what they answer, who waits for whom, and what is left in the tables is
   /// the same as with PostgreSQL, where the schedule is made.
-  @Test("300 random schedules of several sessions go as with PostgreSQL")
+  @Test("Random schedules of several sessions go as with PostgreSQL")
   func interleavings() throws {
     let levels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
-    try Self.compare(RandomSteps.self, named: "interleaving", at: levels + levels, count: 50)
+    try Self.compare(RandomSteps.self, named: "interleaving", at: levels + levels, count: 20 * Seed.factor)
   }
 
   /// The same with schema changes, and with the definitions that are left.
-  @Test("120 random schedules of schema changes and writes go as with PostgreSQL")
+  @Test("Random schedules of schema changes and writes go as with PostgreSQL")
   func schemaInterleavings() throws {
     let levels = Array(repeating: "READ COMMITTED", count: 6)
-    try Self.compare(RandomSchemaSteps.self, named: "schema_interleaving", at: levels, count: 20)
+    try Self.compare(RandomSchemaSteps.self, named: "schema_interleaving", at: levels, count: 8 * Seed.factor)
   }
 
   /// - Parameter levels: of the series, each of which has `count` schedules.
