@@ -24,7 +24,13 @@ struct RowSearch: Sendable {
   /// The rows, if the loop finds them sooner than another thread would begin.
   func runBriefly() throws(MVCCError) -> FoundRows? {
     let table = evaluator.codec.table
-    if case .lock(let read, _) = request.payload, case .points(let keys) = read.selection {
+    if case .lock(let read, let locking) = request.payload, case .points(let keys) = read.selection {
+      // The leader tests each of these rows before it chooses it (`firstFreeRows`), and needs few of them.
+      if !locking.order.isEmpty, request.transaction?.isolation == .readCommitted,
+        read.selection.isWithin(evaluator.bounds)
+      {
+        return FoundRows(keys: keys, time: time)
+      }
       return keys.count <= 32 && read.pipeline.isCheap ? try run() : nil
     }
     // Other requests of transactions come for statements that have many rows.
