@@ -135,7 +135,18 @@ def takes_new_row(step: Outcomes) -> bool:
     others = " ".join(render(each.text) for each in step.case.steps if each.session != session)
     is_replaced = re.search("DELETE.*INSERT", others, re.DOTALL) is not None
     takes_other = step.mine.answer.tags != step.other.answer.tags or re.search(r"LIMIT \d FOR", step.text) is not None
-    return is_replaced and step.mine.waited and step.other.waited and takes_other
+    # The tag of a view does not count the rows that its trigger changes.
+    is_of_view = re.search(r"(UPDATE|DELETE FROM) \w+_instead", step.text) is not None
+    return is_replaced and step.mine.waited and step.other.waited and (takes_other or is_of_view)
+
+
+def hides_deleted_row(step: Outcomes) -> bool:
+    """a row is known by its key, so one that takes the key of a row which was deleted since the snapshot hides that row"""
+    own = [each for each in step.case.steps[: step.number + 1] if each.session == step.case.steps[step.number].session]
+    texts = [*(part.text for part in step.schema.parts), *(each.text for each in step.case.steps if each not in own)]
+    is_replaced = any("INSERT" in words(each.text) for each in own) and any("DELETE" in words(text) for text in texts)
+    is_of_trigger = "DELETE FROM" in step.other.answer.context and step.kind == "upsert"
+    return is_replaced and is_of_trigger and (step.mine.answer.state, step.other.answer.state) == (None, "40001")
 
 
 def locks_before_checks(step: Outcomes) -> bool:
@@ -175,8 +186,10 @@ def meets_dangling_row(step: Outcomes) -> bool:
 
 
 def holds_later_rows(step: Outcomes) -> bool:
-    """an INSERT asks all tablets at once, so it holds its later keys while it waits for one"""
-    has_several_rows = re.match(r"INSERT INTO .* VALUES \(.*\), \(", step.text) is not None
+    """a statement asks for the locks of many rows at once, so it holds later ones while it waits for one"""
+    has_several_rows = re.match(r"INSERT INTO .* VALUES \(.*\), \(", step.text) is not None or any(
+        re.fullmatch(r"UPDATE ([2-9]|\d\d+)", tag) and re.search(r"SET \(?(id|u)\b", step.text) for tag in step.other.answer.tags
+    )
     return has_several_rows and step.mine.waited and step.other.waited and step.fail_with("40P01") == (True, False)
 
 
@@ -214,6 +227,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     meets_hidden_row,
     validates_at_commit,
     takes_new_row,
+    hides_deleted_row,
     locks_before_checks,
     shares_changed_key,
     skips_newer_lock,
