@@ -34,7 +34,7 @@ extension Executor {
   /// Runs the function whose set is all that a query reads. Unlike an array, its rows can go to a file.
   /// - Returns: the query over these rows; nil for any other query.
   private func withRowsOfRoutine(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan? {
-    guard case .functions(let functions, hasOrdinality: false) = plan.source, functions.count == 1, let sessionRows,
+    guard case .functions(let functions, hasOrdinality: false) = plan.source, functions.count == 1, let calls,
       let subquery = plan.subqueries.last, case .call(.routine(let call, let parameters)) = subquery.kind,
       call.function.returnsSet, case .call(_, let operands, _) = functions[0].call, operands.count == 1,
       case .column(SubqueryPlan.valueBase + plan.subqueries.count - 1, _) = operands[0]
@@ -46,7 +46,7 @@ extension Executor {
     }
     let columns = functions[0].types.map { ScopeColumn(name: functions[0].name, type: $0) }
     let table = CommonTable(name: functions[0].name, columns: columns, rows: .working, isMaterialized: true)
-    commonRows[table] = try await sessionRows(call, arguments)
+    commonRows[table] = try await calls.rows(of: call, arguments)
     var overRows = plan
     (overRows.source, overRows.subqueries) = (.common(table), [])
     return overRows

@@ -62,10 +62,10 @@ extension Executor {
       var rest = operands[...]
       return try expression.mapOperands { rest.popFirst() ?? $0 }.evaluate(row: row, evaluation)
     }
-    guard case .constant(.oid(let id), _)? = operands.first, let sessionValue,
+    guard case .constant(.oid(let id), _)? = operands.first, let calls,
       let source = SlotSource(storedCallOf: id, Array(operands.dropFirst()), in: catalog)
     else { throw SQLError(.internalError, "a stored call without its function or its session") }
-    return try await sessionValue(source, evaluation)
+    return try await calls.value(of: source, evaluation)
   }
 }
 

@@ -30,6 +30,16 @@ package struct ExecutionLimits: Sendable {
   package func share() -> MemoryShare { MemoryShare(of: memory, bytesMax: memoryBytesMax) }
 }
 
+/// The session, as a statement that calls functions needs it.
+package protocol SessionCalls: AnyObject, Sendable {
+  /// The value of a function that a query calls for each row.
+  func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum
+  /// The same for a function in FROM that returns a set: one row for each of its values.
+  func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows
+  /// The version of a table, which a function of the statement may have locked since the plan was made.
+  func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32
+}
+
 /// Carries out plans for one execution: parameters and time are fixed.
 package struct Executor: Sendable {
   /// What the session had when the execution began. It lies behind one reference, as each step copies its executor.
@@ -65,14 +75,10 @@ package struct Executor: Sendable {
   package var joinPlans: JoinPlanCache?
   /// Set while a query runs on the session's loop.
   var budget: RowBudget?
-  /// What the session gives for a function of its own that a query calls for each row.
-  package var sessionValue: (@Sendable (SlotSource, EvaluationContext) async throws(SQLError) -> Datum)?
-  /// The same for a function in FROM that returns a set: one row for each of its values.
-  package var sessionRows: (@Sendable (RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows)?
+  /// Set for a statement that may call functions of the session.
+  package var calls: (any SessionCalls)?
   /// Set for a statement that changes rows.
   package var writing: WritingStatement?
-  /// Gives the version of a table that a function of the statement has locked since the plan was made.
-  package var lockedVersion: (@Sendable (TableID, _ planned: UInt32, TransactionID) -> UInt32)?
   /// Which part of the plan it carries out, for the counters: `PlanDescriber` names the parts in the same way.
   package private(set) var part = ""
   /// Rows of WITH that several places read.
@@ -83,9 +89,7 @@ package struct Executor: Sendable {
   package init(
     session: Session, evaluation: EvaluationContext, deadline: Deadline?, limits: ExecutionLimits,
     sequenceValues: SequenceValues = SequenceValues(), transaction: (any Transaction)? = nil,
-    counters: ExecutionCounters? = nil,
-    sessionValue: (@Sendable (SlotSource, EvaluationContext) async throws(SQLError) -> Datum)? = nil,
-    commonRows: CommonRows = CommonRows()
+    counters: ExecutionCounters? = nil, commonRows: CommonRows = CommonRows()
   ) {
     self.session = session
     self.evaluation = evaluation
@@ -94,7 +98,6 @@ package struct Executor: Sendable {
     self.sequenceValues = sequenceValues
     self.transaction = transaction
     self.counters = counters
-    self.sessionValue = sessionValue
     self.commonRows = commonRows
   }
 
@@ -157,16 +160,16 @@ package struct Executor: Sendable {
   var keyValues: KeyValueTransaction {
     get throws(SQLError) {
       guard let transaction else { throw SQLError(.internalError, "a write without a transaction") }
-      return KeyValueTransaction(transaction, deadline: deadline) { [lockedVersion] table, planned in
-        lockedVersion?(table, planned, transaction.id) ?? planned
+      return KeyValueTransaction(transaction, deadline: deadline) { [calls] table, planned in
+        calls?.version(of: table, planned: planned, in: transaction.id) ?? planned
       }
     }
   }
 
   /// The version by which requests name a table.
   func version(of table: TableID, planned: UInt32) -> UInt32 {
-    guard let lockedVersion, let transaction else { return planned }
-    return lockedVersion(table, planned, transaction.id)
+    guard let calls, let transaction else { return planned }
+    return calls.version(of: table, planned: planned, in: transaction.id)
   }
 
   // MARK: - Queries

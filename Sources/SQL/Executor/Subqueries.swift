@@ -190,8 +190,8 @@ extension Executor {
       copy.commonRows = CommonRows(around: commonRows)
     }
     if case .call(let source) = subquery.kind {
-      guard let sessionValue else { throw SQLError(.internalError, "a function of the session without one") }
-      return .value(try await sessionValue(source, copy.evaluation))
+      guard let calls else { throw SQLError(.internalError, "a function of the session without one") }
+      return .value(try await calls.value(of: source, copy.evaluation))
     }
     var query = subquery.query
     if case .exists = subquery.kind {

@@ -295,7 +295,7 @@ final class RowWriter {
       let run = entries[start...].prefix { $0.operation === operation }
       start = run.endIndex
       let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
-      let keepsRows = operations.contains { $0.triggers.contains(where: \.hasTransitionTable) }
+      let keepsRows = (isOfMerge ? table.triggers : operation.triggers).contains(where: \.hasTransitionTable)
       let unsettled = try await checkAhead(run, of: operation)
       for (index, entry) in run.enumerated() {
         let change = entry.change
@@ -340,9 +340,10 @@ final class RowWriter {
 
   /// Adds a row to the transition tables. As in PostgreSQL, those of MERGE show a move between partitions as a delete and an insert.
   private func keep(_ change: RowChange, of operation: RowOperation) throws(SQLError) {
+    // Another part of the statement may fire a trigger of an operation that this one has no clause for.
     func add(_ change: RowChange, to kind: TriggerDescriptor.Operation) throws(SQLError) {
-      try operations.first { $0.kind == kind && $0.triggers.contains(where: \.hasTransitionTable) }?.statementEvents?
-        .keep(change)
+      guard table.triggers.contains(where: { $0.hasTransitionTable && $0.operations.contains(kind) }) else { return }
+      try statement.queue.events(of: kind, on: table.id).keep(change)
     }
     guard isOfMerge, operation.changesPartition(change) else {
       if change.new != nil || operation.kind == .delete { try add(change, to: operation.kind) }

@@ -1,5 +1,10 @@
 import Executor
+import Expressions
+import Keys
+import Plan
 import Schema
+import SessionState
+import Values
 
 /// What a function that is not volatile takes from the statement that calls it.
 struct CallingStatement {
@@ -15,5 +20,33 @@ extension CallingStatement {
   /// The statement that an executor runs.
   init(of executor: Executor, in catalog: CatalogSnapshot) {
     self.init(beginning: executor.beginning, hasSnapshot: executor.transaction != nil, catalog: catalog)
+  }
+}
+
+/// Runs the functions that a statement's executor calls.
+final class CallsOfStatement: SessionCalls {
+  /// The session keeps its open cursors, and these keep their executors.
+  private weak let session: SQLSession?
+  private let caller: CallingStatement
+  private let versions: LockedVersions
+  private let sink: any ResultSink
+
+  init(_ caller: CallingStatement, in session: SQLSession, _ versions: LockedVersions, sink: any ResultSink) {
+    (self.caller, self.versions, self.sink) = (caller, versions, sink)
+    self.session = session
+  }
+
+  func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum {
+    guard let session else { throw RunningStatement.Reason.userRequest.error }
+    return try await session.value(of: source, context, from: caller, sink: sink)
+  }
+
+  func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows {
+    guard let session else { throw RunningStatement.Reason.userRequest.error }
+    return try await session.rows(of: call, arguments, from: caller, sink: sink)
+  }
+
+  func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32 {
+    versions.version(of: table, planned: planned, in: transaction)
   }
 }

@@ -27,6 +27,7 @@ final class CachedStatement {
   private(set) var writePlan: WritePlan?
   private(set) var leaderQuery: LeaderQuery?
   private var mayBeShort = false
+  private var scope: PlanScope?
   private(set) var joinPlans: JoinPlanCache?
   /// Executions that go to a query thread at once, as an earlier one was long.
   private var longRunsLeft = 0
@@ -144,6 +145,14 @@ final class CachedStatement {
     catalogVersion = catalog.version
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
+  }
+
+  /// - Parameter plan: an execution's. The statement may have got a newer one since.
+  func scope(of plan: StatementPlan) -> PlanScope {
+    if let scope, scope.plan === plan { return scope }
+    let made = PlanScope(of: plan)
+    scope = made
+    return made
   }
 
   /// Whether this execution of the query begins on the session's loop.

@@ -98,9 +98,8 @@ extension SQLSession {
       data.beginStatement()
       try await data.takeSnapshot()
     } else {
-      data.beginStatement { [plan = execution.plan, catalog, context = execution.executor.evaluation] in
-        ReadScope.keys(of: plan, in: catalog, context)
-      }
+      let scope = execution.statement.scope(of: execution.plan)
+      data.beginStatement { [catalog, context = execution.executor.evaluation] in scope.keys(in: catalog, context) }
     }
   }
 

@@ -15,16 +15,22 @@ extension SQLSession {
   func filled(_ execution: Execution, hasSnapshot: Bool = false, sink: any ResultSink) async throws(SQLError)
     -> Executor
   {
-    let caller = CallingStatement(beginning: execution.executor.beginning, hasSnapshot: hasSnapshot, catalog: catalog)
-    var parameters = execution.executor.evaluation.parameters
-    var executor = execution.executor
-    for slot in execution.plan.slots {
-      let value = try await self.value(of: slot, executor.evaluation, from: caller, sink: sink)
-      parameters.append(value)
-      executor = executor.with(parameters: parameters)
-    }
+    var executor = try await filled(execution.plan.slots, of: execution.executor, hasSnapshot: hasSnapshot, sink: sink)
     if execution.plan.writes { executor.evaluation = followingSettings(executor.evaluation) }
     attachValues(to: &executor, sink: sink)
+    return executor
+  }
+
+  /// The executor with the values of some slots behind its parameters.
+  func filled(_ slots: [SlotSource], of given: Executor, hasSnapshot: Bool = false, sink: any ResultSink)
+    async throws(SQLError) -> Executor
+  {
+    let caller = CallingStatement(beginning: given.beginning, hasSnapshot: hasSnapshot, catalog: catalog)
+    var (executor, parameters) = (given, given.evaluation.parameters)
+    for slot in slots {
+      parameters.append(try await value(of: slot, executor.evaluation, from: caller, sink: sink))
+      executor = executor.with(parameters: parameters)
+    }
     return executor
   }
 
@@ -42,16 +48,8 @@ extension SQLSession {
 
   /// Gives an executor what it needs to call functions.
   func attachValues(to executor: inout Executor, sink: any ResultSink) {
-    let caller = CallingStatement(of: executor, in: catalog)
-    executor.sessionValue = { [weak self] slot, context async throws(SQLError) in
-      guard let self else { throw RunningStatement.Reason.userRequest.error }
-      return try await self.value(of: slot, context, from: caller, sink: sink)
-    }
-    executor.sessionRows = { [weak self] call, arguments async throws(SQLError) in
-      guard let self else { throw RunningStatement.Reason.userRequest.error }
-      return try await self.rows(of: call, arguments, from: caller, sink: sink)
-    }
-    executor.lockedVersion = { [versions = routines.lockedVersions] in versions.version(of: $0, planned: $1, in: $2) }
+    executor.calls = CallsOfStatement(
+      CallingStatement(of: executor, in: catalog), in: self, routines.lockedVersions, sink: sink)
   }
 
   /// For stored expressions that call functions.
@@ -64,7 +62,7 @@ extension SQLSession {
     return executor
   }
 
-  private func value(
+  func value(
     of slot: SlotSource, _ context: EvaluationContext, in function: FunctionContext = FunctionContext(),
     from caller: CallingStatement, sink: any ResultSink
   ) async throws(SQLError) -> Datum {

@@ -225,10 +225,10 @@ extension SQLSession {
   /// The time as of which the transaction reads, as it was written.
   var readTime: String? { transaction?.readTime ?? settings.readTime }
 
-  func requireWritable(_ command: String) throws(SQLError) {
+  func requireWritable(_ command: @autoclosure () -> String) throws(SQLError) {
     transaction?.mayHaveWritten = true
     guard settings.isReadOnly || readTime != nil else { return }
-    throw SQLError(SQLState(code: "25006"), "cannot execute \(command) in a read-only transaction")
+    throw SQLError(SQLState(code: "25006"), "cannot execute \(command()) in a read-only transaction")
   }
 
   // MARK: - Commands

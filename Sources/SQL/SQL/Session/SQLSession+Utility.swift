@@ -302,13 +302,15 @@ extension SQLSession {
     }
     var values: [Datum] = []
     do throws(SQLError) {
-      var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-      binder.clause = "EXECUTE"
       for (index, argument) in arguments.enumerated() {
+        var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+        binder.clause = "EXECUTE"
         let bound = try binder.bindUnsettled(argument)
         let value = try binder.coerce(bound, to: plan.parameterTypes[index], .assignment, at: argument.location)
         try context.requirePrivileges()
-        values.append(try await evaluate(value, execution.executor.evaluation))
+        let executor = try await filled(
+          binder.parameters.slots, of: execution.executor.with(parameters: []), sink: sink)
+        values.append(try await evaluate(value, executor.evaluation))
       }
     } catch { throw error.located(in: execution.statement.text) }
     guard let options else { return try await start(try begin(statement, parameters: values), sink: sink) }

@@ -233,3 +233,10 @@ SELECT key_of(indexing(g)) FROM generate_series(2, 4) g
 CREATE TABLE spelled (j jsonb, x float8, PRIMARY KEY (j, x))
 INSERT INTO spelled VALUES ('[2.50]', 0)
 INSERT INTO spelled VALUES ('[2.5]', '-0') ON CONFLICT (j, x) DO UPDATE SET j = excluded.j, x = excluded.x RETURNING *
+-- The arguments of EXECUTE call functions of the session
+CREATE SEQUENCE executed
+CREATE FUNCTION halved(n bigint) RETURNS bigint LANGUAGE plpgsql AS 'BEGIN RETURN n / 2; END'
+PREPARE echoed(text, bigint, bigint) AS SELECT $1, $2, $3
+EXECUTE echoed(set_config('order.own', 'x', false), nextval('executed'), halved(currval('executed') + 9))
+EXECUTE echoed(current_setting('order.own'), nextval('executed'), nextval('executed'))
+DEALLOCATE echoed

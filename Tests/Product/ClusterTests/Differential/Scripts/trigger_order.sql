@@ -94,3 +94,14 @@ CREATE TRIGGER hops AFTER UPDATE ON hop FOR EACH ROW WHEN (noted('when')) EXECUT
 DELETE FROM log
 UPDATE hop SET id = 2 RETURNING noted('returning')
 SELECT what FROM log ORDER BY n -- ordered
+-- The transition table of an INSERT has the row that a MERGE beside it moves
+CREATE TABLE shifted (id int PRIMARY KEY) PARTITION BY RANGE (id)
+CREATE TABLE shifted_low PARTITION OF shifted FOR VALUES FROM (0) TO (10)
+CREATE TABLE shifted_high PARTITION OF shifted FOR VALUES FROM (10) TO (20)
+INSERT INTO shifted VALUES (1)
+CREATE FUNCTION arrived() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log (what) SELECT string_agg(id::text, ' ' ORDER BY id) FROM arrivals; RETURN NULL; END $$
+CREATE TRIGGER arrived AFTER INSERT ON shifted REFERENCING NEW TABLE AS arrivals FOR EACH STATEMENT EXECUTE FUNCTION arrived()
+DELETE FROM log
+WITH added AS (INSERT INTO shifted VALUES (2)) MERGE INTO shifted USING (VALUES (1)) AS s (id) ON shifted.id = s.id WHEN MATCHED THEN UPDATE SET id = 11
+MERGE INTO shifted USING (VALUES (2)) AS s (id) ON shifted.id = s.id WHEN MATCHED THEN UPDATE SET id = 12
+SELECT what FROM log ORDER BY n -- ordered
