@@ -39,9 +39,9 @@ package struct GoneKeys {
       if let new = change.new, !key.mayRefer(to: new, of: table) { change.new = nil }
       guard let old = change.old, let oldValues = values(old) else { continue }
       if let new = change.new, old.isEqual(to: new, at: key.referencedColumns) {
-        // A cascade also passes on another form of an equal value: 0 for -0, or 1.00 for 1.0.
+        // An action also follows another form of an equal value: 0 for -0, or 1.00 for 1.0.
         let forms = [old, new].map { row in Self.encoded(key.referencedColumns.map { row[$0] }) }
-        if key.onUpdate != .cascade || forms[0] == forms[1] { continue }
+        if key.onUpdate == .noAction || forms[0] == forms[1] { continue }
       }
       guard known.insert(Self.encoded(oldValues)).inserted else { continue }
       guard let new = change.new else {

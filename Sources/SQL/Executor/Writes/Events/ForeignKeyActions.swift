@@ -31,6 +31,8 @@ final class ForeignKeyActions {
   private var used: [Name] = []
   private var quietTables: [TableID: Bool] = [:]
   private var lookup = ReferenceLookup()
+  /// Whether the events are those of the statement's own rows, and of no action.
+  private var isFirstLevel = true
 
   private static let rowsAtOnce = 1_000
 
@@ -67,14 +69,27 @@ final class ForeignKeyActions {
       try await commands[name]?.writer.makeHeldClaims()
       if name.cause != nil { commands[name] = nil }
     }
-    used = []
+    (used, isFirstLevel) = ([], false)
+  }
+
+  /// The rows that have followed a key which passed from one row of a command to another. The delete of its former row leaves them.
+  private func followers(sparedBy action: ReferenceAction) -> [ChangedKeys] {
+    guard action.keys[0].new == nil else { return [] }
+    return used.compactMap { name in
+      guard name.child == action.child.id, name.key == action.key.name, let cause = name.cause,
+        isFirstLevel || cause == ObjectIdentifier(action.cause)
+      else { return nil }
+      return commands[name]?.writer.changedKeys
+    }
   }
 
   /// Rows may have come since a lookup table was read, so the actions that it has served run once more with a search.
   /// - Returns: false where there are none.
   func searchAgain() async throws(SQLError) -> Bool {
-    guard let action = lookup.takeServed() else { return false }
-    try await execute(action, among: nil)
+    guard var action = lookup.takeServed() else { return false }
+    // Another row may have a key by now, and rows may refer to that one.
+    action.keys = try await ForeignKeyChecks(action.key, of: action.child, keyValues).stillMissing(action.keys)
+    if !action.keys.isEmpty { try await execute(action, among: nil) }
     try await endLevel()
     return true
   }
@@ -98,6 +113,7 @@ final class ForeignKeyActions {
 
     let checks = ForeignKeyChecks(action.key, of: child, keyValues)
     var run = Run(action, checks, command.operation, command.writer, keyValues, executor)
+    run.done += followers(sparedBy: action)
     do throws(SQLError) {
       if let candidates {
         try await run.change(candidates)
@@ -161,6 +177,8 @@ final class ForeignKeyActions {
   /// Changes the rows of one action.
   private struct Run {
     let action: ReferenceAction
+    /// The rows that these have written are not the action's.
+    var done: [ChangedKeys]
     private let checks: ForeignKeyChecks
     private let operation: RowOperation
     private let writer: RowWriter
@@ -177,16 +195,14 @@ final class ForeignKeyActions {
       _ keyValues: KeyValueTransaction, _ executor: Executor
     ) {
       (self.action, self.checks, self.operation, self.writer) = (action, checks, operation, writer)
-      (self.keyValues, self.executor) = (keyValues, executor)
+      (self.keyValues, self.executor, done) = (keyValues, executor, writer.changedKeys.map { [$0] } ?? [])
       followsWrites = keyValues.hasWritten(to: action.child.id, since: writer.beginning)
       gone = Dictionary(action.keys.map { (checks.comparable($0.old), $0) }) { first, _ in first }
     }
 
     mutating func change(_ candidates: [[UInt8]]) async throws(SQLError) {
       let locking = RowLocking(strength: action.deletes ? .update : .noKeyUpdate, policy: .wait)
-      var (rest, count) = (
-        candidates.filter { writer.changedKeys?.hasWritten($0) != true }[...], ForeignKeyActions.rowsAtOnce
-      )
+      var (rest, count) = (candidates.filter { !isDone($0) }[...], ForeignKeyActions.rowsAtOnce)
       while !rest.isEmpty {
         let keys = Array(rest.prefix(count))
         let rows: [[UInt8]: Row]
@@ -212,6 +228,8 @@ final class ForeignKeyActions {
         try await Pace.breathe()
       }
     }
+
+    private func isDone(_ key: [UInt8]) -> Bool { done.contains { $0.hasWritten(key) } }
 
     /// - Throws: 27000 where a trigger has changed or deleted one of the rows since the action began.
     private func requireUnwritten(_ keys: [[UInt8]], _ locking: RowLocking) async throws(SQLError) {
@@ -247,7 +265,7 @@ final class ForeignKeyActions {
       for part in try checks.parts(of: action.keys) {
         for row in try await checks.newestRows(part, limit: nil) {
           let key = try action.child.documentKey(for: row)
-          if seen.contains(key) || writer.changedKeys?.hasWritten(key) == true { continue }
+          if seen.contains(key) || isDone(key) { continue }
           throw SQLError(
             .serializationFailure, "could not serialize access due to concurrent update",
             detail: "Rows that refer to a key which goes away are newer than the transaction's snapshot.",

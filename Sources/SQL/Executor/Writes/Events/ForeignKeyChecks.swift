@@ -108,6 +108,16 @@ struct ForeignKeyChecks {
 
   // MARK: The referenced side
 
+  /// Those of some keys that went away which no row has now.
+  func stillMissing(_ keys: [GoneKeys.Key]) async throws(SQLError) -> [GoneKeys.Key] {
+    let rows = keys.map { gone -> Row in
+      var row = Row(repeating: .null, count: child.columns.count)
+      for (position, value) in zip(key.columns, gone.old) { row[position] = value }
+      return row
+    }
+    return try await missing(rows, asksSnapshot: false).map { keys[$0.index] }
+  }
+
   /// - Parameter mayComeBack: whether it is enough that another row has the key now.
   /// - Throws: 23503.
   func requireUnreferenced(_ keys: [GoneKeys.Key], of table: TableDescriptor, mayComeBack: Bool) async throws(SQLError)

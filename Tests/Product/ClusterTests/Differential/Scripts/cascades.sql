@@ -71,3 +71,31 @@ INSERT INTO guests SELECT 1, n, 150 FROM seats
 INSERT INTO coats TABLE seats
 UPDATE seats SET hall = 2, n = n + 1
 SELECT hall, count(*), sum(n) FROM guests JOIN coats USING (hall, n) GROUP BY hall
+-- A key passes from a deleted row to an updated one
+CREATE TABLE heirs (id int PRIMARY KEY, title text UNIQUE)
+CREATE TABLE estates (name text PRIMARY KEY, heir int REFERENCES heirs ON UPDATE CASCADE ON DELETE CASCADE)
+CREATE TABLE peerages (name text PRIMARY KEY, title text REFERENCES heirs (title) ON UPDATE CASCADE ON DELETE SET NULL)
+INSERT INTO heirs SELECT n, 't' || n FROM generate_series(100, 1, -1) n
+INSERT INTO estates SELECT title, id FROM heirs
+INSERT INTO peerages SELECT title, title FROM heirs
+MERGE INTO heirs USING generate_series(100, 1, -1) n ON id = n WHEN MATCHED AND n % 2 = 0 THEN DELETE WHEN MATCHED THEN UPDATE SET id = n + 1, title = 't' || n + 1
+SELECT * FROM estates
+SELECT * FROM peerages
+CREATE TABLE floors (id int PRIMARY KEY) PARTITION BY RANGE (id)
+CREATE TABLE low_floors PARTITION OF floors FOR VALUES FROM (0) TO (3)
+CREATE TABLE high_floors PARTITION OF floors FOR VALUES FROM (3) TO (9)
+CREATE TABLE flats (n int PRIMARY KEY, floor int REFERENCES low_floors ON UPDATE CASCADE ON DELETE CASCADE)
+INSERT INTO floors VALUES (2), (1)
+INSERT INTO flats VALUES (1, 1), (2, 2)
+UPDATE floors SET id = id + 1
+SELECT * FROM flats
+-- Another spelling of an equal key sets off an action
+CREATE TABLE rates (rate numeric PRIMARY KEY)
+CREATE TABLE loans (rate numeric REFERENCES rates ON UPDATE SET NULL)
+CREATE TABLE bonds (rate numeric REFERENCES rates ON UPDATE RESTRICT)
+INSERT INTO rates VALUES (1.0), (2.0)
+INSERT INTO loans VALUES (1.0)
+INSERT INTO bonds VALUES (2.0)
+UPDATE rates SET rate = 1.00 WHERE rate = 1
+UPDATE rates SET rate = 2.00 WHERE rate = 2 -- fails
+SELECT * FROM loans
