@@ -91,13 +91,25 @@ struct ProgramInliner {
       outcome = .choice(condition, outcome, .value(new))
     }
     var result = row
+    let hasCollation = table.columns.contains { $0.type.kind.equatesOtherBytes }
     for (place, position) in visible.enumerated() {
       let value = outcome.expression { returned in
         guard case .call(.record, let operands, _) = returned, returned.type == new.type || returned.type == old.type
         else { return nil }
         return operands[place + 1]
       }
-      guard let value, !value.isLarger(than: 2_000) else { return nil }
+      guard let value, !value.isLarger(than: 2_000), value.computes(row[position]) else { return nil }
+      // The column tests only the value that it gets in the end.
+      let (column, given) = (table.columns[position], row[position])
+      if column.domain != nil, !column.isGenerated, !value.isSame(as: given),
+        !given.isSame(as: .column(position, column.type))
+      {
+        return nil
+      }
+      // A row that an expression makes has no collations.
+      if hasCollation, value.contains(where: { if case .call(.record, _, _) = $0 { true } else { false } }) {
+        return nil
+      }
       result[position] = value
     }
     return result
@@ -187,10 +199,21 @@ struct ProgramInliner {
     }
     guard target.fields.count == 1, case .call(.record, var operands, let type) = old,
       let place = context.shapes.fields(of: type)?.firstIndex(where: { $0.name == name }),
-      let new = try? binder.assigned(value, to: operands[place + 1].type, nil)
+      let new = try? binder.assigned(value, to: operands[place + 1].type, nil), new.computes(operands[place + 1])
     else { return false }
     operands[place + 1] = new
     values[number] = .call(.record, operands, type)
     return true
+  }
+}
+
+extension Expression {
+  /// Whether it has the errors of a value that it replaces: that has none, or is computed in any case.
+  fileprivate func computes(_ former: Expression) -> Bool {
+    if former.operands.isEmpty || isSame(as: former) { return true }
+    switch self {
+    case .call, .cast: return operands.contains { $0.computes(former) }
+    default: return false
+    }
   }
 }

@@ -105,3 +105,19 @@ DELETE FROM log
 WITH added AS (INSERT INTO shifted VALUES (2)) MERGE INTO shifted USING (VALUES (1)) AS s (id) ON shifted.id = s.id WHEN MATCHED THEN UPDATE SET id = 11
 MERGE INTO shifted USING (VALUES (2)) AS s (id) ON shifted.id = s.id WHEN MATCHED THEN UPDATE SET id = 12
 SELECT what FROM log ORDER BY n -- ordered
+-- A value fails before a trigger overwrites it
+CREATE DOMAIN above_zero AS int CHECK (VALUE > 0)
+CREATE TABLE overwritten (id int PRIMARY KEY, n int, size above_zero)
+INSERT INTO overwritten VALUES (1, 1, 1)
+CREATE FUNCTION overwrite() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n = 5; NEW.size = 5; RETURN NEW; END'
+CREATE TRIGGER overwrite BEFORE UPDATE ON overwritten FOR EACH ROW EXECUTE FUNCTION overwrite()
+UPDATE overwritten SET n = 1 / (id - 1) -- fails
+UPDATE overwritten SET size = -id -- fails
+UPDATE overwritten SET n = 2 RETURNING *
+-- A trigger compares rows by the collations of their columns
+CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false)
+CREATE TABLE revised (id int PRIMARY KEY, word text COLLATE any_case, revision int)
+INSERT INTO revised VALUES (1, 'a', 0)
+CREATE FUNCTION revise() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN IF NEW IS DISTINCT FROM OLD THEN NEW.revision = OLD.revision + 1; END IF; RETURN NEW; END'
+CREATE TRIGGER revise BEFORE UPDATE ON revised FOR EACH ROW EXECUTE FUNCTION revise()
+UPDATE revised SET word = 'A' RETURNING *
