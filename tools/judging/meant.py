@@ -142,11 +142,11 @@ def takes_new_row(step: Outcomes) -> bool:
 
 def hides_deleted_row(step: Outcomes) -> bool:
     """a row is known by its key, so one that takes the key of a row which was deleted since the snapshot hides that row"""
-    own = [each for each in step.case.steps[: step.number + 1] if each.session == step.case.steps[step.number].session]
-    texts = [*(part.text for part in step.schema.parts), *(each.text for each in step.case.steps if each not in own)]
-    is_replaced = any("INSERT" in words(each.text) for each in own) and any("DELETE" in words(text) for text in texts)
-    is_of_trigger = "DELETE FROM" in step.other.answer.context and step.kind == "upsert"
-    return is_replaced and is_of_trigger and (step.mine.answer.state, step.other.answer.state) == (None, "40001")
+    is_of_trigger = re.search('SQL statement "(DELETE|UPDATE)', step.other.answer.context) is not None
+    states = (step.mine.answer.state, step.other.answer.state)
+    definitions = " ".join(map(render, [each.text for each in step.schema.parts] + [each.text for each in step.case.steps]))
+    takes_key = step.text.startswith("INSERT") and step.mine.waited and "DELETE FROM" in definitions
+    return takes_key and is_of_trigger and states == (None, "40001")
 
 
 def locks_before_checks(step: Outcomes) -> bool:
