@@ -283,6 +283,13 @@ final class RowWriter {
     if let changedKeys, let new = change.new { try changedKeys.note(present: try table.documentKey(for: new)) }
   }
 
+  private func noteMove(_ change: RowChange) throws(SQLError) {
+    guard store != nil, let old = change.old, let new = change.new else { return }
+    let key = try table.documentKey(for: old)
+    guard key != (try table.documentKey(for: new)) else { return }
+    for moved in statement.movedKeys where moved.table == table.id { moved.note(key) }
+  }
+
   // MARK: Behind the write
 
   /// - Parameter areClaimed: false where rows with new keys are not there yet.
@@ -300,6 +307,7 @@ final class RowWriter {
       for (index, entry) in run.enumerated() {
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
+        if !statement.movedKeys.isEmpty, operation.kind == .update { try noteMove(change) }
         if keepsRows { try keep(change, of: operation) }
         // PostgreSQL asks the conditions of a moved row's update behind `RETURNING`, and fires none of these triggers.
         var asked: [TriggerEvent] = []

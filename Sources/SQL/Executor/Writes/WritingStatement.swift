@@ -24,6 +24,8 @@ package final class WritingStatement: @unchecked Sendable {
   let deferred: DeferredEvents
   /// False for a step of a definition.
   let firesTriggers: Bool
+  /// Those of the session's open cursors.
+  let movedKeys: [MovedKeys]
   /// Whether each row is written before the next one is computed.
   private(set) var isRowByRow: Bool
   /// Whether it has several parts that read or write.
@@ -33,9 +35,12 @@ package final class WritingStatement: @unchecked Sendable {
   private var namedTwice: Set<TableID> = []
   private let limits: ExecutionLimits
 
-  package init(_ session: any WritingSession, deferred: DeferredEvents, firesTriggers: Bool, for executor: Executor) {
+  package init(
+    _ session: any WritingSession, deferred: DeferredEvents, firesTriggers: Bool, movedKeys: [MovedKeys],
+    for executor: Executor
+  ) {
     (self.session, self.deferred, self.firesTriggers, limits) = (session, deferred, firesTriggers, executor.limits)
-    queue = AfterQueue(executor.limits)
+    (self.movedKeys, queue) = (movedKeys, AfterQueue(executor.limits))
     isRowByRow = !executor.settings.optimizes
   }
 

@@ -12,11 +12,11 @@ extension ExpressionBinder {
     switch names.last {
     case "ctid": return rowAddress(names, at: location)
     case "xmax":
-      guard let isUpdated = context.isUpdatedByConflict, tableSource(of: "xmax", names) != nil,
-        let version = rowVersion(names.dropLast() + ["xmin"], at: location)
-      else { return nil }
-      let none = Expression.constant(.oid(0), version.type)
-      return .when([WhenClause(condition: isUpdated, result: version)], otherwise: none, version.type)
+      guard let isUpdated = context.isUpdatedByConflict, tableSource(of: "xmax", names) != nil else { return nil }
+      // Clients compare it with 0, some of them as an `integer`.
+      let type = SQLType(.xid)
+      return .when(
+        [WhenClause(condition: isUpdated, result: .constant(.oid(1), type))], otherwise: .constant(.oid(0), type), type)
     default: return nil
     }
   }

@@ -36,7 +36,7 @@ extension StatementBinder {
       let mayDiffer =
         column.type.kind.equatesOtherBytes || column.type == .numeric
         || [.interval, .float4, .float8, .jsonb].contains(column.type.kind)
-        || [.array, .record].contains(column.type.representation)
+        || [.array, .record, .range].contains(column.type.representation)
       let isWatched = table.triggers.contains { $0.columns.contains(column.id) }
       if mayDiffer || isWatched { return true }
       // Libraries set all columns. Rows that meet by this key have it in common already.

@@ -46,6 +46,7 @@ extension SQLSession {
     var query = execution
     query.plan = StatementPlan(
       body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false)
+    if !slots.isEmpty { query.executor.beginning = writtenSoFar }
     var executor = try await filled(query, sink: sink)
     // Slots may hold the arguments of functions that the session runs.
     executor.transaction = try dataTransaction(

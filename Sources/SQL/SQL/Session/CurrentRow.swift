@@ -1,3 +1,4 @@
+import Executor
 import Keys
 import Schema
 import Syntax
@@ -8,32 +9,16 @@ import Values
 
 /// Which row of its table a cursor stands on.
 struct CurrentRow {
-  let table: TableID
+  let moved: MovedKeys
   /// Of the key's columns.
   let count: Int
   fileprivate(set) var key: [Datum]?
-  /// Whether the running statement has asked for the key.
-  fileprivate var isNamed = false
-  /// Whether a statement has assigned to the key since the row was fetched.
-  fileprivate var mayHaveMoved = false
-
-  /// Follows a statement that has changed so many rows.
-  /// - Throws: 0A000 where it has named the row, and missed it at its former key.
-  mutating func noteChange(of count: Int, assignsKey: @autoclosure () -> Bool) throws(SQLError) {
-    guard exchange(&isNamed, with: false) else { return }
-    if count == 0, mayHaveMoved {
-      throw .unsupported(
-        "WHERE CURRENT OF a row whose primary key or partition has changed", hint: "Name the row by its new key.")
-    }
-    mayHaveMoved = count > 0 && assignsKey()
-  }
 }
 
 extension Portal {
   /// The rows as the client sees them. The cursor stands on the last of them, or behind its rows where there is none.
   func shown(_ rows: [Row]) -> [Row] {
     guard let hidden = current?.count else { return rows }
-    current?.mayHaveMoved = false
     current?.key = rows.last.map { Array($0.suffix(hidden)) }
     return rows.map { Array($0.dropLast(hidden)) }
   }
@@ -70,7 +55,7 @@ extension SQLSession {
       // A query with an aggregate has no rows of the table, and says so here.
       let begun = try? begin(statement(.select(keyed)), parameters: parameters)
     {
-      return (begun, CurrentRow(table: table.id, count: table.keyPositions.count))
+      return (begun, CurrentRow(moved: MovedKeys(of: table.id), count: table.keyPositions.count))
     }
     return (try begin(statement(cursor.query), parameters: parameters), nil)
   }
@@ -81,12 +66,15 @@ extension SQLSession {
       throw SQLError(.invalidCursorName, "cursor \"\(name)\" does not exist")
     }
     let state = SQLState(code: "24000")
-    guard let current = portal.current, current.table == table, place < current.count else {
+    guard let current = portal.current, current.moved.table == table, place < current.count else {
       let shown = catalog.tables[table]?.name ?? ""
       throw SQLError(state, "cursor \"\(name)\" is not a simply updatable scan of table \"\(shown)\"")
     }
     guard let key = current.key else { throw SQLError(state, "cursor \"\(name)\" is not positioned on a row") }
-    portal.current?.isNamed = true
+    if let stored = catalog.tables[table], current.moved.contains(try stored.documentKey(keyValues: key)) {
+      throw .unsupported(
+        "WHERE CURRENT OF a row whose primary key or partition has changed", hint: "Name the row by its new key.")
+    }
     return key[place]
   }
 }

@@ -157,8 +157,12 @@ extension SQLSession {
       renewSnapshot(of: frame, for: execution)
       execution.executor.beginning = frame.beginning
     }
+    if plan.runsRoutines, execution.executor.beginning == nil { execution.executor.beginning = writtenSoFar }
     return execution
   }
+
+  /// A query does not see what its own functions write behind this mark, which may be in a transaction that they begin.
+  var writtenSoFar: SavepointMark { transaction?.data?.mark() ?? SavepointMark(sequence: 0) }
 
   /// A transaction that changes definitions may give names away itself.
   func requireLockedNames() throws(SQLError) {

@@ -18,16 +18,15 @@ extension SQLSession {
     case .done(let result): (count, rows) = (result.affectedCount, ListCursor(result.returned))
     case .declined(let declined):
       var executor = execution.executor
-      // A load gives its table a new version, which the other parts of a statement would not know.
-      if plan.changes.isEmpty { executor.loadPermission = loadPermission }
+      // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
+      if plan.changes.isEmpty,
+        routines.frames.allSatisfy({ $0.function.name.isEmpty || $0.function.traits.isProcedure })
+      {
+        executor.loadPermission = loadPermission
+      }
       let outcome = try await execute(
         plan, executor, declined: declined, isCheap: execution.statement.isCheap, sink: sink)
       (count, rows) = (outcome.affectedCount, outcome.cursor)
-    }
-    if case .change(let change) = plan.body {
-      for portal in portals.values where portal.current?.table == change.table.id {
-        try portal.current?.noteChange(of: count, assignsKey: change.table.hasKeyColumn(among: change.assignments))
-      }
     }
     guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }
     guard let tag = plan.body.tag else { return .command(tag: "MERGE \(count)") }
@@ -58,7 +57,7 @@ extension SQLSession {
     let caller = CallingStatement(of: given, in: catalog)
     executor.writing = WritingStatement(
       SessionOfWrites(session: self, caller: caller, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
-      firesTriggers: !place.isPart, for: executor)
+      firesTriggers: !place.isPart, movedKeys: portals.values.compactMap(\.current?.moved), for: executor)
     return executor
   }
 

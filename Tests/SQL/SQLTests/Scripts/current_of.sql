@@ -162,3 +162,34 @@ a
 b
 SELECT 2
 
+
+# Another statement has given the row's key to another row.
+BEGIN;
+----
+BEGIN
+(in a block)
+
+DECLARE c CURSOR FOR SELECT id FROM queue WHERE id = 1;
+----
+DECLARE CURSOR
+(in a block)
+
+MOVE c;
+----
+MOVE 1
+(in a block)
+
+UPDATE queue SET id = CASE id WHEN 1 THEN 9 ELSE 1 END WHERE id IN (1, 3);
+----
+UPDATE 2
+(in a block)
+
+DELETE FROM queue WHERE CURRENT OF c;
+----
+ERROR: 0A000: WHERE CURRENT OF a row whose primary key or partition has changed
+HINT: Name the row by its new key.
+(in a failed block)
+
+ROLLBACK;
+----
+ROLLBACK

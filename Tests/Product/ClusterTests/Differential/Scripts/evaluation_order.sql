@@ -240,3 +240,25 @@ PREPARE echoed(text, bigint, bigint) AS SELECT $1, $2, $3
 EXECUTE echoed(set_config('order.own', 'x', false), nextval('executed'), halved(currval('executed') + 9))
 EXECUTE echoed(current_setting('order.own'), nextval('executed'), nextval('executed'))
 DEALLOCATE echoed
+CREATE TABLE spans (span numrange PRIMARY KEY)
+INSERT INTO spans VALUES ('[1.0,2)')
+INSERT INTO spans VALUES ('[1.00,2)') ON CONFLICT (span) DO UPDATE SET span = excluded.span RETURNING *, xmax::text::int > 0
+-- A query does not see what its own functions write
+CREATE TABLE tally (id int PRIMARY KEY)
+CREATE FUNCTION tallied() RETURNS int LANGUAGE plpgsql AS 'BEGIN INSERT INTO tally SELECT coalesce(max(id), 0) + 1 FROM tally; RETURN 1; END'
+CREATE FUNCTION tally_count(int) RETURNS bigint STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT count(*) FROM tally); END'
+SELECT tallied(), tally_count(n), (SELECT count(*) FROM tally WHERE id >= n) FROM generate_series(1, 2) n
+SELECT tallied()::bigint UNION ALL SELECT count(*) FROM tally
+BEGIN
+SELECT tallied(), tally_count(0)
+SELECT tallied(), tally_count(n), (SELECT count(*) FROM tally WHERE id >= n) FROM generate_series(1, 2) n
+DO $$ DECLARE seen bigint := tallied() + tally_count(0); BEGIN INSERT INTO tally VALUES (-seen); END $$
+COMMIT
+SELECT * FROM tally
+-- A function fills an empty table that its statement has planned with
+CREATE TABLE marks (id int PRIMARY KEY, tally int REFERENCES tally)
+CREATE FUNCTION filled() RETURNS int LANGUAGE plpgsql AS 'BEGIN INSERT INTO tally SELECT generate_series(1, 5000); RETURN 1; END'
+BEGIN
+TRUNCATE tally, marks
+INSERT INTO marks VALUES (1, filled())
+COMMIT
