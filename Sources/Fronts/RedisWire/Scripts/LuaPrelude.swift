@@ -84,7 +84,7 @@ enum LuaPrelude {
     refusing(cjson, "cjson")
     struct = refusing({}, "struct")
     local floor = math.floor
-    function math.randomseed(number) seed = (number < 0 and -floor(-number) or floor(number)) % 2^32 * 2^16 + 0x330e end
+    function math.randomseed(number) seed = (floor(number) < 0 and -floor(-number) or floor(number)) % 2^32 * 2^16 + 0x330e end
     math.randomseed(seed)
     function math.random(low, high)
       -- As lrand48. A product of two halves fits a double.

@@ -170,7 +170,7 @@ extension ClusterTests {
       #expect(try client.call("EVAL_RO", "return redis.call('incr', 'n')", "0").errorCode == "ERR")
       // Only the script with a plain error has kept its write.
       #expect(try client.call("GET", "n") == "5")
-      let draws = "local all = {} for s = 1, 3 do math.randomseed(s) all[s] = math.random(100) end return all"
+      let draws = "local all = {} for s = 1, 3 do math.randomseed(s .. '') all[s] = math.random(100) end return all"
       #expect(try client.call("EVAL", draws, "0") == [5, 92, 79])
       // Its walk makes it begin again, with the table's lock.
       let walk =
