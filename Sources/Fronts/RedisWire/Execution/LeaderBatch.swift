@@ -122,7 +122,7 @@ struct WriteBatchProgram: WriteProgram {
   let circumstances: Circumstances
 
   var encoded: [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 1024)
+    var writer = ByteWriter(reservingCapacity: 4096)
     writer.writeRaw(target.encoded)
     batch.write(to: &writer)
     return writer.bytes
@@ -135,6 +135,7 @@ struct WriteBatchProgram: WriteProgram {
     let keyValues = LocalKeyValues(tablet)
     let rows = TabletRows(table, .writes(keyValues))
     let space = Keyspace(over: rows, now: circumstances.milliseconds, seed: circumstances.random.next())
+    space.buffer.reserve(count: batch.jobs.reduce(0) { $0 + $1.count })
     let outcomes = batch.run(in: space, over: rows)
     for writes in space.buffer.takeBatches() { try keyValues.write(writes) }
     return MutationResult(affectedCount: 0, returned: outcomes)

@@ -47,7 +47,10 @@ extension Outcome {
 
   private static func replies(from rest: inout ArraySlice<Datum>, depth: Int = 0) throws -> [Reply] {
     guard case .int4(let count)? = rest.popFirst(), count >= 0, count <= rest.count, depth < 16 else { throw malformed }
-    return try (0..<count).map { _ in try reply(from: &rest, depth: depth) }
+    var all: [Reply] = []
+    all.reserveCapacity(Int(count))
+    for _ in 0..<count { all.append(try reply(from: &rest, depth: depth)) }
+    return all
   }
 
   private static func reply(from rest: inout ArraySlice<Datum>, depth: Int) throws -> Reply {

@@ -23,6 +23,11 @@ final class RowBuffer {
 
   // MARK: Writes
 
+  func reserve(count: Int) {
+    changes.reserveCapacity(count)
+    journal.reserveCapacity(count)
+  }
+
   func set(_ row: Row?, at key: Bytes, in table: KeyTable) {
     byteCount += key.count + (row?.storedBytes ?? 2 * RedisLimits.overheadBytes)
     journal.append((key, changes.updateValue(Change(table: table, row: row), forKey: key)))
@@ -38,18 +43,21 @@ final class RowBuffer {
   /// The changes as blind writes, in key order. Earlier marks are void afterwards.
   func takeBatches(bytesMax: Int = .max) -> [WriteBatch] {
     var batches: [WriteBatch] = []
-    let all = Array(changes)
-    var rest = all.map(\.key).placesInKeyOrder.map { all[$0] }[...]
-    while let table = rest.first?.value.table {
-      var (batch, room) = (WriteBatch(), bytesMax)
-      let own = rest.prefix { key, change in
-        defer { room -= key.count + (change.row?.storedBytes ?? 0) }
-        return change.table === table && room > 0
+    let (keys, values) = (Array(changes.keys), Array(changes.values))
+    var rest = keys.placesInKeyOrder[...]
+    while let first = rest.first {
+      let table = values[first].table
+      var (puts, deletions, room): ([Row], [Bytes], Int) = ([], [], bytesMax)
+      puts.reserveCapacity(rest.count)
+      while room > 0, let place = rest.first, values[place].table === table {
+        if let row = values[place].row { puts.append(row) } else { deletions.append(keys[place]) }
+        room -= keys[place].count + (values[place].row?.storedBytes ?? 0)
+        rest.removeFirst()
       }
-      batch.put(own.compactMap(\.value.row), into: table.relation)
-      batch.delete(own.compactMap { $0.value.row == nil ? $0.key : nil }, from: table.relation)
+      var batch = WriteBatch()
+      batch.put(puts, into: table.relation)
+      batch.delete(deletions, from: table.relation)
       batches.append(batch)
-      rest = rest.dropFirst(own.count)
     }
     (changes, journal, byteCount) = ([:], [], 0)
     return batches
