@@ -313,7 +313,8 @@ let suites: [Target] = [
     [
       "BackupFiles", "Backups", "Batches", "Catalog", "Coding", "Executor", "Expressions", "Histograms", "Keys", "MVCC",
       "Node",
-      "Plan", "Raft", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions", "Transport",
+      "Plan", "Raft", "RedisWire", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions",
+      "Transport",
       "Values", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),
   suite("Product/RepositoryTests"),
