@@ -88,8 +88,9 @@ def reads_setting_once(step: Outcomes) -> bool:
 
 def needs_no_sort(step: Outcomes) -> bool:
     """rows in key order need no sort, before which PostgreSQL would run the output's subqueries"""
-    is_sorted = re.search(r", \(SELECT \w+\(\d+\)\).* FROM \w+ AS s .*ORDER BY s\.id", step.text) is not None
-    return step.is_order_of_calls and is_sorted
+    is_sorted = re.search(r", \(SELECT \w+\([\w.]+\)\).* FROM \w+ AS s .*ORDER BY s\.id", step.text) is not None
+    # This function returns the number of calls so far.
+    return is_sorted and (step.is_order_of_calls or "draws(" in step.text and step.mine.answer.state == step.other.answer.state)
 
 
 def cascades_to_written_row(step: Outcomes) -> bool:
