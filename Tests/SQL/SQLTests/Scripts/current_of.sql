@@ -186,7 +186,7 @@ UPDATE 2
 
 DELETE FROM queue WHERE CURRENT OF c;
 ----
-ERROR: 0A000: WHERE CURRENT OF a row whose primary key or partition has changed
+ERROR: 0A000: WHERE CURRENT OF a row whose primary key or partition has changed is not supported
 HINT: Name the row by its new key.
 (in a failed block)
 

@@ -69,6 +69,8 @@ final class MemoryTransaction: Transaction {
     id = TransactionID(start: HybridTime(rawValue: 1), client: 1, gateway: NodeID(1))
     state = Mutex(
       State(rows: plane.state.withLock { $0.rows }, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds))
+    // Mark 0 is a transaction's beginning.
+    _ = mark()
   }
 
   var catalog: CatalogSnapshot { plane.catalog }
