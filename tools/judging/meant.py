@@ -194,6 +194,12 @@ def holds_later_rows(step: Outcomes) -> bool:
     return has_several_rows and step.mine.waited and step.other.waited and step.fail_with("40P01") == (True, False)
 
 
+def waits_for_later_row(step: Outcomes) -> bool:
+    """a statement asks for the locks of many rows at once, so it may wait, and deadlock, before an earlier row fails"""
+    is_refused = (step.other.answer.state or "").startswith(("23", "P0001")) and not step.other.waited
+    return step.kind in ("update", "delete") and is_refused and step.mine.waited and step.mine.answer.state == "40P01"
+
+
 def checks_gone_row(step: Outcomes) -> bool:
     """a row is known by its key, so a deferred check locks the key that a row referred to which is gone, and may deadlock"""
     definitions = "\n".join(render(part.text) for part in step.schema.parts)
@@ -236,6 +242,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     checks_changed_references,
     meets_dangling_row,
     holds_later_rows,
+    waits_for_later_row,
     checks_gone_row,
     deletes_skipped_move,
 )
