@@ -353,10 +353,7 @@ final class RowWriter {
       guard table.triggers.contains(where: { $0.hasTransitionTable && $0.operations.contains(kind) }) else { return }
       try statement.queue.events(of: kind, on: table.id).keep(change)
     }
-    guard isOfMerge, operation.changesPartition(change) else {
-      if change.new != nil || operation.kind == .delete { try add(change, to: operation.kind) }
-      return
-    }
+    guard isOfMerge, operation.changesPartition(change) else { return try add(change, to: operation.kind) }
     try add(RowChange(old: change.old, new: nil), to: .delete)
     if change.new != nil { try add(RowChange(old: nil, new: change.new), to: .insert) }
   }

@@ -57,7 +57,8 @@ extension SQLSession {
           number, TypedValue(layout.record(variable == .new ? event.change.new : event.change.old), rowType))
       case .newTable, .oldTable:
         guard let name = variable == .newTable ? trigger.newTable : trigger.oldTable else { continue }
-        let rows = event.transitions.map { layout.record(variable == .newTable ? $0.new : $0.old) }
+        // A row that has left its partition and reached no other is only among the old ones.
+        let rows = event.transitions.compactMap { variable == .newTable ? $0.new : $0.old }.map { layout.record($0) }
         let type = SQLType(TypeKind.record.array ?? .record, rowType.modifier)
         frame.declare(number, TypedValue(.array(ArrayValue(rows, of: .record)), type))
         frame.tables.append((name, number))

@@ -121,3 +121,11 @@ INSERT INTO revised VALUES (1, 'a', 0)
 CREATE FUNCTION revise() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN IF NEW IS DISTINCT FROM OLD THEN NEW.revision = OLD.revision + 1; END IF; RETURN NEW; END'
 CREATE TRIGGER revise BEFORE UPDATE ON revised FOR EACH ROW EXECUTE FUNCTION revise()
 UPDATE revised SET word = 'A' RETURNING *
+-- A row that leaves its partition, and that a trigger keeps out of the next, is among the old rows of its update
+CREATE FUNCTION kept_out() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'
+CREATE TRIGGER kept_out BEFORE INSERT ON shifted FOR EACH ROW EXECUTE FUNCTION kept_out()
+CREATE FUNCTION counted() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log (what) SELECT (SELECT count(*) FROM olds) || ' ' || (SELECT count(*) FROM news); RETURN NULL; END $$
+CREATE TRIGGER counted AFTER UPDATE ON shifted REFERENCING OLD TABLE AS olds NEW TABLE AS news FOR EACH STATEMENT EXECUTE FUNCTION counted()
+DELETE FROM log
+UPDATE shifted SET id = CASE id WHEN 11 THEN 1 ELSE id END
+SELECT what FROM log ORDER BY n -- ordered
