@@ -93,6 +93,12 @@ def needs_no_sort(step: Outcomes) -> bool:
     return is_sorted and (step.is_order_of_calls or "draws(" in step.text and step.mine.answer.state == step.other.answer.state)
 
 
+def reads_setting_before_sort(step: Outcomes) -> bool:
+    """a setting is read before a sort; PostgreSQL reads it behind, beside the calls, where it finds the expression costly"""
+    is_costly = re.search(r"SELECT [^;]*CASE WHEN [^;]*current_setting[^;]* BETWEEN [^;]*sets\([^;]* ORDER BY", step.text)
+    return is_costly is not None and step.mine.answer.state == step.other.answer.state
+
+
 def cascades_to_written_row(step: Outcomes) -> bool:
     """the action of a foreign key takes its rows in key order, also those that its statement has just written"""
     is_cyclic, inserts = any(each.child == each.parent for each in step.schema.references), step.text.startswith("INSERT")
@@ -153,13 +159,15 @@ def hides_deleted_row(step: Outcomes) -> bool:
 def locks_before_checks(step: Outcomes) -> bool:
     """an UPDATE locks its row before it tests the new values"""
     meets_change = step.mine.waited and not step.other.waited or step.mine.answer.state == "27000"
-    return "UPDATE" in step.text and meets_change and step.other.answer.state in ("23502", "23514")
+    is_refused = step.other.answer.state in ("23502", "23514") or "new row violates row-level" in step.other.answer.message
+    return "UPDATE" in step.text and meets_change and is_refused
 
 
 def shares_changed_key(step: Outcomes) -> bool:
     """above READ COMMITTED, FOR KEY SHARE minds no change of a unique value"""
-    has_waited = "FOR KEY SHARE" in step.text + step.other.answer.context and step.mine.waited and step.other.waited
-    return has_waited and step.has_unique_index and (step.mine.answer.state, step.other.answer.state) == (None, "40001")
+    meets_change = step.text == "COMMIT" or step.mine.waited and step.other.waited
+    shares = "FOR KEY SHARE" in step.text + step.other.answer.context and meets_change
+    return shares and step.has_unique_index and (step.mine.answer.state, step.other.answer.state) == (None, "40001")
 
 
 def skips_newer_lock(step: Outcomes) -> bool:
@@ -229,6 +237,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     merges_in_other_order,
     reads_setting_once,
     needs_no_sort,
+    reads_setting_before_sort,
     cascades_to_written_row,
     takes_freed_value,
     meets_hidden_row,
