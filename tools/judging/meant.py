@@ -1,6 +1,7 @@
 """The differences that Differences.md and Roles.md explain. Each rule's docstring is its reason, as the summary prints it."""
 
 import re
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
@@ -122,7 +123,8 @@ def meets_hidden_row(step: Outcomes) -> bool:
     """ON CONFLICT DO UPDATE asks the policies before its WHERE sees the row"""
     if re.search(r"DO UPDATE .* WHERE .*sets\(", step.text) and "(USING expression)" in step.other.answer.message:
         return not step.mine.answer.state
-    return "(USING expression)" in step.mine.answer.message and not step.other.answer.state and "DO UPDATE" in step.text
+    goes_on = step.other.answer.state != "42501"
+    return "(USING expression)" in step.mine.answer.message and goes_on and "DO UPDATE" in step.text
 
 
 def validates_at_commit(step: Outcomes) -> bool:
@@ -161,6 +163,14 @@ def locks_before_checks(step: Outcomes) -> bool:
     meets_change = step.mine.waited and not step.other.waited or step.mine.answer.state == "27000"
     is_refused = step.other.answer.state in ("23502", "23514") or "new row violates row-level" in step.other.answer.message
     return "UPDATE" in step.text and meets_change and is_refused
+
+
+def checks_one_partner(step: Outcomes) -> bool:
+    """an UPDATE locks its row before it tests the new values, so it tests none for a row's second partner in a join"""
+    mine, other = (Counter(each.answer.notices) for each in (step.mine, step.other))
+    has_check = any("CHECK (noisy" in render(part.text) for part in step.schema.parts)
+    lacks_calls = mine < other and all(call.startswith("noisy") and call in mine for call in other - mine)
+    return step.kind == "update from" and has_check and lacks_calls and step.ours.tables == step.theirs.tables
 
 
 def shares_changed_key(step: Outcomes) -> bool:
@@ -245,6 +255,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     takes_new_row,
     hides_deleted_row,
     locks_before_checks,
+    checks_one_partner,
     shares_changed_key,
     skips_newer_lock,
     meets_entry_at_once,
