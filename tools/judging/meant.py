@@ -151,7 +151,7 @@ def takes_new_row(step: Outcomes) -> bool:
 
 def hides_deleted_row(step: Outcomes) -> bool:
     """a row is known by its key, so one that takes the key of a row which was deleted since the snapshot hides that row"""
-    is_of_trigger = re.search('SQL statement "(DELETE|UPDATE)', step.other.answer.context) is not None
+    is_of_trigger = re.search('SQL statement "(DELETE|UPDATE|SELECT 1)', step.other.answer.context) is not None
     states = (step.mine.answer.state, step.other.answer.state)
     definitions = " ".join(map(render, [each.text for each in step.schema.parts] + [each.text for each in step.case.steps]))
     takes_key = step.text.startswith("INSERT") and step.mine.waited and "DELETE FROM" in definitions
