@@ -108,7 +108,7 @@ extension BackupService {
     let adoption = selection.adoption
     let transaction = gateway.begin(TransactionOptions())
     do {
-      for schema in selection.replaced { try await schema.drop(in: transaction) }
+      for schema in selection.replaced { try await schema.drop(in: transaction, ifAmong: settings.automaticSchemas) }
       do throws(SQLError) { _ = try await transaction.change(.adopt(adoption), deadline: nil) } catch {
         // The rollback undoes it in either case.
         throw error.state == .statementCompletionUnknown ? .transactionLost : error

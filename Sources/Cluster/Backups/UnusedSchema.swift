@@ -17,15 +17,17 @@ package struct UnusedSchema: Sendable {
   }
 
   /// Keeps writers out, looks once more, and drops the objects.
-  func drop(in transaction: any Transaction) async throws {
+  /// - Parameter untouched: the schemas of a catalog that no user has changed.
+  func drop(in transaction: any Transaction, ifAmong untouched: (CatalogSnapshot) -> [UnusedSchema]) async throws {
     guard let table = transaction.catalog.tables[anyData.table] else { return }
-    _ = try await transaction.change(.redefine(table), deadline: nil)
     var read = anyData
-    read.schemaVersion = transaction.catalog.tables[table.id]?.version ?? table.version
+    read.schemaVersion = try await transaction.keepWritersOut(of: table).version
     transaction.beginStatement()
-    guard try await transaction.read(read, locking: nil, deadline: nil).next() == nil else {
+    guard untouched(transaction.catalog).contains(where: { $0.objects.sorted() == objects.sorted() }),
+      try await transaction.read(read, locking: nil, deadline: nil).next() == nil
+    else {
       throw SQLError(
-        .objectNotInPrerequisiteState, "the cluster is not empty: a client has written to schema \(table.schema)")
+        .objectNotInPrerequisiteState, "the cluster is not empty: a client has changed schema \(table.schema)")
     }
     _ = try await transaction.change(.dropObjects(objects, cascade: false), deadline: nil)
   }

@@ -54,7 +54,7 @@ package final class RedisFront: Sendable {
     services.scriptThreads.stop()
   }
 
-  /// The numbered databases whose schemas have only what their first use has created: these objects, and a read that yields any key.
+  /// The numbered databases whose schemas are as their first use has created them: these objects, and a read that yields any key.
   package static func databases(in catalog: CatalogSnapshot) -> [(objects: [TableID], anyKey: TableRead)] {
     (0..<RedisLimits.databaseCount).compactMap { database in
       let name = KeyTable.schema(of: database)
@@ -62,7 +62,8 @@ package final class RedisFront: Sendable {
         let table = try? KeyTable(relation, database: database, in: catalog)
       else { return nil }
       let objects = catalog.objects(in: name)
-      return DatabaseDefinition(of: database).creates(objects) ? ([schema.id] + objects.map(\.id), table.anyKey) : nil
+      guard DatabaseDefinition(of: database).isUntouched(schema, with: objects) else { return nil }
+      return ([schema.id] + objects.map(\.id), table.anyKey)
     }
   }
 

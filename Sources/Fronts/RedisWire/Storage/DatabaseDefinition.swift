@@ -2,18 +2,31 @@ import Schema
 
 /// The SQL that creates a numbered database: its schema, its table, and the views and functions for SQL clients.
 struct DatabaseDefinition {
+  private typealias Function = (signature: String, body: String)
+
   private let schema: String
 
   init(of database: Int) { schema = KeyTable.schema(of: database) }
 
   /// One simple query, so one transaction.
-  var text: String { ([table] + views + functions).joined(separator: ";\n") }
+  var text: String { ([table] + views + functions.map(text)).joined(separator: ";\n") }
 
-  /// Whether a schema with the table has no object beyond those of the text.
-  func creates(_ objects: [TableDescriptor]) -> Bool {
-    let others = objects.filter { $0.function == nil && $0.name != KeyTable.name }
-    return objects.count == 1 + views.count + functions.count
-      && others.allSatisfy { !$0.isTable && text.contains("CREATE VIEW \(schema).\($0.name) AS") }
+  /// Whether a schema is as the text has left it, so that dropping it loses nothing of a user's.
+  func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor]) -> Bool {
+    // Ids ascend, so an object that a user has created, also in the place of a dropped one, comes last.
+    let objects = objects.sorted { $0.id < $1.id }
+    guard let table = objects.first, table.name == KeyTable.name,
+      objects.dropFirst(1 + views.count).map(\.function?.body) == functions.map(\.body)
+    else { return false }
+    // The table's version tells nothing: `FLUSHDB` and table locks raise it.
+    return ([schema] + objects).allSatisfy { $0.access == .standard && $0.comments.isEmpty }
+      && ([schema] + objects.dropFirst()).allSatisfy { $0.version == 1 }
+      && table.traits.policies.isEmpty && table.columns.allSatisfy { $0.defaultValue == nil }
+      && table.tablespace == schema.tablespace
+  }
+
+  private func text(of function: Function) -> String {
+    "CREATE FUNCTION \(schema).\(function.signature) AS $$\(function.body)$$"
   }
 
   private var table: String {
@@ -64,50 +77,52 @@ struct DatabaseDefinition {
   }
 
   /// They write only heads. The members of a collection that they replace are left to the sweeper.
-  private var functions: [String] {
+  private var functions: [Function] {
     [
-      """
-      CREATE FUNCTION \(schema).get(key bytea) RETURNS bytea LANGUAGE sql STABLE AS $$
+      (
+        "get(key bytea) RETURNS bytea LANGUAGE sql STABLE",
+        """
         SELECT h.value FROM \(schema).data h
         WHERE h.key = $1 AND \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
-      $$
-      """,
-      """
-      CREATE FUNCTION \(schema).set(key bytea, value bytea, ttl interval DEFAULT NULL) RETURNS void LANGUAGE plpgsql AS $$
-      #variable_conflict use_column
-      BEGIN
-        IF $1 IS NULL OR $2 IS NULL THEN
-          RAISE null_value_not_allowed USING MESSAGE = 'a key and its value must not be null';
-        ELSIF length($1) > \(RedisLimits.nameBytesMax) OR length($2) > \(RedisLimits.valueBytesMax) THEN
-          RAISE program_limit_exceeded USING
-            MESSAGE = 'a key may have \(RedisLimits.nameBytesMax) bytes, and a value \(RedisLimits.valueBytesMax)';
-        END IF;
-        INSERT INTO \(schema).data (key, generation, member, type, version, expires_at, value)
-        VALUES ($1, 0, '', \(Head.Kind.string.rawValue), \(Self.newVersion),
-          (extract(epoch FROM clock_timestamp()) * 1000)::int8 + (extract(epoch FROM $3) * 1000)::int8, $2)
-        ON CONFLICT (key, generation, member) DO UPDATE SET type = excluded.type, version = excluded.version,
-          expires_at = excluded.expires_at, members = NULL, size = NULL, position = NULL, value = excluded.value;
-      END $$
-      """,
-      """
-      CREATE FUNCTION \(schema).delete(key bytea) RETURNS boolean LANGUAGE plpgsql AS $$
-      BEGIN
-        DELETE FROM \(schema).data h WHERE h.key = $1 AND \(Self.isHead) AND h.type > 0 AND \(Self.isLive);
-        RETURN FOUND;
-      END $$
-      """,
-      """
-      CREATE FUNCTION \(schema).get(key text) RETURNS text LANGUAGE sql STABLE
-      AS $$ SELECT convert_from(\(schema).get(convert_to($1, 'UTF8')), 'UTF8') $$
-      """,
-      """
-      CREATE FUNCTION \(schema).set(key text, value text, ttl interval DEFAULT NULL) RETURNS void LANGUAGE sql
-      AS $$ SELECT \(schema).set(convert_to($1, 'UTF8'), convert_to($2, 'UTF8'), $3) $$
-      """,
-      """
-      CREATE FUNCTION \(schema).delete(key text) RETURNS boolean LANGUAGE sql
-      AS $$ SELECT \(schema).delete(convert_to($1, 'UTF8')) $$
-      """,
+        """
+      ),
+      (
+        "set(key bytea, value bytea, ttl interval DEFAULT NULL) RETURNS void LANGUAGE plpgsql",
+        """
+        #variable_conflict use_column
+        BEGIN
+          IF $1 IS NULL OR $2 IS NULL THEN
+            RAISE null_value_not_allowed USING MESSAGE = 'a key and its value must not be null';
+          ELSIF length($1) > \(RedisLimits.nameBytesMax) OR length($2) > \(RedisLimits.valueBytesMax) THEN
+            RAISE program_limit_exceeded USING
+              MESSAGE = 'a key may have \(RedisLimits.nameBytesMax) bytes, and a value \(RedisLimits.valueBytesMax)';
+          END IF;
+          INSERT INTO \(schema).data (key, generation, member, type, version, expires_at, value)
+          VALUES ($1, 0, '', \(Head.Kind.string.rawValue), \(Self.newVersion),
+            (extract(epoch FROM clock_timestamp()) * 1000)::int8 + (extract(epoch FROM $3) * 1000)::int8, $2)
+          ON CONFLICT (key, generation, member) DO UPDATE SET type = excluded.type, version = excluded.version,
+            expires_at = excluded.expires_at, members = NULL, size = NULL, position = NULL, value = excluded.value;
+        END
+        """
+      ),
+      (
+        "delete(key bytea) RETURNS boolean LANGUAGE plpgsql",
+        """
+        BEGIN
+          DELETE FROM \(schema).data h WHERE h.key = $1 AND \(Self.isHead) AND h.type > 0 AND \(Self.isLive);
+          RETURN FOUND;
+        END
+        """
+      ),
+      (
+        "get(key text) RETURNS text LANGUAGE sql STABLE",
+        "SELECT convert_from(\(schema).get(convert_to($1, 'UTF8')), 'UTF8')"
+      ),
+      (
+        "set(key text, value text, ttl interval DEFAULT NULL) RETURNS void LANGUAGE sql",
+        "SELECT \(schema).set(convert_to($1, 'UTF8'), convert_to($2, 'UTF8'), $3)"
+      ),
+      ("delete(key text) RETURNS boolean LANGUAGE sql", "SELECT \(schema).delete(convert_to($1, 'UTF8'))"),
     ]
   }
 }

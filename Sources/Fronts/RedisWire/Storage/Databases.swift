@@ -21,10 +21,7 @@ final class Databases: Sendable {
   /// Nil where the caller has to wait for the catalog, or for the table's creation.
   func tableAtOnce(_ database: Int, for role: RoleID, needing privileges: Privileges) throws -> KeyTable? {
     guard plane.catalogIsCurrent else { return nil }
-    let catalog = plane.catalog
-    guard let table = try known.table(of: database, in: catalog) else { return nil }
-    try require(privileges, on: table, of: role, in: catalog)
-    return table
+    return try table(database, in: plane.catalog, for: role, needing: privileges)
   }
 
   func table(_ database: Int, for role: RoleID, needing privileges: Privileges) async throws -> KeyTable {
@@ -32,13 +29,18 @@ final class Databases: Sendable {
       if let table = try tableAtOnce(database, for: role, needing: privileges) { return table }
       try await plane.requireCurrentCatalog(deadline: nil)
       let catalog = plane.catalog
-      if let table = try known.table(of: database, in: catalog) {
-        try require(privileges, on: table, of: role, in: catalog)
-        return table
-      }
+      if let table = try table(database, in: catalog, for: role, needing: privileges) { return table }
       guard Self.rights(of: role, in: catalog).isSuperuser else { throw Self.absent(database) }
       try await create(database)
     }
+  }
+
+  private func table(_ database: Int, in catalog: CatalogSnapshot, for role: RoleID, needing privileges: Privileges)
+    throws -> KeyTable?
+  {
+    guard let table = try known.table(of: database, in: catalog) else { return nil }
+    try require(privileges, on: table, of: role, in: catalog)
+    return table
   }
 
   func require(_ privileges: Privileges, on table: KeyTable, of role: RoleID, in catalog: CatalogSnapshot) throws {
@@ -57,8 +59,7 @@ final class Databases: Sendable {
   func require(_ privileges: Privileges, onDatabase database: Int, of role: RoleID) throws {
     let catalog = plane.catalog
     if Self.rights(of: role, in: catalog).isSuperuser { return }
-    guard let table = try known.table(of: database, in: catalog) else { throw Self.absent(database) }
-    try require(privileges, on: table, of: role, in: catalog)
+    guard try table(database, in: catalog, for: role, needing: privileges) != nil else { throw Self.absent(database) }
   }
 
   static func rights(of role: RoleID, in catalog: CatalogSnapshot) -> Rights {
