@@ -80,7 +80,7 @@ enum KeyScans {
     return try space.steps.walk(query, skipsMembers: true, initial) { state, row in
       guard row.isHead else { return true }
       let head = Head(row.bytes(.key), at: [], in: table, row: row, now: space.now)
-      if head.isExpired, row.isKey { try space.source.met(expired: row, in: table, isNamed: false) }
+      if head.isExpired, row.isKey { try space.source.met(expired: row, in: table) }
       return try !head.exists || take(&state, head, row)
     }
   }

@@ -12,16 +12,12 @@ final class FetchedRows: RowSource {
     case room
   }
 
-  struct ExpiredHead {
-    let row: Row
-    let isNamed: Bool
-  }
-
+  let locks: Bool
   /// Those that the running command may use.
   var tables: [Int: KeyTable] = [:]
   var nextPage: Page?
   /// By database, the heads that commands have taken for expired since the transaction last looked.
-  var expired: [Int: [ExpiredHead]] = [:]
+  var expired: [Int: [Row]] = [:]
   private var heads: [Bytes: Row?] = [:]
   private var members: [Bytes: Row?] = [:]
   private let memory: MemoryShare
@@ -32,7 +28,9 @@ final class FetchedRows: RowSource {
 
   static var changedBytesMax: Int { 1 << 20 }
 
-  init(within budget: MemoryBudget) { memory = MemoryShare(of: budget, bytesMax: RedisLimits.heldBytesMax) }
+  init(within budget: MemoryBudget, locks: Bool) {
+    (memory, self.locks) = (MemoryShare(of: budget, bytesMax: RedisLimits.heldBytesMax), locks)
+  }
 
   /// Whether the running command has so much that it should not compute on an event loop.
   var isHeavy: Bool { commandBytes.now > 1 << 20 }
@@ -93,9 +91,7 @@ final class FetchedRows: RowSource {
     return page
   }
 
-  func met(expired head: Row, in table: KeyTable, isNamed: Bool) {
-    expired[table.database, default: []].append(ExpiredHead(row: head, isNamed: isNamed))
-  }
+  func met(expired head: Row, in table: KeyTable) { if !locks { expired[table.database, default: []].append(head) } }
 
   func hold(bytes: Int) throws {
     commandBytes.now += bytes

@@ -51,8 +51,12 @@ package struct LeaderBatch: Sendable {
     for call in request.calls {
       space.begin(call)
       let own = try space.reply(to: call)
-      // What the batch has written itself is read at no cost, and the log's entry holds the replies.
-      if !space.buffer.changes.isEmpty { try rows.spend(rows: 0, bytes: own.byteCount / 2) }
+      if !space.buffer.changes.isEmpty {
+        // What the batch has written itself is read at no cost, and the log's entry holds the replies.
+        try rows.spend(rows: 0, bytes: own.byteCount / 2)
+        // The batch gets its commit time in this turn of the loop.
+        try space.stampHeads(expiringBefore: space.now + 1_000)
+      }
       try rows.stepEnded(changedBytes: space.buffer.byteCount)
       if let reply = replies.add(own) { return reply }
     }

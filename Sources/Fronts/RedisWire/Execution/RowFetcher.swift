@@ -2,6 +2,7 @@ import KeyValueLayer
 import Keys
 import Runtime
 import Schema
+import Transactions
 import Values
 
 /// A transaction's reads, locks and writes for commands.
@@ -11,68 +12,29 @@ final class RowFetcher {
   private let layer: KeyValueTransaction
   private let rows: FetchedRows
   private let services: RedisServices
-  let locks: Bool
+  var locks: Bool { rows.locks }
   private(set) var heldDatabases: Set<Int> = []
   /// Keys that had no row, and have one now only to be locked.
   private var placeholders: [Bytes: KeyTable] = [:]
 
   private static var rowsMax: Int { 4_000 }
 
-  init(_ services: RedisServices, into rows: FetchedRows, locks: Bool) {
+  init(_ services: RedisServices, into rows: FetchedRows) {
     let options = TransactionOptions(
-      isolation: locks ? .readCommitted : .repeatableRead, isReadOnly: !locks,
+      isolation: rows.locks ? .readCommitted : .repeatableRead, isReadOnly: !rows.locks,
       lockTimeoutMilliseconds: RedisLimits.lockWaitMilliseconds)
     layer = KeyValueTransaction(services.plane.begin(options), deadline: nil)
-    (self.services, self.rows, self.locks) = (services, rows, locks)
+    (self.services, self.rows) = (services, rows)
   }
 
   func begin() async throws { if !locks { try await layer.base.fixSnapshot() } }
 
-  /// Keeps all others from writing to a database, as `LOCK TABLE` does: by a change of its table that changes nothing.
+  /// Keeps all others from writing to a database.
   /// - Returns: the table's new version.
   func hold(_ table: KeyTable) async throws -> KeyTable {
-    let changed = SQLError(.serializationFailure, "the table of database \(table.database) has changed")
-    var relation = table.relation
-    while true {
-      do {
-        _ = try await layer.base.change(.redefine(relation), deadline: nil)
-        break
-      } catch {
-        guard error.state == .objectNotInPrerequisiteState else { throw error }
-        // Another holder was first.
-        guard let newer = layer.base.catalog.tables[relation.id], newer.version > relation.version else {
-          throw changed
-        }
-        relation = newer
-      }
-    }
-    let catalog = layer.base.catalog
-    guard let own = catalog.tables[relation.id] else { throw changed }
+    let own = try await layer.base.keepWritersOut(of: table.relation)
     heldDatabases.insert(table.database)
-    return try KeyTable(own, database: table.database, in: catalog)
-  }
-
-  /// Waits for the writers of keys that have expired in the snapshot. Later writers find them expired, too.
-  /// - Throws: 40001 where a writer may have found one alive. A long walk meets keys that were swept or set anew since, and goes on.
-  func confirm(_ heads: [FetchedRows.ExpiredHead], in table: KeyTable) async throws {
-    for start in stride(from: 0, to: heads.count, by: Lanes.keysMax) {
-      let part = heads[start...].prefix(Lanes.keysMax)
-      let keys = try part.map { try table.relation.documentKey(for: $0.row) }
-      let options = TransactionOptions(lockTimeoutMilliseconds: RedisLimits.lockWaitMilliseconds)
-      let brief = KeyValueTransaction(services.plane.begin(options), deadline: nil)
-      let newest: [Bytes: Row]
-      do {
-        newest = try await brief.lock(keys, in: table.relation, .init(strength: .share, policy: .wait), seeing: .newest)
-      } catch {
-        await brief.base.rollback()
-        throw error
-      }
-      await brief.base.rollback()
-      for (head, key) in zip(part, keys) where newest[key]?.integer(.version) != head.row.integer(.version) {
-        guard head.isNamed || newest[key].map({ Head.descends($0, from: head.row) }) == true else { continue }
-        throw SQLError(.serializationFailure, "a key was written while it expired")
-      }
-    }
+    return try KeyTable(own, database: table.database, in: layer.base.catalog)
   }
 
   // MARK: Reads

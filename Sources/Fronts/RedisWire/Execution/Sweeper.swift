@@ -13,6 +13,8 @@ struct Sweeper: Sendable {
   let tablets: TabletDirectory
 
   private static var pageRows: Int { 500 }
+  /// An expired head stays so long. A read runs again where one vanishes that its last snapshot has not settled (`ExpiryCheck`).
+  private static var graceMilliseconds: Int { 10_000 }
   private static var second: UInt64 { 1_000_000_000 }
 
   /// Until the task is cancelled. Passes that find nothing come less and less often.
@@ -65,7 +67,7 @@ struct Sweeper: Sendable {
 
   /// - Parameter head: the last one before the rows.
   private func garbage(among rows: [Row], behind head: inout Head?, in table: KeyTable) -> [Call] {
-    let now = services.circumstances.milliseconds
+    let now = services.circumstances.milliseconds - Self.graceMilliseconds
     var calls: [Call] = []
     var lastGeneration = 0
     for row in rows {

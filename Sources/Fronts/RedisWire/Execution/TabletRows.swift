@@ -28,6 +28,8 @@ final class TabletRows: RowSource {
 
   init(_ table: KeyTable, _ access: Access) { (self.table, self.access) = (table, access) }
 
+  var locks: Bool { if case .writes = access { true } else { false } }
+
   func beginRequest(changedBytes: Int) { start = (rowCount, byteCount, changedBytes) }
 
   func table(of database: Int) throws -> KeyTable {
@@ -82,8 +84,8 @@ final class TabletRows: RowSource {
     return Page(rows: rows, isLast: rows.count < limit)
   }
 
-  func met(expired head: Row, in table: KeyTable, isNamed: Bool) throws {
-    if case .reads = access { throw Declined(stop: .busy) }
+  func met(expired head: Row, in table: KeyTable) throws {
+    if !locks { throw Declined(stop: .busy) }
   }
 
   func hold(bytes: Int) throws { if bytes > Self.bytesMax { throw Declined(stop: .needsTransaction) } }

@@ -9,6 +9,14 @@ final class TransactionRun: @unchecked Sendable {
   /// A script that may write has begun to walk over a database which the transaction does not hold.
   private struct NotHeld: Error { let database: Int }
 
+  /// The snapshot may lack a writer that found alive what the snapshot shows as expired.
+  private struct Stale: Error {}
+
+  /// After so many stale snapshots a read takes locks, as a write does.
+  private static var snapshotsMax: Int { 4 }
+  /// Far more than a commit takes, also with elections.
+  private static var commitMilliseconds: Int { 60_000 }
+
   let services: RedisServices
   let loop: any Loop
   /// What scripts have published. It leaves after the commit.
@@ -18,6 +26,7 @@ final class TransactionRun: @unchecked Sendable {
   private let fetcher: RowFetcher
   private let space: Keyspace
   private var tables: [Int: KeyTable]
+  private var expiries: ExpiryCheck
   private var isLarge = false
 
   /// - Throws: with nothing changed, unless the error is 40003.
@@ -34,25 +43,38 @@ final class TransactionRun: @unchecked Sendable {
     let thread = requests.contains(where: \.hasScript) ? await services.scriptThreads.take() : nil
     defer { if let thread { services.scriptThreads.giveBack(thread) } }
     services.counters.add(.transactions)
-    let locks = requests.contains(where: \.writes)
-    var held = locks ? Set(requests.flatMap(\.calls).filter(\.command.walksKeys).map(\.database)) : []
+    let writes = requests.contains(where: \.writes)
+    var walked = Set(requests.flatMap(\.calls).filter(\.command.walksKeys).map(\.database))
+    var (expiries, staleCount) = (ExpiryCheck(services.plane), 0)
     while true {
-      let run = TransactionRun(tables, locks: locks, role, services, loop)
+      let locks = writes || staleCount == snapshotsMax
+      let run = TransactionRun(tables, locks: locks, expiries, role, services, loop)
       do {
-        return try await run.run(requests, keys: keys, holding: held, thread)
+        return try await run.run(requests, keys: keys, holding: locks ? walked : [], thread)
       } catch {
         if (error as? SQLError)?.state != .statementCompletionUnknown { await run.fetcher.rollBack() }
+        switch error {
         // Tables come before keys, or two such scripts would wait for each other.
-        guard let missing = error as? NotHeld else { throw error }
-        held.insert(missing.database)
+        case let missing as NotHeld: walked.insert(missing.database)
+        case is Stale:
+          (expiries, staleCount) = (run.expiries, staleCount + 1)
+          expiries.isStale = false
+          for database in tables.keys.sorted() {
+            tables[database] = try await services.databases.table(database, for: role, needing: .select)
+          }
+        default: throw error
+        }
       }
     }
   }
 
-  private init(_ tables: [Int: KeyTable], locks: Bool, _ role: RoleID, _ services: RedisServices, _ loop: any Loop) {
-    (self.tables, self.role, self.services, self.loop) = (tables, role, services, loop)
-    rows = FetchedRows(within: services.runtime.memory)
-    fetcher = RowFetcher(services, into: rows, locks: locks)
+  private init(
+    _ tables: [Int: KeyTable], locks: Bool, _ expiries: ExpiryCheck, _ role: RoleID, _ services: RedisServices,
+    _ loop: any Loop
+  ) {
+    (self.tables, self.expiries, self.role, self.services, self.loop) = (tables, expiries, role, services, loop)
+    rows = FetchedRows(within: services.runtime.memory, locks: locks)
+    fetcher = RowFetcher(services, into: rows)
     space = Keyspace(over: rows, now: 0, seed: services.runtime.random.next())
   }
 
@@ -70,7 +92,7 @@ final class TransactionRun: @unchecked Sendable {
     for (database, table) in tables.sorted(by: { $0.key < $1.key }) {
       try await perform { try await self.fetcher.fetch(heads: keys[database] ?? [], in: table) }
     }
-    if requests.contains(where: \.writes) { space.now = services.circumstances.milliseconds }
+    if fetcher.locks { space.now = services.circumstances.milliseconds }
     var all: [Reply] = []
     for request in requests {
       var replies = Request.Replies(to: request)
@@ -87,11 +109,17 @@ final class TransactionRun: @unchecked Sendable {
         break
       }
     }
+    if expiries.isStale { throw Stale() }
     // A blocked command runs again anyway, so its attempt need not be checked by a commit.
     if all.allSatisfy(\.isBlocked) {
       await fetcher.rollBack()
     } else {
-      if fetcher.locks { try await perform { try await self.fetcher.write(self.space.buffer, isLast: true) } }
+      if fetcher.locks {
+        try await perform { [self] in
+          try space.stampHeads(expiringBefore: services.circumstances.milliseconds + Self.commitMilliseconds)
+          try await fetcher.write(space.buffer, isLast: true)
+        }
+      }
       try await fetcher.commit(on: loop)
     }
     var outcome = Outcome(replies: all, readyKeys: space.readyKeys)
@@ -138,9 +166,8 @@ final class TransactionRun: @unchecked Sendable {
 
   private func confirmExpiries() async throws {
     let expired = exchange(&rows.expired, with: [:])
-    if fetcher.locks { return }
     for (database, heads) in expired.sorted(by: { $0.key < $1.key }) {
-      if let table = tables[database] { try await fetcher.confirm(heads, in: table) }
+      if let table = tables[database] { try await expiries.confirm(heads, in: table) }
     }
   }
 

@@ -38,6 +38,8 @@ package struct Head {
   var value: Bytes = []
   /// Whether the key has a row that has expired.
   private(set) var isExpired = false
+  /// The first version of a key that takes the place of an expired one.
+  private(set) var versionAfterExpiry: Int?
   /// Whether this command has created the collection.
   var isNew = false
 
@@ -48,6 +50,7 @@ package struct Head {
     guard let row, case .int2(let type) = row[.type], let stored = Kind(rawValue: type) else { return }
     if let end = row.integer(.expiresAt), end < now {
       isExpired = true
+      if row.isKey { versionAfterExpiry = Self.version(afterExpired: row) }
       return
     }
     (kind, version, expiry) = (stored, row.integer(.version) ?? 0, row.integer(.expiresAt))
@@ -76,9 +79,26 @@ package struct Head {
 
   static func isPlaceholder(_ row: Row) -> Bool { row.integer(.version) == 0 }
 
-  /// Whether a later row of a key has come from an earlier one by writes that found the key alive.
-  static func descends(_ later: Row, from earlier: Row) -> Bool {
-    (1..<1 << 32).contains((later.integer(.version) ?? 0) &- (earlier.integer(.version) ?? 0))
+  /// The row with another stamp. `WATCH` sees no change in it, and `ExpiryCheck` does.
+  static func stamped(_ row: Row, of key: Bytes) -> Row {
+    var row = row
+    (row[.key], row[.generation], row[.member]) = (.bytes(key), .int8(0), .bytes([]))
+    row[.score] = .float8(Double(stamp(of: row) + 1))
+    return row
+  }
+
+  /// It differs after each write, and after each stamp.
+  static func state(of row: Row) -> Int { (row.integer(.version) ?? 0) &+ stamp(of: row) << 32 }
+
+  /// Whether the next writer after an earlier row of a key found that row expired, as a later row's version proves.
+  static func follows(_ later: Row, expired earlier: Row) -> Bool {
+    (0..<1 << 32).contains((later.integer(.version) ?? 0) &- version(afterExpired: earlier))
+  }
+
+  private static func version(afterExpired row: Row) -> Int { Keyspace.mix(UInt64(truncatingIfNeeded: state(of: row))) }
+
+  private static func stamp(of row: Row) -> Int {
+    if case .float8(let count) = row[.score] { Int(Int32(exactly: count) ?? 0) } else { 0 }
   }
 
   private static func row(of key: Bytes, kind: Kind, version: Int, expiry: Int?) -> Row {

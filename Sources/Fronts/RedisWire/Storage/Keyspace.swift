@@ -23,6 +23,8 @@ final class Keyspace {
   var database = 0
   var mode = Request.Mode.single
   var readyKeys: [ReadyKey] = []
+  /// The keys with an expiry that commands have found alive under their locks, by document key.
+  private var expiring: [Bytes: (key: Bytes, table: KeyTable, expiry: Int)] = [:]
   private var seed: UInt64
   private var seedOfCommand: UInt64
   /// Where the running command began; nil once some of its changes have left the buffer.
@@ -67,6 +69,10 @@ final class Keyspace {
   /// A number above 0, by SplitMix64.
   func random() -> Int {
     seed &+= 0x9E37_79B9_7F4A_7C15
+    return Self.mix(seed)
+  }
+
+  static func mix(_ seed: UInt64) -> Int {
     var mixed = (seed ^ (seed >> 30)) &* 0xBF58_476D_1CE4_E5B9
     mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
     return max(1, Int((mixed ^ (mixed >> 31)) >> 1))
@@ -85,8 +91,20 @@ final class Keyspace {
         try source.head(of: key, at: documentKey, in: table)
       }
     let head = Head(key, at: documentKey, in: table, row: row, now: now)
-    if head.isExpired, let row, row.isKey { try source.met(expired: row, in: table, isNamed: true) }
+    if head.isExpired, let row, row.isKey { try source.met(expired: row, in: table) }
+    if head.exists, let end = head.expiry, source.locks { expiring[documentKey] = (key, table, end) }
     return head
+  }
+
+  /// Stamps the heads that commands have found alive and left as they were, where they may expire before the commit.
+  /// A lock leaves no trace, and a snapshot that shows such a head as expired has to notice that it lacks this commit.
+  func stampHeads(expiringBefore time: Int) throws {
+    if expiring.isEmpty { return }
+    let due = exchange(&expiring, with: [:]).filter { $0.value.expiry < time && buffer.changes[$0.key] == nil }
+    for (documentKey, head) in due.sorted(by: { KeyRange.isLess($0.key, $1.key) }) {
+      guard let row = try source.head(of: head.key, at: documentKey, in: head.table) else { continue }
+      buffer.set(Head.stamped(row, of: head.key), at: documentKey, in: head.table)
+    }
   }
 
   func heads(_ keys: [Bytes]) throws -> [Head] { try keys.map { try head($0) } }
@@ -116,7 +134,7 @@ final class Keyspace {
   func save(_ head: Head) {
     if head.size == 0, head.kind != .string, head.kind != .stream { return remove(head) }
     var head = head
-    head.version = head.version == 0 ? random() : head.version &+ 1
+    head.version = head.version == 0 ? head.versionAfterExpiry ?? random() : head.version &+ 1
     buffer.set(head.row, at: head.documentKey, in: head.table)
     if head.kind == .stream || head.isNew && (head.kind == .list || head.kind == .sortedSet) {
       readyKeys.append(ReadyKey(database: head.table.database, kind: head.kind, key: head.key))

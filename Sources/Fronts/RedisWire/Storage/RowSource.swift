@@ -5,9 +5,11 @@ import Values
 ///
 /// No call waits. A source that does not have the answer throws, and its owner decides whether the command runs again.
 protocol RowSource: AnyObject {
+  /// Whether `head` locks.
+  var locks: Bool { get }
+
   func table(of database: Int) throws -> KeyTable
 
-  /// Locks the key, unless the request only reads.
   func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row?
 
   /// Rows of a collection whose head the request has.
@@ -16,8 +18,7 @@ protocol RowSource: AnyObject {
   func page(_ query: PageQuery) throws -> Page
 
   /// The command has taken a head for expired. That is only final under the key's lock: a writer that began in time may keep the key.
-  /// - Parameter isNamed: false where a walk over all keys has met it.
-  func met(expired head: Row, in table: KeyTable, isNamed: Bool) throws
+  func met(expired head: Row, in table: KeyTable) throws
 
   /// The command keeps so many more bytes in memory.
   func hold(bytes: Int) throws
