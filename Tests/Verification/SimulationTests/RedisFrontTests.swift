@@ -109,6 +109,23 @@ struct RedisFrontTests {
     #expect(replies.dropFirst(2) == Array(repeating: .integer(before + 1), count: 30)[...])
   }
 
+  @Test(
+    "leave a schema to a restore only while no user has changed it",
+    arguments: [
+      "GRANT USAGE ON SCHEMA kv0 TO PUBLIC", "GRANT SELECT (key) ON kv0.data TO PUBLIC",
+      "COMMENT ON TABLE kv0.data IS 'ours'", "ALTER VIEW kv0.sets RENAME TO bags",
+      "CREATE OR REPLACE FUNCTION kv0.get(key text) RETURNS text LANGUAGE sql AS 'SELECT $1'",
+      "DROP VIEW kv0.sets; CREATE VIEW kv0.sets AS SELECT 1",
+      "DROP FUNCTION kv0.delete(text); CREATE FUNCTION kv0.delete(text) RETURNS text LANGUAGE sql AS 'SELECT $1'",
+    ])
+  func changedSchema(change: String) throws {
+    func count() throws -> Int { try cluster.run(on: 1) { RedisFront.databases(in: $0.gateway.catalog).count } }
+    try OpenSession(on: 1, of: cluster).run("TRUNCATE kv0.data")
+    #expect(try count() == 1)
+    try OpenSession(on: 1, of: cluster).run(change)
+    #expect(try count() == 0)
+  }
+
   @Test("leave expired keys and deleted collections to the sweeper, which keeps what lives")
   func sweeper() throws {
     let members = (0..<900).map { "\($0)" }
@@ -122,6 +139,7 @@ struct RedisFrontTests {
     #expect(
       try execute([["DBSIZE"], ["GET", "brief"], ["LLEN", "brief list"]]) == [.integer(3), .null, .integer(0)])
     #expect(try rowCount() == 910)
+    cluster.world.advance(nanoseconds: 10_000_000_000)
     try sweep()
     #expect(try rowCount() == 4)
     #expect(try execute([["SMEMBERS", "again"]]) == [.aggregate(.set, [.bulk(Array("new".utf8))])])
