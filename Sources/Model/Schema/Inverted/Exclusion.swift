@@ -72,14 +72,7 @@ package struct Exclusion: Sendable {
     let all = try subjects(rows)
     for start in stride(from: 0, to: all.count, by: Self.rowsPerLookup) {
       let part = all[start...].prefix(Self.rowsPerLookup)
-      var ranges: [TermRange] = []
-      for (_, keys) in part { ranges += try maker.index.termsConflicting(with: keys) }
-      guard let entries = try relation.entries(withTermsIn: ranges) else { continue }
-      let owners = try await read(
-        TableRead(
-          table: relation.id, schemaVersion: relation.version, selection: entries,
-          pipeline: relation.ownersOfEntries(limit: nil), isOrdered: false))
-      let found = try owners.map { owner throws(SQLError) in try table.documentKey(keyValues: owner) }
+      let found = try await candidates(for: part.map(\.keys), reading: read)
       // A single row finds its own entry.
       if part.count == 1, found == [try table.documentKey(for: all[start].row)] { continue }
       for (other, otherKeys) in try subjects(try await self.rows(at: found, reading: read)) {
@@ -90,6 +83,26 @@ package struct Exclusion: Sendable {
         }
       }
     }
+  }
+
+  /// Whether a stored row conflicts with one that is not written, and whose group is locked.
+  package func excludes(_ row: Row, reading read: Reader) async throws(SQLError) -> Bool {
+    guard let keys = try subjects([row]).first?.keys else { return false }
+    let others = try await rows(at: try await candidates(for: [keys], reading: read), reading: read)
+    for other in try subjects(others) where try conflict.isTrue(keys + other.keys, IndexEntries.context) { return true }
+    return false
+  }
+
+  /// The primary keys of the rows that may conflict with these keys of the index.
+  private func candidates(for all: [Row], reading read: Reader) async throws(SQLError) -> [[UInt8]] {
+    var ranges: [TermRange] = []
+    for keys in all { ranges += try maker.index.termsConflicting(with: keys) }
+    guard let entries = try relation.entries(withTermsIn: ranges) else { return [] }
+    let owners = try await read(
+      TableRead(
+        table: relation.id, schemaVersion: relation.version, selection: entries,
+        pipeline: relation.ownersOfEntries(limit: nil), isOrdered: false))
+    return try owners.map { owner throws(SQLError) in try table.documentKey(keyValues: owner) }
   }
 
   package func rows(at keys: [[UInt8]], reading read: Reader) async throws(SQLError) -> [Row] {

@@ -95,6 +95,8 @@ final class ConflictResolver {
       writer.add(RowChange(old: nil, new: row), by: insert)
       guard let refused = try await writer.attemptFlush() else { return }
       if refused.state == .exclusionViolation, isOfArbiter(refused) { return }
+      // The write stops at the first key that refuses the row, which may come before an exclusion constraint that is an arbiter.
+      if !isOfArbiter(refused), try await store.excludes(row, by: names) { return }
       guard isReadCommitted else {
         // The snapshot does not have the row that it would have to meet.
         if !isOfArbiter(refused), try await self.conflicts(of: [row], seeing: .newest).isEmpty { throw refused }

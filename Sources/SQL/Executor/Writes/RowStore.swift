@@ -82,6 +82,16 @@ struct RowStore: Sendable {
 
   // MARK: Exclusion constraints
 
+  /// Whether one of some exclusion constraints would refuse a new row.
+  func excludes(_ row: Row, by names: [String]) async throws(SQLError) -> Bool {
+    for index in writes.indexes where names.contains(index.entries.index.name) {
+      guard let exclusion = index.exclusion else { continue }
+      try await lock([row], for: exclusion)
+      if try await exclusion.excludes(row, reading: newestRows) { return true }
+    }
+    return false
+  }
+
   private func lock(_ rows: [Row], for exclusion: Exclusion) async throws(SQLError) {
     try await keyValues.base.mutateAlone(inOrder: try exclusion.locks(for: rows), deadline: keyValues.deadline)
   }

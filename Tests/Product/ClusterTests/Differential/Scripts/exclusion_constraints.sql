@@ -12,6 +12,8 @@ INSERT INTO bookings VALUES (9, 1, '[2024-01-01, 2024-01-03)'), (10, 4, '[2024-0
 INSERT INTO bookings VALUES (13, 5, '(,)') ON CONFLICT ON CONSTRAINT bookings_int4range_during_excl DO NOTHING
 INSERT INTO bookings VALUES (13, 5, '(,)') ON CONFLICT ON CONSTRAINT bookings_int4range_during_excl DO UPDATE SET room = 6 -- fails
 INSERT INTO bookings VALUES (13, 5, '(,)') ON CONFLICT (id) DO NOTHING -- fails
+INSERT INTO bookings VALUES (12, 5, '(,)'), (1, 5, '(,)') ON CONFLICT ON CONSTRAINT bookings_int4range_during_excl DO NOTHING
+INSERT INTO bookings VALUES (12, 77, '(,)') ON CONFLICT ON CONSTRAINT bookings_int4range_during_excl DO NOTHING -- fails
 SELECT id FROM bookings WHERE during @> '2024-01-03'::timestamp AND NOT canceled
 DROP INDEX bookings_int4range_during_excl -- fails
 ALTER TABLE bookings ADD CONSTRAINT alone EXCLUDE USING gist (during WITH &&) -- fails
