@@ -138,17 +138,6 @@ def validates_at_commit(step: Outcomes) -> bool:
     return ("23505", "40001") not in states and not loses_update
 
 
-def takes_new_row(step: Outcomes) -> bool:
-    """a row is known by its key, so a statement that has waited takes the new row at a deleted one's key"""
-    session = step.case.steps[step.number].session
-    others = " ".join(render(each.text) for each in step.case.steps if each.session != session)
-    is_replaced = re.search("DELETE.*INSERT", others, re.DOTALL) is not None
-    takes_other = step.mine.answer.tags != step.other.answer.tags or re.search(r"LIMIT \d FOR", step.text) is not None
-    # The tag of a view does not count the rows that its trigger changes.
-    is_of_view = re.search(r"(UPDATE|DELETE FROM) \w+_instead", step.text) is not None
-    return is_replaced and step.mine.waited and step.other.waited and (takes_other or is_of_view)
-
-
 def hides_deleted_row(step: Outcomes) -> bool:
     """a row is known by its key, so one that takes the key of a row which was deleted since the snapshot hides that row"""
     is_of_trigger = re.search('SQL statement "(DELETE|UPDATE|SELECT 1)', step.other.answer.context) is not None
@@ -178,6 +167,13 @@ def shares_changed_key(step: Outcomes) -> bool:
     meets_change = step.text == "COMMIT" or step.mine.waited and step.other.waited
     shares = "FOR KEY SHARE" in step.text + step.other.answer.context and meets_change
     return shares and step.has_unique_index and (step.mine.answer.state, step.other.answer.state) == (None, "40001")
+
+
+def shares_newest_version(step: Outcomes) -> bool:
+    """a leader reads a row when it locks it, so FOR KEY SHARE in READ COMMITTED yields the newest version"""
+    mine, other = step.mine.answer, step.other.answer
+    have_waited = step.mine.waited and step.other.waited
+    return "FOR KEY SHARE" in step.text and have_waited and (mine.state, other.state) == (None, None) and mine.tags == other.tags
 
 
 def skips_newer_lock(step: Outcomes) -> bool:
@@ -252,7 +248,7 @@ RULES: tuple[Callable[[Outcomes], bool], ...] = (
     takes_freed_value,
     meets_hidden_row,
     validates_at_commit,
-    takes_new_row,
+    shares_newest_version,
     hides_deleted_row,
     locks_before_checks,
     checks_one_partner,

@@ -23,7 +23,7 @@ package enum ClusterVersion {
   package static let writePrograms: UInt32 = 12
   /// From here on a mutation may be blind.
   package static let blindWrites: UInt32 = 12
-  /// A lock request can ask which version of each row it has found.
+  /// A lock request can ask which version of each row it has found, and a version says that it follows a deleted row.
   package static let rowVersions: UInt32 = 12
   /// From here on an advisory lock belongs to a database.
   package static let advisoryLocksOfDatabases: UInt32 = 12

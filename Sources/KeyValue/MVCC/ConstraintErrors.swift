@@ -53,7 +53,7 @@ extension TableDescriptor {
   }
 
   /// The values in order, long ones cut at 64 bytes.
-  private func failingRow(_ row: Row, _ settings: FormatSettings) -> String {
+  package func failingRow(_ row: Row, _ settings: FormatSettings) -> String {
     let values = columns.indices.filter { !columns[$0].isHidden }.map { position in
       let text = text(of: row, at: position, settings)
       return text.utf8.count <= 64 ? text : Self.prefix(of: text, byteCountMax: 64) + "..."

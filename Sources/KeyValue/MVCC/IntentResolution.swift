@@ -82,6 +82,19 @@ package struct EarlyParts: Sendable {
   }
 }
 
+extension SpilledWrites {
+  /// Has new writes of the transaction take the place of its intents.
+  package func beReplaced(by writes: inout [DocumentWrite], tellsDeletes: Bool, reading store: any Store)
+    throws(StorageError)
+  {
+    var cursor = try store.documentCursor(.intents)
+    for place in writes.indices where range.contains(writes[place].documentKey) {
+      guard let earlier = try write(of: writes[place].documentKey, by: &cursor) else { continue }
+      writes[place].replace(earlier, tellsDeletes: tellsDeletes)
+    }
+  }
+}
+
 /// Who has intents of a document, and how strongly it is locked by each.
 package struct IntentHolders: ~Copyable {
   private var cursor: Cursor

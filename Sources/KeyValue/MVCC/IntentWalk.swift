@@ -29,11 +29,11 @@ struct IntentWalk: ~Copyable {
 
   /// Puts what the intent writes as a version. Each document has one of this time, so all have the same write id.
   func commit(at time: HybridTime, in batch: inout WriteBatch, _ tally: inout WriteTally) throws(StorageError) {
-    let (isDeletion, hasMoved) = try IntentValue.form(of: cursor.valueSpan)
+    let (isDeletion, fate) = try IntentValue.form(of: cursor.valueSpan)
     let document = cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount)
     let row = cursor.valueSpan.extracting(2...)
     batch.putVersion(
-      .regular, of: document, time: time, writeID: 0, row: row, isDeletion: isDeletion, hasMoved: hasMoved)
+      .regular, of: document, time: time, writeID: 0, row: row, isDeletion: isDeletion, fate: fate)
     tally.add(byteCount: document.count + row.count, isDeletion: isDeletion)
   }
 

@@ -27,19 +27,16 @@ enum IntentValue {
   }
 
   /// What its tag says. A row follows the tag.
-  static func form(of value: Span<UInt8>) throws(StorageError) -> (isDeletion: Bool, hasMoved: Bool) {
+  static func form(of value: Span<UInt8>) throws(StorageError) -> (isDeletion: Bool, fate: RowFate) {
     guard value.count >= 2 else { throw .corrupt("an intent without a tag") }
-    switch value[1] {
-    case VersionTag.tombstone: return (true, value.count > 2)
-    case VersionTag.row, VersionTag.rowAfterMove: return (false, value[1] == VersionTag.rowAfterMove)
-    default: throw .corrupt("an intent with tag \(value[1])")
-    }
+    guard value[1] <= VersionTag.rowAfterDelete else { throw .corrupt("an intent with tag \(value[1])") }
+    return (value[1] == VersionTag.tombstone, VersionTag.fate(value.extracting(1...)))
   }
 
   /// What the intent writes.
   static func write(of value: Span<UInt8>, at documentKey: [UInt8]) throws(StorageError) -> DocumentWrite {
-    let (isDeletion, hasMoved) = try form(of: value)
+    let (isDeletion, fate) = try form(of: value)
     let row = isDeletion ? nil : Array(copying: value.extracting(2...))
-    return DocumentWrite(documentKey: documentKey, packedRow: row, hasMoved: hasMoved)
+    return DocumentWrite(documentKey: documentKey, packedRow: row, fate: fate)
   }
 }

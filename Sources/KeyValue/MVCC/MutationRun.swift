@@ -110,7 +110,7 @@ struct MutationRun {
 
   mutating func putTombstone(at key: [UInt8]) throws(MVCCError) {
     try Self.checking { () throws(SQLError) in
-      try pending.put(DocumentWrite(documentKey: key, packedRow: nil, hasMoved: movesRows))
+      try pending.put(DocumentWrite(documentKey: key, packedRow: nil, fate: movesRows ? .moved : .deleted))
     }
   }
 

@@ -40,7 +40,7 @@ package struct PackedIntents: Hashable, Sendable {
     var all: [IntentWrite] = []
     visit { intent in
       let document = DocumentWrite(
-        documentKey: Array(bytes[intent.key]), packedRow: intent.row.map { Array(bytes[$0]) }, hasMoved: intent.hasMoved
+        documentKey: Array(bytes[intent.key]), packedRow: intent.row.map { Array(bytes[$0]) }, fate: intent.fate
       )
       all.append(IntentWrite(statement: intent.statement, strength: intent.strength, document: document))
     }
@@ -69,7 +69,7 @@ package struct PackedIntents: Hashable, Sendable {
       let all = bytes.span
       batch.putVersion(
         .intents, of: all.extracting(intent.key), time: mark, writeID: intent.statement,
-        row: all.extracting(intent.row ?? 0..<0), isDeletion: intent.row == nil, hasMoved: intent.hasMoved,
+        row: all.extracting(intent.row ?? 0..<0), isDeletion: intent.row == nil, fate: intent.fate,
         lead: intent.strength.rawValue)
     }
   }
@@ -87,7 +87,7 @@ package struct PackedIntents: Hashable, Sendable {
     let strength: RowLockStrength
     let key: Range<Int>
     let row: Range<Int>?
-    let hasMoved: Bool
+    let fate: RowFate
 
     @inline(__always) init(from reader: inout ByteReader) throws(CodingError) {
       statement = try reader.readVarint32()
@@ -95,7 +95,7 @@ package struct PackedIntents: Hashable, Sendable {
         throw .malformed(what: "lock strength of an intent")
       }
       self.strength = strength
-      (key, row, hasMoved) = try reader.skipDocumentWrite()
+      (key, row, fate) = try reader.skipDocumentWrite()
     }
   }
 }

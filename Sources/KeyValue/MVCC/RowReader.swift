@@ -227,21 +227,38 @@ extension OverlayView {
 }
 
 extension RowReader {
-  /// Whether another transaction has given the row that was at a key another one.
-  /// - Parameter time: when the row was there. Nil where that is not known: then the key must be free now.
-  package func hasMoved(_ documentKey: [UInt8], after time: HybridTime?) throws(MVCCError) -> Bool {
-    if overlay?[documentKey] != nil { return false }
-    if let other = try ownWrite(of: documentKey), other.hasMoved { return true }
+  /// What became of the rows that were at some keys at a time, by the stored versions. Rows that were kept are left out.
+  package func fates(of documentKeys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> [[UInt8]: RowFate] {
+    let unsure = documentKeys.filter {
+      if case .known(let newest) = store.rows.look(up: $0) { newest.time > time } else { true }
+    }
+    if unsure.isEmpty { return [:] }
+    var fates: [[UInt8]: RowFate] = [:]
     do throws(StorageError) {
-      var cursor = try store.versions(.regular, of: documentKey)
-      guard let time else {
-        return cursor.isValid && VersionTag.saysMoved(cursor.valueSpan) && cursor.valueSpan[0] == VersionTag.tombstone
+      var cursor = try store.documentCursor(.regular)
+      for key in unsure {
+        try cursor.seek(toVersionOf: key, notAfter: .max)
+        // The newest version comes first, and the oldest one that ends a row decides.
+        while cursor.isValid, VersionedKey.isVersion(cursor.keySpan, of: key),
+          let written = VersionedKey.time(of: cursor.keySpan), written > time
+        {
+          if case let fate = VersionTag.fate(cursor.valueSpan), fate != .kept { fates[key] = fate }
+          try cursor.next()
+        }
       }
-      while cursor.isValid, let written = VersionedKey.time(of: cursor.keySpan), written > time {
-        if VersionTag.saysMoved(cursor.valueSpan) { return true }
-        try cursor.next()
-      }
-      return false
+    } catch {
+      throw .storage(error)
+    }
+    return fates
+  }
+
+  /// Whether a key is free because another transaction has given its row another one.
+  package func isVacated(_ documentKey: [UInt8]) throws(MVCCError) -> Bool {
+    if let other = try ownWrite(of: documentKey), other.fate == .moved { return true }
+    do throws(StorageError) {
+      let cursor = try store.versions(.regular, of: documentKey)
+      return cursor.isValid && VersionTag.fate(cursor.valueSpan) == .moved
+        && cursor.valueSpan[0] == VersionTag.tombstone
     } catch {
       throw .storage(error)
     }
@@ -255,22 +272,6 @@ extension RowReader {
     do throws(StorageError) {
       var cursor = try store.documentCursor(.intents)
       return try later.write(of: documentKey, by: &cursor) != nil
-    } catch {
-      throw .storage(error)
-    }
-  }
-
-  /// Whether one of the documents was deleted after a time, even if it is there again.
-  package func wasDeleted(oneOf documentKeys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> Bool {
-    do throws(StorageError) {
-      for key in documentKeys {
-        var cursor = try store.versions(.regular, of: key)
-        while cursor.isValid, let written = VersionedKey.time(of: cursor.keySpan), written > time {
-          if VersionTag.endsRow(cursor.valueSpan) { return true }
-          try cursor.next()
-        }
-      }
-      return false
     } catch {
       throw .storage(error)
     }
@@ -320,7 +321,7 @@ extension RowCodec {
   {
     switch value.isEmpty ? nil : value[0] {
     case VersionTag.tombstone: return false
-    case VersionTag.row, VersionTag.rowAfterMove:
+    case VersionTag.row, VersionTag.rowAfterMove, VersionTag.rowAfterDelete:
       try decode(value.extracting(1...), at: key, columns: columns, into: &row)
       return true
     default: throw .malformed(what: "tag of a version")

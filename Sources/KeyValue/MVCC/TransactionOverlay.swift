@@ -64,7 +64,8 @@ package struct TransactionOverlay: Sendable {
   }
 
   /// Adds what a call wrote. Calls of one SQL statement may overtake each other: they are undone together.
-  package mutating func put(_ writes: [DocumentWrite], statement: UInt32) {
+  /// - Parameter tellsDeletes: as for `DocumentWrite.replace`.
+  package mutating func put(_ writes: [DocumentWrite], statement: UInt32, tellsDeletes: Bool = false) {
     let statement = max(statement, entries.last?.statement ?? leftThrough)
     if writes.isEmpty { return }
     sorted = nil
@@ -74,8 +75,7 @@ package struct TransactionOverlay: Sendable {
     for var write in writes {
       let previous =
         areNew ? nil : latest.updateValue(firstNumber + entries.count, forKey: HashedKey(write.documentKey))
-      // The row that was there for others has moved, whatever comes to its key.
-      if let previous, entries[previous - firstNumber].write.hasMoved { write.hasMoved = true }
+      if let previous { write.replace(entries[previous - firstNumber].write, tellsDeletes: tellsDeletes) }
       byteCount += write.byteCount - (previous.map { entries[$0 - firstNumber].write.byteCount } ?? 0)
       memoryEstimate += write.byteCount + Self.entryBytes
       entries.append(Entry(statement: statement, write: write, previous: previous))

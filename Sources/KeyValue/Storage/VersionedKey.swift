@@ -83,15 +83,33 @@ package enum VersionTag {
   package static let row: UInt8 = 1
   /// A packed row follows, which took the place of one that has another key from now on.
   package static let rowAfterMove: UInt8 = 2
+  /// A packed row follows, which took the place of one that the same transaction has deleted. From cluster version 12.
+  package static let rowAfterDelete: UInt8 = 3
 
-  /// Whether the row before a version is gone with it: deleted, or at another key.
-  package static func endsRow(_ value: Span<UInt8>) -> Bool {
-    value.isEmpty || value[0] == tombstone || value[0] == rowAfterMove
+  /// The tag of a version that has a row.
+  package static func row(after fate: RowFate) -> UInt8 {
+    switch fate {
+    case .kept: row
+    case .moved: rowAfterMove
+    case .deleted: rowAfterDelete
+    }
   }
 
-  /// Whether a version says that the row before it has another key.
-  package static func saysMoved(_ value: Span<UInt8>) -> Bool {
-    guard !value.isEmpty else { return false }
-    return value[0] == rowAfterMove || value[0] == tombstone && value.count > 1 && value[1] == moved
+  /// What a version says about the row before it.
+  package static func fate(_ value: Span<UInt8>) -> RowFate {
+    switch value.isEmpty ? tombstone : value[0] {
+    case tombstone: value.count > 1 && value[1] == moved ? .moved : .deleted
+    case rowAfterMove: .moved
+    case rowAfterDelete: .deleted
+    default: .kept
+    }
   }
+}
+
+/// What a write makes of the row that was at its key. Another row may take the place of one that has moved or was deleted.
+package enum RowFate: Hashable, Sendable {
+  case kept
+  /// It has another key from now on.
+  case moved
+  case deleted
 }

@@ -37,25 +37,25 @@ package struct WriteBatch: Sendable {
   /// Puts a version of a document, as `put` of a `VersionedKey` and a tagged value does, without making either first.
   /// - Parameters:
   ///   - row: the packed row; nil for a tombstone.
-  ///   - hasMoved: whether the row before it has another key from now on.
+  ///   - fate: that of the row before it.
   package mutating func putVersion(
     _ family: ColumnFamily, of document: [UInt8], time: HybridTime, writeID: UInt32, row: [UInt8]?,
-    hasMoved: Bool = false
+    fate: RowFate = .kept
   ) {
     let packed = row ?? []
     putVersion(
       family, of: document.span, time: time, writeID: writeID, row: packed.span, isDeletion: row == nil,
-      hasMoved: hasMoved)
+      fate: fate)
   }
 
   /// The same, out of bytes that lie elsewhere.
   /// - Parameter lead: a byte before the tag, as an intent has.
   package mutating func putVersion(
     _ family: ColumnFamily, of document: Span<UInt8>, time: HybridTime, writeID: UInt32, row: Span<UInt8>,
-    isDeletion: Bool, hasMoved: Bool, lead: UInt8? = nil
+    isDeletion: Bool, fate: RowFate, lead: UInt8? = nil
   ) {
     let (start, keyCount) = (bytes.count, 1 + document.count + VersionedKey.suffixByteCount)
-    let valueCount = (lead == nil ? 1 : 2) + (isDeletion ? (hasMoved ? 1 : 0) : row.count)
+    let valueCount = (lead == nil ? 1 : 2) + (isDeletion ? (fate == .moved ? 1 : 0) : row.count)
     changes.append(Change(family: family, isDeletion: false, start: start, keyCount: keyCount, valueCount: valueCount))
     // One append: each has a fixed cost that is greater than that of its bytes.
     unsafe withUnsafeTemporaryAllocation(byteCount: keyCount + valueCount, alignment: 1) { change in
@@ -68,11 +68,11 @@ package struct WriteBatch: Sendable {
       unsafe VersionedKey.withSuffix(time: time, writeID: writeID) { unsafe put($0, at: 1 + document.count) }
       if let lead { unsafe change[tagOffset - 1] = lead }
       if !isDeletion {
-        unsafe change[tagOffset] = hasMoved ? VersionTag.rowAfterMove : VersionTag.row
+        unsafe change[tagOffset] = VersionTag.row(after: fate)
         unsafe row.withUnsafeBytes { unsafe put($0, at: tagOffset + 1) }
       } else {
         unsafe change[tagOffset] = VersionTag.tombstone
-        if hasMoved { unsafe change[tagOffset + 1] = VersionTag.moved }
+        if fate == .moved { unsafe change[tagOffset + 1] = VersionTag.moved }
       }
       unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(change))
     }

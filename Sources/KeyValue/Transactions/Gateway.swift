@@ -156,8 +156,7 @@ package final class Gateway: DataPlane, Sendable {
 
   /// A mutation in a form that all nodes know.
   func sendable(_ mutation: TableMutation, of relation: TableDescriptor) -> TableMutation {
-    (mutation.isBlind || mutation.session != nil) && catalog.clusterVersion < ClusterVersion.blindWrites
-      ? mutation.forVersion11(of: relation) : mutation
+    catalog.clusterVersion < ClusterVersion.blindWrites ? mutation.forVersion11(of: relation) : mutation
   }
 
   /// - Returns: nil where another tablet has some of the rows by now. Nothing was done then.

@@ -46,6 +46,8 @@ extension GatewayTransaction {
     }
     guard statement > mark.sequence, !tablets.isEmpty else { return }
     state.withLock { state in
+      while let last = state.undone.last, last.lowerBound > mark.sequence { state.undone.removeLast() }
+      state.undone.append(mark.sequence + 1...statement)
       for (tablet, participant) in state.participants {
         state.participants[tablet]?.lastKept = min(participant.lastKept, mark.sequence)
       }

@@ -107,6 +107,8 @@ package final class GatewayTransaction: Transaction {
     var hasLostLocks = false
     /// The last statement that has written to each relation, or tried to.
     var lastWrites: [TableID: UInt32] = [:]
+    /// The statements that were rolled back, ascending.
+    var undone: [ClosedRange<UInt32>] = []
 
     /// - Parameter statement: nil for one that has no number yet.
     mutating func note(writing table: TableDescriptor, by statement: UInt32? = nil) {
@@ -232,7 +234,9 @@ package final class GatewayTransaction: Transaction {
     let onlyLooks = if case .points = read.selection { isNewest && locking.policy == .waitOnly } else { false }
     if !onlyLooks { note(reading: shares, of: table) }
     var locking = locking
-    if catalog.clusterVersion < ClusterVersion.rowVersions { locking.tellsVersionsSince = nil }
+    if catalog.clusterVersion < ClusterVersion.rowVersions {
+      (locking.tellsVersionsSince, locking.followsRows) = (nil, false)
+    }
     let answers = try await statement(
       on: shares.map { share in
         var part = read
@@ -248,6 +252,10 @@ package final class GatewayTransaction: Transaction {
 
   package func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
     state.withLock { $0.lastWrites[relation] ?? 0 > mark.sequence }
+  }
+
+  package func hasUndone(before mark: SavepointMark) -> Bool {
+    state.withLock { $0.undone.last { $0.lowerBound <= mark.sequence }?.contains(mark.sequence) ?? false }
   }
 
   package func mutateAlone(

@@ -221,7 +221,7 @@ package struct Executor: Sendable {
     guard let transaction, transaction.options.isolation == .serializable, !transaction.options.isReadOnly else {
       return
     }
-    for table in ReadScope.tables(of: plan, in: catalog, evaluation) where table.partitioning != nil {
+    for table in ReadScope(of: plan, in: catalog, evaluation).tables where table.partitioning != nil {
       let nothing = RowPipeline(filter: nil, output: .rows(projection: [], limit: nil))
       _ = try await transaction.read(
         tableRead(table, .points([]), nothing, direction: nil), locking: nil, deadline: deadline)

@@ -285,6 +285,8 @@ private final class DatabaseTransaction: Transaction {
     cluster.hasWritten(to: relation, since: mark)
   }
 
+  func hasUndone(before mark: SavepointMark) -> Bool { cluster.hasUndone(before: mark) }
+
   func readNewest(_ read: TableRead, locking: RowLocking, deadline: Deadline?) async throws(SQLError) -> any RowBatches
   {
     try await cluster.readNewest(read, locking: locking, deadline: deadline)

@@ -37,6 +37,30 @@ struct LargeTransactionTests {
     #expect(try other.execute(Self.sum).rows == [["\(Self.rows)", "\(Self.rows * 6 + 10)"]])
   }
 
+  @Test("A statement that waits for a row skips it, where the row is deleted and written again in another spill")
+  func replacedRow() throws {
+    let cluster = try SharedCluster.running()
+    let writer = try PostgresConnection(cluster.targets[0])
+    try Self.fill(by: writer)
+    try writer.execute("BEGIN; DELETE FROM large")
+    try writer.execute("INSERT INTO large SELECT g, 5, repeat('y', 100) FROM generate_series(1, \(Self.rows)) AS g")
+    try writer.execute("UPDATE large SET n = 6 WHERE id = 7")
+    let waiter = ScriptedSession("waiter", cluster.targets[1])
+    defer { waiter.end() }
+    waiter.send("BEGIN")
+    #expect(waiter.answer(within: 120) == ["BEGIN"])
+    waiter.send("UPDATE large SET n = n + 1 WHERE id = 7")
+    let watcher = try PostgresConnection(cluster.targets[1])
+    try Wait.until("the statement waits") {
+      guard let process = waiter.processID else { return false }
+      return try watcher.execute("SELECT wait_event_type FROM pg_stat_activity WHERE pid = \(process)").rows == [
+        ["Lock"]
+      ]
+    }
+    try writer.execute("COMMIT")
+    #expect(waiter.answer(within: 120) == ["UPDATE 0"])
+  }
+
   @Test("A leader is killed in the middle, and right after the commit: all of it or nothing")
   func kill() throws {
     let cluster = try SharedCluster.running()

@@ -12,8 +12,8 @@ enum Example {
   static let range = KeyRange(lower: [1], upper: [2, 3])
   static let documents = [
     DocumentWrite(documentKey: [1], packedRow: [2]), DocumentWrite(documentKey: [3], packedRow: nil),
-    DocumentWrite(documentKey: [4], packedRow: [5], hasMoved: true),
-    DocumentWrite(documentKey: [6], packedRow: nil, hasMoved: true),
+    DocumentWrite(documentKey: [4], packedRow: [5], fate: .moved),
+    DocumentWrite(documentKey: [6], packedRow: nil, fate: .moved),
   ]
 
   /// A value of every type that a column can have.

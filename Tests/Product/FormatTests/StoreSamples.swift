@@ -69,6 +69,7 @@ extension Sample {
       "take over": .takeOver(
         TakenRows(versions: [StoredVersion(key: [1, 2], value: [3])], isLast: true, historyCutoff: Example.time)),
       "hand over": .handOver([0]), "ingest": .ingest(run),
+      "write after a delete": .write([DocumentWrite(documentKey: [4], packedRow: [5], fate: .deleted)]),
     ]
     return effects.map { name, effect in
       Sample(name, bytes: LogCommand(writes: [logged(effect)]).encoded()) { try LogCommand(decoding: $0).encoded() }

@@ -109,8 +109,14 @@ struct DatabaseDefinition {
         "delete(key bytea) RETURNS boolean LANGUAGE plpgsql",
         """
         BEGIN
-          DELETE FROM \(schema).data h WHERE h.key = $1 AND \(Self.isHead) AND h.type > 0 AND \(Self.isLive);
-          RETURN FOUND;
+          -- A DELETE that waits for a head skips it, if the holder deletes it and writes it again.
+          FOR attempt IN 1..100 LOOP
+            DELETE FROM \(schema).data h WHERE h.key = $1 AND \(Self.isHead) AND h.type > 0 AND \(Self.isLive);
+            IF FOUND THEN RETURN true; END IF;
+            PERFORM FROM \(schema).data h WHERE h.key = $1 AND \(Self.isHead) AND h.type > 0 AND \(Self.isLive);
+            EXIT WHEN NOT FOUND;
+          END LOOP;
+          RETURN false;
         END
         """
       ),

@@ -2,6 +2,7 @@ import Coding
 import Keys
 import MVCC
 import Schema
+import Storage
 import Values
 
 /// A transaction as the leader of one of its tablets has it in memory: its locks, what it has written and not committed,
@@ -30,6 +31,8 @@ final class OpenTransaction {
   private(set) var epoch: UInt64
   var state: State
   var overlay = TransactionOverlay()
+  /// How it has ended rows of each relation. Nil where another leader has run a part of it.
+  private var ends: [StorageID: Set<RowFate>]? = [:]
   /// Grows when a statement writes, or is taken back.
   var changeCount = 0
   /// Keys that a statement locked and did not write. A later one may have.
@@ -70,6 +73,19 @@ final class OpenTransaction {
     self.epoch = epoch
     self.state = state
     lastHeard = now
+  }
+
+  func add(_ writes: [DocumentWrite], statement: UInt32, tellsDeletes: Bool) {
+    for write in writes where write.fate != .kept {
+      ends?[StorageID(startOf: write.documentKey), default: []].insert(write.fate)
+    }
+    overlay.put(writes, statement: statement, tellsDeletes: tellsDeletes)
+  }
+
+  /// Whether an earlier write could give one of these another fate. They are of one relation.
+  func mayChangeFates(of writes: [DocumentWrite]) -> Bool {
+    guard let ends, let first = writes.first else { return !writes.isEmpty }
+    return ends[StorageID(startOf: first.documentKey)]?.contains { end in writes.contains { $0.fate != end } } ?? false
   }
 
   /// From now on nobody can make this leader commit it.
@@ -164,7 +180,7 @@ extension OpenTransaction {
   /// repeats a request only to the tablet that it was made for.
   func part(givenBy cut: TabletCut) -> OpenTransaction {
     let part = OpenTransaction(id: id, owner: owner, epoch: epoch, state: .open, now: lastHeard)
-    part.overlay = overlay.part(in: cut.given)
+    (part.overlay, part.ends) = (overlay.part(in: cut.given), ends)
     part.onlyLocked = onlyLocked.filter { cut.given.contains($0) }
     (part.refusedThrough, part.newestStatement, part.floor) = (refusedThrough, newestStatement, floor)
     (part.hasSpilled, part.spilledBytes, part.spilledThrough) = (hasSpilled, spilledBytes, spilledThrough)
@@ -236,7 +252,7 @@ extension OpenTransaction {
         since: try reader.readNarrow())
     }
     guard isOpen else { return }
-    overlay = try TransactionOverlay(from: &reader)
+    (overlay, ends) = (try TransactionOverlay(from: &reader), nil)
     onlyLocked = LockedKeys(try reader.readArray { reader throws(CodingError) in try reader.readBytes() })
     refusedThrough = try reader.readNarrow()
     newestStatement = try reader.readNarrow()

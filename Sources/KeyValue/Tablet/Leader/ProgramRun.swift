@@ -112,7 +112,7 @@ final class ProgramRun: LocalTransaction {
         writing: codec.table.id, version: codec.table.version, in: codec.table.storage, statement: statement)
     }
     transaction.note(locked: locked.filter { place(of: $0) == nil })
-    transaction.overlay.put(writes, statement: statement)
+    transaction.add(writes, statement: statement, tellsDeletes: leader.tellsDeletes)
   }
 
   // MARK: Own writes
@@ -126,8 +126,8 @@ final class ProgramRun: LocalTransaction {
   private func add(_ document: DocumentWrite, mayRepeat: Bool) {
     byteCount += document.byteCount
     if mayRepeat, let place = place(of: document.documentKey) {
-      writes[place].packedRow = document.packedRow
-      writes[place].hasMoved = writes[place].hasMoved || document.hasMoved
+      let earlier = exchange(&writes[place], with: document)
+      writes[place].replace(earlier, tellsDeletes: leader.tellsDeletes)
       return
     }
     places?[document.documentKey] = writes.count

@@ -19,14 +19,19 @@ extension TabletLeader {
   /// Whether somebody's lock stands in the way of one of these rows who may have committed: its client may have the answer
   /// already, and then `NOWAIT` must not fail, nor `SKIP LOCKED` skip the row.
   func mustAwaitDecision(_ wish: LockTable.Wish, for owner: LockTable.Owner) -> Bool {
-    let isDecided = wish.keys.contains { key in
+    let isDecided = meetsDecided(wish, for: owner)
+    if isDecided { probe("a statement that does not wait for locks awaits a decision") }
+    return isDecided
+  }
+
+  /// Whether a transaction that is no longer open holds one of the locks.
+  func meetsDecided(_ wish: LockTable.Wish, for owner: LockTable.Owner) -> Bool {
+    wish.keys.contains { key in
       let held = locks.holders(against: LockTable.Wish(keys: [key], strength: wish.strength), for: owner)
       return held?.owners.contains { holder in
         transactionOwners[holder].flatMap { transactions[$0] }.map { !$0.isOpen && !keepsLocks($0) } ?? false
       } ?? false
     }
-    if isDecided { probe("a statement that does not wait for locks awaits a decision") }
-    return isDecided
   }
 
   /// Whether nothing is to be decided of a transaction: it has locks, and keeps them.

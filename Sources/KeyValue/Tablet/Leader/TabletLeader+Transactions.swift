@@ -94,6 +94,14 @@ extension TabletLeader {
             hint: "Write in several transactions.")))
       return false
     }
+    if let spilled = spilledWrites(of: transaction), let store = tablet.store, !isOfIndex(operation),
+      transaction.mayChangeFates(of: operation.documents)
+    {
+      do { try spilled.beReplaced(by: &operation.documents, tellsDeletes: tellsDeletes, reading: store) } catch {
+        complete(operation, tablet.answer(for: .storage(error)))
+        return false
+      }
+    }
     if let table = operation.request.table, let storage = operation.storage, !operation.documents.isEmpty {
       transaction.note(
         writing: table.id, version: table.version, in: storage,
@@ -107,12 +115,15 @@ extension TabletLeader {
       locked.removeAll { untouched.contains($0) }
     }
     transaction.note(locked: locked, written: operation.documents)
-    transaction.overlay.put(operation.documents, statement: statement)
+    transaction.add(operation.documents, statement: statement, tellsDeletes: tellsDeletes)
     transaction.changeCount += 1
     operation.documents = []
     spillIfLarge(transaction)
     return true
   }
+
+  /// Whether a row may say that it follows a deleted one. No request follows the catalog's rows.
+  var tellsDeletes: Bool { id != .catalog && environment.catalog.current.clusterVersion >= ClusterVersion.rowVersions }
 
   /// What a reading transaction has written here.
   /// - Returns: nil if this leader does not know it (any more).

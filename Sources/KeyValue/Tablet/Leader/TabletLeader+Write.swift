@@ -135,6 +135,10 @@ extension TabletLeader {
     if isGranted { return evaluate(operation) }
     operation.waitBegan = now
     if operation.namesRows, meetsOpenTransaction(wish, for: operation.owner) { operation.hasWaitedForOpen = true }
+    // A prepared transaction may have committed before the request came, at a time that this clock has not reached.
+    if operation.followsRows, operation.foundAt == nil, !meetsDecided(wish, for: operation.owner) {
+      operation.waitsSince = environment.clock.now()
+    }
     probe("write waits for a row lock")
     operation.contenderCount = 1
     waitingForLocks[operation.lockRequest] = operation
@@ -290,10 +294,13 @@ extension TabletLeader {
       } else {
         operation.transaction.map { view(of: $0, scanning: .points([])) }
       }
+    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
+    let found = FoundRowCheck(operation, of: evaluator.codec.table, reading: reader, at: self)
+    let present = try found.remaining(of: keys)
     let rows = RowEvaluation(
-      payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
+      payload: operation.request.payload, keys: present, evaluator: evaluator, store: store, overlay: overlay,
       readTime: operation.readTime, changedRows: operation.changedRows,
-      versions: try versions(of: keys, for: operation, evaluator, store, overlay))
+      versions: try versions(of: present, for: operation, evaluator, reader))
     guard let evaluated = try result(of: rows, for: operation) else { return false }
     operation.changedRows = nil
     operation.evaluatedKeys = keys
@@ -307,14 +314,13 @@ extension TabletLeader {
         // What a request names by key it does not mean under another one.
         evaluated.writes.count < keys.count && !operation.isInsert && !operation.namesRows
       }
-    if missesRows { try requireUnmoved(keys, after: operation.foundAt, evaluator, store, overlay) }
+    if missesRows { try found.requireUnmoved(keys) }
     return true
   }
 
   /// - Returns: nil unless the request asks for the versions of its rows.
   private func versions(
-    of keys: [[UInt8]], for operation: WriteOperation, _ evaluator: MutationEvaluator, _ store: any Store,
-    _ overlay: OverlayView?
+    of keys: [[UInt8]], for operation: WriteOperation, _ evaluator: MutationEvaluator, _ reader: RowReader
   ) throws(MVCCError) -> [RowVersion: [[UInt8]]]? {
     guard case .lock(_, let locking) = operation.request.payload, let mark = locking.tellsVersionsSince else {
       return nil
@@ -323,29 +329,14 @@ extension TabletLeader {
     // Above READ COMMITTED, `requireSnapshot` has dealt with newer rows.
     if let context = operation.request.transaction, context.isolation == .readCommitted, let snapshot = context.readTime
     {
-      newer = Set(try self.keys(keys, changedSince: snapshot, for: operation, evaluator, store))
+      newer = Set(try self.keys(keys, changedSince: snapshot, for: operation, evaluator, reader.store))
     }
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
     var versions: [RowVersion: [[UInt8]]] = [:]
     for key in keys {
       let isOwn = try reader.hasOwnWrite(of: key, after: mark.sequence)
       versions[isOwn ? .own : !newer.isEmpty && newer.contains(key) ? .newer : .seen, default: []].append(key)
     }
     return versions
-  }
-
-  /// - Throws: 40001 where a row that was found has another key by now. Its statement has shown nothing yet, and looks again.
-  private func requireUnmoved(
-    _ keys: [[UInt8]], after time: HybridTime?, _ evaluator: MutationEvaluator, _ store: any Store,
-    _ overlay: OverlayView?
-  ) throws(MVCCError) {
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
-    for key in keys where try reader.hasMoved(key, after: time) && Rule.followsMovedRows.holds {
-      probe("a row that a statement found has moved")
-      // A row without a primary key gets another key only in another partition.
-      let table = evaluator.codec.table
-      throw .statement(table.partitioning != nil && !table.hasUserKey ? .movedToOtherPartition : .rowMoved(table.name))
-    }
   }
 
   /// Whether an operation has more rows than one turn should evaluate.
@@ -467,8 +458,8 @@ extension TabletLeader {
     }
     // A lock on the key alone minds no other change, and the transaction goes on seeing the row as it was.
     if case .lock(_, let locking) = operation.request.payload, locking.strength == .keyShare {
-      let isDeleted = unapplied.documents(among: changed).values.contains { $0.packedRow == nil }
-      if !isDeleted, try !reader.wasDeleted(oneOf: changed, after: snapshot) {
+      let areKept = changed.allSatisfy { unapplied.fate(of: $0, after: snapshot) == .kept }
+      if areKept, try reader.fates(of: changed, after: snapshot).isEmpty {
         // The change may have come while a thread read the newest version.
         if operation.readTime == nil { operation.computed = nil }
         operation.readTime = snapshot

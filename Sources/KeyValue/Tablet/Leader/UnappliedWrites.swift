@@ -1,6 +1,7 @@
 import DequeModule
 import Keys
 import MVCC
+import Storage
 
 /// Rows whose locks a leader handed on when the last holder's commit was proposed, until that entry is applied: the next
 /// holder finds here what the last one wrote, over the stored rows (see "Hot rows" on the module's page).
@@ -10,6 +11,8 @@ package struct UnappliedWrites {
     var index: UInt64
     /// Nil where the row was only locked.
     var written: (document: DocumentWrite, time: HybridTime)?
+    /// The writes that have deleted or moved a row at this key, oldest first.
+    var ends: [(fate: RowFate, time: HybridTime, index: UInt64)] = []
   }
 
   private var rows: [HashedKey: Row] = [:]
@@ -27,9 +30,12 @@ package struct UnappliedWrites {
   package mutating func handOn(
     _ keys: Set<HashedKey>, writing documents: [DocumentWrite], at time: HybridTime, index: UInt64
   ) {
-    for key in keys { rows[key] = Row(index: index, written: rows[key]?.written) }
+    for key in keys { rows[key, default: Row(index: index)].index = index }
     let written = documents.map { HashedKey($0.documentKey) }
-    for (key, document) in zip(written, documents) { rows[key] = Row(index: index, written: (document, time)) }
+    for (key, document) in zip(written, documents) {
+      let end = document.fate == .kept ? [] : [(document.fate, time, index)]
+      rows[key] = Row(index: index, written: (document, time), ends: (rows[key]?.ends ?? []) + end)
+    }
     handedOn.append((index, written + keys))
   }
 
@@ -37,7 +43,10 @@ package struct UnappliedWrites {
   package mutating func applied(through index: UInt64) {
     while let first = handedOn.first, first.index <= index {
       handedOn.removeFirst()
-      for key in first.keys where rows[key].map({ $0.index <= index }) ?? false { rows[key] = nil }
+      for key in first.keys {
+        guard let last = rows[key]?.index else { continue }
+        if last <= index { rows[key] = nil } else { rows[key]?.ends.removeAll { $0.index <= index } }
+      }
     }
   }
 
@@ -50,6 +59,11 @@ package struct UnappliedWrites {
 
   /// The commit time of the last write of a row.
   package func time(of key: [UInt8]) -> HybridTime? { rows[HashedKey(key)]?.written?.time }
+
+  /// What these writes make of the row that was at a key at a time.
+  package func fate(of key: [UInt8], after time: HybridTime) -> RowFate {
+    rows[HashedKey(key)]?.ends.first { $0.time > time }?.fate ?? .kept
+  }
 
   /// The last writes of these rows.
   package func documents(among keys: [[UInt8]]) -> [[UInt8]: DocumentWrite] {

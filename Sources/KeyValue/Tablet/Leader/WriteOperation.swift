@@ -19,6 +19,8 @@ final class WriteOperation {
   var lockDeadline: UInt64
   /// When its rows were found, where that is known.
   var foundAt: HybridTime?
+  /// When it began to wait for rows that it names. It would have found them then.
+  var waitsSince: HybridTime?
   /// Where it does not see the newest version of rows that it has locked: as of when.
   var readTime: HybridTime?
   /// Rows that its next evaluation has to look at in the snapshot.
@@ -78,6 +80,14 @@ final class WriteOperation {
   var onlyHolds: Bool { if case .hold = request.payload { true } else { false } }
 
   var isBlind: Bool { if case .rows(let mutation) = request.payload { mutation.isBlind } else { false } }
+
+  var followsRows: Bool {
+    switch request.payload {
+    case .rows(let mutation): mutation.followsRows
+    case .lock(_, let locking): locking.followsRows
+    case .hold, .documents, .entries, .run: false
+    }
+  }
 
   /// Whether it changes rows by their keys, and may find that they are not there, or that its condition is not true.
   var namesRows: Bool {

@@ -54,7 +54,7 @@ package struct SchemaFence: Sendable {
     var cursor = try store.cursor(.regular, lower: prefix, upper: KeyRange(prefix: prefix)?.upper, pointPrefix: nil)
     while cursor.isValid {
       let value = cursor.value
-      if value.first == VersionTag.row, let key = VersionedKey.split(cursor.key)?.document {
+      if !value.isEmpty, value[0] != VersionTag.tombstone, let key = VersionedKey.split(cursor.key)?.document {
         let fence = try Self(key, decoding: Array(value.dropFirst()))
         versions[fence.relation] = max(versions[fence.relation] ?? 0, fence.version)
       }

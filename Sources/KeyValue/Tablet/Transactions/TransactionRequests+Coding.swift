@@ -31,7 +31,8 @@ extension ByteWriter {
   mutating func write(_ locking: RowLocking) {
     write(locking.strength.rawValue)
     let orderBit = locking.order.isEmpty ? 0 : RowLocking.hasOrderBit
-    write(locking.policy.rawValue | orderBit | (locking.tellsVersionsSince == nil ? 0 : RowLocking.hasMarkBit))
+    let markBit = locking.tellsVersionsSince == nil ? 0 : RowLocking.hasMarkBit
+    write(locking.policy.rawValue | orderBit | markBit | (locking.followsRows ? RowLocking.followsRowsBit : 0))
     if !locking.order.isEmpty { writeArray(locking.order) { $0.write($1) } }
     if let mark = locking.tellsVersionsSince { writeVarint(UInt64(mark.sequence)) }
   }
@@ -163,10 +164,9 @@ extension ByteReader {
   mutating func readRowLocking() throws(CodingError) -> RowLocking {
     let strength = try readLockStrength()
     let byte = try readByte()
-    guard let policy = LockWaitPolicy(rawValue: byte & ~(RowLocking.hasOrderBit | RowLocking.hasMarkBit)) else {
-      throw .malformed(what: "lock wait policy")
-    }
-    var locking = RowLocking(strength: strength, policy: policy)
+    let flags = RowLocking.hasOrderBit | RowLocking.hasMarkBit | RowLocking.followsRowsBit
+    guard let policy = LockWaitPolicy(rawValue: byte & ~flags) else { throw .malformed(what: "lock wait policy") }
+    var locking = RowLocking(strength: strength, policy: policy, followsRows: byte & RowLocking.followsRowsBit != 0)
     if byte & RowLocking.hasOrderBit != 0 {
       for _ in 0..<(try readCount(minimumSize: 1)) { locking.order.append(try readBytes()) }
     }
@@ -290,4 +290,5 @@ extension RowLocking {
   /// Set in the byte of the policy where the keys of `order` follow.
   fileprivate static let hasOrderBit: UInt8 = 0x80
   fileprivate static let hasMarkBit: UInt8 = 0x40
+  fileprivate static let followsRowsBit: UInt8 = 0x20
 }

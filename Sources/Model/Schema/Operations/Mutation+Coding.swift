@@ -12,6 +12,7 @@ extension ByteWriter {
       write(TableMutation.sessionMark)
       PlanArguments(parameters: [], session: session).write(to: &self)
     }
+    if mutation.followsRows { write(TableMutation.followsRowsMark) }
     if mutation.isBlind { write(TableMutation.blindMark) }
     switch mutation.mutation {
     case .insert(let rows, let onConflict):
@@ -73,13 +74,15 @@ extension ByteReader {
     if first == TableMutation.sessionMark {
       (session, first) = (try PlanArguments(from: &self).session, try readByte())
     }
+    let followsRows = first == TableMutation.followsRowsMark
+    if followsRows { first = try readByte() }
     let isBlind = first == TableMutation.blindMark
     var mutation = TableMutation(
       table: table, schemaVersion: version, mutation: try readMutation(isBlind ? try readByte() : first),
       returning: try readOptional { reader throws(CodingError) in
         try reader.readArray { reader throws(CodingError) in try reader.readExpression() }
       }, wantsChanges: try readBool())
-    (mutation.isBlind, mutation.session) = (isBlind, session)
+    (mutation.isBlind, mutation.followsRows, mutation.session) = (isBlind, followsRows, session)
     mutation.movesRows = try readBool()
     mutation.hasFoundKeys = try readBool()
     return mutation
@@ -135,4 +138,6 @@ extension TableMutation {
   fileprivate static let blindMark: UInt8 = 4
   /// Stands before a session, which comes first.
   fileprivate static let sessionMark: UInt8 = 5
+  /// Comes behind the session.
+  fileprivate static let followsRowsMark: UInt8 = 6
 }

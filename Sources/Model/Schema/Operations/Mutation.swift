@@ -82,6 +82,8 @@ package struct TableMutation: Sendable {
   package var movesRows = false
   /// Whether the keys that it names were found, in an index, where the condition was true of their rows.
   package var hasFoundKeys = false
+  /// As `RowLocking.followsRows`.
+  package var followsRows = false
   /// Whether the leader writes without a look at what is there, and checks nothing. An insert then replaces rows, and a delete of
   /// keys leaves a tombstone at each. From cluster version 12.
   package var isBlind = false

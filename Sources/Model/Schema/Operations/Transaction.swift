@@ -92,9 +92,11 @@ package struct RowLocking: Hashable, Sendable {
   /// Asks for one more column behind each row, its `RowVersion`; the rows then come in any order. The mark is where the command began.
   /// Below cluster version 12 the column is missing.
   package var tellsVersionsSince: SavepointMark?
-  package init(strength: RowLockStrength, policy: LockWaitPolicy) {
-    self.strength = strength
-    self.policy = policy
+  /// Whether the request is for the rows that it has found, and not for their keys. It skips a row that was deleted since, even if
+  /// another row has its key. From cluster version 12.
+  package var followsRows: Bool
+  package init(strength: RowLockStrength, policy: LockWaitPolicy, followsRows: Bool = false) {
+    (self.strength, self.policy, self.followsRows) = (strength, policy, followsRows)
   }
 }
 
@@ -214,6 +216,9 @@ package protocol Transaction: AnyObject, Sendable {
 
   /// Whether it may have written to a relation after a mark.
   func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool
+
+  /// Whether the last write before a mark was rolled back.
+  func hasUndone(before mark: SavepointMark) -> Bool
 
   /// Locks and yields the rows as they are committed now, whatever the snapshot is.
   func readNewest(

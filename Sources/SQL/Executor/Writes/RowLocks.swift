@@ -49,7 +49,7 @@ final class RowLocks {
 
   private func lock(_ keys: [[UInt8]], _ strength: RowLockStrength) async throws(SQLError) -> [[UInt8]: LockedRow] {
     counters?.countWrite()
-    return try await store.keyValues.lock(
-      keys, in: store.table, RowLocking(strength: strength, policy: .wait), seeing: .snapshot, since: writer.beginning)
+    let locking = RowLocking(strength: strength, policy: .wait, followsRows: true)
+    return try await store.keyValues.lock(keys, in: store.table, locking, seeing: .snapshot, since: writer.beginning)
   }
 }

@@ -158,6 +158,17 @@ final class RowOperation {
     kind == .update && table.partitionPosition.map { !change.keeps([$0]) } == true
   }
 
+  /// Whether a foreign key takes a change for a delete of the row that it refers to.
+  func deletesReferenced(_ change: RowChange) -> Bool {
+    reactions.contains { $0.action(for: change)?.isOnDelete == true && $0.concerns(change) }
+  }
+
+  var mayUpdateReferenced: Bool { kind == .update && reactions.contains { $0.referencedKey != nil } }
+
+  var mayDeleteReferenced: Bool {
+    reactions.compactMap(\.referencedKey).contains { kind == .delete || $0.referencedPartition != nil }
+  }
+
   /// The places of the reactions, in the order in which a row queues them.
   func reactionOrder(for change: RowChange) -> [Int] {
     reactions.count > 1 && changesPartition(change) ? orderOfMoves : order
@@ -178,7 +189,13 @@ final class RowOperation {
   private func require(_ subject: RowCheck.Subject, of row: Row, isWritten: Bool) async throws(SQLError) {
     for check in checks where check.subject == subject && (check.error.state == .withCheckOptionViolation) == isWritten
     {
-      guard try await check.program.holds(for: row) else { throw check.error }
+      if try await check.program.holds(for: row) { continue }
+      var error = check.error
+      if isWritten {
+        error.detail = table.failingRow(row, executor.evaluation.settings)
+        (error.schema, error.table) = (table.schema, table.name)
+      }
+      throw error
     }
   }
 

@@ -40,6 +40,8 @@ final class RowWriter {
   private let holdsClaims: Bool
   /// Whether nothing but this command's rows changes until its events run.
   private let standsAlone: Bool
+  /// Whether a referenced key may pass from a row that the command deletes to one that it updates.
+  private let mayPassKeys: Bool
   private var window: [Entry] = []
   private var windowBytes = 0
   private var held: HeldClaims?
@@ -65,6 +67,7 @@ final class RowWriter {
     let isRowByRow = statement.isRowByRow || operations.contains(where: \.callsBetweenRows)
     windowRows = isRowByRow ? 1 : executor.limits.queriedBatchRows
     self.holdsClaims = holdsClaims
+    mayPassKeys = operations.contains(where: \.mayUpdateReferenced) && operations.contains(where: \.mayDeleteReferenced)
     standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.isQuiet)
     lastWrite = output == nil ? keyValues.mark() : executor.beginning ?? keyValues.mark()
     beginning = lastWrite
@@ -138,9 +141,19 @@ final class RowWriter {
   func discard() { (window, windowBytes) = ([], 0) }
 
   func flush() async throws(SQLError) {
-    let entries = window
+    var entries = window[...]
     discard()
-    if !entries.isEmpty { try await write(entries[...], .all) }
+    while !entries.isEmpty {
+      let part = mayPassKeys && held == nil ? Self.deletesAndFollowers(among: entries) : entries
+      try await write(part, .all)
+      entries = entries[part.endIndex...]
+    }
+  }
+
+  /// The first rows, up to a delete that comes behind another change. One request would free the deleted key for that change unnoticed.
+  private static func deletesAndFollowers(among entries: ArraySlice<Entry>) -> ArraySlice<Entry> {
+    let deletes = { (entry: Entry) in entry.operation.deletesReferenced(entry.change) }
+    return entries[..<(entries.drop(while: deletes).firstIndex(where: deletes) ?? entries.endIndex)]
   }
 
   /// As `flush`, for a caller that has another use for a refused claim.
@@ -184,6 +197,9 @@ final class RowWriter {
     var rows: RowKeeper
     let refusal: SQLError
     let foreignWriteCount: Int
+    /// With `mayPassKeys`: the events of all rows but the deleted ones. These go first, as they must have in PostgreSQL, and so do not meet
+    /// the rows that follow a key to its next owner.
+    let laterEvents: AfterQueue?
   }
 
   private func write(_ entries: ArraySlice<Entry>, _ parts: RowStore.Parts) async throws(SQLError) {
@@ -198,7 +214,7 @@ final class RowWriter {
       }
       held = HeldClaims(
         rows: RowKeeper("The rows that change a unique key", executor.limits), refusal: refusal,
-        foreignWriteCount: foreignWriteCount)
+        foreignWriteCount: foreignWriteCount, laterEvents: mayPassKeys ? AfterQueue(executor.limits) : nil)
     }
     try requireUndisturbed()
     try await send(changes, parts.subtracting(.claims))
@@ -217,6 +233,7 @@ final class RowWriter {
 
   func makeHeldClaims() async throws(SQLError) {
     try requireUndisturbed()
+    if let later = held?.laterEvents { try await statement.queue.append(all: later) }
     guard let cursor = try await held.take()?.rows.finish().cursor else { return }
     let width = table.columns.count
     let checks = Reaction.checks(of: table, skipsForeignKeys: executor.settings.isReplica)
@@ -283,13 +300,6 @@ final class RowWriter {
     if let changedKeys, let new = change.new { try changedKeys.note(present: try table.documentKey(for: new)) }
   }
 
-  private func noteMove(_ change: RowChange) throws(SQLError) {
-    guard store != nil, let old = change.old, let new = change.new else { return }
-    let key = try table.documentKey(for: old)
-    guard key != (try table.documentKey(for: new)) else { return }
-    for moved in statement.movedKeys where moved.table == table.id { moved.note(key) }
-  }
-
   // MARK: Behind the write
 
   /// - Parameter areClaimed: false where rows with new keys are not there yet.
@@ -297,6 +307,7 @@ final class RowWriter {
     var (returned, returnedBytes, count): ([Row], Int, Int) = ([], 0, 0)
     var start = entries.startIndex
     writtenCount += entries.count
+    let (moves, written) = (statement.moves.filter { $0.table == table.id }, lastWrite)
     while start < entries.endIndex {
       let operation = entries[start].operation
       let run = entries[start...].prefix { $0.operation === operation }
@@ -307,10 +318,13 @@ final class RowWriter {
       for (index, entry) in run.enumerated() {
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
-        if !statement.movedKeys.isEmpty, operation.kind == .update { try noteMove(change) }
+        for moves in moves where operation.kind == .update {
+          try moves.note(change, of: table, began: beginning, written: written)
+        }
         if keepsRows { try keep(change, of: operation) }
         // PostgreSQL asks the conditions of a moved row's update behind `RETURNING`, and fires none of these triggers.
         var asked: [TriggerEvent] = []
+        let queue = held?.laterEvents.flatMap { operation.deletesReferenced(change) ? nil : $0 } ?? statement.queue
         for place in operation.reactionOrder(for: change) {
           let reaction = operation.reactions[place]
           guard reaction.concerns(change) else { continue }
@@ -324,7 +338,7 @@ final class RowWriter {
             let holds = if let known { known } else { try await statement.session.holds(event) }
             guard holds else { continue }
           }
-          statement.queue.append(AfterEvent(reaction, change, among: events))
+          queue.append(AfterEvent(reaction, change, among: events))
         }
         // A row that has left its partition and reached no other does not count.
         if let row = operation.kind == .delete ? change.old : change.new {
@@ -343,6 +357,7 @@ final class RowWriter {
       }
     }
     try await output?.append(returned, count: count)
+    try await held?.laterEvents?.makeRoom()
     try await statement.queue.makeRoom()
   }
 

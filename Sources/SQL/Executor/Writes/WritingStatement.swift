@@ -25,7 +25,7 @@ package final class WritingStatement: @unchecked Sendable {
   /// False for a step of a definition.
   let firesTriggers: Bool
   /// Those of the session's open cursors.
-  let movedKeys: [MovedKeys]
+  let moves: [RowMoves]
   /// Whether each row is written before the next one is computed.
   private(set) var isRowByRow: Bool
   /// Whether it has several parts that read or write.
@@ -36,11 +36,11 @@ package final class WritingStatement: @unchecked Sendable {
   private let limits: ExecutionLimits
 
   package init(
-    _ session: any WritingSession, deferred: DeferredEvents, firesTriggers: Bool, movedKeys: [MovedKeys],
+    _ session: any WritingSession, deferred: DeferredEvents, firesTriggers: Bool, moves: [RowMoves],
     for executor: Executor
   ) {
     (self.session, self.deferred, self.firesTriggers, limits) = (session, deferred, firesTriggers, executor.limits)
-    (self.movedKeys, queue) = (movedKeys, AfterQueue(executor.limits))
+    (self.moves, queue) = (moves, AfterQueue(executor.limits))
     isRowByRow = !executor.settings.optimizes
   }
 

@@ -15,7 +15,7 @@ extension StatementBinder {
       try checkAllowed(clause, syntax, plan)
       context.authorize(locking: syntax.from, of: clause.relations.map(\.name))
       for relation in clause.relations { try checkNamed(relation, clause, scopes, plan.source) }
-      let locking = RowLocking(strength: clause.strength, policy: clause.policy)
+      let locking = RowLocking(strength: clause.strength, policy: clause.policy, followsRows: true)
       if case .joined(let tree) = plan.source {
         try lock(&plan, tree, clause, locking)
       } else {
@@ -119,7 +119,7 @@ extension StatementBinder {
       let policies: [LockWaitPolicy] = [.noWait, .skipLocked, .wait]
       plan.locking = RowLocking(
         strength: max(before.strength, locking.strength),
-        policy: policies.first { $0 == before.policy || $0 == locking.policy } ?? locking.policy)
+        policy: policies.first { $0 == before.policy || $0 == locking.policy } ?? locking.policy, followsRows: true)
     case .subquery(var inner):
       // Only the rows that pass the conditions of this query, too, are locked.
       if let table = inner.securedTable, case .plain = plan.shape {

@@ -12,24 +12,14 @@ package struct ReadScope {
   /// Later parameters get their values while the statement runs.
   private let knownParameterCount: Int
   private var ranges: [KeyRange] = []
-  private var tables: [TableDescriptor] = []
+  /// The tables that it reads, also those of which its conditions exclude every partition.
+  package private(set) var tables: [TableDescriptor] = []
   private var commonTables: Set<ObjectIdentifier> = []
 
-  /// - Returns: sorted and disjoint ranges.
-  package static func keys(
-    of statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
-  ) -> [KeyRange] {
-    ReadScope(of: statement, in: catalog, context).ranges.merged
-  }
+  /// Sorted and disjoint.
+  package var keys: [KeyRange] { ranges.merged }
 
-  /// The tables that it reads, also those of which its conditions exclude every partition.
-  package static func tables(
-    of statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
-  ) -> [TableDescriptor] {
-    ReadScope(of: statement, in: catalog, context).tables
-  }
-
-  private init(of given: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
+  package init(of given: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
     let statement = if case .explain(let plan) = given.body { plan.statement } else { given }
     (self.catalog, self.context, knownParameterCount) = (catalog, context, statement.userParameterCount)
     for change in statement.changes { add(change) }

@@ -198,7 +198,7 @@ extension SQLSession {
   func renewSnapshot(of frame: RoutineFrame, for execution: Execution) {
     let catalog = catalog
     guard let then = frame.catalogOfSnapshot, then !== catalog, let data = transaction?.data,
-      ReadScope.tables(of: execution.plan, in: catalog, execution.executor.evaluation)
+      ReadScope(of: execution.plan, in: catalog, execution.executor.evaluation).tables
         .contains(where: { then.tables[$0.id]?.version != $0.version })
     else { return }
     if frame.snapshot == .ofCaller { frame.resumeCaller = data.suspendStatement() }

@@ -9,7 +9,7 @@ import Values
 
 /// Which row of its table a cursor stands on.
 struct CurrentRow {
-  let moved: MovedKeys
+  let moves: RowMoves
   /// Of the key's columns.
   let count: Int
   fileprivate(set) var key: [Datum]?
@@ -55,7 +55,7 @@ extension SQLSession {
       // A query with an aggregate has no rows of the table, and says so here.
       let begun = try? begin(statement(.select(keyed)), parameters: parameters)
     {
-      return (begun, CurrentRow(moved: MovedKeys(of: table.id), count: table.keyPositions.count))
+      return (begun, CurrentRow(moves: RowMoves(of: table.id, begun.executor.limits), count: table.keyPositions.count))
     }
     return (try begin(statement(cursor.query), parameters: parameters), nil)
   }
@@ -66,15 +66,12 @@ extension SQLSession {
       throw SQLError(.invalidCursorName, "cursor \"\(name)\" does not exist")
     }
     let state = SQLState(code: "24000")
-    guard let current = portal.current, current.moved.table == table, place < current.count else {
+    guard let current = portal.current, current.moves.table == table, place < current.count else {
       let shown = catalog.tables[table]?.name ?? ""
       throw SQLError(state, "cursor \"\(name)\" is not a simply updatable scan of table \"\(shown)\"")
     }
     guard let key = current.key else { throw SQLError(state, "cursor \"\(name)\" is not positioned on a row") }
-    if let stored = catalog.tables[table], current.moved.contains(try stored.documentKey(keyValues: key)) {
-      throw .unsupported(
-        "WHERE CURRENT OF a row whose primary key or partition has changed", hint: "Name the row by its new key.")
-    }
-    return key[place]
+    guard let stored = catalog.tables[table], let open = transaction?.data else { return key[place] }
+    return try current.moves.follow(key, of: stored, in: open)?[place] ?? .null
   }
 }

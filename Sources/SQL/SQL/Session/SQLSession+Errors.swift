@@ -25,7 +25,9 @@ extension SQLSession {
 
   /// The error of a constraint quotes a row. A role that may not read all of the table gets it without the row.
   private func withoutForbiddenValues(_ error: SQLError) -> SQLError {
-    guard error.detail != nil, error.state.code.hasPrefix("23"), !rights.isSuperuser else { return error }
+    guard error.detail != nil, ["23", "44"].contains(error.state.code.prefix(2)), !rights.isSuperuser else {
+      return error
+    }
     var bare = error
     bare.detail = nil
     // That of a partition's bound names no table.

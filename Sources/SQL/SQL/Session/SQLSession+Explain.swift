@@ -67,7 +67,7 @@ extension SQLSession {
     let cursor: any RowCursor
     if plan.changesRows {
       try requireWritable(plan.body.command)
-      cursor = try await execute(plan, executor, isCheap: false, sink: sink).cursor
+      cursor = try await execute(PlanScope(of: plan), executor, isCheap: false, sink: sink).cursor
     } else if case .select(let select) = plan.body {
       cursor = QueryThreadCursor(select, executor, on: queryLoop)
     } else {

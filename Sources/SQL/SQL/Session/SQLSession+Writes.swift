@@ -25,7 +25,8 @@ extension SQLSession {
         executor.loadPermission = loadPermission
       }
       let outcome = try await execute(
-        plan, executor, declined: declined, isCheap: execution.statement.isCheap, sink: sink)
+        execution.statement.scope(of: plan), executor, declined: declined, isCheap: execution.statement.isCheap,
+        sink: sink)
       (count, rows) = (outcome.affectedCount, outcome.cursor)
     }
     guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }
@@ -37,13 +38,13 @@ extension SQLSession {
 
   /// - Parameter isCheap: whether it stays on the session's loop.
   func execute(
-    _ plan: StatementPlan, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool, sink: any ResultSink
+    _ scope: PlanScope, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool, sink: any ResultSink
   )
     async throws(SQLError) -> WriteOutcome
   {
-    let executor = writing(given, sink: sink) { [catalog] in ReadScope.keys(of: plan, in: catalog, given.evaluation) }
+    let executor = writing(given, sink: sink) { [catalog] in scope.keys(in: catalog, given.evaluation) }
     return try await queryLoop.compute(unless: isCheap) { () throws(SQLError) in
-      try await executor.execute(plan, declined: declined)
+      try await executor.execute(scope.plan, declined: declined)
     }
   }
 
@@ -57,7 +58,7 @@ extension SQLSession {
     let caller = CallingStatement(of: given, in: catalog)
     executor.writing = WritingStatement(
       SessionOfWrites(session: self, caller: caller, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
-      firesTriggers: !place.isPart, movedKeys: portals.values.compactMap(\.current?.moved), for: executor)
+      firesTriggers: !place.isPart, moves: portals.values.compactMap(\.current?.moves), for: executor)
     return executor
   }
 

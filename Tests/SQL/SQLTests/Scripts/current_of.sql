@@ -184,11 +184,12 @@ UPDATE queue SET id = CASE id WHEN 1 THEN 9 ELSE 1 END WHERE id IN (1, 3);
 UPDATE 2
 (in a block)
 
-DELETE FROM queue WHERE CURRENT OF c;
+DELETE FROM queue WHERE CURRENT OF c RETURNING id;
 ----
-ERROR: 0A000: WHERE CURRENT OF a row whose primary key or partition has changed is not supported
-HINT: Name the row by its new key.
-(in a failed block)
+id:integer
+9
+DELETE 1
+(in a block)
 
 ROLLBACK;
 ----

@@ -48,6 +48,7 @@ final class MemoryTransaction: Transaction {
     var before: Stored?
     var left: [StorageID: LeftRows] = [:]
     var isOver = false
+    var undone: [Range<Int>] = []
     /// How many marks there were at the last write to each relation.
     var lastWrites: [TableID: Int] = [:]
     var lockTimeoutMilliseconds: UInt64 = 0
@@ -244,6 +245,10 @@ final class MemoryTransaction: Transaction {
     state.withLock { $0.lastWrites[relation] ?? 0 > mark.sequence }
   }
 
+  func hasUndone(before mark: SavepointMark) -> Bool {
+    state.withLock { $0.undone.contains { $0.contains(Int(mark.sequence)) } }
+  }
+
   private func apply(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     state.withLock { $0.lastWrites[mutation.table] = $0.marks.count }
     let view = self.view
@@ -307,8 +312,7 @@ final class MemoryTransaction: Transaction {
     let (kept, changesSchema) = state.withLock { state in
       let kept = state.marks[Int(mark.sequence)]
       (state.rows, state.writes) = (kept.rows, kept.writes)
-      state.marks.removeSubrange((Int(mark.sequence) + 1)...)
-      state.lastWrites = state.lastWrites.mapValues { min($0, state.marks.count) }
+      state.undone.append(Int(mark.sequence) + 1..<state.marks.count)
       return (kept.plane, state.before != nil)
     }
     if changesSchema { restore(kept) }

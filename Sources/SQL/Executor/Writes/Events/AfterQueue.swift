@@ -80,6 +80,15 @@ final class AfterQueue {
     recentBytes += event.change.byteCount
   }
 
+  /// Takes over the events of another queue.
+  func append(all other: AfterQueue) async throws(SQLError) {
+    guard var level = try await other.takeLevel() else { return }
+    while let events = try await other.next(of: &level) {
+      events.forEach(append)
+      try await makeRoom()
+    }
+  }
+
   /// Called after each batch of events.
   func makeRoom() async throws(SQLError) {
     guard recentBytes > min(Self.recentBytesMax, limits.memoryBytesMax) else { return }

@@ -31,8 +31,6 @@ final class ForeignKeyActions {
   private var used: [Name] = []
   private var quietTables: [TableID: Bool] = [:]
   private var lookup = ReferenceLookup()
-  /// Whether the events are those of the statement's own rows, and of no action.
-  private var isFirstLevel = true
 
   private static let rowsAtOnce = 1_000
 
@@ -69,18 +67,7 @@ final class ForeignKeyActions {
       try await commands[name]?.writer.makeHeldClaims()
       if name.cause != nil { commands[name] = nil }
     }
-    (used, isFirstLevel) = ([], false)
-  }
-
-  /// The rows that have followed a key which passed from one row of a command to another. The delete of its former row leaves them.
-  private func followers(sparedBy action: ReferenceAction) -> [ChangedKeys] {
-    guard action.keys[0].new == nil else { return [] }
-    return used.compactMap { name in
-      guard name.child == action.child.id, name.key == action.key.name, let cause = name.cause,
-        isFirstLevel || cause == ObjectIdentifier(action.cause)
-      else { return nil }
-      return commands[name]?.writer.changedKeys
-    }
+    used = []
   }
 
   /// Rows may have come since a lookup table was read, so the actions that it has served run once more with a search.
@@ -113,7 +100,6 @@ final class ForeignKeyActions {
 
     let checks = ForeignKeyChecks(action.key, of: child, keyValues)
     var run = Run(action, checks, command.operation, command.writer, keyValues, executor)
-    run.done += followers(sparedBy: action)
     do throws(SQLError) {
       if let candidates {
         try await run.change(candidates)
@@ -177,8 +163,6 @@ final class ForeignKeyActions {
   /// Changes the rows of one action.
   private struct Run {
     let action: ReferenceAction
-    /// The rows that these have written are not the action's.
-    var done: [ChangedKeys]
     private let checks: ForeignKeyChecks
     private let operation: RowOperation
     private let writer: RowWriter
@@ -195,13 +179,13 @@ final class ForeignKeyActions {
       _ keyValues: KeyValueTransaction, _ executor: Executor
     ) {
       (self.action, self.checks, self.operation, self.writer) = (action, checks, operation, writer)
-      (self.keyValues, self.executor, done) = (keyValues, executor, writer.changedKeys.map { [$0] } ?? [])
+      (self.keyValues, self.executor) = (keyValues, executor)
       followsWrites = keyValues.hasWritten(to: action.child.id, since: writer.beginning)
       gone = Dictionary(action.keys.map { (checks.comparable($0.old), $0) }) { first, _ in first }
     }
 
     mutating func change(_ candidates: [[UInt8]]) async throws(SQLError) {
-      let locking = RowLocking(strength: action.deletes ? .update : .noKeyUpdate, policy: .wait)
+      let locking = RowLocking(strength: action.deletes ? .update : .noKeyUpdate, policy: .wait, followsRows: true)
       var (rest, count) = (candidates.filter { !isDone($0) }[...], ForeignKeyActions.rowsAtOnce)
       while !rest.isEmpty {
         let keys = Array(rest.prefix(count))
@@ -229,7 +213,7 @@ final class ForeignKeyActions {
       }
     }
 
-    private func isDone(_ key: [UInt8]) -> Bool { done.contains { $0.hasWritten(key) } }
+    private func isDone(_ key: [UInt8]) -> Bool { writer.changedKeys?.hasWritten(key) == true }
 
     /// - Throws: 27000 where a trigger has changed or deleted one of the rows since the action began.
     private func requireUnwritten(_ keys: [[UInt8]], _ locking: RowLocking) async throws(SQLError) {

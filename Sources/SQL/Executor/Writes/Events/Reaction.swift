@@ -160,9 +160,12 @@ final class Reaction: Sendable {
     return TriggerEvent(trigger, of: table, operation, own)
   }
 
+  /// Nil unless it is about a key that goes away.
+  var referencedKey: ForeignKey? { if case .referenced(let key, _) = kind { key } else { nil } }
+
   /// Of a referenced key: what the foreign key does about this change. A row that leaves the referenced partition is deleted there.
   func action(for change: RowChange) -> (kind: ReferentialAction, isOnDelete: Bool)? {
-    guard case .referenced(let key, _) = kind else { return nil }
+    guard let key = referencedKey else { return nil }
     return change.new.map { key.mayRefer(to: $0, of: table) } == true ? (key.onUpdate, false) : (key.onDelete, true)
   }
 

@@ -186,7 +186,7 @@ package final class WritePlan: Sendable {
     var mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: change,
       returning: returning?.map { $0.foldConstants(evaluation) })
-    mutation.hasFoundKeys = index != nil
+    (mutation.hasFoundKeys, mutation.followsRows) = (index != nil, true)
     if hasStableChecks { mutation.session = evaluation.session }
     return WholeWrite(.change(mutation), keySource: source)
   }

@@ -89,6 +89,13 @@ INSERT INTO floors VALUES (2), (1)
 INSERT INTO flats VALUES (1, 1), (2, 2)
 UPDATE floors SET id = id + 1
 SELECT * FROM flats
+CREATE TABLE crowns (id int PRIMARY KEY)
+CREATE TABLE realms (name text PRIMARY KEY, crown int REFERENCES crowns ON UPDATE CASCADE ON DELETE RESTRICT)
+INSERT INTO crowns SELECT generate_series(6, 1, -1)
+INSERT INTO realms VALUES ('a', 1), ('b', 3), ('c', 5)
+MERGE INTO crowns USING generate_series(6, 1, -1) n ON id = n WHEN MATCHED AND n % 2 = 0 THEN DELETE WHEN MATCHED THEN UPDATE SET id = n + 1
+SELECT * FROM realms
+MERGE INTO crowns USING (VALUES (4), (2)) v (n) ON id = n WHEN MATCHED AND n = 4 THEN DELETE WHEN MATCHED THEN UPDATE SET id = 4 -- fails
 -- Another spelling of an equal key sets off an action
 CREATE TABLE rates (rate numeric PRIMARY KEY)
 CREATE TABLE loans (rate numeric REFERENCES rates ON UPDATE SET NULL)

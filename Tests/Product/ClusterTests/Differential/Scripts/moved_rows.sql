@@ -35,3 +35,25 @@ INSERT INTO of_many VALUES (20000, 20000)
 UPDATE many SET id = id - 1, code = code - 1
 UPDATE many SET id = id + 25000 -- fails
 SELECT count(*), min(id), max(code), (SELECT id FROM many WHERE code = 20000) FROM many
+-- A cursor follows its row to other keys
+CREATE TABLE walked (id int PRIMARY KEY, v text) PARTITION BY RANGE (id)
+CREATE TABLE walked_low PARTITION OF walked FOR VALUES FROM (0) TO (100)
+CREATE TABLE walked_high PARTITION OF walked FOR VALUES FROM (100) TO (200)
+INSERT INTO walked VALUES (3, 'c'), (2, 'b'), (1, 'a')
+BEGIN
+DECLARE w CURSOR FOR SELECT v FROM walked ORDER BY id FOR UPDATE
+FETCH w
+SAVEPOINT s
+UPDATE walked SET id = 50 WHERE CURRENT OF w RETURNING *
+UPDATE walked SET id = id + 1 WHERE CURRENT OF w RETURNING *
+ROLLBACK TO s
+UPDATE walked SET v = v || '!' WHERE CURRENT OF w RETURNING *
+UPDATE walked SET id = 4 WHERE id = 3
+UPDATE walked SET id = id + 1 WHERE id < 3
+UPDATE walked SET v = v || '?' WHERE CURRENT OF w RETURNING *
+UPDATE walked SET id = 150 WHERE CURRENT OF w RETURNING *
+INSERT INTO walked VALUES (2, 'new')
+DELETE FROM walked WHERE CURRENT OF w RETURNING *
+COMMIT
+SELECT * FROM walked
+(SELECT id FROM walked FOR UPDATE) UNION SELECT 1 -- fails

@@ -1,0 +1,64 @@
+import Keys
+import MVCC
+import Mutants
+import Schema
+import Storage
+import Values
+
+/// Tells whether the rows that an operation has locked are still those that it has found. Other transactions may have deleted them or
+/// given them other keys in between, and put other rows in their place.
+struct FoundRowCheck {
+  private let operation: WriteOperation
+  private let table: TableDescriptor
+  private let reader: RowReader
+  private let leader: TabletLeader
+
+  init(_ operation: WriteOperation, of table: TableDescriptor, reading reader: RowReader, at leader: TabletLeader) {
+    (self.operation, self.table, self.reader, self.leader) = (operation, table, reader, leader)
+  }
+
+  /// The keys to evaluate. A request that follows its rows skips the deleted ones.
+  /// - Throws: as `requireUnmoved`.
+  func remaining(of keys: [[UInt8]]) throws(MVCCError) -> [[UInt8]] {
+    // Above READ COMMITTED, the comparison with the snapshot has dealt with newer rows.
+    guard operation.followsRows, operation.request.transaction?.isolation ?? .readCommitted == .readCommitted,
+      let time = operation.foundAt ?? operation.waitsSince
+    else { return keys }
+    let fates = try fates(of: keys, after: time)
+    if fates.isEmpty { return keys }
+    // What a request names by key it does not mean under another one.
+    if !operation.namesRows, fates.values.contains(.moved) { try refuse() }
+    return keys.filter { fates[$0] != .deleted }
+  }
+
+  /// - Throws: 40001 where a row has another key by now. Its statement has shown nothing yet, and looks again.
+  func requireUnmoved(_ keys: [[UInt8]]) throws(MVCCError) {
+    if let time = operation.foundAt {
+      if try fates(of: keys, after: time).values.contains(.moved) { try refuse() }
+    } else {
+      for key in keys where try !isOwn(key) {
+        if try reader.isVacated(key) { try refuse() }
+      }
+    }
+  }
+
+  private func fates(of keys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> [[UInt8]: RowFate] {
+    var fates = leader.tablet.appliedTime > time ? try reader.fates(of: keys, after: time) : [:]
+    if !leader.unapplied.isEmpty {
+      for key in keys where fates[key] == nil {
+        if case let fate = leader.unapplied.fate(of: key, after: time), fate != .kept { fates[key] = fate }
+      }
+    }
+    for key in fates.keys where try isOwn(key) { fates[key] = nil }
+    return fates
+  }
+
+  private func isOwn(_ key: [UInt8]) throws(MVCCError) -> Bool { try reader.hasOwnWrite(of: key, after: 0) }
+
+  private func refuse() throws(MVCCError) {
+    guard Rule.followsMovedRows.holds else { return }
+    leader.probe("a row that a statement found has moved")
+    // A row without a primary key gets another key only in another partition.
+    throw .statement(table.partitioning != nil && !table.hasUserKey ? .movedToOtherPartition : .rowMoved(table.name))
+  }
+}
