@@ -69,6 +69,13 @@ def follows_moved_row(step: Outcomes) -> bool:
     return step.kind == "block" and step.text.count(" AS t") > 1 and (mine != other or is_seen or step.is_order_of_calls)
 
 
+def sets_in_key_order(step: Outcomes) -> bool:
+    """an updated row keeps its place, so a later scan calls set_config last for another row"""
+    follows_update = any("UPDATE" in render(each.text) for each in step.case.steps[: step.number])
+    differing = {table for table, _ in (step.ours.tables - step.theirs.tables) + (step.theirs.tables - step.ours.tables)}
+    return follows_update and re.search(r"WHERE [^;]*set_config", step.text) is not None and differing == {"setting"}
+
+
 def joins_in_other_order(step: Outcomes) -> bool:
     """a join may yield its rows in an order that none of PostgreSQL's plans has"""
     mine, other = ([call.split()[0] for call in each.answer.notices] for each in (step.mine, step.other))
@@ -173,7 +180,8 @@ def shares_newest_version(step: Outcomes) -> bool:
     """a leader reads a row when it locks it, so FOR KEY SHARE in READ COMMITTED yields the newest version"""
     mine, other = step.mine.answer, step.other.answer
     have_waited = step.mine.waited and step.other.waited
-    return "FOR KEY SHARE" in step.text and have_waited and (mine.state, other.state) == (None, None) and mine.tags == other.tags
+    differ_in_values = (mine.state, other.state) == (None, None) and mine.tags == other.tags and mine.rows != other.rows
+    return "FOR KEY SHARE" in step.text and have_waited and differ_in_values
 
 
 def skips_newer_lock(step: Outcomes) -> bool:
@@ -239,6 +247,7 @@ def deletes_skipped_move(step: Outcomes) -> bool:
 RULES: tuple[Callable[[Outcomes], bool], ...] = (
     exchanges_keys,
     follows_moved_row,
+    sets_in_key_order,
     joins_in_other_order,
     merges_in_other_order,
     reads_setting_once,
