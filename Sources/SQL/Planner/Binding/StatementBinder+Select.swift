@@ -150,6 +150,9 @@ extension StatementBinder {
     (plan.windows, plan.sets, plan.distinctOn, plan.groupingSets) = (windows, setCalls, distinctOn, sets)
     correlateCostlyLists(of: &plan)
     listFewMatches(of: &plan)
+    // A locking clause needs the views as they are written. So may one of the query around this one, unless a limit lies between.
+    if context.optimizes, !locksRows, !isUnplanned || plan.limit != nil { plan = plan.withViewsMerged }
+    if context.optimizes, !locksRows { plan = plan.withGroupsBelowWindows }
     // With a subquery's value its conditions say more: see `Executor.resolved`.
     plan.isUnplanned = isUnplanned
     if plan.subqueries.isEmpty, !isUnplanned { SelectPlanner.improve(&plan, in: context.catalog) }

@@ -30,41 +30,52 @@ package struct FirstRowsBound {
     let (tree, rest) = JoinPlanner(catalog: catalog, estimator.context)
       .push(plan.filter?.conjuncts ?? [], into: plan.joinTree)
     guard let leaf = tree.leaves.first(where: { $0.range.contains(place) }), !tree.isNullable(leaf.offset),
-      case .table(let table, let keys) = leaf.query.source, keys.isWhole, catalog.statistics(of: table) != nil
+      let query = Self.firstRow(by: plan.sort[0], at: place, of: leaf), case .table(let table, let keys) = query.source,
+      keys.isWhole, catalog.statistics(of: table) != nil, case .column(let position, _) = query.shape.projection[0]
     else { return nil }
-    let descriptor = table.columns[place - leaf.offset]
-    let own = Expression.column(place - leaf.offset, leaf.types[place - leaf.offset])
+    let (descriptor, own) = (table.columns[position], query.shape.projection[0])
     let kind = own.type.kind == .varchar ? .text : own.type.kind
     guard KeyPlanner.hasExactKeys(kind) || kind == .numeric || kind == .float8,
       let comparison = FunctionCatalog.comparison(plan.sort[0].descending ? ">=" : "<=", of: kind)
     else { return nil }
-    let rows = estimator.inputRows(of: leaf.query)
+    // Nothing tells how many rows a view's subqueries leave. A probe finds out where they are few.
+    var estimated = query
+    estimated.filter = .conjunction(
+      query.filter?.conjuncts.filter { query.subqueries.asked(by: $0.columnsUsed).isEmpty } ?? [])
+    let rows = estimator.inputRows(of: estimated)
     let share: Double = rest.reduce(estimator.share(of: tree, without: leaf)) { share, _ in share / 2 }
     var first = Double(needed)
     if share < 1 { first *= 2 / share }
-    if plan.mergesRows { first *= 2 * max(1, rows / estimator.distinctCount(of: own, in: leaf.query.source)) }
+    if plan.mergesRows { first *= 2 * max(1, rows / estimator.distinctCount(of: own, in: query.source)) }
     let most: Double = min(rows / 4, Self.countMax)
     let counts: [Double] = [first, 16 * first].filter { $0 < most }
     guard rows > Self.rowsMin else { return nil }
-    var query = SelectPlan(allOf: leaf.query.source, [ResultColumn(name: descriptor.name, type: own.type)])
-    (query.filter, query.shape, query.sort) = (leaf.query.filter, .plain([own]), [plan.sort[0]])
-    query.sort[0].column = 0
-    query.limit = .constant(.int8(1), .int8)
     probes = counts.map { (count: Double) -> SelectPlan in
       var probe = query
       probe.offset = .constant(.int8(Int64(count) - 1), .int8)
-      SelectPlanner.improve(&probe, in: catalog, isLate: true)
+      if probe.subqueries.isEmpty { SelectPlanner.improve(&probe, in: catalog, isLate: true) }
       return probe
     }
     // The groups of one table take one scan at its tablets, which only a key can beat.
     guard let probe = probes.first, plan.needsBlock || probe.isSortedBySource && !probe.readsInSteps else { return nil }
     (self.plan, self.catalog, column) = (plan, catalog, .column(place, own.type))
     // NOT NULL may be newer than the snapshot, which then cannot read the column's indexes.
-    let position = place - leaf.offset
     let isIndexed =
       table.keyPositions.contains(position)
       || table.indexes.contains { catalog.canRead($0) && $0.columnsUsed(of: table).contains(position) }
     (columnName, mayBeNull, isNotBeyond) = (descriptor.name, !descriptor.isNotNull || !isIndexed, comparison)
+  }
+
+  /// The query for a column of a relation's first row in that column's order, over the table below its views.
+  private static func firstRow(by key: SortKey, at place: Int, of leaf: JoinLeaf) -> SelectPlan? {
+    let position = place - leaf.offset
+    guard leaf.lateral.isEmpty else { return nil }
+    let name = leaf.columnNames.indices.contains(position) ? leaf.columnNames[position] : "?column?"
+    var query = SelectPlan(allOf: leaf.query.source, [ResultColumn(name: name, type: leaf.types[position])])
+    (query.filter, query.shape) = (leaf.query.filter, .plain([.column(position, leaf.types[position])]))
+    query.sort = [SortKey(column: 0, descending: key.descending, nullsFirst: key.nullsFirst)]
+    query.limit = .constant(.int8(1), .int8)
+    return query.withViewsMerged
   }
 
   /// The query for the rows up to the value that a probe has found; nil where no condition says that.

@@ -109,18 +109,19 @@ extension LeaderPlanner {
   private mutating func outermost(_ member: Member, of query: SelectPlan) -> Joined? {
     let leaf = member.leaf
     let places = Dictionary(uniqueKeysWithValues: leaf.yielded.enumerated().map { (leaf.offset + $1, $0) })
-    if let keys = order(of: query, in: member), leaf.query.source.isTable {
+    if let keys = order(of: query, in: member) {
       var sorted = leaf.query
-      sorted.shape = .plain(sorted.shape.projection + keys)
-      sorted.sort = query.sort.enumerated().map { number, key in
-        SortKey(column: leaf.yielded.count + number, descending: key.descending, nullsFirst: key.nullsFirst)
+      for (key, written) in zip(keys, query.sort) {
+        let known = sorted.shape.projection.firstIndex { $0.isSame(as: key) }
+        if known == nil { sorted.shape.projection.append(key) }
+        let column = known ?? sorted.shape.projection.count - 1
+        sorted.sort.append(SortKey(column: column, descending: written.descending, nullsFirst: written.nullsFirst))
       }
       // The limit only makes the order worth an index: joins and conditions may yet drop rows.
       sorted.limit = query.limit
-      sorted = chosen(sorted)
-      if sorted.isSortedBySource, sorted.source.isTable {
-        (sorted.shape, sorted.sort, sorted.limit) = (.plain(sorted.shape.projection.dropLast(keys.count)), [], nil)
-        return scan(of: sorted, alias: leaf.alias).map { Joined(node: $0, places: places, isSorted: true) }
+      sorted = sorted.withViewsMerged
+      if sorted.source.isTable, let rows = plan(sorted, alias: leaf.alias)?.rowsInIndexOrder {
+        return Joined(node: rows, places: places, isSorted: true)
       }
     }
     return plan(leaf.query, alias: leaf.alias).map { Joined(node: $0, places: places) }
@@ -194,6 +195,20 @@ extension SelectPlan {
       source: source, filter: nil, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
       visibleCount: 0, columns: [], locking: locking)
     return .leaf(JoinLeaf(offset: 0, types: source.types, name: "", columnNames: [], query: query))
+  }
+}
+
+extension PlanNode {
+  /// The plan of a query with ORDER BY and LIMIT, without that limit; nil where it has to sort its rows.
+  fileprivate var rowsInIndexOrder: PlanNode? {
+    switch operation {
+    case .initPlan(let query, let value, let parameter, let body):
+      return body.rowsInIndexOrder.map {
+        PlanNode(.initPlan(query, value, parameter: parameter, body: $0), rowCount: $0.rowCount)
+      }
+    case .limit(let rows, _): if case .sort = rows.operation { return nil } else { return rows }
+    default: return nil
+    }
   }
 }
 

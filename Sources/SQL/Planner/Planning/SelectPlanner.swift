@@ -13,7 +13,7 @@ package enum SelectPlanner {
     plan.isPlannedLate = false
     plan.inlineCommonTable(isLate: isLate)
     while case .subquery(var view) = plan.source, view.isUnplanned || view.source.isSetOperation {
-      if let merged = plan.merged(with: view) {
+      if plan.subqueries.isEmpty, view.subqueries.isEmpty, let merged = QueryMerge(view, into: plan).merged {
         plan = merged
         plan.inlineCommonTable(isLate: isLate)
         continue
@@ -210,7 +210,11 @@ extension SelectPlan {
       let inner = condition.replacing { node in
         if case .column(let place, _) = node { output[place] } else { nil }
       }
-      if !inner.hasOutgrown(condition), let safe = admitted(inner) { own.append(safe) } else { rest.append(condition) }
+      if !inner.hasOutgrown(condition), let safe = admitted(inner, asking: []) {
+        own.append(safe)
+      } else {
+        rest.append(condition)
+      }
     }
     if !own.isEmpty { filter = Expression.conjunction((filter?.conjuncts ?? []) + own) }
     return rest
@@ -224,70 +228,16 @@ extension SelectPlan {
   }
 
   /// A condition of the query around it as it may join this one's; nil where it could see a row that a barrier hides.
-  private func admitted(_ condition: Expression) -> Expression? {
-    guard isBarrier, !condition.isLeakproof else { return condition }
-    guard case .table = source, case .plain = shape, subqueries.isEmpty, filter?.isVolatile != true else { return nil }
+  /// - Parameter subqueries: those that the condition reads.
+  func admitted(_ condition: Expression, asking subqueries: [SubqueryPlan]) -> Expression? {
+    guard isBarrier, !([condition] + subqueries.inputs(of: [condition])).allSatisfy(\.isLeakproof) else {
+      return condition
+    }
+    guard case .table = source, case .plain = shape, !isVolatile else { return nil }
     return filter.map { condition.guarded(by: $0) } ?? condition
-  }
-
-  /// One query over the tables of a view, so that its conditions can choose a key; nil where the view's rows have to be made
-  /// first.
-  fileprivate func merged(with view: SelectPlan) -> SelectPlan? {
-    guard case .plain(let output) = view.shape, !view.isDistinct, view.distinctOn.isEmpty, view.sort.isEmpty,
-      view.limit == nil, view.offset == nil, view.windows.isEmpty, view.sets.isEmpty, view.subqueries.isEmpty,
-      view.locking == nil, view.joinLocks.isEmpty,
-      subqueries.isEmpty, !output.contains(where: \.isVolatile)
-    else { return nil }
-    var hasOutgrown = false
-    func overTables(_ expression: Expression) -> Expression {
-      let inner = expression.replacing { node in
-        guard case .column(let place, _) = node, output.indices.contains(place) else { return nil }
-        return output[place]
-      }
-      hasOutgrown = hasOutgrown || inner.hasOutgrown(expression)
-      return inner
-    }
-    var merged = self
-    merged.source = view.source
-    // The view has yielded its table's row behind its own columns.
-    for (place, lock) in joinLocks.enumerated() {
-      guard case .column(let first, _) = output[lock.offset] else { return nil }
-      merged.joinLocks[place].offset = first
-    }
-    let own = filter.map(overTables)?.conjuncts ?? []
-    let admitted = own.compactMap(view.admitted)
-    guard admitted.count == own.count else { return nil }
-    merged.filter = Expression.conjunction((view.filter?.conjuncts ?? []) + admitted)
-    merged.isBarrier = isBarrier || view.isBarrier
-    switch shape {
-    case .plain(let projection):
-      merged.shape = .plain(projection.map(overTables))
-      merged.windows = windows.map { $0.mapped(overTables) }
-      merged.sets = sets.map { $0.mapped(overTables) }
-    case .grouped(let keys, let aggregates, let having, let projection):
-      merged.sets = sets.map { $0.isInKey ? $0.mapped(overTables) : $0 }
-      // What comes behind the groups is over their rows.
-      let calls = aggregates.map { call in
-        var call = call
-        call.arguments = call.arguments.map(overTables)
-        call.filter = call.filter.map(overTables)
-        for index in call.order.indices { call.order[index].key = overTables(call.order[index].key) }
-        return call
-      }
-      merged.shape = .grouped(by: keys.map(overTables), aggregates: calls, having: having, projection: projection)
-    }
-    return hasOutgrown ? nil : merged
   }
 }
 
 extension RowSource {
   fileprivate var isSetOperation: Bool { if case .setOperation = self { true } else { false } }
-}
-
-extension Expression {
-  /// Whether putting a query's output into an expression has made too much of it. Over many queries depths add up and
-  /// sizes multiply.
-  fileprivate func hasOutgrown(_ before: Expression) -> Bool {
-    isLarger(than: before.isLarger(than: 1_000) ? 200_000 : 10_000) || isDeeper(than: Self.depthMax / 2)
-  }
 }

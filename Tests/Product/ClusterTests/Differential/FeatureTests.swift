@@ -14,6 +14,7 @@ extension ClusterTests {
         "sessions",
         "row_security", "merge_and_views", "aggregates_and_options", "policies_with_routines",
         "text_search", "jsonpath", "inverted_indexes", "frequent_terms", "narrowed_reads", "merged_queries",
+        "merged_views",
         "exclusion_constraints",
         "trigrams",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
