@@ -41,6 +41,20 @@ SELECT (SELECT count(*) FROM warehouse WHERE w_ytd <> (SELECT sum(d_ytd) FROM di
 """
 
 
+# Each table with the column that distributes it; a reference table has none.
+DISTRIBUTION: dict[str, str | None] = {
+    "warehouse": "w_id",
+    "district": "d_w_id",
+    "customer": "c_w_id",
+    "history": "h_w_id",
+    "item": None,
+    "stock": "s_w_id",
+    "orders": "o_w_id",
+    "new_order": "no_w_id",
+    "order_line": "ol_w_id",
+}
+
+
 def rows(warehouses: int) -> str:
     """Statements that load the warehouses. The last 30 % of each district's orders are not delivered."""
     address, delivered = "'street', 'city', 'ST', '123411111'", CUSTOMERS * 7 // 10
