@@ -21,6 +21,8 @@ package enum ClusterVersion {
   package static let backups: UInt32 = 11
   /// From here on a gateway sends whole statements that write to leaders, with their programs.
   package static let writePrograms: UInt32 = 12
+  /// From here on expressions may call functions of PostgreSQL 16 to 18.
+  package static let laterFunctions: UInt32 = 12
   /// From here on a mutation may be blind.
   package static let blindWrites: UInt32 = 12
   /// A lock request can ask which version of each row it has found, and a version says that it follows a deleted row.

@@ -19,7 +19,9 @@ extension Definer {
     let state = try context.parameter("", stateName)
     let stateType = state.declared == nil ? state.type : try context.type(stateName)
     let parameters = try syntax.parameters.map { own throws(SQLError) in try context.parameter(own.name, own.type) }
-    let isHidden = (try? FunctionCatalog.resolveAggregate(syntax.name.name, parameters.map(\.type))) != nil
+    let isHidden =
+      FunctionCatalog.hasAggregate(named: syntax.name.name)
+      && (try? FunctionCatalog.resolveAggregate(syntax.name.name, parameters.map(\.type))) != nil
     if isHidden || FunctionCatalog.hasFunction(named: syntax.name.name) {
       throw .unsupported("an aggregate that a built-in function of its name would hide", hint: "Give it another name.")
     }

@@ -43,5 +43,7 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineSetFunctions()
   library.defineSearchFunctions()
   library.defineSystemFunctions()
+  library.defineServerFunctions()
+  library.defineLaterFunctions()
   return library
 }

@@ -86,7 +86,7 @@ extension FunctionLibrary {
       return .text(isSmall ? "\(size) bytes" : sizeText(try size.truncated().toInt64()))
     }
     unary("pg_size_bytes") { (a) throws(SQLError) in .int8(try size(of: try a.string())) }
-    general("gen_random_uuid") { _, context in
+    general("gen_random_uuid", 6428) { _, context in
       // RFC 4122, 4.4: version 4, variant 10.
       let (high, low) = (context.random(), context.random())
       return .uuid(UUIDValue(high: high & ~0xf000 | 0x4000, low: low & ~(3 << 62) | 1 << 63))

@@ -11,7 +11,17 @@ package final class ChangedRows: Sendable {
     var isWatched = false
     /// Since the node started.
     var total = RowChanges()
+    var requested = Analyses()
+    var automatic = Analyses()
   }
+
+  /// Those that this node has run of one table.
+  package struct Analyses: Sendable {
+    package var count = 0
+    /// When the last one ended, in microseconds since 1970.
+    package var last: UInt64?
+  }
+
   private let tables = Mutex<[TableID: Table]>([:])
   /// By database: the version of the catalog for which this node last sampled confined tables, and whether it still does.
   private let completions = Mutex<[String: (version: UInt64, isRunning: Bool)]>([:])
@@ -43,6 +53,23 @@ package final class ChangedRows: Sendable {
 
   /// An analysis begins: what changes from now on counts for the next one.
   package func begin(_ table: TableID) { tables.withLock { $0[table]?.count = 0 } }
+
+  package func noteAnalysis(of table: TableID, isAutomatic: Bool, at time: UInt64) {
+    tables.withLock { tables in
+      var own = tables[table] ?? Table()
+      if isAutomatic {
+        own.automatic = Analyses(count: own.automatic.count + 1, last: time)
+      } else {
+        own.requested = Analyses(count: own.requested.count + 1, last: time)
+      }
+      tables[table] = own
+    }
+  }
+
+  package func analyses(of table: TableID) -> (requested: Analyses, automatic: Analyses) {
+    let own = tables.withLock { $0[table] } ?? Table()
+    return (own.requested, own.automatic)
+  }
 
   /// An analysis is over.
   /// - Returns: whether so much has changed meanwhile that another one is due.

@@ -33,6 +33,9 @@ package struct SessionCounts: Sendable {
   package var open = 0
   package var commits = 0
   package var rollbacks = 0
+  package var deadlocks = 0
+  /// Spent in statements.
+  package var activeNanoseconds: UInt64 = 0
   /// In transactions that committed.
   package var rows = RowChanges()
 
@@ -50,6 +53,8 @@ package struct SessionCounts: Sendable {
     sum.open += other.open
     sum.commits += other.commits
     sum.rollbacks += other.rollbacks
+    sum.deadlocks += other.deadlocks
+    sum.activeNanoseconds &+= other.activeNanoseconds
     sum.rows += other.rows
   }
 }

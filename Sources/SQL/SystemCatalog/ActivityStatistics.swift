@@ -5,13 +5,14 @@ import SessionState
 import Values
 
 /// PostgreSQL's cumulative statistics (manual, 28.2). Each node shows what it has counted since its start. What is not counted is
-/// NULL, not 0: a tool that looks for unused indexes would propose to drop them all.
+/// NULL, not 0: a tool that looks for unused indexes would propose to drop them all. What never happens here is 0: there are no
+/// pages, and no dead rows that wait for a vacuum.
 enum ActivityStatistics {
   static let all =
-    [databases, conflicts, background, archiver, encryption] + tables + indexes
+    [databases, conflicts, background, archiver, encryption, kerberos] + tables + indexes
     // There are no standby servers, and nothing is archived, vacuumed or copied in the background.
     + [
-      "pg_stat_gssapi", "pg_stat_progress_analyze", "pg_stat_progress_basebackup", "pg_stat_progress_cluster",
+      "pg_stat_progress_analyze", "pg_stat_progress_basebackup", "pg_stat_progress_cluster",
       "pg_stat_progress_vacuum", "pg_stat_recovery_prefetch", "pg_stat_replication",
       "pg_stat_replication_slots", "pg_stat_subscription", "pg_stat_subscription_stats", "pg_stat_user_functions",
       "pg_stat_wal_receiver",
@@ -23,7 +24,8 @@ enum ActivityStatistics {
     "pg_stat_database", from: .moment,
     [
       "datid", "datname", "numbackends", "xact_commit", "xact_rollback", "tup_inserted", "tup_updated", "tup_deleted",
-      "conflicts", "sessions", "stats_reset",
+      "conflicts", "sessions", "stats_reset", "deadlocks", "active_time", "blks_read", "blks_hit", "blk_read_time",
+      "blk_write_time",
     ]
   ) { input in
     let counts = input.registry.counts
@@ -32,7 +34,9 @@ enum ActivityStatistics {
       return [
         .oid(oid), .text(name), .int4(Int32(clamping: own.open)), count(own.commits), count(own.rollbacks),
         count(own.rows.inserted), count(own.rows.updated), count(own.rows.deleted), count(0), count(own.sessions),
-        ActivityView.time(input.facts.nodeStart),
+        ActivityView.time(input.facts.nodeStart), count(own.deadlocks),
+        .float8(Double(own.activeNanoseconds / 1_000) / 1e3),
+        count(0), count(0), .float8(0), .float8(0),
       ]
     }
   }
@@ -75,6 +79,13 @@ enum ActivityStatistics {
     }
   }
 
+  private static let kerberos = VirtualTable(
+    "pg_stat_gssapi", from: .moment, ["pid", "gss_authenticated", "encrypted"]
+  ) {
+    input in
+    input.registry.statuses.map { [.int4($0.processID), .bool(false), .bool(false)] }
+  }
+
   // MARK: - Tables and indexes
 
   /// Of all relations, those of users, and those of the system, which have no rows of their own.
@@ -86,46 +97,60 @@ enum ActivityStatistics {
 
   private static let keys: [String: RowKey] = ["relid": .id, "schemaname": .member, "relname": .name]
 
+  private static func blocks(_ prefix: String) -> [String] { [prefix + "blks_read", prefix + "blks_hit"] }
+
+  private static func blockRow(of object: TableDescriptor, zeros: Int) -> Row {
+    [.oid(object.id.rawValue), .text(object.schema), .text(object.name)] + Row(repeating: count(0), count: zeros)
+  }
+
   private static let tables =
     forEachKind(["pg_stat_*_tables"]) { name, hasRows in
       VirtualTable(
         name, from: .moment, keys: keys,
         [
           "relid", "schemaname", "relname", "n_tup_ins", "n_tup_upd", "n_tup_del", "n_live_tup", "n_mod_since_analyze",
+          "n_ins_since_vacuum", "n_tup_hot_upd", "n_dead_tup", "vacuum_count", "autovacuum_count", "analyze_count",
+          "last_analyze",
+          "autoanalyze_count", "last_autoanalyze",
         ]
       ) { input in
         guard hasRows else { return [] }
         let changes = input.registry.rowsChanged
-        return input.tables.map { table in
+        return input.tables.map { table -> Row in
+          let (requested, automatic) = changes.analyses(of: table.id)
           let (total, recent) = changes.counts(of: table.id)
+          let live: Int = max(0, total.inserted - total.deleted)
           let rowCount = input.catalog.statistics(of: table).map { Datum.int8(Int64($0.rowCount)) }
           return [
             .oid(table.id.rawValue), .text(table.schema), .text(table.name), count(total.inserted),
-            count(total.updated), count(total.deleted), rowCount ?? .null, count(recent),
+            count(total.updated), count(total.deleted), rowCount ?? count(live), count(recent),
+            count(total.inserted), count(0), count(0), count(0), count(0), count(requested.count),
+            ActivityView.time(requested.last), count(automatic.count), ActivityView.time(automatic.last),
           ]
         }
       }
     }
     + forEachKind(["pg_statio_*_tables"]) { name, hasRows in
-      VirtualTable(name, keys: keys, ["relid", "schemaname", "relname"]) { input in
-        !hasRows ? [] : input.tables.map { [.oid($0.id.rawValue), .text($0.schema), .text($0.name)] }
+      VirtualTable(name, keys: keys, ["relid", "schemaname", "relname"] + blocks("heap_") + blocks("idx_")) { input in
+        !hasRows ? [] : input.tables.map { blockRow(of: $0, zeros: 4) }
       }
     }
     + forEachKind(["pg_statio_*_sequences"]) { name, hasRows in
-      VirtualTable(name, keys: keys, ["relid", "schemaname", "relname"]) { input in
+      VirtualTable(name, keys: keys, ["relid", "schemaname", "relname"] + blocks("")) { input in
         let sequences = hasRows ? input.objects.filter { $0.sequence != nil } : []
-        return sequences.map { [.oid($0.id.rawValue), .text($0.schema), .text($0.name)] }
+        return sequences.map { blockRow(of: $0, zeros: 2) }
       }
     }
 
   private static let indexes = forEachKind(["pg_stat_*_indexes", "pg_statio_*_indexes"]) { name, hasRows in
-    VirtualTable(name, keys: keys, ["relid", "indexrelid", "schemaname", "relname", "indexrelname"]) { input in
+    let filled = ["relid", "indexrelid", "schemaname", "relname", "indexrelname"]
+    return VirtualTable(name, keys: keys, filled + (name.hasPrefix("pg_statio") ? blocks("idx_") : [])) { input in
       !hasRows
         ? []
         : input.listedIndexes.map { index in
           [
             .oid(index.table.id.rawValue), .oid(index.oid), .text(index.table.schema), .text(index.table.name),
-            .text(index.name),
+            .text(index.name), count(0), count(0),
           ]
         }
     }

@@ -1,5 +1,6 @@
 import Keys
 import Plan
+import Schema
 import SessionState
 import Values
 
@@ -14,7 +15,8 @@ package enum ActivityView {
       ("client_hostname", .text),
       ("client_port", .int4), ("backend_start", .timestampTZ), ("xact_start", .timestampTZ),
       ("query_start", .timestampTZ), ("state_change", .timestampTZ), ("wait_event_type", .text), ("wait_event", .text),
-      ("state", .text), ("backend_xid", .text), ("backend_xmin", .text), ("query_id", .int8), ("query", .text),
+      ("state", .text), ("backend_xid", SQLType(.xid)), ("backend_xmin", SQLType(.xid)), ("query_id", .int8),
+      ("query", .text),
       ("backend_type", .text),
     ]
   ) { input in
@@ -55,9 +57,14 @@ package enum ActivityView {
         address ?? .null, .null, session.clientPort.map { .int4(Int32($0)) } ?? .null,
         time(session.start), time(session.transactionStart), time(session.queryStart), time(session.stateChange),
         event.map { .text($0.type) } ?? .null, event.map { .text($0.name) } ?? .null, .text(session.state),
-        transaction.map { .text("\($0.id)") } ?? .null, .null, .null, .text(session.query), .text("client backend"),
+        transaction.map { number(of: $0.id) } ?? .null, .null, .null, .text(session.query), .text("client backend"),
       ]
     }
+  }
+
+  /// As `pg_current_xact_id()::xid`.
+  static func number(of transaction: TransactionID) -> Datum {
+    .oid(UInt32(truncatingIfNeeded: transaction.start.rawValue))
   }
 
   package static func time(_ microseconds: UInt64?) -> Datum {

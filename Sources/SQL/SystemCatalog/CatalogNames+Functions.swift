@@ -55,11 +55,8 @@ extension CatalogNames {
     case "to_regnamespace": return found(arguments, as: .regnamespace)
     case "to_regproc": return found(arguments, as: .regproc)
     case "to_regtype": return found(arguments, as: .regtype)
-    // There is one encoding, and its number is PostgreSQL's.
-    case "pg_encoding_to_char": if case .int4(6) = first { return .text("UTF8") } else { return .text("") }
-    case "pg_char_to_encoding":
-      if case .text(let name) = first, ["utf8", "utf-8", "unicode"].contains(name.lowercased()) { return .int4(6) }
-      return .int4(-1)
+    case "pg_input_is_valid": return try isValidInput(arguments)
+    case "pg_get_ruledef": return ruleDefinition(oid, isPretty: arguments.flag(1))
     case "pg_collation_actual_version": return try actualVersion(ofCollation: oid)
     case "pg_tablespace_location": return .text("")
     case "pg_get_function_result", "pg_get_function_arguments", "pg_get_function_identity_arguments":
@@ -81,7 +78,7 @@ extension CatalogNames {
     if let value = partitionFunction(function, of: oid) { return value }
     if function.hasSuffix("_is_visible") { return isVisible(oid, function) }
     if function.hasPrefix("has_") || function == "pg_has_role" { return try hasPrivilege(function, arguments) }
-    // Of what there is not: rules, comments on shared objects.
+    // Of what there is not, such as statistics objects.
     return .null
   }
 
@@ -100,6 +97,11 @@ extension CatalogNames {
       if let own = catalog.tables[TableID(oid)], own.function != nil { return .bool(searchPath.contains(own.schema)) }
       return FunctionCatalog.function(FunctionID(oid)) == nil ? .null : .bool(qualifier(ofBuiltIn: oid).isEmpty)
     case "pg_collation_is_visible": return catalog.collationName(oid) == nil ? .null : .bool(isVisible(collation: oid))
+    case "pg_conversion_is_visible", "pg_statistics_obj_is_visible": return .null
+    case "pg_opclass_is_visible":
+      return OperatorClass.with(oid: oid).map { _ in .bool(qualifier(ofBuiltIn: oid).isEmpty) } ?? .null
+    case "pg_opfamily_is_visible" where !OperatorClass.all.contains(where: { $0.family == oid }): return .null
+    case "pg_operator_is_visible" where name(of: oid, as: .regoper) == nil: return .null
     // Any other is built in.
     default: return .bool(catalog.tables[TableID(oid)].map { $0.auxiliary == nil || isInReach($0) } ?? true)
     }

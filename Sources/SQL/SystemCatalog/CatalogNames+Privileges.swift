@@ -17,6 +17,13 @@ extension CatalogNames {
     let rights = facts.rights(of: try arguments.first.map(role) ?? roles.current, in: catalog)
     if function == "pg_has_role" { return try has(role: try role(named), list, rights) }
     let kind = function.dropFirst("has_".count).dropLast("_privilege".count)
+    if kind == "parameter" {
+      for (word, _) in try Self.items(list.lowercased().replacing("alter system", with: "set")) where word != "set" {
+        throw Self.unrecognized(word, in: list)
+      }
+      // No privilege on a setting can be granted.
+      return .bool(rights.isSuperuser)
+    }
     let isOfColumns = kind.hasSuffix("column")
     guard let object = try object(named, of: isOfColumns ? "table" : kind) else { return .null }
     let valid =
@@ -121,6 +128,10 @@ extension CatalogNames {
         return id.flatMap { catalog.tables[$0] }.flatMap { $0.isType ? $0 : nil } ?? builtIn(.enumeration([]), .usage)
       }
     case "database": return try database(named)
+    case "server", "foreign_data_wrapper":
+      guard case .text(let name) = named else { return nil }
+      throw SQLError(
+        .undefinedObject, "\(kind == "server" ? "server" : "foreign-data wrapper") \"\(name)\" does not exist")
     case "tablespace":
       if case .text(let name) = named {
         let id =

@@ -28,6 +28,31 @@ extension CatalogNames {
     }
   }
 
+  /// `pg_input_is_valid`.
+  /// - Parameter arguments: the text, the name of the type, and the session's `DateStyle`.
+  func isValidInput(_ arguments: [Datum]) throws(SQLError) -> Datum {
+    guard arguments.count == 3, case .text(let text) = arguments[0], case .text(let name) = arguments[1],
+      case .text(let style) = arguments[2]
+    else { return .null }
+    let (type, declared) = try self.type(named: name)
+    let domain = declared.flatMap(catalog.columnDomain)
+    guard domain?.needsSession != true, type.representation != .none else {
+      throw .unsupported("pg_input_is_valid for the type \(name)")
+    }
+    var format = bindingContext.format
+    _ = format.setDateStyle(style)
+    let context = EvaluationContext(statementTime: 0, transactionTime: 0, settings: format)
+    do throws(SQLError) {
+      let value = try TextFormat.parse(text, as: type.forInput, settings: format, now: 0)
+        .applyingModifier(of: type, explicitCast: false)
+      try domain?.check(value, context)
+      return .bool(true)
+    } catch {
+      if error.state == .featureNotSupported { throw error }
+      return .bool(false)
+    }
+  }
+
   /// Of a composite type's fields: a domain has its own.
   func fieldTypes(of composite: UInt32) -> Datum {
     let oids = (catalog.tables[TableID(composite)]?.visibleColumns ?? []).map { column in

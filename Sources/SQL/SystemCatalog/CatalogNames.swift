@@ -107,8 +107,13 @@ package final class CatalogNames: ObjectNames.Source {
     switch type {
     case .regclass: return try relationID(named: try QualifiedNameText.parts(of: name))
     case .regtype:
-      let (type, declared) = try self.type(named: name)
-      return declared.map(catalog.oid) ?? type.kind.oid
+      do throws(SQLError) {
+        let (type, declared) = try self.type(named: name)
+        return declared.map(catalog.oid) ?? type.kind.oid
+      } catch {
+        guard error.state == .featureNotSupported, let refused = try builtInType(named: name) else { throw error }
+        return refused.oid
+      }
     case .regoper, .regoperator: return try operatorID(named: name, hasOperands: type == .regoperator)
     case .regconfig, .regdictionary: return try searchID(named: name, as: type)
     case .regproc: return try functionID(named: name)
@@ -159,6 +164,17 @@ package final class CatalogNames: ObjectNames.Source {
 
   /// A type as SQL writes it: `timestamp(3) with time zone`, `int[]`.
   package func type(named text: String) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
+    try bindingContext.valueType(try Self.syntax(ofType: text))
+  }
+
+  /// Also finds a type that no value can have here.
+  private func builtInType(named text: String) throws(SQLError) -> TypeKind? {
+    let syntax = try Self.syntax(ofType: text)
+    let kind = (try? TypeCatalog.named(syntax.names.last ?? ""))?.kind
+    return syntax.isArray && kind?.element == nil ? kind?.array : kind
+  }
+
+  private static func syntax(ofType text: String) throws(SQLError) -> TypeNameSyntax {
     // The parser knows all spellings; what is more than a type gives another statement.
     let script = try? SQLParser.parse("SELECT NULL::\(text)")
     guard script?.statements.count == 1, case .select(let select)? = script?.statements[0].syntax,
@@ -166,7 +182,7 @@ package final class CatalogNames: ObjectNames.Source {
       select.items[0].name == nil, select.isItemsAlone
     else { throw SQLError(.syntaxError, "invalid type name \"\(text)\"") }
     type.location = nil
-    return try bindingContext.valueType(type)
+    return type
   }
 
   var bindingContext: BindingContext {

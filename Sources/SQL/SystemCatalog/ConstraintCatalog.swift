@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import Plan
 import Schema
@@ -63,7 +64,8 @@ enum ConstraintCatalog {
     [
       "oid", "conname", "connamespace", "contype", "condeferrable", "condeferred", "convalidated", "conrelid",
       "conindid", "confrelid", "confupdtype", "confdeltype", "confmatchtype", "conislocal", "conkey", "confkey",
-      "conbin", "contypid", "coninhcount", "conparentid", "confdelsetcols",
+      "conbin", "contypid", "coninhcount", "conparentid", "confdelsetcols", "connoinherit", "conpfeqop", "conppeqop",
+      "conffeqop", "conexclop",
     ]
   ) { input in
     func numbers(_ positions: [Int]?) -> Datum {
@@ -73,9 +75,10 @@ enum ConstraintCatalog {
     let all = input.objects.filter { $0.isTable || $0.partition != nil }.flatMap {
       input.catalog.listedConstraints(of: $0)
     }
-    return all.map { listed in
+    return all.map { listed -> Row in
       let key = listed.foreignKey
-      return [
+      let isInherited = listed.kind == .check || listed.parent != nil || key != nil && listed.table.partitioning != nil
+      let row: Row = [
         .oid(listed.oid), .text(listed.name), .oid(RelationCatalog.schemaOID(listed.table.schema, in: input.catalog)),
         .text(listed.kind.rawValue), .bool(listed.deferral.isDeferrable), .bool(listed.deferral == .initially),
         .bool(listed.isValidated), .oid(listed.table.id.rawValue), .oid(listed.index),
@@ -84,9 +87,36 @@ enum ConstraintCatalog {
         .bool(listed.parent == nil),
         numbers(listed.columns), numbers(key?.referencedColumns), listed.condition.map { .text($0) } ?? .null,
         .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(listed.kind == .check ? 0 : listed.parent ?? 0),
-        numbers(key?.columnsSetOnDelete),
+        numbers(key?.columnsSetOnDelete), .bool(!isInherited),
       ]
+      return row + operators(of: listed, in: input.catalog)
     } + OwnCatalog.constraints(of: input.objects(.valueType), in: input.catalog)
+  }
+
+  /// Of the operators, by the functions behind them.
+  private static let operatorIDs: [FunctionID: UInt32] = Dictionary(
+    FunctionCatalog.operators.map { ($0.function, $0.oid) }, uniquingKeysWith: { first, _ in first })
+
+  /// From `conpfeqop` to `conexclop`.
+  private static func operators(of listed: ListedConstraint, in catalog: CatalogSnapshot) -> Row {
+    func list(_ names: [String], _ left: [SQLType], _ right: [SQLType]) -> Datum {
+      let ids = zip(names, zip(left, right)).map { (name, types) -> Datum in
+        let call = try? FunctionCatalog.resolveOperator(name, left: SQLType(types.0.kind), right: SQLType(types.1.kind))
+        return .oid(call?.function.flatMap { operatorIDs[$0] } ?? 0)
+      }
+      return .array(ArrayValue(ids, of: .oid))
+    }
+    if let key = listed.foreignKey, let target = catalog.tables[key.referencedTable].map(catalog.columns(of:)) {
+      let own = key.columns.filter(listed.table.columns.indices.contains).map { listed.table.columns[$0].type }
+      let other = key.referencedColumns.filter(target.columns.indices.contains).map { target.columns[$0].type }
+      let names = own.map { _ in "=" }
+      return [list(names, other, own), list(names, other, other), list(names, own, own)]
+    }
+    guard listed.kind == .exclusion,
+      let index = catalog.listedIndexes(of: listed.table).first(where: { $0.oid == listed.index })
+    else { return [] }
+    let names: [String] = index.index?.method?.keys.map { $0.exclusionOperator ?? "=" } ?? []
+    return [.null, .null, .null, list(names, index.keys.map(\.type), index.keys.map(\.type))]
   }
 
   /// What clients look for: which column a sequence belongs to, which constraint an index, which relations a view reads.

@@ -18,6 +18,7 @@ struct Dependencies {
     case `operator` = 2617
     case rule = 2618
     case installedExtension = 3079
+    case policy = 3256
     case collation = 3456
     case dictionary = 3600
     case configuration = 3602
@@ -29,11 +30,16 @@ struct Dependencies {
 
   init(of object: TableDescriptor, _ input: VirtualTables.Input) {
     catalog = input.catalog
-    // `TypeObjectCatalog` has those of composite types, collations and extensions.
-    guard object.isRelation || object.isType || object.function != nil || object.auxiliary != nil, !object.isComposite
+    let isTypeObject = object.isComposite || object.collation != nil
+    guard object.isRelation || object.isType || object.function != nil || object.auxiliary != nil || isTypeObject
     else { return }
     let whole = Self.entry(of: object)
     add(whole, on: (.schema, RelationCatalog.schemaOID(object.schema, in: catalog)))
+    // `TypeObjectCatalog` has the others of composite types and collations, and those of extensions.
+    if isTypeObject { return }
+    for policy in object.traits.policies {
+      add((.policy, object.partIDs[.policy(policy.name)] ?? 0), on: whole, "a")
+    }
     addTypes(of: object)
     if object.view != nil { addQuery(of: object, input) }
     if object.isTable || object.partition != nil {

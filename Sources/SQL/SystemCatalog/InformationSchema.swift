@@ -23,16 +23,17 @@ enum InformationSchema {
     "tables", in: schema, keys: RowKey.ofTable,
     ["table_catalog", "table_schema", "table_name", "table_type", "is_insertable_into", "is_typed"]
   ) { input in
-    func row(_ schema: String, _ name: String, isView: Bool) -> Row {
+    func row(_ schema: String, _ name: String, isView: Bool, isWritable: Bool = false) -> Row {
       let kind = TemporarySchema.processID(of: schema) != nil ? "LOCAL TEMPORARY" : isView ? "VIEW" : "BASE TABLE"
       return [
-        .text(input.facts.database), .text(schema), .text(name), .text(kind), yes(!isView),
+        .text(input.facts.database), .text(schema), .text(name), .text(kind), yes(!isView || isWritable),
         yes(false),
       ]
     }
-    return input.visibleObjects.filter(\.isInInformationSchema)
-      .map { row($0.schema, $0.name, isView: $0.view != nil) }
-      + input.systemRelations.map { row($0.schema, $0.name, isView: $0.hiddenCount == 0) }
+    let own = input.visibleObjects.filter(\.isInInformationSchema).map {
+      row($0.schema, $0.name, isView: $0.view != nil, isWritable: input.writableColumns(ofView: $0).contains(true))
+    }
+    return own + input.systemRelations.map { row($0.schema, $0.name, isView: $0.hiddenCount == 0) }
   }
 
   static let columns = VirtualTable(
@@ -75,6 +76,7 @@ enum InformationSchema {
     let rights = input.rights
     for object in input.visibleObjects where object.isInInformationSchema {
       let table = input.catalog.presented(object)
+      let writable = input.writableColumns(ofView: object)
       for (place, column) in table.columns.enumerated() where !column.isHidden && rights.sees(column, of: object) {
         var (isGenerated, identity): (Bool, SequenceDescriptor?) = (false, nil)
         var defaults: Row = [.null, .null, .null]
@@ -91,13 +93,16 @@ enum InformationSchema {
           row(
             object.schema, object.name, column.name, place + 1, column.type,
             isNotNull: column.isNotNull || domain?.domain?.isNotNull == true,
-            isUpdatable: table.isTable, defaults, identity: identity, isGenerated: isGenerated, domain: domain,
+            isUpdatable: table.isTable || writable.dropFirst(place).first == true, defaults, identity: identity,
+            isGenerated: isGenerated, domain: domain,
             collation: column.collationOID))
       }
     }
     for view in input.systemRelations {
+      let required = view.requiredColumns
       for (index, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
-        rows.append(row(view.schema, view.name, column.name, index + 1, column.type))
+        rows.append(
+          row(view.schema, view.name, column.name, index + 1, column.type, isNotNull: required.contains(column.name)))
       }
     }
     return rows
@@ -226,6 +231,12 @@ extension TableDescriptor {
 }
 
 extension VirtualTables.Input {
+  /// Empty for any other relation, and for a view that cannot be written to.
+  fileprivate func writableColumns(ofView object: TableDescriptor) -> [Bool] {
+    guard object.view != nil else { return [] }
+    return CatalogNames(catalog: catalog, searchPath: [], facts: facts).writableColumns(of: object) ?? []
+  }
+
   /// A default as SQL.
   func shown(_ value: DefaultValue?) -> String? {
     guard let stored = value?.stored else { return nil }

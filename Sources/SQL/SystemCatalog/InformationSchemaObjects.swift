@@ -12,15 +12,15 @@ enum InformationSchemaObjects {
   private static let schema = "information_schema"
 
   static let all: [VirtualTable] = [
-    routines, domains, usage, privileges, typePrivileges, characters, absent, untracked,
+    routines, domains, composites, usage, privileges, typePrivileges, characters, absent, untracked,
   ].flatMap { $0 }
 
   /// About kinds of objects that cannot be made here.
   private static let absent = [
-    "attributes", "column_options",
+    "column_options",
     "foreign_data_wrapper_options",
     "foreign_data_wrappers", "foreign_server_options", "foreign_servers", "foreign_table_options", "foreign_tables",
-    "transforms", "user_defined_types", "user_mapping_options", "user_mappings",
+    "transforms", "user_mapping_options", "user_mappings",
   ].map { VirtualTable($0, in: schema, from: .program) }
 
   /// About dependencies that the catalog does not record: a function's body is bound at each call, and a check has a copy of it.
@@ -49,24 +49,30 @@ enum InformationSchemaObjects {
       "routines",
       "specific_* routine_* data_type type_udt_* routine_type dtd_identifier routine_body routine_definition external_language"
         + " parameter_style sql_data_access security_type is_deterministic is_null_call"
+        + " schema_level_routine as_locator is_udt_dependent max_dynamic_result_sets"
     ) { object, input in
       guard let function = object.function else { return [] }
+      let (isProcedure, isAggregate) = (function.traits.isProcedure, object.traits.aggregate != nil)
       let body = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts).body(of: object)
+      let language = isAggregate ? "INTERNAL" : "\(function.traits.language)".uppercased()
+      let kind: String? = isAggregate ? nil : isProcedure ? "PROCEDURE" : "FUNCTION"
+      let result: Row = isProcedure ? texts(nil, nil, nil, nil) : Base.typeNames(function.result, input)
+      let source: Row = texts(language == "SQL" ? "SQL" : "EXTERNAL", isAggregate ? "aggregate_dummy" : body, language)
+      let traits: Row = [
+        Base.yes(function.volatility == .immutable), isProcedure ? .null : Base.yes(function.isStrict),
+      ]
       return [
         [
-          input.specificName(of: object), input.name(of: object, function.name), Base.typeNames(function.result, input),
-          texts(
-            function.traits.isProcedure ? "PROCEDURE" : "FUNCTION", "0",
-            function.traits.language == .sql ? "SQL" : "EXTERNAL",
-            body, "\(function.traits.language)".uppercased(), "GENERAL", "MODIFIES",
-            function.isSecurityDefiner ? "DEFINER" : "INVOKER"),
-          [Base.yes(function.volatility == .immutable), Base.yes(function.isStrict)],
+          input.specificName(of: object), input.name(of: object, function.name), result,
+          texts(kind, isProcedure ? nil : "0"), source,
+          texts("GENERAL", "MODIFIES", function.isSecurityDefiner ? "DEFINER" : "INVOKER"), traits,
+          texts("YES", "NO", "NO"), [.int4(0)],
         ]
       ]
     },
     view(
       "parameters",
-      "specific_* data_type udt_* ordinal_position dtd_identifier parameter_mode parameter_name parameter_default"
+      "specific_* data_type udt_* ordinal_position dtd_identifier parameter_mode parameter_name parameter_default is_result as_locator"
     ) { object, input in
       guard let function = object.function else { return [] }
       return function.declaredParameters.enumerated().map { place, declared in
@@ -76,7 +82,7 @@ enum InformationSchemaObjects {
           input.specificName(of: object), Base.typeNames(parameter.type, input), [.int4(Int32(place + 1))],
           texts(
             "\(place + 1)", mode, parameter.name.isEmpty ? nil : parameter.name,
-            parameter.defaultValue.map(input.naming)),
+            parameter.defaultValue.map(input.naming), "NO", "NO"),
         ]
       }
     },
@@ -105,6 +111,25 @@ enum InformationSchemaObjects {
     },
     view("domain_udt_usage", "udt_* domain_*") { object, input in
       object.domain.map { [[Row(Base.typeNames($0.type, input).dropFirst()), input.name(of: object)]] } ?? []
+    },
+  ]
+
+  private static let composites = [
+    view("user_defined_types", "user_defined_type_* user_defined_type_category is_instantiable") { object, input in
+      object.isComposite ? [[input.name(of: object), texts("STRUCTURED", "YES")]] : []
+    },
+    view(
+      "attributes",
+      "udt_* attribute_name is_nullable dtd_identifier is_derived_reference_attribute ordinal_position data_type attribute_udt_* "
+        + Base.lengthColumns.joined(separator: " ")
+    ) { object, input in
+      guard object.isComposite else { return [] }
+      return object.columns.enumerated().filter { !$0.element.isHidden }.map { (place, field) -> [Row] in
+        [
+          input.name(of: object), texts(field.name, "YES", "\(place + 1)", "NO"), [.int4(Int32(place + 1))],
+          Base.typeNames(field.type, input), Base.lengths(field.type),
+        ]
+      }
     },
   ]
 

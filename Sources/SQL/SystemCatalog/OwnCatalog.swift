@@ -68,12 +68,14 @@ enum OwnCatalog {
     let (all, traits) = (function.declaredParameters, function.traits)
     let inputs = all.filter(\.mode.isInput).map(oid)
     let hasModes = all.contains { $0.mode != .input }
+    // A procedure returns even a single output as a row.
+    let isRow = traits.isProcedure && function.result.kind != .void
     let front: Row = [
-      .oid(object.id.rawValue), .text(function.name), .oid(traits.language.oid),
+      .oid(object.id.rawValue), .text(function.name), .oid(object.traits.aggregate == nil ? traits.language.oid : 12),
       .text(traits.isProcedure ? "p" : object.traits.aggregate == nil ? "f" : "a"),
       .bool(function.returnsSet), .bool(function.isStrict), .text(volatility),
       .text(String(traits.hint("parallel")?.prefix(1) ?? "u")), .oid(function.variadicType?.oid ?? 0),
-      .oid(function.declaredResult.map(catalog.oid) ?? function.result.kind.oid),
+      .oid(isRow ? TypeKind.record.oid : function.declaredResult.map(catalog.oid) ?? function.result.kind.oid),
     ]
     let types: Row = [
       .array(ArrayValue(inputs, of: .oid, lowerBound: 0)), .int2(Int16(inputs.count)),

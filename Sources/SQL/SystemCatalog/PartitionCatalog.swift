@@ -21,7 +21,7 @@ enum PartitionCatalog {
 
   static let tables = VirtualTable(
     "pg_partitioned_table", keys: ["partrelid": .id],
-    ["partrelid", "partstrat", "partnatts", "partdefid", "partattrs", "partexprs"]
+    ["partrelid", "partstrat", "partnatts", "partdefid", "partattrs", "partexprs", "partclass", "partcollation"]
   ) { input in
     let catalog = input.catalog
     return input.objects.compactMap { object in
@@ -33,16 +33,28 @@ enum PartitionCatalog {
       let shape = catalog.columns(of: object)
       let numbers = partitioning.columns.map { Datum.int2(Int16(clamping: (shape.position(ofColumn: $0) ?? -1) + 1)) }
       let expressions = partitioning.expressions.map(\.sql).joined(separator: ", ")
+      let kinds: [TypeKind] = table.keys(of: partitioning).map(\.expression.type.kind)
+      let classes: [Datum] = kinds.map { .oid(OperatorClass.standard(for: $0)?.oid ?? 0) }
+      let collations: [Datum] = kinds.map { .oid($0.order?.oid ?? TypeCatalog.entry($0).collation) }
       return [
         .oid(object.id.rawValue), .text(partitioning.strategy.letter), .int2(Int16(clamping: numbers.count)),
         .oid(others?.id.rawValue ?? 0), .array(ArrayValue(numbers, of: .int2, lowerBound: 0)),
         expressions.isEmpty ? .null : .text(expressions),
+        .array(ArrayValue(classes, of: .oid, lowerBound: 0)), .array(ArrayValue(collations, of: .oid, lowerBound: 0)),
       ]
     }
   }
 }
 
 extension CatalogSnapshot {
+  func hasPartitions(_ object: TableDescriptor) -> Bool {
+    guard let partition = object.partition else {
+      return object.isTable && object.partitioning != nil && !partitions(of: object).isEmpty
+    }
+    guard partition.partitioning != nil, let table = tables[partition.table] else { return false }
+    return partitions(of: table).contains { $0.partition?.parent == object.id }
+  }
+
   /// As `pg_get_partkeydef`; nil where there are no partitions.
   func shownPartitionKey(of object: TableDescriptor) -> String? {
     guard let table = object.partition.map({ tables[$0.table] }) ?? object else { return nil }

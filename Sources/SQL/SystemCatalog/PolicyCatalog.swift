@@ -90,17 +90,33 @@ extension CatalogNames {
       if case .text(let name)? = arguments.first { return try object(named: name) }
       return if case .oid(let oid)? = arguments.first { catalog.tables[TableID(oid)] } else { nil }
     }
+    /// What triggers do instead of a view, where the last argument asks for it.
+    func triggered(_ object: TableDescriptor) -> Int32 {
+      guard case .bool(true)? = arguments.last else { return 0 }
+      let operations = object.triggers.filter { $0.timing == .instead }.flatMap(\.operations)
+      let bits: [(TriggerDescriptor.Operation, Int32)] = [(.update, 4), (.insert, 8), (.delete, 16)]
+      return bits.reduce(0) { operations.contains($1.0) ? $0 | $1.1 : $0 }
+    }
     switch function {
     case "row_security_active":
       return .bool(try relation().map(facts.rights(of: roles.current, in: catalog).isLimited) ?? false)
     case "pg_get_replica_identity_index":
-      return if case .index(let oid)? = try relation()?.traits.replicaIdentity { .oid(oid) } else { .null }
+      guard let table = try relation() else { return .null }
+      if case .index(let oid) = table.traits.replicaIdentity { return .oid(oid) }
+      guard case .text("d") = table.listedReplicaIdentity, table.isTable || table.partition != nil else { return .null }
+      return catalog.listedIndexes(of: table).first(where: \.isPrimaryKey).map { .oid($0.oid) } ?? .null
     case "pg_relation_is_updatable":
+      guard let object = try relation() else { return .int4(0) }
       // The bits of UPDATE, INSERT and DELETE.
-      return .int4(try relation().flatMap(writableColumns).map { $0.contains(true) ? 28 : 16 } ?? 0)
+      let own: Int32 = writableColumns(of: object).map { $0.contains(true) ? 28 : 16 } ?? 0
+      return .int4(own | triggered(object))
     case "pg_column_is_updatable":
-      guard arguments.count > 1, case .int2(let number) = arguments[1], number > 0 else { return .bool(false) }
-      return .bool(try relation().flatMap(writableColumns)?.dropFirst(Int(number) - 1).first ?? false)
+      guard arguments.count > 1, case .int2(let number) = arguments[1], number > 0, let object = try relation() else {
+        return .bool(false)
+      }
+      let (columns, events) = (writableColumns(of: object), triggered(object))
+      let isUpdatable = events & 4 != 0 || columns?.dropFirst(Int(number) - 1).first == true
+      return .bool(isUpdatable && (events & 16 != 0 || columns != nil))
     case "shobj_description":
       guard arguments.count > 1, case .oid(let oid) = arguments[0], case .text(let kind) = arguments[1] else {
         return .null
@@ -115,6 +131,7 @@ extension CatalogNames {
   /// Nil for a relation that cannot be written to.
   func writableColumns(of object: TableDescriptor) -> [Bool]? {
     if case .view = object.kind { return WrittenView.writableColumns(of: object, in: bindingContext) }
-    return object.isTable && !object.isMaterializedView ? object.columns.map { _ in true } : nil
+    guard object.isTable && !object.isMaterializedView || object.partition != nil else { return nil }
+    return catalog.columns(of: object).columns.map { _ in true }
   }
 }

@@ -12,6 +12,7 @@ enum ProgramCatalog {
     ] + TypeObjectCatalog.all
 
   private static let schema = Datum.oid(11)
+  private static let standardSchema = Datum.oid(13_207)
 
   private static let functionOIDs: [String: UInt32] = {
     Dictionary(
@@ -27,7 +28,7 @@ enum ProgramCatalog {
       "oid", "typname", "typnamespace", "typtype", "typcategory", "typrelid", "typelem", "typarray", "typalign",
       "typstorage", "typsubscript", "typinput", "typoutput", "typreceive", "typsend", "typlen", "typbyval",
       "typispreferred", "typdelim", "typbasetype", "typcollation", "typowner", "typisdefined", "typtypmod",
-      "typnotnull", "typdefaultbin", "typdefault", "typacl",
+      "typnotnull", "typdefaultbin", "typdefault", "typacl", "typndims",
     ]
   ) { input in
     let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null, .null]
@@ -56,7 +57,9 @@ enum ProgramCatalog {
       let first = rows.count
       defer {
         for place in first..<rows.count { rows[place][21] = object.ownerOID }
-        if object.isType { rows[first].append(input.acl(object.access.grants)) }
+        if object.isType {
+          rows[first] += [input.acl(object.access.grants), .int4(object.domain?.type.kind.element == nil ? 0 : 1)]
+        }
       }
       if object.hasOwnType {
         rows += [
@@ -123,16 +126,20 @@ enum ProgramCatalog {
       "oid", "proname", "prolang", "prokind", "proretset", "proisstrict", "provolatile", "proparallel", "provariadic",
       "prorettype", "proargtypes", "pronargs", "proallargtypes", "proargmodes", "proargnames", "pronargdefaults",
       "prosrc", "pronamespace", "proowner", "procost", "prosecdef", "proconfig", "prorows", "proleakproof", "proacl",
+      "proargdefaults",
     ]
   ) { input in
     // These rows serve every search path.
     let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
     return builtIn + TypeObjectCatalog.functionRows(in: input.catalog)
       + input.objects(.routine).compactMap { object in
-        object.function.map {
-          OwnCatalog.function(object, $0, body: names.body(of: object), in: input.catalog) + [
-            input.acl(object.access.grants)
+        object.function.map { function -> Row in
+          let body = object.traits.aggregate == nil ? names.body(of: object) : "aggregate_dummy"
+          let defaults: [String] = function.parameters.compactMap(\.defaultValue)
+          let rest: Row = [
+            input.acl(object.access.grants), defaults.isEmpty ? .null : .text(defaults.joined(separator: ", ")),
           ]
+          return OwnCatalog.function(object, function, body: body, in: input.catalog) + rest
         }
       }
   }
@@ -146,8 +153,7 @@ enum ProgramCatalog {
       let (arguments, all) = (row.numbers(), row.numbers())
       let (modes, names) = (row.text(), row.text())
       let defaultCount = row.number()
-      row.skip()
-      let source = row.text()
+      let (defaults, source) = (row.text(), row.text())
       func list(_ text: String, of type: TypeKind) -> Datum {
         if text.isEmpty { return .null }
         let parts = text.split(separator: " ", omittingEmptySubsequences: false)
@@ -163,7 +169,11 @@ enum ProgramCatalog {
         all.isEmpty ? .null : oids(all), list(modes, of: .quotedChar), list(names, of: .text),
         .int2(Int16(truncatingIfNeeded: defaultCount)), .text(source),
       ]
-      return front + types + [schema, .owner, .float4(1)]
+      let rest: Row = [
+        name.hasPrefix("_pg_") ? standardSchema : schema, .owner, .float4(1), .bool(false), .null,
+        .float4(returnsSet ? 1_000 : 0), .bool(false), .null, defaults.isEmpty ? .null : .text(defaults),
+      ]
+      return front + types + rest
     }.filter { !$0[0].isOfExtension }
 
   static let operators = VirtualTable(
@@ -215,7 +225,8 @@ enum ProgramCatalog {
         let (oid, kind, count) = (row.number(), row.character(), row.number())
         var values: Row = [.oid(oid), .text(String(kind)), .int2(Int16(truncatingIfNeeded: count))]
         for _ in 0..<4 { values.append(.oid(row.number())) }
-        return values
+        let (initial, change) = (row.text(), Datum.text(kind == "n" ? "r" : kind == "o" ? "s" : "w"))
+        return values + [initial.isEmpty ? .null : .text(initial), change, change]
       }
   }
 

@@ -27,12 +27,16 @@ enum RelationCatalog {
     return rows
   }
 
+  /// Of the system relations whose rows have a type.
+  private static let rowTypes: [UInt32: UInt32] = Dictionary(
+    TypeCatalog.all.map { ($0.relation, $0.oid) }, uniquingKeysWith: { first, _ in first })
+
   static let classes = VirtualTable(
     "pg_class", keys: ["oid": .id, "reltype": .optionalID, "relname": .name, "relnamespace": .member],
     [
       "oid", "relname", "relnamespace", "relkind", "relnatts", "relowner", "relpersistence", "relispopulated",
       "relreplident", "relam", "reltype", "relfilenode", "reltablespace", "reltuples", "relhasindex", "relchecks",
-      "relhasrules", "relhastriggers", "relispartition", "relpartbound", "relacl", "relrowsecurity",
+      "relhasrules", "relhastriggers", "relispartition", "relpartbound", "relhassubclass", "relacl", "relrowsecurity",
       "relforcerowsecurity", "reloptions",
     ]
   ) { input in
@@ -46,7 +50,7 @@ enum RelationCatalog {
     func rest(
       method: UInt32 = 0, type: UInt32 = 0, file: UInt32 = 0, tablespace: TableID = TablespaceDescriptor.clusterID,
       hasIndex: Bool = false, checkCount: Int = 0, isView: Bool = false, hasForeignKeys: Bool = false,
-      rowCount: Double = -1, partitionBound: String? = nil
+      rowCount: Double = -1, partitionBound: String? = nil, hasPartitions: Bool = false
     ) -> Row {
       // A dump says it in its own way (`DumpedSharding`).
       let isListed = catalog.tablespaces[tablespace]?.name != TablespaceDescriptor.referenceName
@@ -56,13 +60,13 @@ enum RelationCatalog {
         .float4(Float(rowCount)),
         .bool(hasIndex),
         .int2(Int16(clamping: checkCount)), .bool(isView), .bool(hasForeignKeys), .bool(partitionBound != nil),
-        partitionBound.map { .text($0) } ?? .null,
+        partitionBound.map { .text($0) } ?? .null, .bool(hasPartitions),
       ]
     }
     var rows: [Row] = input.systemRelations.map { view in
       let isView = view.hiddenCount == 0
       return row(view.oid, view.name, view.schema, isView ? "v" : "r", view.columns.count - view.hiddenCount)
-        + rest(method: isView ? 0 : 2, isView: isView)
+        + rest(method: isView ? 0 : 2, type: rowTypes[view.oid] ?? 0, isView: isView)
     }
     for object in input.objects {
       let (oid, type) = (object.id.rawValue, SQLType(composite: object.id.rawValue).oid)
@@ -72,13 +76,16 @@ enum RelationCatalog {
         for place in first..<rows.count { rows[place][5] = object.ownerOID }
         if first < rows.count { rows[first] += [input.acl(object.access.grants)] + object.listedTraits }
       }
+      let hasPartitions = catalog.hasPartitions(object)
       func addIndexes() {
         for index in catalog.listedIndexes(of: object) {
           let kind = index.isPartitioned ? "I" : "i"
           let method: UInt32 = (index.index?.method?.name ?? .btree).listed.oid
           var own =
             row(index.oid, index.name, object.schema, kind, index.keys.count + index.includes.count)
-            + rest(method: method, file: index.oid, tablespace: index.tablespace)
+            + rest(
+              method: method, file: index.isPartitioned ? 0 : index.oid, tablespace: index.tablespace,
+              hasPartitions: hasPartitions)
           own[18] = .bool(index.parent != nil)
           if let options = index.index?.method?.options, !options.isEmpty {
             own += [.null, .bool(false), .bool(false), .array(ArrayValue(options.map { .text($0) }, of: .text))]
@@ -97,11 +104,11 @@ enum RelationCatalog {
         rows.append(
           own
             + rest(
-              method: 2, type: type, file: object.fileNumber ?? 0, tablespace: object.tablespace,
+              method: kind == "p" ? 0 : 2, type: type, file: object.fileNumber ?? 0, tablespace: object.tablespace,
               hasIndex: object.hasUserKey || !object.indexes.isEmpty, checkCount: object.checks.count,
               isView: object.isMaterializedView,
               hasForeignKeys: catalog.hasTriggers(object),
-              rowCount: catalog.statistics(of: object)?.rowCount ?? -1))
+              rowCount: catalog.statistics(of: object)?.rowCount ?? -1, hasPartitions: hasPartitions))
         addIndexes()
       case .view:
         rows.append(
@@ -109,7 +116,7 @@ enum RelationCatalog {
             + rest(type: type, isView: true, hasForeignKeys: catalog.hasTriggers(object)))
       case .composite: rows.append(row(oid, object.name, object.schema, "c", object.columns.count) + rest(type: type))
       case .range, .collation, .installedExtension, .auxiliary: break
-      case .sequence: rows.append(row(oid, object.name, object.schema, "S", 3) + rest(file: oid))
+      case .sequence: rows.append(row(oid, object.name, object.schema, "S", 3) + rest(file: oid, rowCount: 1))
       case .partition(let partition):
         guard let table = catalog.tables[partition.table] else { continue }
         let outer = partition.parent.flatMap { catalog.tables[$0]?.partition?.partitioning } ?? table.partitioning
@@ -121,11 +128,11 @@ enum RelationCatalog {
         rows.append(
           own
             + rest(
-              method: 2, type: type, file: oid, tablespace: object.tablespace,
+              method: kind == "p" ? 0 : 2, type: type, file: kind == "p" ? 0 : oid, tablespace: object.tablespace,
               hasIndex: shown.hasUserKey || !shown.indexes.isEmpty, checkCount: shown.checks.count,
               hasForeignKeys: catalog.hasTriggers(shown) || !catalog.referencing(table.id).isEmpty,
               rowCount: catalog.rowCount(ofPartition: object) ?? -1,
-              partitionBound: partition.shownBound(key.map(\.expression.type))))
+              partitionBound: partition.shownBound(key.map(\.expression.type)), hasPartitions: hasPartitions))
         addIndexes()
       case .schema, .enumeration, .domain, .function, .shared: break
       }
@@ -138,7 +145,7 @@ enum RelationCatalog {
     [
       "attrelid", "attname", "atttypid", "attlen", "attnum", "atttypmod", "attndims", "attbyval", "attalign",
       "attstorage", "attcollation", "attstattarget", "attcacheoff", "attislocal", "attnotnull", "atthasdef",
-      "atthasmissing", "attidentity", "attgenerated", "attisdropped", "attacl", "attinhcount",
+      "atthasmissing", "attidentity", "attgenerated", "attisdropped", "attacl", "attinhcount", "attmissingval",
     ]
   ) { input in
     func row(
@@ -151,21 +158,29 @@ enum RelationCatalog {
         .oid(relation), .text(name), .oid(type.oid), .int2(entry.length), .int2(Int16(clamping: number)),
         .int4(TypeCatalog.typmod(type)), .int4(isArray ? 1 : 0), .bool(entry.isByValue),
         .text(String(entry.alignment)), .text(String(entry.storage)),
-        .oid(collation ?? type.kind.order?.oid ?? entry.collation), .int4(-1),
+        .oid(collation ?? type.kind.order?.oid ?? entry.collation), .int4(number < 0 ? 0 : -1),
         .int4(-1), .bool(true), .bool(isNotNull),
       ]
       let plain: Row = [.bool(false), .bool(false), .text(""), .text(""), .bool(false)]
       return own + (rest ?? plain)
     }
-    // What PostgreSQL has in every table; of these, statements can read `tableoid`.
+    // What PostgreSQL has in every table.
     let systemColumns: [(name: String, type: UInt32)] = [
       ("ctid", 27), ("xmin", 28), ("cmin", 29), ("xmax", 28), ("cmax", 29), ("tableoid", 26),
     ]
     var rows: [Row] = []
-    for view in input.systemRelations {
-      for (place, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
-        rows.append(row(view.oid, column.name, column.type, place + 1))
+    func addSystemColumns(of relation: UInt32) {
+      for (place, column) in systemColumns.enumerated() {
+        let type = SQLType(TypeCatalog.kind(oid: column.type) ?? .oid)
+        rows.append(row(relation, column.name, type, -1 - place, isNotNull: true))
       }
+    }
+    for view in input.systemRelations {
+      let required = view.requiredColumns
+      for (place, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
+        rows.append(row(view.oid, column.name, column.type, place + 1, isNotNull: required.contains(column.name)))
+      }
+      if view.hiddenCount > 0 { addSystemColumns(of: view.oid) }
     }
     for object in input.objects {
       let table = input.catalog.presented(object)
@@ -194,16 +209,21 @@ enum RelationCatalog {
         // A dropped column is there, without a type.
         if column.isHidden { made[2] = .oid(0) }
         rows.append(made + [input.acl(object.access.columns[column.id]), .int4(object.partition == nil ? 0 : 1)])
-      }
-      if object.isTable || object.partition != nil || object.sequence != nil {
-        for (place, column) in systemColumns.enumerated() {
-          let type = SQLType(TypeCatalog.kind(oid: column.type) ?? .oid)
-          rows.append(row(object.id.rawValue, column.name, type, -1 - place, isNotNull: true))
+        if let value = column.missingValue, !column.isHidden {
+          rows[rows.count - 1].append(.array(ArrayValue([value], of: column.type.kind)))
         }
       }
+      if object.isTable || object.partition != nil || object.sequence != nil {
+        addSystemColumns(of: object.id.rawValue)
+      }
       for index in table.isTable ? input.catalog.listedIndexes(of: object) : [] {
+        var taken: Set<String> = []
         for (place, key) in index.keys.enumerated() {
-          let name = key.column.map { table.columns[$0].name } ?? "expr"
+          let function = key.sql.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+          let isCall = !function.isEmpty && key.sql.dropFirst(function.count).first == "("
+          let stem = key.column.map { table.columns[$0].name } ?? (isCall ? function.lowercased() : "expr")
+          var (name, number) = (stem, 1)
+          while !taken.insert(name).inserted { (name, number) = ("\(stem)\(number)", number + 1) }
           rows.append(row(index.oid, name, key.type, place + 1))
         }
         for (place, position) in index.includes.enumerated() {
@@ -263,12 +283,13 @@ enum RelationCatalog {
 
   static let rules = VirtualTable(
     "pg_rewrite", keys: ["oid": .id, "ev_class": .id],
-    ["oid", "rulename", "ev_class", "ev_type", "ev_enabled", "is_instead"]
+    ["oid", "rulename", "ev_class", "ev_type", "ev_enabled", "is_instead", "ev_qual", "ev_action"]
   ) { input in
-    input.objects(.view).filter { $0.view != nil }.map { view in
+    let context = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts).bindingContext
+    return input.objects(.view).filter { $0.view != nil }.map { view -> Row in
       [
         .oid(view.partIDs[.viewRule] ?? 0), .text("_RETURN"), .oid(view.id.rawValue), .text("1"), .text("O"),
-        .bool(true),
+        .bool(true), .text("<>"), .text(RuleTree.text(of: view, in: context)),
       ]
     }
   }

@@ -125,7 +125,25 @@ package enum ServerCatalog {
     }
   }
 
-  package static let sequences = VirtualTable(
+  package static let sequences: VirtualTable = {
+    var view = sequenceDefinitions
+    view.rows = { input in
+      var rows = await sequenceDefinitions.rows(input)
+      let rights = input.rights
+      for place in rows.indices {
+        guard case .text(let schema) = rows[place][0], case .text(let name) = rows[place][1],
+          let object = input.catalog.relation(schema: schema, name: name), rights.has([.usage, .select], on: object),
+          let position = try? await input.dataPlane.position(of: object.id, in: nil), position.isCalled
+        else { continue }
+        rows[place][rows[place].count - 1] = .int8(position.value)
+      }
+      return rows
+    }
+    return view
+  }()
+
+  /// Without `last_value`, which changes while the catalog stays the same.
+  private static let sequenceDefinitions = VirtualTable(
     "pg_sequences", keys: RowKey.named("sequencename"),
     [
       "schemaname", "sequencename", "sequenceowner", "data_type", "start_value", "min_value", "max_value",

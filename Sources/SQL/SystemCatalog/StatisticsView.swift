@@ -9,7 +9,7 @@ enum StatisticsView {
     "pg_stats", from: .moment, keys: RowKey.named("tablename"),
     [
       "schemaname", "tablename", "attname", "null_frac", "avg_width", "n_distinct", "most_common_vals",
-      "most_common_freqs", "histogram_bounds",
+      "most_common_freqs", "histogram_bounds", "inherited",
     ]
   ) { input in
     input.tables.flatMap { table -> [Row] in
@@ -30,7 +30,7 @@ enum StatisticsView {
           .text(table.schema), .text(table.name), .text(column.name), .float4(Float(known.nullFraction)),
           .int4(Int32(clamping: Int64(known.averageWidth.rounded()))),
           .float4(known.shownDistinctCount(of: statistics.rowCount)),
-        ] + common + [bounds]
+        ] + common + [bounds, .bool(table.partitioning != nil)]
       }
     }
   }

@@ -41,7 +41,7 @@ enum TransactionViews {
     schema: "pg_catalog", name: "pg_locks", oid: 12_073,
     columns: [
       ("locktype", .text), ("database", .oid), ("relation", .oid), ("page", .int4), ("tuple", .int2),
-      ("virtualxid", .text), ("transactionid", .text), ("classid", .oid), ("objid", .oid), ("objsubid", .int2),
+      ("virtualxid", .text), ("transactionid", SQLType(.xid)), ("classid", .oid), ("objid", .oid), ("objsubid", .int2),
       ("virtualtransaction", .text), ("pid", .int4), ("mode", .text), ("granted", .boolean), ("fastpath", .boolean),
       ("waitstart", .timestampTZ),
     ]
@@ -77,7 +77,7 @@ enum TransactionViews {
         return [
           .text(type), relation == nil ? .null : activity.processID.flatMap { databases[$0] } ?? .null,
           relation.map { .oid($0.rawValue) } ?? .null, .null, .null,
-          .null, holder.map { .text("\($0)") } ?? .null, .null, .null, .null, .text("\(activity.id)"),
+          .null, holder.map(ActivityView.number) ?? .null, .null, .null, .null, .text("\(activity.id)"),
           activity.processID.map { .int4($0) } ?? .null, .text(mode), .bool(isGranted), .bool(false),
           isGranted ? .null : ActivityView.time(since),
         ]

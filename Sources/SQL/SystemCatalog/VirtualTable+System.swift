@@ -25,6 +25,11 @@ extension VirtualTable {
     case moment
   }
 
+  /// Those that are NOT NULL in PostgreSQL.
+  var requiredColumns: Set<String> {
+    Set((SystemRelation.named(name, in: schema)?.columns ?? []).filter { !$0.standard.isNull }.map(\.name))
+  }
+
   /// A relation of PostgreSQL's, with all columns that it has there.
   /// - Parameters:
   ///   - filled: the columns that `rows` yields, in its order; all others have their standard value.

@@ -11,7 +11,7 @@ enum Accumulator: Sendable {
   case single(Float?)
   case double(Double?)
   case intervals(sum: Interval, count: Int64)
-  /// The least or greatest value; of bit strings also their AND, OR or XOR.
+  /// The least, greatest or first value; of bit strings also their AND, OR or XOR.
   case extreme(Datum)
   case truth(Bool?)
   case bits(Int64?)
@@ -44,7 +44,7 @@ enum Accumulator: Sendable {
         : argument == .interval
           ? .intervals(sum: Interval(months: 0, days: 0, microseconds: 0), count: 0)
           : .numerics(sum: .zero, count: 0)
-    case .minimum, .maximum: self = .extreme(.null)
+    case .minimum, .maximum, .first: self = .extreme(.null)
     case .and, .or: self = .truth(nil)
     case .bitAnd, .bitOr, .bitXor: self = .bits(nil)
     case .concatenate: self = .text(nil, firstDelimiter: 0)
@@ -72,6 +72,7 @@ enum Accumulator: Sendable {
       self = .double(try sum.map { (sum) throws(SQLError) in try FloatOperation.add.apply(sum, next) } ?? next)
     case .intervals(let sum, let count):
       self = .intervals(sum: try sum.adding(try value.interval()), count: count &+ 1)
+    case .extreme(let held) where kind == .first: if held.isNull { self = .extreme(value) }
     case .extreme(let bits) where kind != .minimum && kind != .maximum:
       let operation: IntegerOperation =
         switch kind {

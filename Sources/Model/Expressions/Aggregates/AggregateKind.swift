@@ -9,6 +9,8 @@ enum AggregateKind: Hashable, Sendable {
   case average
   case minimum
   case maximum
+  /// `any_value`: the first value that is not NULL.
+  case first
   case and
   case or
   case bitAnd
@@ -38,6 +40,7 @@ extension AggregateKind {
     case "avg": self = .average
     case "min": self = .minimum
     case "max": self = .maximum
+    case "any_value": self = .first
     case "bool_and", "every": self = .and
     case "bool_or": self = .or
     case "bit_and": self = .bitAnd

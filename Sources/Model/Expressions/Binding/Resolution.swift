@@ -146,7 +146,7 @@ extension FunctionCatalog {
   }
 
   private static func overloads(_ name: String, for arguments: [SQLType]) -> [BuiltinFunction] {
-    let named = functions(named: name)
+    let named = functions(named: name) + laterFunctions(named: name)
     if named.isEmpty { return extensionFunctions(named: name) }
     return arguments.map(\.kind).includeExtension ? named : named.filter { !$0.argumentTypes.includeExtension }
   }

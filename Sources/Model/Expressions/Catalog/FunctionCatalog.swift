@@ -14,6 +14,9 @@ package enum FunctionCatalog {
     tables.extensionFunctions[name] ?? []
   }
 
+  /// Those of later releases than PostgreSQL 15, which `functions(named:)` leaves out for the same reason.
+  package static func laterFunctions(named name: String) -> [BuiltinFunction] { tables.laterFunctions[name] ?? [] }
+
   package static func aggregate(_ id: AggregateID) -> BuiltinAggregate? { tables.aggregates[id] }
 
   /// Whether there is a function, or an aggregate, of this name with any arguments.
@@ -64,6 +67,7 @@ package enum FunctionCatalog {
     private(set) var functionsByID: [FunctionID: BuiltinFunction] = [:]
     private(set) var functionsByName: [String: [BuiltinFunction]] = [:]
     private(set) var extensionFunctions: [String: [BuiltinFunction]] = [:]
+    private(set) var laterFunctions: [String: [BuiltinFunction]] = [:]
     private(set) var aggregates: [AggregateID: BuiltinAggregate] = [:]
     private(set) var strayRoutines: [String] = []
 
@@ -89,7 +93,7 @@ package enum FunctionCatalog {
         })
       let castFunctions = Set(FunctionCatalog.casts.values.map(\.function))
       var used: Set<Routine> = []
-      let own = (BuiltinFunction.own + BuiltinFunction.ofRows + library.signatures).map {
+      let own = (BuiltinFunction.own + BuiltinFunction.ofRows + BuiltinFunction.later + library.signatures).map {
         ($0, Routine.id($0.id.rawValue))
       }
       functions = (BuiltinFunction.readAll() + own).map { signature, source in
@@ -104,11 +108,16 @@ package enum FunctionCatalog {
         }
         return BuiltinFunction(signature, routines[routine])
       }
+      let later = Set(BuiltinFunction.later.map(\.id))
       for function in functions {
         functionsByID[function.id] = function
         // Those of our own have a syntax instead of a name, and hypothetical-set aggregates have those of window functions.
         if !(9000..<10_000).contains(function.id.rawValue), !hypothetical.contains(function.id.rawValue) {
-          functionsByName[function.name, default: []].append(function)
+          if later.contains(function.id) {
+            laterFunctions[function.name, default: []].append(function)
+          } else {
+            functionsByName[function.name, default: []].append(function)
+          }
         }
         if function.kind == .aggregate, let aggregate = BuiltinAggregate(function) {
           aggregates[aggregate.id] = aggregate

@@ -4,7 +4,14 @@ import Values
 
 /// Built-in functions that are written in SQL or PL/pgSQL.
 enum ComposedFunction {
-  private static let expressions: [String: String] = [
+  private static let expressions = [general, StatisticsFunctions.bodies, ObjectAddressFunctions.bodies].reduce(
+    into: [String: String]()
+  ) { all, bodies in all.merge(bodies) { first, _ in first } }
+
+  /// Each tablet has a log of its own. What orders the entries of all logs is their time, so that is the cluster's position.
+  private static let logPosition = "'0/0'::pg_lsn + extract(epoch FROM clock_timestamp()) * 1000000"
+
+  private static let general: [String: String] = [
     "pg_sleep_for": "pg_sleep(date_part('epoch', $1))",
     "pg_sleep_until": "pg_sleep(date_part('epoch', $1) - date_part('epoch', clock_timestamp()))",
     "timeofday": "to_char(clock_timestamp(), 'Dy Mon DD HH24:MI:SS.US YYYY TZ')",
@@ -48,9 +55,28 @@ enum ComposedFunction {
     "pg_last_wal_receive_lsn": "NULL::pg_lsn",
     "pg_last_wal_replay_lsn": "NULL::pg_lsn",
     "pg_last_xact_replay_timestamp": "NULL::timestamptz",
-    // Each query sees the counts as they are.
-    "pg_stat_clear_snapshot": "''::void",
-    "pg_stat_force_next_flush": "''::void",
+    "pg_current_wal_lsn": logPosition,
+    "pg_current_wal_insert_lsn": logPosition,
+    "pg_current_wal_flush_lsn": logPosition,
+    "pg_show_all_settings": "* FROM pg_catalog.pg_settings",
+    "pg_lock_status": "* FROM pg_catalog.pg_locks",
+    "pg_cursor": "* FROM pg_catalog.pg_cursors",
+    "pg_prepared_statement": "* FROM pg_catalog.pg_prepared_statements",
+    "pg_prepared_xact": "transaction, gid, prepared, 0::oid, 0::oid FROM pg_catalog.pg_prepared_xacts",
+    "pg_get_replication_slots": """
+    slot_name, plugin, slot_type, datoid, temporary, active, active_pid, xmin, catalog_xmin, restart_lsn, confirmed_flush_lsn,
+    wal_status, safe_wal_size, two_phase FROM pg_catalog.pg_replication_slots
+    """,
+    "pg_available_extension_versions": """
+    name, version, superuser, trusted, relocatable, schema, requires, comment FROM pg_catalog.pg_available_extension_versions
+    """,
+    "pg_filenode_relation":
+      "oid::regclass FROM pg_catalog.pg_class WHERE relfilenode = $2 AND $2 <> 0 AND $1 IS NOT NULL",
+    // There are no statistics objects, the log goes to standard error, and the order of bytes has no version.
+    "pg_get_statisticsobjdef": "NULL::text",
+    "pg_get_statisticsobjdef_expressions": "NULL::text[]",
+    "pg_current_logfile": "NULL::text",
+    "pg_database_collation_actual_version": "NULL::text",
     "pg_indexam_has_property": """
     CASE lower($2) WHEN 'can_order' THEN amname = 'btree' WHEN 'can_unique' THEN amname = 'btree'
     WHEN 'can_multi_col' THEN amname NOT IN ('hash', 'spgist') WHEN 'can_exclude' THEN amname NOT IN ('gin', 'brin')

@@ -18,6 +18,7 @@ extension ExpressionBinder {
   private mutating func specialCall(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
     let name = call.name.last ?? ""
+    if let later = try laterFunction(call) { return later }
     if let aggregate = try ownAggregate(call) { return aggregate }
     let isOfExtension = context.isOfExtension(call)
     if call.name.count > 1, call.name[0] != "pg_catalog", !isOfExtension {
@@ -111,7 +112,8 @@ extension ExpressionBinder {
 
   /// Brings arguments that were given by name to their places; what is left out between them gets its default.
   private mutating func putInOrder(_ name: String, _ call: inout FunctionCallSyntax) throws(SQLError) {
-    let fitting = FunctionCatalog.functions(named: name).first { function in
+    let named = FunctionCatalog.functions(named: name) + FunctionCatalog.laterFunctions(named: name)
+    let fitting = named.first { function in
       call.argumentNames.allSatisfy { $0.isEmpty || function.argumentNames.contains($0) }
     }
     guard let function = fitting else { throw try undefinedFunction(call) }

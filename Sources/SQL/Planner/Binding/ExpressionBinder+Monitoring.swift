@@ -16,16 +16,6 @@ extension ExpressionBinder {
         arguments[place] = try argument(call, index, parameters[place].type)
       }
       return try slot(.resetStatements(arguments), SQLType(.void), call)
-    // Each tablet has a log of its own, so the cluster has no position in a log, and no distance from that.
-    case ("pg_current_wal_lsn", 0): return .constant(.null, .text)
-    case ("pg_wal_lsn_diff", 2):
-      guard case .constant(.null, _) = try bindUnsettled(call.arguments[0]) else { return nil }
-      do throws(SQLError) {
-        _ = try bindUnsettled(call.arguments[1])
-      } catch  where error.state == .featureNotSupported {
-        // A value of the type `pg_lsn`: the result is NULL whatever it is.
-      }
-      return .constant(.null, .numeric)
     default: return nil
     }
   }

@@ -29,12 +29,8 @@ extension ExpressionBinder {
 
   /// The table of whose rows a name is a column that PostgreSQL gives to each of them.
   func tableSource(of column: String, _ names: [String]) -> TableSource? {
-    guard names.last == column, names.count <= 2 else { return nil }
-    let found = scopes.list.filter { scope in
-      (names.count == 2 ? scope.isNamed && scope.name == names[0] : scope.isOpen) && scope.position(of: column) == nil
-    }
     // Subqueries, functions and VALUES have no such columns.
-    let sources = found.compactMap { scope -> TableSource? in
+    let sources = entries(without: column, names).compactMap { scope -> TableSource? in
       guard let oid = scope.columns.first?.tableOID, let table = context.catalog.tables[TableID(oid)], table.isTable,
         table.columns.count == scope.columns.count
       else { return nil }
@@ -43,12 +39,31 @@ extension ExpressionBinder {
     return sources.count == 1 ? sources[0] : nil
   }
 
+  /// The same among the tables of `pg_catalog`.
+  private func systemTable(of column: String, _ names: [String]) -> Scope? {
+    let found = entries(without: column, names).filter { scope in
+      guard let table = scope.columns.first.flatMap({ context.virtualTables.table(oid: $0.tableOID) }) else {
+        return false
+      }
+      return table.hiddenCount > 0 && table.columns.count == scope.columns.count
+    }
+    return found.count == 1 ? found[0] : nil
+  }
+
+  /// The entries of FROM that a name of this column may mean, and that have no such column of their own.
+  private func entries(without column: String, _ names: [String]) -> [Scope] {
+    guard names.last == column, names.count <= 2 else { return [] }
+    return scopes.list.filter { scope in
+      (names.count == 2 ? scope.isNamed && scope.name == names[0] : scope.isOpen) && scope.position(of: column) == nil
+    }
+  }
+
   /// `xmin`, by which clients see whether a row was changed since they have read it: in PostgreSQL the transaction that wrote it.
   /// Here it follows from the row's values, so that a change which changes nothing leaves it as it is.
   mutating func rowVersion(_ names: [String], at location: Int?) -> Expression? {
-    guard let source = tableSource(of: "xmin", names) else { return nil }
-    for column in source.scope.columns { context.authorize(reading: column) }
-    let values = source.table.columns.indices.map { source.scope.value(at: $0) }
+    guard let scope = tableSource(of: "xmin", names)?.scope ?? systemTable(of: "xmin", names) else { return nil }
+    for column in scope.columns { context.authorize(reading: column) }
+    let values = scope.columns.indices.map { scope.value(at: $0) }
     return seen(.call(.rowVersion, values, SQLType(.xid)), named: "xmin", at: location)
   }
 

@@ -102,6 +102,7 @@ extension ExpressionBinder {
     _ row: Expression, as type: SQLType, _ castContext: CastContext, at location: Int?
   ) throws(SQLError) -> Expression {
     if case .constant(.null, _) = row { return .constant(.null, type) }
+    if case .constant(.array(let array), _) = row, array.elements.isEmpty { return .constant(.array(array), type) }
     if type.composite != nil, row.isVolatile && !row.isRowConstructor || fields(of: row) == nil {
       return .cast(row, to: type, isExplicit: castContext == .explicit)
     }

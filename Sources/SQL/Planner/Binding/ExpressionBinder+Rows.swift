@@ -56,10 +56,17 @@ extension ExpressionBinder {
     let row = RowOperand(try unsettled(columns), columns)
     var tests: [Expression] = []
     var rows: [[ExpressionSyntax]] = []
+    // Columns that compare otherwise in the common type of a list than pair by pair.
+    var unlike: Set<Int> = []
     for element in elements {
       guard case .row(let values, _) = element else { return nil }
       rows.append(values)
-      tests.append(try compared("=", row, RowOperand(try unsettled(values), values), at: location))
+      let other = RowOperand(try unsettled(values), values)
+      tests.append(try compared("=", row, other, at: location))
+      for (place, value) in other.values.enumerated() where value.type.kind != .unknown {
+        let kinds = [row.values[place].type.kind, value.type.kind]
+        if kinds[0] != kinds[1], kinds.contains(.char) || kinds.contains(.float4) { unlike.insert(place) }
+      }
     }
     if tests.contains(where: { $0.isVolatile || readsVolatileCall($0) }) {
       // As in PostgreSQL, each comparison computes both rows.
@@ -73,7 +80,11 @@ extension ExpressionBinder {
     for (place, column) in columns.enumerated() {
       combinationCount = combinationCount.multipliedReportingOverflow(by: rows.count).partialValue
       guard place == 0 || (1...1_000).contains(combinationCount) else { break }
-      implied.append(try membership(column, rows.map { $0[place] }, at: location))
+      if unlike.contains(place) {
+        implied.append(try connective(rows.map { .operation("=", [column, $0[place]], at: location) }, isOr: true))
+      } else {
+        implied.append(try membership(column, rows.map { $0[place] }, at: location))
+      }
     }
     return .and(implied + [.or(tests)])
   }

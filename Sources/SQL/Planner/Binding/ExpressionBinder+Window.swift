@@ -135,7 +135,9 @@ extension ExpressionBinder {
     var bound = WindowCall(
       function: .aggregate, arguments: [], partition: [], order: [], countsRows: false, start: .unbounded,
       end: .currentRow, type: .int8)
-    if FunctionCatalog.hasAggregate(named: name) {
+    if FunctionCatalog.hasAggregate(named: name)
+      || FunctionCatalog.laterFunctions(named: name).first?.kind == .aggregate
+    {
       if call.isDistinct {
         throw SQLError(.featureNotSupported, "DISTINCT is not implemented for window functions", at: call.location)
       }

@@ -1,5 +1,7 @@
 import Keys
+import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -56,6 +58,15 @@ package enum StoredQuery {
     var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     _ = try binder.bindSelect(query)
     return [.select(query)]
+  }
+
+  /// The columns of a view's query, each with the column that it shows. Empty where the query cannot be bound.
+  package static func columns(of view: TableDescriptor, in context: BindingContext) -> [ResultColumn] {
+    var context = context
+    context.beginStored(view.dependencies)
+    (context.isForDefinition, context.skipsBodies) = (true, true)
+    var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    return (try? binder.bindSelect(try parse(view.view?.sql ?? "")))?.columns ?? []
   }
 
   /// The stored SQL of a view or function with the names of today, and without what goes without saying. Types and functions

@@ -74,6 +74,7 @@ extension SQLSession {
   /// prepared statement.
   private func end(_ run: StatementRun, rows: Int, failure: SQLState? = nil) {
     let nanoseconds = clock.monotonicNanoseconds() &- run.beganNanoseconds
+    counts.activeNanoseconds &+= nanoseconds
     var (counted, hasRow) = (run.statement, failure == nil)
     if counted.kind == .other {
       switch counted.statement.syntax {
@@ -126,6 +127,7 @@ extension SQLSession {
   func fail(with error: SQLError) async {
     declinedBind = nil
     meter.count(error)
+    if error.state == .deadlockDetected { counts.deadlocks += 1 }
     await fail()
   }
 

@@ -12,6 +12,10 @@ extension SQLSession {
     try await queryLoop.compute { () throws(SQLError) in
       for table in tables { try await analysis.run(table.id) }
     }
+    for table in tables {
+      registry.rowsChanged.begin(table.id)
+      registry.rowsChanged.noteAnalysis(of: table.id, isAutomatic: false, at: clock.wallMicroseconds())
+    }
   }
 
   /// A transaction has committed: counts what it changed, and sees to it that tables of which many rows have changed are analyzed.
@@ -29,7 +33,9 @@ extension SQLSession {
           changed.begin(table)
           let began = clock.monotonicNanoseconds()
           // Where it fails, the next change tries again.
-          try? await TableAnalysis(dataPlane: dataPlane, deadline: nil, node: node).run(table)
+          if (try? await TableAnalysis(dataPlane: dataPlane, deadline: nil, node: node).run(table)) != nil {
+            changed.noteAnalysis(of: table, isAutomatic: true, at: clock.wallMicroseconds())
+          }
           let took = clock.monotonicNanoseconds() - began
           await loop.sleep(nanoseconds: max(Self.analysisPauseNanoseconds, 20 * took))
         } while changed.end(table, in: dataPlane.catalog)

@@ -26,7 +26,8 @@ extension ClusterTests {
         "sequences", "constraints", "roles", "lookups", "rewritten_queries", "cached_plans",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
-        "composed_functions", "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
+        "composed_functions", "system_information",
+        "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
         "trigger_order",
       ])
     func script(_ name: String) throws {

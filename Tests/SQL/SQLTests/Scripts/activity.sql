@@ -18,7 +18,7 @@ ROLLBACK
 SELECT relname, seq_scan, n_tup_ins, n_tup_upd, n_tup_del, n_live_tup, n_mod_since_analyze FROM pg_stat_user_tables;
 ----
 relname:name|seq_scan:bigint|n_tup_ins:bigint|n_tup_upd:bigint|n_tup_del:bigint|n_live_tup:bigint|n_mod_since_analyze:bigint
-counted|∅|3|1|2|∅|6
+counted|∅|3|1|2|1|6
 SELECT 1
 
 SELECT relname, indexrelname, idx_scan FROM pg_stat_user_indexes ORDER BY 2;
@@ -31,7 +31,7 @@ SELECT 2
 SELECT datname, numbackends, xact_commit > 0, xact_rollback, tup_inserted, tup_updated, tup_deleted, blks_read FROM pg_stat_database WHERE datname = current_database();
 ----
 datname:name|numbackends:integer|?column?:boolean|xact_rollback:bigint|tup_inserted:bigint|tup_updated:bigint|tup_deleted:bigint|blks_read:bigint
-apus|1|t|1|3|1|2|∅
+apus|1|t|1|3|1|2|0
 SELECT 1
 
 SELECT count(*) FROM pg_stat_bgwriter; SELECT archived_count, last_archived_wal FROM pg_stat_archiver; SELECT count(*) FROM pg_stat_replication; SELECT pid, ssl FROM pg_stat_ssl; SELECT count(*) FROM pg_stat_sys_tables;
