@@ -12,6 +12,8 @@ package struct ScopeColumn: Sendable {
   /// `pg_attribute`'s key, 0 where it is not a column of a table.
   package var tableOID: UInt32 = 0
   package var attributeNumber: Int16 = 0
+  /// Of a column of a subquery: the column of a table or view that it shows unchanged.
+  package var shown: (tableOID: UInt32, attributeNumber: Int16)?
   /// What stands for it, where that is not the column at its own place in the input row: a column that `USING` merged.
   package var value: Expression?
   /// What its table or view calls it, whatever the query does; nil for other columns.

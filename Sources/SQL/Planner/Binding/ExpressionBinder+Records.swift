@@ -47,11 +47,14 @@ extension ExpressionBinder {
 
   /// `t.f` as `f(t)`, where the relation has no such column and a user's function has the name (PostgreSQL manual, 8.16.5).
   func callOnRow(_ names: [String], at location: Int?) -> FunctionCallSyntax? {
-    guard names.count == 2, let scope = try? scopes.scope(named: names[0], schema: nil, at: location),
-      scope.position(of: names[1]) == nil,
-      context.ownFunctions(named: [names[1]]).contains(where: { $0.function?.parameters.first?.type.kind == .record })
+    guard names.count > 1, let name = names.last,
+      context.ownFunctions(named: [name]).contains(where: { $0.function?.parameters.first?.type.kind == .record })
     else { return nil }
-    return FunctionCallSyntax(name: [names[1]], arguments: [.star([names[0]], at: location)], location: location)
+    let relation = Array(names.dropLast())
+    guard let scope = try? scopes.scope(named: names[names.count - 2], schema: relation.dropLast().last, at: location),
+      scope.position(of: name) == nil
+    else { return nil }
+    return FunctionCallSyntax(name: [name], arguments: [.star(relation, at: location)], location: location)
   }
 
   /// `f(t)` as `t.f`, where no function has the name; nil unless the relation has such a column.

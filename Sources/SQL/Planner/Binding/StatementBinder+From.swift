@@ -193,6 +193,9 @@ extension StatementBinder {
     -> Scope
   {
     var scope = Scope(name: name, columns: plan.columns.map { ScopeColumn(name: $0.name, type: $0.type) })
+    for (place, column) in plan.columns.enumerated() where column.tableOID != 0 {
+      scope.columns[place].shown = (column.tableOID, column.attributeNumber)
+    }
     try scope.rename(columnAliases, at: nil)
     return scope
   }

@@ -11,7 +11,8 @@ extension StatementBinder {
     defer { context.commonTables = around }
     if let with = query.with { try bindWith(with) }
     let first = try bindSelect(start)
-    let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: first)
+    var scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: first)
+    for place in scope.columns.indices { scope.columns[place].shown = nil }
     let working = CommonTable(name: syntax.name, columns: scope.columns, rows: .working, isMaterialized: true)
     context.commonTables[syntax.name] = working
     let types = first.columns.map(\.type.unmodified)

@@ -295,8 +295,8 @@ package struct StatementBinder {
   func resultColumn(_ item: TargetSyntax, _ bound: Expression, _ scopes: Scopes) -> ResultColumn {
     var column = ResultColumn(name: item.name ?? item.value.columnName ?? "?column?", type: bound.type)
     if let source = scopes.column(of: item.value) {
-      column.tableOID = source.tableOID
-      column.attributeNumber = source.attributeNumber
+      column.tableOID = source.shown?.tableOID ?? source.tableOID
+      column.attributeNumber = source.shown?.attributeNumber ?? source.attributeNumber
       column.type = source.type
     }
     return column

@@ -26,7 +26,7 @@ extension ClusterTests {
         "sequences", "constraints", "roles", "lookups", "rewritten_queries", "cached_plans",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
-        "composed_functions", "system_information",
+        "composed_functions", "system_information", "rest_servers",
         "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
         "trigger_order",
       ])
