@@ -16,13 +16,21 @@ struct SQLCommand: ParsableCommand {
   @Option(name: .shortAndLong, help: "A script to run.")
   var file: String?
 
+  @Flag(help: "Print results as CSV.")
+  var csv = false
+
+  @Flag(name: .shortAndLong, help: "Print rows only, without headings and counts.")
+  var tuplesOnly = false
+
   @Argument(help: "The same as --database.")
   var address: String?
 
   func run() throws {
     var server = server
     server.database = address ?? server.database
-    let shell = Shell(try server.targetWithPassword())
+    var table = TableText()
+    (table.isCSV, table.showsRowsOnly) = (csv, tuplesOnly)
+    let shell = Shell(try server.targetWithPassword(), table: table)
     let status =
       if !commands.isEmpty { shell.run(commands: commands) } else if let file { shell.run(file: file) } else {
         shell.run()

@@ -140,7 +140,8 @@ package final class PostgresConnection {
     }
   }
 
-  private func lastResult(_ timeout: Duration?) throws(PostgresError) -> PostgresResult {
+  /// Reads all results of what was sent, and gives the last one.
+  package func lastResult(_ timeout: Duration?) throws(PostgresError) -> PostgresResult {
     var last = PostgresResult(kind: .emptyQuery)
     var failure: PostgresError?
     while true {

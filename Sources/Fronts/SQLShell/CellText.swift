@@ -14,17 +14,14 @@ struct CellText: Sendable {
         lines.append(line)
         widths.append(width)
         (line, width) = ("", 0)
-      case "\r":
-        line += "\\r"
-        width += 2
       case "\t":
         let blanks = 8 - width % 8
         line += String(repeating: " ", count: blanks)
         width += blanks
-      case _ where scalar.value < 0x20 || scalar.value == 0x7F:
-        let digits = String(scalar.value, radix: 16, uppercase: true)
-        line += "\\x" + (digits.count == 1 ? "0" : "") + digits
-        width += 4
+      case _ where Self.isControl(scalar):
+        let escape = Self.escape(scalar)
+        line += escape
+        width += escape.utf8.count
       default:
         line.unicodeScalars.append(scalar)
         width += Self.places(scalar)
@@ -32,6 +29,32 @@ struct CellText: Sendable {
     }
     lines.append(line)
     widths.append(width)
+  }
+
+  static func isControl(_ scalar: Unicode.Scalar) -> Bool {
+    scalar.value < 0x20 || (0x7F...0x9F).contains(scalar.value)
+  }
+
+  /// Two digits, for a control character.
+  static func hexadecimal(_ scalar: Unicode.Scalar) -> String {
+    (scalar.value < 16 ? "0" : "") + String(scalar.value, radix: 16, uppercase: true)
+  }
+
+  private static func escape(_ scalar: Unicode.Scalar) -> String {
+    scalar == "\r" ? "\\r" : (scalar.isASCII ? "\\x" : "\\u00") + hexadecimal(scalar)
+  }
+
+  /// The text with escapes for the control characters that a terminal would obey, but for newlines and tabs.
+  static func visible(_ text: String) -> String {
+    var shown = ""
+    for scalar in text.unicodeScalars {
+      if isControl(scalar), scalar != "\n", scalar != "\t" {
+        shown += escape(scalar)
+      } else {
+        shown.unicodeScalars.append(scalar)
+      }
+    }
+    return shown
   }
 
   /// 0 for what is drawn over the character before, 2 for East Asian wide and full-width characters (Unicode Standard

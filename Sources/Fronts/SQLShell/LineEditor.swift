@@ -1,7 +1,7 @@
 import CEditLine
 import Foundation
 
-/// Reads lines from a terminal with libedit: editing keys, history kept in a file.
+/// Reads lines from a terminal with libedit: editing keys, completion, history kept in a file.
 final class LineEditor {
   enum Line {
     case text(String)
@@ -11,10 +11,19 @@ final class LineEditor {
     case end
   }
 
+  /// What the Tab key does.
+  enum Edit {
+    /// Replaces the text that ends at the cursor.
+    case replace(String, with: String)
+    case list([String])
+  }
+
   /// What libedit's callbacks see; they get it through the editor's client data.
   private final class Context {
     var prompt = strdup("")
     var wasInterrupted = false
+    var isPasting = false
+    var complete: ((_ before: String, _ after: String) -> Edit)?
     deinit { free(prompt) }
   }
 
@@ -55,6 +64,20 @@ final class LineEditor {
       if let edit { LineEditor.context(of: edit)?.wasInterrupted = true }
       return UInt8(CC_EOF)
     }
+    apus_edit_add_function(edit, "apus-complete", "Completes the word") { edit, _ in
+      UInt8(edit.map { LineEditor.complete(in: $0) } ?? CC_ERROR)
+    }
+    apus_edit_add_function(edit, "apus-paste-begins", "Takes tabs as text") { edit, _ in
+      if let edit { LineEditor.context(of: edit)?.isPasting = true }
+      return UInt8(CC_NORM)
+    }
+    apus_edit_add_function(edit, "apus-paste-ends", "Takes tabs as keys") { edit, _ in
+      if let edit { LineEditor.context(of: edit)?.isPasting = false }
+      return UInt8(CC_NORM)
+    }
+    apus_edit_bind(edit, "^I", "apus-complete")
+    apus_edit_bind(edit, "\\e[200~", "apus-paste-begins")
+    apus_edit_bind(edit, "\\e[201~", "apus-paste-ends")
     apus_edit_bind(edit, "^C", "apus-interrupt")
     apus_edit_bind(edit, "^R", "em-inc-search-prev")
     apus_edit_disable_interrupt(edit)
@@ -84,9 +107,39 @@ final class LineEditor {
     if String(cString: nl_langinfo(nl_item(CODESET))) != "UTF-8" { _ = setlocale(LC_CTYPE, "C.UTF-8") }
   }
 
-  func readLine(prompt: String) -> Line {
+  /// - Returns: what libedit has to draw.
+  private static func complete(in edit: OpaquePointer) -> Int32 {
+    guard let context = context(of: edit), let line = el_line(edit)?.pointee, let start = line.buffer,
+      let cursor = line.cursor, let end = line.lastchar
+    else { return CC_ERROR }
+    let before = String(decoding: UnsafeRawBufferPointer(start: start, count: cursor - start), as: UTF8.self)
+    let after = String(decoding: UnsafeRawBufferPointer(start: cursor, count: end - cursor), as: UTF8.self)
+    // The mark at the end of a paste is still to be read, unless an editor or a password prompt has taken it.
+    var input = pollfd(fd: 0, events: Int16(POLLIN), revents: 0)
+    if context.isPasting, poll(&input, 1, 200) <= 0 { context.isPasting = false }
+    let complete = context.isPasting ? nil : context.complete
+    switch complete?(before, after) ?? .replace("", with: "\t") {
+    case .replace(let old, let new):
+      el_deletestr(edit, Int32(old.unicodeScalars.count))
+      return el_insertstr(edit, new) == 0 ? CC_REFRESH : CC_ERROR
+    case .list(let words):
+      if words.isEmpty { return CC_ERROR }
+      Terminal.write("\n")
+      Terminal.list(words)
+      return CC_REDISPLAY
+    }
+  }
+
+  /// - Parameter complete: gets the line before and after the cursor. Without it, a tab is text.
+  func readLine(prompt: String, complete: ((_ before: String, _ after: String) -> Edit)? = nil) -> Line {
+    // The terminal then marks what is pasted, whose tabs must not complete.
+    let marksPastes = ProcessInfo.processInfo.environment["TERM"] ?? "dumb" != "dumb"
+    if marksPastes { Terminal.writeUnchanged("\u{1b}[?2004h") }
+    defer { if marksPastes { Terminal.writeUnchanged("\u{1b}[?2004l") } }
+    context.complete = complete
+    defer { context.complete = nil }
     free(context.prompt)
-    context.prompt = strdup(prompt)
+    context.prompt = strdup(CellText.visible(prompt))
     context.wasInterrupted = false
     var count: Int32 = 0
     guard let start = el_gets(edit, &count), count > 0 else { return context.wasInterrupted ? .interrupted : .end }

@@ -8,14 +8,15 @@ extension Shell {
       \\q                     end
       \\? | \\h                this help
       \\timing [on|off]       show how long each statement takes
-      \\x [on|off]            a record under the other
 
     Query buffer
+      \\e [FILE] [LINE]       edit the unfinished or last statement, or a file, with $EDITOR
       \\p                     show the unfinished statement
       \\r                     drop the unfinished statement
       \\g | \\gx               run it; \\gx shows a record under the other
       \\gset [PREFIX]         run it, and keep its one row in variables
       \\gexec                 run it, and then each value of its result
+      \\watch [SEC] [c=N]     run it every SEC seconds, N times or until Ctrl-C
 
     Variables
       \\set NAME VALUE        for :NAME, :'NAME' and :"NAME"; ON_ERROR_STOP and QUIET act as in psql
@@ -27,22 +28,36 @@ extension Shell {
       \\copy …                COPY from or to a file of this machine
       \\encoding [NAME]       show or set the client's encoding
       \\echo TEXT             write TEXT
+
+    Layout
+      \\x [on|off]            a record under the other
+      \\t [on|off]            rows only
+      \\pset format csv       or aligned
+      \\pset csv_fieldsep C   separate CSV fields by C
       \\pset null TEXT        show null as TEXT
 
-    What there is
-      \\d                     tables and views
-      \\d NAME                one table's columns and key
-      \\dt                    tables
-      \\dn                    schemas
-      \\l                     databases
+    What there is (S adds the system's objects, + adds details)
+      \\d                     tables, views and sequences
+      \\d PATTERN             columns, indexes, constraints, policies, triggers, sharding and placement
+      \\dt | \\di [PATTERN]    tables; indexes
+      \\dv | \\dm | \\ds        views; materialized views; sequences
+      \\df [PATTERN [TYPE…]]  functions
+      \\du [PATTERN]          roles
+      \\dp [PATTERN]          privileges and policies
+      \\dn [PATTERN]          schemas
+      \\l [PATTERN]           databases
       \\nodes                 the cluster's nodes
       \\tablets [TABLE]       tablets, their leaders and replicas
 
     Connection
       \\c [HOST:PORT]         connect anew, or to another node
       \\conninfo              where the session is
+      \\password [ROLE]       change a password
 
     """
+
+  /// For completion: the commands that the help names.
+  static let commandNames = Set(help.matches(of: /\\[a-z?]+/).map { String($0.output) }).sorted()
 
   func run(_ command: BackslashCommand, of source: Source) {
     let first = command.name
@@ -63,17 +78,20 @@ extension Shell {
     case "\\?", "\\h", "\\help": Terminal.write(Self.help)
     case "\\timing":
       if toggle(&isTiming, argument, first) { say("Timing is \(isTiming ? "on" : "off").") }
-    case "\\x":
-      if toggle(&table.isExpanded, argument, first) { say("Expanded display is \(table.isExpanded ? "on" : "off").") }
-    case "\\pset" where argument == "null":
-      table.null = arguments.dropFirst().first ?? ""
-      say("Null display is \"\(table.null)\".")
-    case "\\echo": Terminal.write(words.joined(separator: " ") + "\n", encoding)
+    case "\\x", "\\t": setLayout(String(first.dropFirst()), to: argument, by: first)
+    case "\\pset":
+      // A semicolon may be the value.
+      let value = argument == "csv_fieldsep" ? words.dropFirst().first : arguments.dropFirst().first
+      setLayout(argument ?? "", to: value, by: first)
+    case "\\echo": Terminal.writeUnchanged(words.joined(separator: " ") + "\n", encoding)
     case "\\i", "\\include", "\\ir", "\\include_relative":
       guard let argument else { return fail("\(first): missing required argument") }
       let isBeside = (first == "\\ir" || first == "\\include_relative") && !argument.hasPrefix("/")
       let directory = isBeside ? NSString(string: source.name).deletingLastPathComponent : ""
       _ = runScript(directory.isEmpty ? argument : "\(directory)/\(argument)")
+    case "\\e", "\\edit": edit(arguments, of: source)
+    case "\\watch": watch(arguments, of: source)
+    case "\\password": changePassword(of: argument)
     case "\\r", "\\reset":
       _ = source.scanner.takeStatement()
       say("Query buffer reset (cleared).")
@@ -84,20 +102,48 @@ extension Shell {
       say(
         "You are connected to database \"\(target.database)\" as user \"\(target.user)\" on host \"\(target.host)\" "
           + "at port \"\(target.port)\".")
-    case "\\d", "\\d+":
-      if let argument { describe(argument) } else { listRelations(tablesOnly: false) }
-    case "\\dt", "\\dt+": listRelations(tablesOnly: true)
-    case "\\dn": listSchemas()
-    case "\\l", "\\l+": listDatabases()
-    case "\\nodes": listNodes()
-    case "\\tablets": listTablets(of: argument)
     default:
+      if showCatalog(first, arguments) { return }
       fail("invalid command \(first)\nTry \\? for help.")
       source.scanner.skipLine()
     }
   }
 
   private func say(_ text: String) { Terminal.write(text + "\n", encoding) }
+
+  /// `\pset`.
+  private func setLayout(_ option: String, to value: String?, by command: String) {
+    switch option {
+    case "expanded", "x":
+      if toggle(&table.isExpanded, value, command) { say("Expanded display is \(table.isExpanded ? "on" : "off").") }
+    case "tuples_only", "t":
+      guard toggle(&table.showsRowsOnly, value, command), value == nil else { return }
+      inform("Tuples only is \(table.showsRowsOnly ? "on" : "off").")
+    case "null":
+      table.null = value ?? ""
+      say("Null display is \"\(table.null)\".")
+    case "format":
+      if let name = value?.lowercased() {
+        guard !name.isEmpty, "csv".hasPrefix(name) || "aligned".hasPrefix(name) else {
+          return fail("error: \\pset: allowed formats are aligned, csv")
+        }
+        table.isCSV = "csv".hasPrefix(name)
+      }
+      inform("Output format is \(table.isCSV ? "csv" : "aligned").")
+    case "csv_fieldsep":
+      if let value {
+        guard value.utf8.count == 1, let separator = value.unicodeScalars.first else {
+          return fail("error: \\pset: csv_fieldsep must be a single one-byte character")
+        }
+        guard !"\"\n\r".unicodeScalars.contains(separator) else {
+          return fail("error: \\pset: csv_fieldsep cannot be a double quote, a newline, or a carriage return")
+        }
+        table.csvSeparator = separator
+      }
+      inform("Field separator for CSV is \"\(table.csvSeparator)\".")
+    default: fail("error: \\pset: the options are csv_fieldsep, expanded, format, null and tuples_only")
+    }
+  }
 
   /// pg_dump puts its output between these two, so that no name in a dump can turn into a command.
   private func restrict(_ command: String, key: String?) {

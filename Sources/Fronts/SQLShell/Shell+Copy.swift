@@ -29,7 +29,11 @@ extension Shell {
     var batch: [UInt8] = []
     var isWritten = true
     func write() {
-      isWritten = isWritten && (try? file.write(contentsOf: batch)) != nil
+      if file === FileHandle.standardOutput, Terminal.showsOutput {
+        Terminal.write(encoding.text(showing: batch), encoding)
+      } else {
+        isWritten = isWritten && (try? file.write(contentsOf: batch)) != nil
+      }
       batch.removeAll(keepingCapacity: true)
     }
     while let row = try connection.copyRow() {

@@ -15,7 +15,7 @@ package final class Shell {
   var target: PostgresConnection.Target
   /// Nil after the server went away, until the next statement.
   var connection: PostgresConnection?
-  var table = TableText()
+  var table: TableText
   var isTiming = false
   var wantsToQuit = false
   let isInteractive: Bool
@@ -32,8 +32,9 @@ package final class Shell {
 
   var encoding: ClientEncoding { connection?.encoding ?? .utf8 }
 
-  package init(_ target: PostgresConnection.Target) {
+  package init(_ target: PostgresConnection.Target, table: TableText = TableText()) {
     self.target = target
+    self.table = table
     isInteractive = Terminal.isInteractive
   }
 
@@ -92,7 +93,10 @@ package final class Shell {
     let source = Source(editor: editor)
     var typed: [String] = []
     while !wantsToQuit {
-      switch editor.readLine(prompt: prompt(source.scanner.open)) {
+      let input = editor.readLine(prompt: prompt(source.scanner.open)) { before, after in
+        self.complete(before, after, in: source.scanner)
+      }
+      switch input {
       case .interrupted:
         Terminal.write("^C\n")
         (source.scanner, source.branches, typed) = (StatementScanner(), Branches(), [])
@@ -118,6 +122,19 @@ package final class Shell {
         }
       }
     }
+  }
+
+  private func complete(_ before: String, _ after: String, in scanner: StatementScanner) -> LineEditor.Edit {
+    // A tab indents a line, and is text in a string or a comment.
+    var probe = scanner
+    probe.feed(Array(before.utf8))
+    while probe.next(Variables()) != nil {}
+    let isText = [.string, .dollarString, .comment].contains(probe.open)
+    if isText || before.allSatisfy(\.isWhitespace) { return .replace("", with: "\t") }
+    let earlier = scanner.open == .nothing ? "" : encoding.text(showing: scanner.rest) + "\n"
+    let reader = connection.flatMap { $0.transactionStatus == .failed ? nil : CatalogReader(connection: $0) }
+    let context = CompletionContext(before: earlier + before, after: after)
+    return Completer(context: context, commands: Self.commandNames, catalog: reader).edit
   }
 
   private func prompt(_ open: StatementScanner.Open) -> String {
@@ -208,13 +225,24 @@ package final class Shell {
 
   private func report(_ error: PostgresError) { fail(error.report) }
 
-  private func reportNotices(_ connection: PostgresConnection) {
+  /// For an error in what a backslash command has done.
+  func report(ofCommand error: PostgresError) {
+    fail(error.sqlState == nil ? error.message : error.report)
+    if connection?.isUsable == false { connectionWasLost() }
+  }
+
+  func reportNotices(_ connection: PostgresConnection) {
     for notice in connection.takeNotices() { Terminal.complain(prefix + notice.report) }
   }
 
   private var prefix: String { place.map { "apus:\($0.file):\($0.line): " } ?? "" }
 
   // MARK: The connection
+
+  func catalog() throws(PostgresError) -> CatalogReader {
+    guard let connection else { throw PostgresError(message: "not connected") }
+    return CatalogReader(connection: connection)
+  }
 
   /// Connects to the target, or says why not.
   func connect() -> Bool {

@@ -1,9 +1,13 @@
 import PostgresClient
 
-/// Lays rows out as psql's "aligned" format does, with border 1; `isExpanded` for `\x`.
+/// Lays rows out as psql's "aligned" format does, with border 1; `isExpanded` for `\x`, `isCSV` for its "csv" format.
 package struct TableText: Sendable {
   package var title: String?
   package var isExpanded = false
+  package var isCSV = false
+  package var csvSeparator: Unicode.Scalar = ","
+  /// No title, headings and footers.
+  package var showsRowsOnly = false
   /// What stands for null.
   package var null = ""
   /// Lines after the rows, in place of the count.
@@ -18,6 +22,7 @@ package struct TableText: Sendable {
 
   /// The table, its count of rows, and the empty line after it.
   package func text(_ result: PostgresResult) -> String {
+    if isCSV { return CSVText(options: self).text(result) }
     let columns = result.columns.map { CellText($0.name) }
     let rows = result.rows.map { $0.map { CellText($0 ?? null) } }
     if isExpanded { return expanded(columns, rows) }
@@ -49,7 +54,7 @@ package struct TableText: Sendable {
         + String(repeating: " ", count: space - space / 2)
     }
     text += columns.isEmpty ? "--" : widths.map { String(repeating: "-", count: $0 + 2) }.joined(separator: "+")
-    text += "\n"
+    text = showsRowsOnly ? "" : text + "\n"
     for row in rows where !row.isEmpty {
       appendLines(&text, row, widths, isHeading: false) { cell, line, width, column, needsPadding in
         let space = String(repeating: " ", count: width - cell.widths[line])
@@ -57,7 +62,7 @@ package struct TableText: Sendable {
         return cell.lines[line] + (needsPadding ? space : "")
       }
     }
-    for line in footers ?? [count(rows)] { text += line + "\n" }
+    for line in footers ?? [count(rows)] where !showsRowsOnly { text += line + "\n" }
     return text + "\n"
   }
 
@@ -73,7 +78,7 @@ package struct TableText: Sendable {
         text += " "
         if line < cell.lines.count {
           text += content(cell, line, widths[column], column, !isLast || goesOn)
-        } else {
+        } else if !isLast || isHeading {
           text += String(repeating: " ", count: widths[column])
         }
         if goesOn { text += "+" } else if !isLast || isHeading { text += " " }
@@ -86,14 +91,17 @@ package struct TableText: Sendable {
   // MARK: A record under the other
 
   private func expanded(_ columns: [CellText], _ rows: [[CellText]]) -> String {
-    var text = title.map { $0 + "\n" } ?? ""
+    var text = showsRowsOnly ? "" : title.map { $0 + "\n" } ?? ""
     if rows.isEmpty {
+      if showsRowsOnly { return "\n" }
       return text + (footers ?? [count(rows)]).map { $0 + "\n" }.joined() + "\n"
     }
     let nameWidth = columns.map(\.width).max() ?? 0
     let valueWidth = rows.lazy.joined().map(\.width).max() ?? 0
     for (number, row) in rows.enumerated() {
-      text += Self.recordLine(number + 1, nameWidth, valueWidth) + "\n"
+      if !showsRowsOnly || number > 0 {
+        text += Self.recordLine(showsRowsOnly ? "" : "-[ RECORD \(number + 1) ]", nameWidth, valueWidth) + "\n"
+      }
       for (name, value) in zip(columns, row) {
         for line in 0..<max(name.lines.count, value.lines.count) {
           let label = line < name.lines.count ? name.lines[line] : ""
@@ -110,13 +118,13 @@ package struct TableText: Sendable {
         }
       }
     }
-    for line in footers ?? [] { text += line + "\n" }
+    for line in footers ?? [] where !showsRowsOnly { text += line + "\n" }
     return text + "\n"
   }
 
   /// `-[ RECORD 1 ]--+----`: dashes as long as the widest record, with a plus over the bars where the label leaves room.
-  private static func recordLine(_ number: Int, _ nameWidth: Int, _ valueWidth: Int) -> String {
-    var line = "-[ RECORD \(number) ]"
+  private static func recordLine(_ label: String, _ nameWidth: Int, _ valueWidth: Int) -> String {
+    var line = label
     let bar = nameWidth + 1
     while line.utf8.count < bar + 2 + valueWidth {
       line += line.utf8.count == bar ? "+" : "-"

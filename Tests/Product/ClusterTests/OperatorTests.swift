@@ -171,11 +171,21 @@ extension ClusterTests {
       "-c", "\\d shell_note", "-c", "\\dt", "-c", "\\nodes", "-c", "\\tablets shell_note", "-c", "\\l",
     ])
     #expect(commands.status == 0, "\(commands.text)")
-    for word in ["Table \"public.shell_note\"", "| not null | ", "Primary key: ", "List of relations", "is_live"] {
+    for word in ["Table \"public.shell_note\"", "| not null | ", "Sharding: ", "List of relations", "is_live"] {
       #expect(commands.text.contains(word), "\(commands.text)")
     }
     #expect(try sql(["-c", "\\nonsense"]).status == 1)
     #expect(try sql(["--port", "1", "-c", "SELECT 1"]).status != 0)
+  }
+
+  @Test(
+    "apus sql describes objects as psql does, and works on the screen of tmux", arguments: ["compare", "screen.py"])
+  func shellCommands(script: String) throws {
+    let cluster = try SharedCluster.running()
+    let path = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/shell/\(script)")
+      .path
+    let output = try Program.run(path, [SharedCluster.binary.path, "\(cluster.sqlPort)"])
+    #expect(output.status == 0, "\(output.text)")
   }
 
   @Test("apus sql talks with a person at a terminal")

@@ -83,6 +83,8 @@ expect(r"apus=> ")
 type_keys("selec 'x';\x01\x1b[C\x1b[C\x1b[C\x1b[C\x1b[Ct\n")  # the cursor goes back and mends the word
 expect(r" x\n\(1 row\)")
 expect(r"apus=> ")
+type_keys("sel\tnspname fr\tpg_namesp\tn where n.nspn\t = 'public' \\watch i=0 c=2\n")  # Tab completes
+expect(r"(?s)(\(every 0s\).*? public\n\(1 row\).*?){2}apus=> ")
 type_keys("\\x\n")
 expect(r"Expanded display is on\.")
 type_keys("select 7 as seven;\n")
