@@ -28,12 +28,12 @@ def install(name: str, packages: tuple[str, ...]) -> Path:
 class Site:
     """The cluster, a directory, and the processes and threads that end with them."""
 
-    def __init__(self, stack: ExitStack, home: Path, port: int) -> None:
+    def __init__(self, stack: ExitStack, home: Path, port: int, nodes: int = len(NODES)) -> None:
         self.stack, self.home, self.port = stack, home, port
         self.directory = home / "cluster"
         home.mkdir()
         stack.callback(lambda: subprocess.run([ROOT / "cluster/destroy", "--dir", self.directory], capture_output=True))
-        run(ROOT / "cluster/start", "--no-build", "--dir", self.directory, "--sql-port", str(port))
+        run(ROOT / "cluster/start", "--no-build", "--dir", self.directory, "--sql-port", str(port), "--nodes", str(nodes))
 
     def operate(self, node: int, verb: str) -> None:
         print(run(ROOT / "cluster/node", str(node), verb, "--dir", self.directory), flush=True)
@@ -71,7 +71,7 @@ class Site:
         self.await_success(log, self.start(log, database, 1, *command))
 
     def await_success(self, log: str, process: subprocess.Popen[bytes]) -> None:
-        status = process.wait(600)
+        status = process.wait(1800)
         require(status == 0, f"{log} ended with {status}\n{(self.home / f'{log}.log').read_text()[-2000:]}")
 
     def repeat(self, action: Callable[[], None]) -> Callable[[], None]:

@@ -1,0 +1,1 @@
+"""Programs that `tools/programs` installs and runs unchanged."""
