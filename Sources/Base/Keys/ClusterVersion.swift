@@ -29,6 +29,12 @@ package enum ClusterVersion {
   package static let rowVersions: UInt32 = 12
   /// From here on an advisory lock belongs to a database.
   package static let advisoryLocksOfDatabases: UInt32 = 12
+  /// From here on a database keeps its locale, and whether it is a template or allows connections.
+  package static let databaseLocales: UInt32 = 12
+  /// From here on nodes know the type `point`.
+  package static let points: UInt32 = 12
+  /// From here on a grant may have the privilege `MAINTAIN`.
+  package static let maintainPrivilege: UInt32 = 12
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -18,7 +18,7 @@ package enum KeyEncoder {
       throw SQLError(
         .featureNotSupported, "this key of a composite type is not supported", hint: "Create an index on its fields.")
     }
-    switch held == .lquery || held == .ltxtquery ? .none : held.representation {
+    switch held == .lquery || held == .ltxtquery || held == .point ? .none : held.representation {
     case .json, .none, .array, .record:
       throw SQLError(
         .undefinedObject,

@@ -22,7 +22,7 @@ extension UInt8 {
 extension String {
   /// Only ASCII letters change. `lowercased()` also turns the Kelvin sign into a `k`.
   package var asciiLowercased: String { String(decoding: utf8.map(\.asciiLowercased), as: UTF8.self) }
-  var asciiUppercased: String {
+  package var asciiUppercased: String {
     String(decoding: utf8.map { $0.isASCIILetter ? $0 & ~0x20 : $0 }, as: UTF8.self)
   }
 

@@ -39,6 +39,7 @@ package enum TextFormat {
       case .macaddr: return .bytes(try HardwareAddress.parse(text, count: 6, typeName: "macaddr"))
       case .macaddr8: return .bytes(try HardwareAddress.parse(text, count: 8, typeName: "macaddr8"))
       case .timeTZ: return .bytes(try DateTimeParser(text, as: .timeTZ, settings: settings, now: now).zonedTime().held)
+      case .point: return .bytes(try Point(parsing: text).held)
       case .tsvector: return .bytes(try TextVector(parsing: text).held)
       case .tsquery: return .bytes(try TextQuery(parsing: text).held)
       case .jsonpath: return .bytes(try JSONPath(parsing: Array(text.utf8)[...]).held)
@@ -167,6 +168,7 @@ package enum TextFormat {
       case .timeTZ: ZonedTime(held: value)?.write(into: &bytes)
       case .tsvector: (try? TextVector(held: value))?.write(into: &bytes)
       case .tsquery: (try? TextQuery(held: value))?.write(into: &bytes)
+      case .point: Point(held: value).write(settings: settings, into: &bytes)
       case .jsonpath: bytes += value.dropFirst()
       default:
         if let text = HeldBytes.text(value, as: type.kind) { return bytes.append(contentsOf: text) }

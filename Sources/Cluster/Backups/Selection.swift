@@ -81,6 +81,7 @@ struct Selection: Sendable {
     var new = record ?? old
     (new.id, new.name) = (drawID(), target?.name ?? DatabaseDescriptor.ownName)
     new.database?.defaults = old.database?.defaults ?? []
+    if let locale = old.database?.locale, new.database?.locale == DatabaseLocale() { new.database?.locale = locale }
     if live.relation(schema: new.schema, name: new.name) == nil { adoption.objects.append(new) }
     try complete()
   }

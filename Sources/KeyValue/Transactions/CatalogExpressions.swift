@@ -5,7 +5,7 @@ import Values
 extension GatewayTransaction {
   /// A read with an expression that only the gateway can evaluate (`GatewayPipeline`).
   func readThroughGateway(
-    _ read: TableRead, of table: TableDescriptor, locking: RowLocking?, deadline: Deadline?
+    _ read: TableRead, of table: TableDescriptor, locking: RowLocking?, at time: HybridTime?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
     var (part, locking) = (read.forTablets(of: table), locking)
     if let order = locking?.order, read.pipeline.filter?.needsCatalog == true {
@@ -17,7 +17,8 @@ extension GatewayTransaction {
       part.rowLimit = read.rowLimit
     }
     return try GatewayPipeline(
-      read.pipeline, over: try await self.read(part, locking: locking, deadline: deadline), gateway.evaluation.context)
+      read.pipeline, over: try await self.read(part, locking: locking, at: time, deadline: deadline),
+      gateway.evaluation.context)
   }
 
   /// The document keys of the rows that meet a read's condition in the statement's snapshot, sorted.

@@ -182,12 +182,18 @@ extension GatewayTransaction {
       reads.add(.points(Set(keys).sorted(by: KeyRange.isLess)), in: tablet)
     }
     do throws(SQLError) {
-      let now = try await gateway.snapshotTime()
-      while try await !validate(reads, through: now, deadline: deadline) { reads = try await moved(reads) }
+      try await requireUnchanged(reads, deadline: deadline)
       return error
     } catch let conflict {
       return conflict
     }
+  }
+
+  /// - Throws: 40001 where another transaction has written to some of these keys since the snapshot.
+  func requireUnchanged(_ reads: ReadSet, deadline: Deadline?) async throws(SQLError) {
+    var reads = reads
+    let now = try await gateway.snapshotTime()
+    while try await !validate(reads, through: now, deadline: deadline) { reads = try await moved(reads) }
   }
 
   /// Checks that all that a serializable transaction read is still so at its commit time.

@@ -23,7 +23,8 @@ extension GatewayTransaction {
           newest.view(of: id)
         }
       if let past = options.readTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
-      if !newer.isEmpty { view = view.avoiding(newer) }
+      let avoided = newer + state.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
+      if !avoided.isEmpty { view = view.avoiding(avoided) }
       state.view = view
       return view
     }
@@ -60,6 +61,41 @@ extension GatewayTransaction {
 
   package func mayMissRows(of table: TableID) -> Bool {
     hasSnapshot && !state.withLock { $0.fencedAtSnapshot.contains(table) }
+  }
+
+  package func confirmSnapshot(of id: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
+    let newest = gateway.catalog
+    // Only the transaction itself has written to a table that it has made or emptied.
+    guard mayMissRows(of: id), let table = newest.tables[id], catalog.tables[id]?.storage == table.storage else {
+      return true
+    }
+    if state.withLock({ $0.outdated.contains(id) }) { return false }
+    _ = try self.table(id, version: catalog.tables[id]?.version ?? table.version)
+    var reads: [TabletID: ReadSelections] = [:]
+    Self.add(
+      TabletShares(of: table, in: newest).shares(of: .ranges([table.wholeRange])), of: table,
+      in: newest.parts(of: table).map { ($0.tablet.id, $0.range) }, to: &reads)
+    do throws(SQLError) {
+      try await requireUnchanged(ReadSet(reads), deadline: deadline)
+    } catch  where error.state == .serializationFailure {
+      state.withLock { state in
+        state.outdated.insert(id)
+        state.view = nil
+      }
+      return false
+    }
+    state.withLock { _ = $0.fencedAtSnapshot.insert(id) }
+    return true
+  }
+
+  package func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+    // The snapshot of the statement before may miss the last rows that others wrote.
+    beginStatement()
+    var time: HybridTime?
+    if mayMissRows(of: read.table) {
+      time = try await gateway.snapshotTime(of: [read.selection.hull].compactMap { $0 })
+    }
+    return try await self.read(read, locking: nil, at: time, deadline: deadline)
   }
 
   /// - Throws: 40001 where a change was bound to a table of the snapshot whose columns have other types now.
@@ -188,6 +224,7 @@ extension GatewayTransaction {
       state.lastChange = mark.sequence
       for table in made where left.pending[table] == nil { state.written[table] = nil }
       state.fenced = state.fenced.filter { left.pending[$0]?.owner == id }
+      state.fencedAtSnapshot.formIntersection(state.fenced)
     }
   }
 

@@ -96,8 +96,10 @@ package final class GatewayTransaction: Transaction {
     var loading: Set<TableID> = []
     /// Tables that it changes, and whose tablets know.
     var fenced: Set<TableID> = []
-    /// Those of them that it changed before its snapshot, which therefore has all of their rows.
+    /// Those of them of which its snapshot has all rows: it changed them before, or no other transaction has written to them since.
     var fencedAtSnapshot: Set<TableID> = []
+    /// Those of them that another transaction has written to since its snapshot.
+    var outdated: Set<TableID> = []
     /// What its statements wait for, as each leader said last.
     var waits: [Wait] = []
     /// When the oldest of the running statements began that look for their rows.
@@ -161,20 +163,27 @@ package final class GatewayTransaction: Transaction {
   package func read(
     _ read: TableRead, locking: RowLocking?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
+    try await self.read(read, locking: locking, at: nil, deadline: deadline)
+  }
+
+  /// - Parameter time: for a read without locks, in the place of the snapshot's.
+  func read(
+    _ read: TableRead, locking: RowLocking?, at time: HybridTime?, deadline: Deadline?
+  ) async throws(SQLError) -> any RowBatches {
     try requireActive()
     if locking != nil { try await gateway.awaitWritable(read.table, for: self, deadline: deadline) }
     var read = locking == nil ? continued(read) : read
     let table = if locking == nil, let index = droppedIndex(of: read) { index } else { try table(of: read) }
     read.schemaVersion = table.version
     if read.pipeline.needsCatalog {
-      return try await readThroughGateway(read, of: table, locking: locking, deadline: deadline)
+      return try await readThroughGateway(read, of: table, locking: locking, at: time, deadline: deadline)
     }
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
     try requireAtHome(shares.lazy.map(\.tablet), of: table)
     note(reading: shares, of: table)
     return TableReader(
-      gateway: gateway, table: table, read: read, shares: shares, deadline: deadline, transaction: self)
+      gateway: gateway, table: table, read: read, shares: shares, deadline: deadline, transaction: self, time: time)
   }
 
   /// Remembers what a serializable transaction looks at.
@@ -182,27 +191,35 @@ package final class GatewayTransaction: Transaction {
     reading shares: [(tablet: TabletDescriptor, selection: KeySelection)], of relation: TableDescriptor
   ) {
     guard options.isolation == .serializable, !options.isReadOnly else { return }
-    let parts = catalog.parts(of: relation)
-    let isPartitioned = catalog.isPartitioned(relation)
+    let catalog = catalog
+    let (parts, isPartitioned) = (catalog.parts(of: relation), catalog.isPartitioned(relation))
     state.withLock { state in
       if isPartitioned, state.readPartitions[relation.id] == nil {
         state.readPartitions[relation.id] = Set(relation.storages)
       }
-      for share in shares {
-        // Of a relation with partitions, a tablet may have several parts.
-        let part = parts.first { part in
-          part.tablet.id == share.tablet.id && share.selection.firstKey.map { part.range.contains($0) } ?? true
-        }
-        guard let part else { continue }
-        guard relation.hasPartitionStorages else {
-          state.readSet[share.tablet.id, default: ReadSelections()].add(share.selection, within: part.range)
-          continue
-        }
-        // Many reads count as one of a whole storage. Keys of other relations lie between the storages.
-        for (storage, selection) in share.selection.byStorage {
-          state.readSet[share.tablet.id, default: ReadSelections()]
-            .add(selection, within: storage.wholeRange.intersection(part.range))
-        }
+      Self.add(shares, of: relation, in: parts.map { ($0.tablet.id, $0.range) }, to: &state.readSet)
+    }
+  }
+
+  /// - Parameter parts: the keys that each tablet has of the relation.
+  static func add(
+    _ shares: [(tablet: TabletDescriptor, selection: KeySelection)], of relation: TableDescriptor,
+    in parts: [(tablet: TabletID, range: KeyRange)], to readSet: inout [TabletID: ReadSelections]
+  ) {
+    for share in shares {
+      // Of a relation with partitions, a tablet may have several parts.
+      let part = parts.first { part in
+        part.tablet == share.tablet.id && share.selection.firstKey.map { part.range.contains($0) } ?? true
+      }
+      guard let part else { continue }
+      guard relation.hasPartitionStorages else {
+        readSet[share.tablet.id, default: ReadSelections()].add(share.selection, within: part.range)
+        continue
+      }
+      // Many reads count as one of a whole storage. Keys of other relations lie between the storages.
+      for (storage, selection) in share.selection.byStorage {
+        readSet[share.tablet.id, default: ReadSelections()]
+          .add(selection, within: storage.wholeRange.intersection(part.range))
       }
     }
   }

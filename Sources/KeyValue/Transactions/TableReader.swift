@@ -48,8 +48,9 @@ actor TableReader: RowBatches {
   init(
     gateway: Gateway, table: TableDescriptor, read: TableRead,
     shares: [(tablet: TabletDescriptor, selection: KeySelection)], deadline: Deadline?,
-    transaction: GatewayTransaction? = nil
+    transaction: GatewayTransaction? = nil, time: HybridTime? = nil
   ) {
+    self.time = time
     self.transaction = transaction
     self.gateway = gateway
     self.table = table
@@ -91,6 +92,7 @@ actor TableReader: RowBatches {
   private func begin() async throws(SQLError) {
     if hasBegun { return }
     hasBegun = true
+    if time != nil { return holdHistory() }
     if let transaction {
       time = try await transaction.readTime(of: shares.map(\.selection))
     } else if shares.count > 1 {

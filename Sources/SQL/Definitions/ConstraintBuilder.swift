@@ -394,13 +394,15 @@ extension TypeKind {
     return self == other || families.contains { $0.isSuperset(of: [self, other]) }
       || Self.integers.contains(self) && [.numeric, .float4, .float8].contains(other)
       || self == .char && texts.contains(other) || texts.contains(self) && other == .char
+      || self == .citext && (other == .text || other == .varchar)
   }
 }
 
 extension ColumnDescriptor {
   /// - Throws: 42804 where PostgreSQL cannot compare the two columns of a foreign key, 0A000 where only it can.
   func requireReferable(to other: ColumnDescriptor, by key: String, at location: Int?) throws(SQLError) {
-    if !type.kind.hasSameOrder(as: other.type.kind), type.kind.equatesOtherBytes || other.type.kind.equatesOtherBytes {
+    let isLoose = [type.kind, other.type.kind].contains { $0.equatesOtherBytes && $0.hasCollation }
+    if !type.kind.hasSameOrder(as: other.type.kind), isLoose {
       throw .unsupported(
         "a foreign key between a nondeterministic collation and another one",
         hint: "Give both columns the same collation.",

@@ -145,11 +145,12 @@ extension Definer {
     case .attachIndex: throw SQLError(.wrongObjectType, "\"\(table.name)\" is not an index")
     case .distribute(let distribution): try await distribute(table, distribution, changes)
     case .addConstraint(let constraint):
-      guard case .usingIndex(let name, let isPrimaryKey) = constraint.kind else {
+      guard case .usingIndex(let name, let isPrimaryKey, let deferral) = constraint.kind else {
         return try await add(constraint, to: table, isOnly: isOnly, changes)
       }
       do throws(SQLError) {
-        try await add(constraint, usingIndex: name, isPrimaryKey: isPrimaryKey, to: table, changes)
+        let changes = try deferral == .never ? changes : schemaChanges("ALTER TABLE", isOneStep: false)
+        try await add(constraint, usingIndex: name, isPrimaryKey: isPrimaryKey, deferral, to: table, changes)
       } catch { throw error.located(in: sourceText) }
     case .dropConstraint(let name, let isMissingFine, let cascade):
       // That copies the table.

@@ -267,7 +267,12 @@ extension Definer {
       var keys = try ReferencedKeys(of: key, on: table, in: changes.catalog)
       for row in rows { try keys.add(row) }
       guard let read = keys.read else { return }
-      let batches = try await transaction.read(read, locking: ReferencedKeys.locking, deadline: deadline)
+      let batches =
+        if transaction.hasSnapshot {
+          try await transaction.readNewest(read, locking: ReferencedKeys.locking, deadline: deadline)
+        } else {
+          try await transaction.read(read, locking: ReferencedKeys.locking, deadline: deadline)
+        }
       var found: [Row] = []
       while let batch = try await batches.next() { found += batch }
       try keys.check(found)

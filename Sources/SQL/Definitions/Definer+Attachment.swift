@@ -17,8 +17,8 @@ extension Definer {
     _ relation: RelationSyntax, _ bound: PartitionSyntax.Bound, to parent: TableDescriptor, isOnly: Bool
   ) async throws(SQLError) {
     let changes = try attachment(to: parent)
-    let table = try await changes.lock(parent.partition?.table ?? parent.id)
-    let given = try await changes.lock(try attached(relation, to: table).id)
+    let table = try await changes.hold(try changes.table(parent.partition?.table ?? parent.id))
+    let given = try await changes.hold(try attached(relation, to: table))
     try await requireNoPendingChecks(of: [given.id], for: "ALTER TABLE", changes)
     let isEmpty = try await changes.isEmpty(given)
     // pg_dump attaches empty tables, with ONLY. In dumps of earlier releases they have no checks.
@@ -58,7 +58,7 @@ extension Definer {
   func detach(_ relation: RelationSyntax, from parent: TableDescriptor, isConcurrent: Bool) async throws(SQLError) {
     let changes = try attachment(to: parent)
     // From here on others wait with writing: what they write later would stay behind.
-    let table = try await changes.lock(parent.partition?.table ?? parent.id)
+    let table = try await changes.hold(try changes.table(parent.partition?.table ?? parent.id))
     guard let found = bindingContext().object(relation), let partition = found.partition,
       partition.parent ?? partition.table == parent.id
     else {
@@ -118,13 +118,7 @@ extension Definer {
 
   private func attachment(to parent: TableDescriptor) throws(SQLError) -> SchemaChanges {
     guard parent.isDivided else { throw SQLError("42P17", "table \"\(parent.name)\" is not partitioned") }
-    let changes = try schemaChanges("ALTER TABLE", isOneStep: false)
-    guard changes.transaction?.hasSnapshot != true else {
-      throw .unsupported(
-        "attaching or detaching a partition in a transaction whose snapshot may be older than some of its rows",
-        hint: "Do it in a READ COMMITTED transaction.")
-    }
-    return changes
+    return try schemaChanges("ALTER TABLE", isOneStep: false)
   }
 
   /// Drops the foreign keys that refer to a table for a step of the transaction, and adds them again.

@@ -21,6 +21,7 @@ package final class CatalogBasis: Sendable {
 extension Definer {
   /// - Returns: the command's tag.
   package func define(_ syntax: StatementSyntax) async throws(SQLError) -> String {
+    try requireOwnDatabase(for: syntax)
     let mark = session.openTransaction?.mark() ?? SavepointMark(sequence: 0)
     while true {
       // Until its first change, a transaction with a snapshot sees tables as they were.

@@ -102,11 +102,6 @@ extension Definer {
   private func copyRows(
     of table: TableDescriptor, _ change: TypeChange, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    if changes.transaction?.hasSnapshot ?? false {
-      throw .unsupported(
-        "another type for the primary key in a transaction whose snapshot may be older than some of the rows",
-        hint: "Change the table in a READ COMMITTED transaction.")
-    }
     let placed = table.partitioning == nil ? [] : [table] + changes.catalog.partitions(of: table)
     if placed.contains(where: { $0.tablespace != TablespaceDescriptor.clusterID }) {
       throw .unsupported(

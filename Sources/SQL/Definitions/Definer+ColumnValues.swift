@@ -14,7 +14,7 @@ extension Definer {
   /// Gives columns their values in all rows. No index and no foreign key reads these columns yet.
   /// - Precondition: the transaction has locked the table.
   func fillColumns(of id: TableID, _ assignments: [Assignment], _ changes: SchemaChanges) async throws(SQLError) {
-    let table = try changes.table(id)
+    let table = try await changes.hold(try changes.table(id))
     if try await changes.isEmpty(table) { return }
     guard var rewrite = await bulkRewrite(of: table, changes) else {
       return try await changes.updateAll(of: id, assignments, executor.evaluation)

@@ -1,4 +1,5 @@
 import Keys
+import Planner
 import Runtime
 import Schema
 import SessionState
@@ -17,26 +18,90 @@ extension Definer {
     try session.requireNoBlock("CREATE DATABASE")
     var record = TableDescriptor(.database(DatabaseDescriptor()), name: name)
     var owner = try role(.current)
-    var template: String?
+    var (template, database): (String?, DatabaseDescriptor) = (nil, DatabaseDescriptor())
+    try requireDistinct(options)
     for option in options {
       switch (option.name, option.value) {
       case ("owner", .text(let name)): owner = try role(.named(name))
-      case ("connection_limit", _): record.database?.connectionLimit = try option.connectionLimit
       case ("template", .text(let name)) where !["template0", "template1", "default"].contains(name): template = name
-      default: try check(option)
+      default: if try !apply(option, to: &database) { try check(option) }
       }
     }
     try requireMembership(of: owner)
     record.access.owner = owner.id
     try requireFree(databaseName: name)
+    database.locale = try await locale(options, copying: template)
+    try requireStorable(database)
+    record.database = database
     if let template { return try await copy(template, as: record) }
-    let database = DatabaseName(name: name)
+    let prefix = DatabaseName(name: name).prefix
     // The second one says that it is there.
-    for schema in [database.prefix + "public", database.prefix] {
+    for schema in [prefix + "public", prefix] {
       _ = try await dataPlane.cluster.change(
         .createObject(TableDescriptor(.schema, schema: "", name: schema)), deadline: executor.deadline)
     }
     _ = try await dataPlane.cluster.change(.createObject(record), deadline: executor.deadline)
+  }
+
+  private func locale(_ options: [OptionSyntax], copying template: String?) async throws(SQLError) -> DatabaseLocale {
+    let inherited = template.flatMap { facts.databaseObject($0, in: catalog).database?.locale } ?? DatabaseLocale()
+    let locale = try LocaleBuilder(options).locale(like: inherited)
+    if let template, databaseNames.contains(template), locale.language != inherited.language {
+      throw SQLError(
+        .invalidParameterValue,
+        "new collation (\(locale.collate)) is incompatible with the collation of the template database "
+          + "(\(inherited.collate))",
+        hint: "Use the same collation as in the template database, or use template0 as template.")
+    }
+    guard catalog.clusterVersion < ClusterVersion.databaseLocales, locale.language == nil, locale != DatabaseLocale()
+    else { return locale }
+    // The nodes of the earlier release take such a statement, too.
+    try await notice(
+      SQLError(
+        "01000", "the database has LC_COLLATE C and LC_CTYPE C.UTF-8",
+        detail: "Other locales need cluster version \(ClusterVersion.databaseLocales)."), .warning)
+    return DatabaseLocale()
+  }
+
+  private func requireStorable(_ database: DatabaseDescriptor) throws(SQLError) {
+    guard database.hasLocaleOrFlags else { return }
+    try catalog.requireUpgrade(for: "these options of a database", to: ClusterVersion.databaseLocales)
+  }
+
+  private func requireDistinct(_ options: [OptionSyntax]) throws(SQLError) {
+    for (place, option) in options.enumerated()
+    where options[..<place].contains(where: { $0.name == option.name && $0.value != option.value }) {
+      throw SQLError(.syntaxError, "conflicting or redundant options", at: option.location)
+    }
+  }
+
+  /// - Returns: false for an option that `ALTER DATABASE` cannot change.
+  private func apply(_ option: OptionSyntax, to database: inout DatabaseDescriptor) throws(SQLError) -> Bool {
+    func flag(_ standard: Bool) throws(SQLError) -> Bool {
+      guard let text = option.text else { return standard }
+      guard case .bool(let value)? = try? TextFormat.parse(text, as: .boolean, now: 0) else {
+        throw SQLError(.syntaxError, "\(option.name) requires a Boolean value")
+      }
+      return value
+    }
+    switch option.name {
+    case "connection_limit": database.connectionLimit = try option.connectionLimit
+    case "is_template": database.isTemplate = try flag(false)
+    case "allow_connections": database.allowsConnections = try flag(true)
+    default: return false
+    }
+    return true
+  }
+
+  /// Unless a user has made a database of that name, `template1` is empty and stays so: no new database is a copy of it.
+  func requireOwnDatabase(for syntax: StatementSyntax) throws(SQLError) {
+    guard facts.database == DatabaseDescriptor.templateName, !databaseNames.contains(facts.database) else { return }
+    switch syntax {
+    case .access(.defaultPrivileges): break
+    case .createDatabase, .dropDatabase, .tablespace, .access: return
+    default: break
+    }
+    throw .unsupported("changing the database template1", hint: "Create a database with IS_TEMPLATE, and copy that.")
   }
 
   private func requireFree(databaseName name: String) throws(SQLError) {
@@ -90,7 +155,8 @@ extension Definer {
     guard databaseNames.contains(template) else {
       throw SQLError(.invalidCatalogName, "template database \"\(template)\" does not exist")
     }
-    do throws(SQLError) { try rights.requireOwnership(of: shown(try database(named: template))) } catch {
+    let source = try database(named: template)
+    guard source.database?.isTemplate == true || rights.owns(source) else {
       throw SQLError(.insufficientPrivilege, "permission denied to copy database \"\(template)\"")
     }
     let isOwn = facts.clusterDatabases.contains(template)
@@ -101,33 +167,41 @@ extension Definer {
   func altered(database name: String, _ options: [OptionSyntax]) throws(SQLError) -> TableDescriptor {
     var record = try database(named: name)
     try rights.requireOwnership(of: shown(record))
+    var database = record.database ?? DatabaseDescriptor()
+    try requireDistinct(options)
     for option in options {
-      guard option.name == "connection_limit" else {
+      guard try apply(option, to: &database) else {
         throw .unsupported("changing \(option.name.uppercased()) of a database", at: option.location)
       }
-      record.database?.connectionLimit = try option.connectionLimit
     }
+    if !database.allowsConnections {
+      guard record.name != facts.record(ofDatabase: facts.database) else {
+        throw SQLError(.invalidParameterValue, "cannot disallow connections for current database")
+      }
+      guard !facts.clusterDatabases.contains(name) else {
+        throw .unsupported("closing the database \"\(name)\"", hint: "It is the cluster's own. Revoke CONNECT.")
+      }
+    }
+    try requireStorable(database)
+    record.database = database
     return record
   }
 
   private func check(_ option: OptionSyntax) throws(SQLError) {
-    var text: String?
-    if case .text(let value) = option.value { text = value.lowercased() }
-    if case .number(let value) = option.value { text = String(value) }
-    let isKnown: Bool
-    switch option.name {
-    case "template": isKnown = true
-    case "encoding": isKnown = ["utf8", "utf-8", "unicode", "6", nil].contains(text)
-    case "lc_collate", "lc_ctype", "locale":
-      isKnown = ["c", "posix", "c.utf-8", "c.utf8", nil].contains(text)
-    case "owner": isKnown = true
-    case "tablespace": isKnown = text == "pg_default"
-    default: isKnown = false
-    }
+    let text = option.text?.lowercased()
+    let isKnown =
+      switch option.name {
+      case "template", "owner": true
+      case "encoding": ["utf8", "utf-8", "unicode", "6", nil].contains(text)
+      case "tablespace": ["pg_default", nil].contains(text)
+      // Both make the same database.
+      case "strategy": ["wal_log", "file_copy", nil].contains(text)
+      default: LocaleBuilder.optionNames.contains(option.name)
+      }
     guard isKnown else {
       throw .unsupported(
         "\(option.name.uppercased().replacing("_", with: " ")) \(text ?? "") of a database",
-        hint: "Databases are in UTF-8, and sorted by bytes.")
+        hint: option.name == "encoding" ? "Databases are in UTF-8." : "Leave it out.")
     }
   }
 
@@ -151,6 +225,9 @@ extension Definer {
       let missing = "database \"\(name)\" does not exist"
       guard ifExists else { throw SQLError(.invalidCatalogName, missing) }
       return try await skip(missing)
+    }
+    guard catalog.databaseObject(named: name).database?.isTemplate != true else {
+      throw SQLError(.wrongObjectType, "cannot drop a template database")
     }
     func parts() -> [TableID] {
       let catalog = dataPlane.cluster.catalog

@@ -138,7 +138,7 @@ extension Definer {
   func renew(_ copies: FunctionCopies, _ changes: SchemaChanges) async throws(SQLError) {
     for id in copies.holders {
       var indexes: [RebuiltIndex] = []
-      if let table = changes.catalog.tables[id], table.isTable { _ = try await changes.hold(table) }
+      if let table = changes.catalog.tables[id], table.isTable { try await changes.lock(table.id) }
       try await changes.redefine(id) { object throws(SQLError) in
         var context = bindingContext()
         context.isStored = true

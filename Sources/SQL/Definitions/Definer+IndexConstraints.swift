@@ -6,12 +6,24 @@ extension Definer {
   /// `ADD CONSTRAINT … UNIQUE USING INDEX i`: the index becomes that of the constraint, and takes on its name. So does that of a
   /// primary key in PostgreSQL; here the rows themselves lie in the key's order then, and the index goes.
   package func add(
-    _ constraint: ConstraintSyntax, usingIndex name: String, isPrimaryKey: Bool, to table: TableDescriptor,
-    _ changes: SchemaChanges
+    _ constraint: ConstraintSyntax, usingIndex name: String, isPrimaryKey: Bool, _ deferral: ConstraintDeferral,
+    to table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let columns = try await keyColumns(ofIndex: name, for: constraint, in: changes.catalog.presented(table))
     guard let index = table.index(named: name) else { return }
     let newName = constraint.name ?? name
+    guard deferral == .never else {
+      // The index of a deferrable constraint has room for equal keys, so it is built again.
+      if isPrimaryKey { try table.requireNoPrimaryKey() }
+      var new = index
+      (new.name, new.isConstraint, new.isPrimaryKey, new.deferral) = (newName, true, isPrimaryKey, deferral)
+      let rebuilt = RebuiltIndex(new, in: changes.catalog)
+      try await drop(index, of: table, cascade: false, changes)
+      for position in isPrimaryKey ? columns : [] {
+        try await setNotNull(true, table.columns[position].name, of: try changes.table(table.id), changes)
+      }
+      return try await rebuilt.build(on: table.id, changes)
+    }
     guard isPrimaryKey else {
       return try await changes.redefine(table.id) { table in
         guard let place = table.indexes.firstIndex(where: { $0.relation == index.relation }) else { return }

@@ -71,11 +71,6 @@ extension Definer {
     _ table: TableDescriptor, as sharded: ShardedKey, _ changes: SchemaChanges,
     _ key: (inout [ColumnDescriptor]) throws(SQLError) -> PrimaryKey
   ) async throws(SQLError) {
-    if changes.transaction?.hasSnapshot ?? false {
-      throw .unsupported(
-        "another primary key in a transaction whose snapshot may be older than some of the table's rows",
-        hint: "Change the table in a READ COMMITTED transaction.")
-    }
     let catalog = changes.catalog
     let referring = catalog.referencing(table.id).flatMap { user in
       user.foreignKeys.filter { $0.referencedTable == table.id }.map { (user: user, key: $0) }

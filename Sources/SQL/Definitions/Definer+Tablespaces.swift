@@ -46,12 +46,7 @@ extension Definer {
         .objectNotInPrerequisiteState, "an index of table \"\(table.name)\" is being built or dropped",
         hint: "Run the statement again when that has ended.")
     }
-    if let transaction = changes.transaction {
-      guard !transaction.hasSnapshot else {
-        throw .unsupported(
-          "moving a table in a transaction whose snapshot may be older than some of its rows",
-          hint: "Move the table in a READ COMMITTED transaction.")
-      }
+    if changes.transaction != nil {
       let elsewhere = table.indexes.filter { changes.catalog.tables[$0.relation]?.tablespace != table.tablespace }
       let copy = table.emptyCopy(in: tablespace, sharding, changes.catalog)
       try await TableRewrite(

@@ -108,6 +108,7 @@ struct IndexBuild {
         throw Self.duplicate(entries[0], in: try changes.table(relation), of: try changes.table(table))
       }
     }
+    _ = try await changes.transaction?.confirmSnapshot(of: table, deadline: changes.deadline)
     if changes.transaction == nil, try await ingestBesideWriters(relation, of: table, add) { return }
     activity.advance { ($0.phase, $0.rowsRead) = (.scanning, 0) }
     let scope = partition.map { PartitionScope(numbers: [$0]) }

@@ -20,7 +20,12 @@ extension SchemaChanges {
         transaction.beginStatement()
       }
       try await exclusion.check(rows, isNew: true) { read throws(SQLError) in
-        let batches = try await transaction.read(read, locking: nil, deadline: changes.deadline)
+        let batches =
+          if transaction.hasSnapshot {
+            try await transaction.readCurrent(read, deadline: changes.deadline)
+          } else {
+            try await transaction.read(read, locking: nil, deadline: changes.deadline)
+          }
         var found: [Row] = []
         while let batch = try await batches.next() { found += batch }
         return found

@@ -99,28 +99,25 @@ package struct SchemaChanges: Sendable {
     return try table(id)
   }
 
-  /// Locks a table, so that what is found out about its rows stays true until the transaction ends.
+  /// Locks a table for a change that writes its rows anew.
+  /// - Throws: 40001 where the transaction's snapshot lacks some of them. Its later reads would mix both states.
+  @discardableResult
   package func hold(_ table: TableDescriptor) async throws(SQLError) -> TableDescriptor {
-    guard transaction != nil else { return table }
-    try requireAllRows(of: table.id)
-    return try await lock(table.id)
+    guard let transaction else { return table }
+    let held = try await lock(table.id)
+    guard try await transaction.confirmSnapshot(of: table.id, deadline: deadline) else {
+      throw SQLError(
+        .serializationFailure, "could not serialize access due to concurrent update",
+        detail: "Table \"\(table.name)\" has changed since the transaction's snapshot.",
+        hint: "Run the transaction again, or lock the table before its first query.")
+    }
+    return held
   }
 
-  /// - Throws: 0A000 where the transaction may not see all rows of a table.
-  func requireAllRows(of table: TableID) throws(SQLError) {
-    // Of a table that it has made itself it knows all.
-    guard let transaction, dataPlane.catalog.tables[table] != nil, transaction.mayMissRows(of: table) else { return }
-    throw .unsupported(
-      "checking the rows of a table in a transaction whose snapshot may be older than some of them",
-      hint: "Change the table in a READ COMMITTED transaction, or before the transaction's first query.")
-  }
-
+  /// Constraints hold for the newest rows, whatever the transaction's snapshot is.
   package func read(_ read: TableRead) async throws(SQLError) -> any RowBatches {
     guard let transaction else { return try await dataPlane.read(read, deadline: deadline) }
-    try requireAllRows(of: read.table)
-    // The snapshot of the statement before may miss the last rows that others wrote.
-    transaction.beginStatement()
-    return try await transaction.read(read, locking: nil, deadline: deadline)
+    return try await transaction.readCurrent(read, deadline: deadline)
   }
 
   package func isEmpty(_ table: TableDescriptor) async throws(SQLError) -> Bool {
@@ -151,10 +148,9 @@ package struct SchemaChanges: Sendable {
     LockedScan(dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
   }
 
-  /// Goes over all rows of a table, for what must become true of them while others write, or as the transaction sees them:
-  /// then others wait.
+  /// Goes over all rows of a table, for what must become true of them while others write, or in the transaction, while
+  /// others wait.
   /// - Parameter scope: the partitions whose rows are needed; others may come with them.
-  /// - Throws: 0A000 where the transaction does not see all of them.
   func scan(
     _ table: TableID, scope: PartitionScope? = nil,
     finished: @escaping @Sendable (_ rowCount: Int, _ isLastOfTablet: Bool) -> Void = { _, _ in },
@@ -166,9 +162,7 @@ package struct SchemaChanges: Sendable {
     guard let descriptor = catalog.tables[table] else {
       throw SQLError(.undefinedTable, "the table was dropped by another statement")
     }
-    try requireAllRows(of: table)
-    transaction.beginStatement()
-    let rows = try await transaction.read(descriptor.read(of: scope), locking: nil, deadline: deadline)
+    let rows = try await read(descriptor.read(of: scope))
     while let batch = try await rows.next() {
       for start in stride(from: 0, to: batch.count, by: limits.insertBatchRows) {
         let part = Array(batch[start..<min(start + limits.insertBatchRows, batch.count)])

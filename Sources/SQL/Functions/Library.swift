@@ -39,6 +39,7 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineLogPositions()
   library.defineRecordFunctions()
   library.defineCollatedFunctions()
+  library.definePointFunctions()
   library.defineArrayFunctions()
   library.defineSetFunctions()
   library.defineSearchFunctions()

@@ -97,7 +97,7 @@ extension Expression {
   /// Operators take a `varchar` as `text`, and a `cidr` as `inet`.
   fileprivate var withoutRelabeling: Expression {
     guard case .cast(let operand, let type, _) = self,
-      operand.type.kind.order == nil,
+      !operand.type.kind.equatesOtherBytes,
       operand.type.kind == .varchar && type == .text || operand.type.kind == .cidr && type.kind == .inet
     else { return self }
     return operand

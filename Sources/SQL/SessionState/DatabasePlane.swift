@@ -235,6 +235,14 @@ private final class DatabaseTransaction: Transaction {
   var hasSnapshot: Bool { cluster.hasSnapshot }
   func mayMissRows(of table: TableID) -> Bool { cluster.mayMissRows(of: table) }
 
+  func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
+    try await cluster.confirmSnapshot(of: table, deadline: deadline)
+  }
+
+  func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+    try await cluster.readCurrent(read, deadline: deadline)
+  }
+
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
     do throws(SQLError) {
       return try await cluster.change(database.outer(change), deadline: deadline)

@@ -13,6 +13,8 @@ package struct SessionFacts: Sendable {
   package var nodeStart: UInt64 = 0
   /// The role that `user` stood for at the login.
   package var loginRole = RoleID.superuser
+  /// That of its database, which never changes.
+  package var locale = DatabaseLocale()
 
   package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
   {

@@ -138,6 +138,15 @@ package struct Settings: Sendable {
     settle()
   }
 
+  /// Has the two settings that no statement changes show the locale of the session's database.
+  package mutating func start(in locale: DatabaseLocale) {
+    guard locale != DatabaseLocale() else { return }
+    for (key, value) in [("lc_collate", locale.collate), ("lc_ctype", locale.characters)] {
+      values[key] = value
+      initial[key] = value
+    }
+  }
+
   /// What the names and values of a session's settings may take together: a client can make up any number of them.
   private static let bytesMax = 1 << 20
 

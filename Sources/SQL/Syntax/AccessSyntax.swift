@@ -56,6 +56,10 @@ package struct MembershipSyntax: Sendable {
   /// `WITH ADMIN OPTION`, or `ADMIN OPTION FOR`.
   package var isAdmin = false
   package var grantor: RoleSyntax?
+  /// `WITH INHERIT …`.
+  package var inherits: Bool?
+  /// `WITH ADMIN FALSE`, which takes the option from a member that has it.
+  package var deniesAdmin = false
 }
 
 /// What `GRANT` and `REVOKE` say, apart from their objects.

@@ -20,7 +20,8 @@ extension TreeReader {
 
   func createAggregate(_ body: ParseNode) -> StatementSyntax {
     body.skip()
-    var create = CreateAggregateSyntax(name: relation(named: body.names("defnames")), replaces: body.bool("replace"))
+    var create = CreateAggregateSyntax(
+      name: relation(named: body.qualifiedName("defnames")), replaces: body.bool("replace"))
     let arguments = body.list("args")
     guard (arguments.last?["Integer"]?.integer ?? -1) < 0 else {
       return .unsupported("an ordered-set aggregate", hint: nil)

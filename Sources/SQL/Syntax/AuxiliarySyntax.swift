@@ -60,14 +60,14 @@ extension TreeReader {
     switch tag {
     case "DefineStmt":
       return kind(body, "kind").map {
-        .create(.init(kind: $0, names: body.names("defnames")), attributes(body.list("definition")))
+        .create(.init(kind: $0, names: body.qualifiedName("defnames")), attributes(body.list("definition")))
       }
     case "CreateCastStmt": return try createCast(body)
     case "AlterTSConfigurationStmt":
-      return .change(.init(kind: .configuration, names: body.names("cfgname")), mapping(body))
+      return .change(.init(kind: .configuration, names: body.qualifiedName("cfgname")), mapping(body))
     case "AlterTSDictionaryStmt":
       return .change(
-        .init(kind: .dictionary, names: body.names("dictname")), .options(attributes(body.list("options"))))
+        .init(kind: .dictionary, names: body.qualifiedName("dictname")), .options(attributes(body.list("options"))))
     case "DropStmt":
       return kind(body, "removeType").map { kind in
         .drop(
@@ -115,7 +115,7 @@ extension TreeReader {
       let body = node?["ObjectWithArgs"]
       // NONE has no node.
       let types = body?.list("objargs").compactMap { $0["TypeName"] }.map { typeName($0) }
-      return .init(kind: kind, names: body?.names("objname") ?? [], types: types ?? [])
+      return .init(kind: kind, names: body?.qualifiedName("objname") ?? [], types: types ?? [])
     }
   }
 

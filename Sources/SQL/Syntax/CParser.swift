@@ -11,6 +11,9 @@ enum CParser {
   /// So many take about 1 MiB of the caller's stack.
   private static let tokenCountInPlace = 8_000
 
+  /// Bounds the work for a text that is parsed again for each of its subqueries.
+  private static let repeatedBytesMax = 64 << 20
+
   private final class Call {
     let library: ParserLibrary
     let bytes: [UInt8]
@@ -22,20 +25,29 @@ enum CParser {
   }
 
   static func tree(of bytes: [UInt8], tokenCount: Int, by library: ParserLibrary) throws(SQLError) -> ParseTree {
-    let text = try library.text(for: bytes)
-    let call = Call(library, text.bytes)
-    if tokenCount <= tokenCountInPlace {
-      call.run()
-    } else {
-      try run(call, stackBytes: tokenCount * stackBytesPerToken)
-    }
-    switch call.output {
-    case .failure(let message, let file, let character): throw error(message, from: file, at: character, in: text)
-    case .tree(let json):
-      guard let tree = ParseTree(json: json, of: text) else {
-        throw SQLError(.internalError, "the parser's tree could not be read")
+    var text = try library.text(for: bytes)
+    var parsedBytes = 0
+    while true {
+      let call = Call(library, text.bytes)
+      if tokenCount <= tokenCountInPlace {
+        call.run()
+      } else {
+        try run(call, stackBytes: tokenCount * stackBytesPerToken)
       }
-      return tree
+      switch call.output {
+      case .failure(let message, let file, let character):
+        // The grammar of version 15 stops at each subquery without an alias, and says where that begins.
+        let offset = text.bytes.offset(ofCharacter: character)
+        parsedBytes += text.bytes.count
+        guard message.hasSuffix(" in FROM must have an alias"), parsedBytes <= repeatedBytesMax,
+          text.addAlias(toSubqueryAt: offset)
+        else { throw error(message, from: file, at: character, in: text) }
+      case .tree(let json):
+        guard let tree = ParseTree(json: json, of: text) else {
+          throw SQLError(.internalError, "the parser's tree could not be read")
+        }
+        return tree
+      }
     }
   }
 

@@ -57,6 +57,27 @@ struct LibraryText {
     bytes += text.utf8
   }
 
+  /// Stands for the alias of a subquery that has none, where the grammar demands one.
+  static let missingAlias = "\u{1f}"
+
+  /// Puts `missingAlias` behind the bracket that closes the one at an offset.
+  /// - Returns: false where there is none.
+  mutating func addAlias(toSubqueryAt offset: Int) -> Bool {
+    var (lexer, depth) = (Lexer(bytes, from: offset), 0)
+    while let token = lexer.next() {
+      if token.kind == .mark(UInt8(ascii: "(")) { depth += 1 }
+      if token.kind == .mark(UInt8(ascii: ")")) { depth -= 1 }
+      guard depth == 0 else { continue }
+      guard token.start > offset else { return false }
+      let (alias, place) = (Array(" \"\(Self.missingAlias)\" ".utf8), insertionCount(before: token.end))
+      for later in insertions.indices.dropFirst(place) { insertions[later] += alias.count }
+      insertions.insert(contentsOf: token.end..<token.end + alias.count, at: place)
+      bytes.insert(contentsOf: alias, at: token.end)
+      return true
+    }
+    return false
+  }
+
   func sourceOffset(of offset: Int) -> Int { offset - insertionCount(before: offset) }
 
   /// The source's spelling of the word whose added quote is at this offset.

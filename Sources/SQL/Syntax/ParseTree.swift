@@ -234,6 +234,15 @@ package struct ParseNode {
 
   /// The text of each `String` node in this list.
   package func names(_ name: StaticString) -> [String] { list(name).compactMap { $0["String"]?.string("sval") ?? nil } }
+
+  /// The parts of a name, without the database's in front of them. The statement notes that one.
+  /// - Parameter partsMax: how many parts such a name has from its schema on.
+  func qualifiedName(_ name: StaticString, partsMax: Int = 2) -> [String] {
+    let parts = names(name)
+    guard parts.count == partsMax + 1 else { return parts }
+    tree.note(database: parts[0])
+    return Array(parts.dropFirst())
+  }
 }
 
 extension ParseTree {

@@ -66,7 +66,7 @@ extension TreeReader {
         )
       }
       let key = try optional(element["expr"]) ?? .column([element.string("name") ?? ""], at: nil)
-      var collation = element.names("collation")
+      var collation = element.qualifiedName("collation")
       // These classes compare bytes, whatever the collation is.
       if element.names("opclass").last?.hasSuffix("_pattern_ops") == true { collation = ["C"] }
       keys.append(collation.isEmpty ? key : .collate(key, collation, at: nil))

@@ -43,7 +43,7 @@ extension TreeReader {
   mutating func policy(_ tag: String, _ body: ParseNode) throws(SQLError) -> PolicySyntax? {
     func isMeant(_ member: StaticString) -> Bool { body.peek(member)?.string == "OBJECT_POLICY" }
     func named(_ object: ParseNode?, _ change: PolicySyntax.Change) -> PolicySyntax {
-      let names = names(of: object)
+      let names = names(of: object, partsMax: 3)
       // Nothing depends on a policy.
       body.skip()
       return PolicySyntax(name: names.last ?? "", table: relation(named: names.dropLast()), change: change)

@@ -10,7 +10,7 @@ package struct ParsedScript: Sendable {
     package var parameterCount: Int
     /// `AS OF SYSTEM TIME`, as it was written.
     package var readTime: String?
-    /// The databases that names of relations begin with, as in `shop.public.orders`.
+    /// The databases that its names begin with, as in `shop.public.orders`.
     package var databases: [String] = []
 
     package init(syntax: StatementSyntax, text: String, parameterCount: Int, readTime: String? = nil) {
@@ -68,8 +68,10 @@ package enum SQLParser {
     try timeRewriter.rewrite()
     var tablespaceRewriter = TablespaceRewriter(timeRewriter.bytes, tokens: tokens)
     try tablespaceRewriter.rewrite()
+    var membershipRewriter = MembershipRewriter(tablespaceRewriter.bytes, tokens: tokens)
+    membershipRewriter.rewrite()
 
-    let tree = try CParser.tree(of: tablespaceRewriter.bytes, tokenCount: tokenCount, by: library)
+    let tree = try CParser.tree(of: membershipRewriter.bytes, tokenCount: tokenCount, by: library)
     var script = ParsedScript(statements: [])
     let statements = tree.root.list("stmts")
     guard statements.count <= statementCountMax else {
@@ -81,6 +83,7 @@ package enum SQLParser {
       let end = length <= 0 ? bytes.count : min(tree.text.sourceOffset(of: offset + length), bytes.count)
       var reader = TreeReader(source: bytes, sharding: rewriter.syntax, statementStart: start, statementEnd: end)
       reader.createsTablespace = tablespaceRewriter.creations.contains { (start..<end).contains($0) }
+      reader.membershipOptions = membershipRewriter.options.filter { (start..<end).contains($0.offset) }
       guard let node = statement["stmt"] else { continue }
       var syntax = try reader.statement(node)
       if let clause = node.unreadClause { syntax = .unsupported(clause, hint: "Leave it out.") }

@@ -149,6 +149,8 @@ package struct CreateTableAsSyntax: Sendable {
   package var ifNotExists: Bool
   package var isMaterializedView = false
   package var tablespace: String?
+  /// `AS EXECUTE`: the session puts the query of this statement in place.
+  package var prepared: (name: String, arguments: [ExpressionSyntax])?
 }
 
 /// `ON COMMIT …` of a temporary table.

@@ -81,7 +81,7 @@ package struct ConstraintSyntax: Sendable {
     /// One that is judged later; columns are empty for a column's own constraint.
     case deferrablePrimaryKey([String], ConstraintDeferral)
     /// `UNIQUE USING INDEX i`, or `PRIMARY KEY USING INDEX i`.
-    case usingIndex(String, isPrimaryKey: Bool)
+    case usingIndex(String, isPrimaryKey: Bool, ConstraintDeferral)
     case identity(always: Bool, [OptionSyntax])
     /// `GENERATED ALWAYS AS (…) STORED`.
     case generated(ExpressionSyntax)

@@ -29,9 +29,10 @@ extension TreeReader {
         CreateViewSyntax(
           relation: try newRelation(body["view"], "view"), columnNames: body.names("aliases"), query: try select(query),
           replaces: body.bool("replace"), options: viewOptions(body)))
-    case "CreateEnumStmt": return .createEnumeration(relation(named: body.names("typeName")), body.names("vals"))
+    case "CreateEnumStmt":
+      return .createEnumeration(relation(named: body.qualifiedName("typeName")), body.names("vals"))
     case "AlterEnumStmt":
-      let type = relation(named: body.names("typeName"))
+      let type = relation(named: body.qualifiedName("typeName"))
       let new = body.string("newVal") ?? ""
       if let old = body.string("oldVal"), !old.isEmpty { return .alterEnumeration(type, .rename(old, to: new)) }
       return .alterEnumeration(
@@ -88,10 +89,10 @@ extension TreeReader {
   }
 
   /// An object's name with its schema: a list of words, one word, or a type's name.
-  func names(of object: ParseNode?) -> [String] {
-    object?["List"]?.names("items") ?? object?["TypeName"]?.names("names") ?? object?["String"]?.string("sval").map {
-      [$0]
-    }
+  /// - Parameter partsMax: 3 for a part of a table, such as a column.
+  func names(of object: ParseNode?, partsMax: Int = 2) -> [String] {
+    if let type = object?["TypeName"] { return type.qualifiedName("names") }
+    return object?["List"]?.qualifiedName("items", partsMax: partsMax) ?? object?["String"]?.string("sval").map { [$0] }
       ?? []
   }
 
@@ -149,7 +150,8 @@ extension TreeReader {
 
   private func comment(_ body: ParseNode) -> StatementSyntax {
     let function = functionName(body["object"], type: body.string("objtype"))
-    let names = function.map { [$0.name.name] } ?? names(of: body["object"])
+    let hasPart = ["OBJECT_COLUMN", "OBJECT_TABCONSTRAINT"].contains(body.string("objtype"))
+    let names = function.map { [$0.name.name] } ?? names(of: body["object"], partsMax: hasPart ? 3 : 2)
     if let kind = body.string("objtype"), kind == "OBJECT_ROLE" || kind == "OBJECT_DATABASE" {
       let text = body.string("comment").flatMap { $0.isEmpty ? nil : $0 }
       return .access(.comment(name: names.last ?? "", isOfRole: kind == "OBJECT_ROLE", text))
@@ -163,7 +165,6 @@ extension TreeReader {
     guard let type = objectType(body.string("objtype")), !names.isEmpty else {
       return .unsupported("COMMENT ON \(words(of: body.string("objtype")))", hint: nil)
     }
-    let hasPart = type == .column || type == .constraint
     return .comment(
       CommentSyntax(
         type: type, relation: relation(named: hasPart ? names.dropLast() : names), part: hasPart ? names.last : nil,
@@ -193,16 +194,17 @@ extension TreeReader {
     let relation = try newRelation(into?["rel"], "table")
     skipStorageOptions(into?.list("options") ?? [])
     if let method = into?.string("accessMethod"), method != "heap" { throw .unsupported("the access method \(method)") }
-    guard let query = isSelect ? body : body["query"]?["SelectStmt"] else {
-      return .unsupported("CREATE TABLE AS EXECUTE", hint: "Write the query out.")
+    var create = CreateTableAsSyntax(
+      relation: relation, onCommit: try commitAction(into?.string("onCommit"), of: relation),
+      columnNames: into?.names("colNames") ?? [], query: SelectSyntax(),
+      isFilled: !(into?.bool("skipData") ?? false), ifNotExists: body.bool("if_not_exists"),
+      isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW", tablespace: into?.string("tableSpaceName"))
+    if let query = isSelect ? body : body["query"]?["SelectStmt"] {
+      create.query = try select(query, mayHaveInto: isSelect)
+    } else if let execute = body["query"]?["ExecuteStmt"] {
+      create.prepared = (execute.string("name") ?? "", try expressions(execute.list("params")))
     }
-    return .createTableAs(
-      CreateTableAsSyntax(
-        relation: relation, onCommit: try commitAction(into?.string("onCommit"), of: relation),
-        columnNames: into?.names("colNames") ?? [],
-        query: try select(query, mayHaveInto: isSelect),
-        isFilled: !(into?.bool("skipData") ?? false), ifNotExists: body.bool("if_not_exists"),
-        isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW", tablespace: into?.string("tableSpaceName")))
+    return .createTableAs(create)
   }
 
   // MARK: - ALTER TABLE
@@ -257,7 +259,7 @@ extension TreeReader {
     case "AT_AlterColumnType":
       guard let node = definition?["ColumnDef"] else { return nil }
       return .setType(
-        column: name, typeName(node["typeName"]), collation: node["collClause"]?.names("collname"),
+        column: name, typeName(node["typeName"]), collation: node["collClause"]?.qualifiedName("collname"),
         using: try optional(node["raw_default"]))
     case "AT_AddIdentity":
       guard let node = definition?["Constraint"] else { return nil }

@@ -144,7 +144,7 @@ extension TreeReader {
       guard let test = try optional(body["testexpr"]) else { return .unsupported("this subquery", at: at) }
       // IN comes without an operator.
       kind = .quantified(
-        try operatorName(body.names("operName"), at: at) ?? "=", test: test,
+        try operatorName(body.qualifiedName("operName"), at: at) ?? "=", test: test,
         isAll: body.string("subLinkType") == "ALL_SUBLINK")
     default: return .unsupported("this subquery", at: at)
     }
@@ -231,10 +231,10 @@ extension TreeReader {
       return .functions(functions, hasOrdinality: body.bool("ordinality"), alias: name, columnAliases: columns)
     case "RangeSubselect":
       guard let query = body["subquery"]?["SelectStmt"] else { return .unsupported("this subquery", at: nil) }
-      // The grammar of version 15 demands it, and later ones do not.
-      guard name != nil else {
-        let what = query.peek("valuesLists") == nil ? "subquery" : "VALUES"
-        throw SQLError(.syntaxError, "\(what) in FROM must have an alias")
+      var name = name
+      if name == nil || name == LibraryText.missingAlias {
+        name = "unnamed_subquery" + (unnamedCount == 0 ? "" : "_\(unnamedCount)")
+        unnamedCount += 1
       }
       return .subquery(
         try select(query), alias: name, columnAliases: columns, isLateral: body.bool("lateral"))

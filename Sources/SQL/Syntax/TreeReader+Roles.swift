@@ -58,9 +58,19 @@ extension TreeReader {
       let (isGrant, grantor) = (body.bool("is_grant"), body["grantor"].map { role($0) })
       // PostgreSQL 15 ignores CASCADE and GRANTED BY in a REVOKE of roles.
       body["behavior"]?.skip()
-      let change = MembershipSyntax(
+      var change = MembershipSyntax(
         roles: granted.map { .named($0.name ?? "") }, members: roles(body.list("grantee_roles")),
         isGrant: isGrant, isAdmin: try namesAdminOption(body), grantor: isGrant ? grantor : nil)
+      for option in membershipOptions {
+        switch option.name {
+        case "admin": (change.isAdmin, change.deniesAdmin) = (option.isOn, !option.isOn)
+        case "inherit": change.inherits = option.isOn
+        default:
+          guard option.isOn else {
+            throw .unsupported("SET FALSE of a membership", hint: "Every member may SET ROLE.", at: option.offset)
+          }
+        }
+      }
       return .membership(change, command: change.isGrant ? "GRANT ROLE" : "REVOKE ROLE")
     case "AlterRoleSetStmt", "AlterDatabaseSetStmt":
       guard let setting = body["setstmt"] else { return nil }

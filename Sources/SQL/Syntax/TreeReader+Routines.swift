@@ -11,8 +11,8 @@ extension TreeReader {
     }
     return .createDomain(
       CreateDomainSyntax(
-        name: relation(named: body.names("domainname")), type: typeName(body["typeName"]),
-        collation: body["collClause"]?.names("collname"), constraints: constraints))
+        name: relation(named: body.qualifiedName("domainname")), type: typeName(body["typeName"]),
+        collation: body["collClause"]?.qualifiedName("collname"), constraints: constraints))
   }
 
   package mutating func alterDomain(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
@@ -32,12 +32,13 @@ extension TreeReader {
     case "V": change = .validateConstraint(name)
     default: return .unsupported("this form of ALTER DOMAIN", hint: nil)
     }
-    return .alterDomain(relation(named: body.names("typeName")), change)
+    return .alterDomain(relation(named: body.qualifiedName("typeName")), change)
   }
 
   package mutating func createFunction(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
     var create = CreateFunctionSyntax(
-      name: relation(named: body.names("funcname")), parameters: [], result: body["returnType"].map(parameterType),
+      name: relation(named: body.qualifiedName("funcname")), parameters: [],
+      result: body["returnType"].map(parameterType),
       returnsSet: body["returnType"]?.bool("setof") ?? false, body: "", replaces: body.bool("replace"))
     create.isProcedure = body.bool("is_procedure")
     for node in body.list("parameters") {
@@ -158,7 +159,7 @@ extension TreeReader {
 
   func name(ofFunction body: ParseNode) -> FunctionNameSyntax {
     FunctionNameSyntax(
-      name: relation(named: body.names("objname")),
+      name: relation(named: body.qualifiedName("objname")),
       arguments: body.bool("args_unspecified") ? nil : body.list("objargs").map(parameterType))
   }
 }

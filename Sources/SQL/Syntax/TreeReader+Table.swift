@@ -37,7 +37,7 @@ extension TreeReader {
   package mutating func column(_ node: ParseNode) throws(SQLError) -> ColumnSyntax {
     var column = ColumnSyntax(
       name: node.string("colname") ?? "", type: typeName(node["typeName"]), constraints: [], location: node.location)
-    column.collation = node["collClause"]?.names("collname")
+    column.collation = node["collClause"]?.qualifiedName("collname")
     // The store compresses all values by its own method.
     if let method = node.peek("compression"), ["pglz", "lz4", "default"].contains(method.string) { method.skip() }
     for constraint in node.list("constraints") {
@@ -125,7 +125,7 @@ extension TreeReader {
       guard let condition = try optional(body["raw_expr"]) else { return made(.null) }
       return made(.check(condition))
     case "CONSTR_PRIMARY":
-      if let index = body.string("indexname") { return made(try usingIndex(index, body)) }
+      if let index = body.string("indexname") { return made(usingIndex(index, body)) }
       let columns = body.names("keys")
       let orders = columns.isEmpty ? [] : sharding.key(at: location ?? 0)?.orders ?? []
       if deferral(of: body) != .never {
@@ -138,7 +138,7 @@ extension TreeReader {
     case "CONSTR_IDENTITY":
       return made(.identity(always: body.string("generated_when") == "a", options(body.list("options"))))
     case "CONSTR_UNIQUE":
-      if let index = body.string("indexname") { return made(try usingIndex(index, body)) }
+      if let index = body.string("indexname") { return made(usingIndex(index, body)) }
       return made(
         .unique(
           body.names("keys"), includes: body.names("including"), nullsAreEqual: body.bool("nulls_not_distinct"),
@@ -163,11 +163,8 @@ extension TreeReader {
     }
   }
 
-  private func usingIndex(_ name: String, _ body: ParseNode) throws(SQLError) -> ConstraintSyntax.Kind {
-    guard deferral(of: body) == .never else {
-      throw .unsupported("a deferrable constraint USING INDEX", hint: "Name its columns.", at: body.location)
-    }
-    return .usingIndex(name, isPrimaryKey: body.string("contype") == "CONSTR_PRIMARY")
+  private func usingIndex(_ name: String, _ body: ParseNode) -> ConstraintSyntax.Kind {
+    .usingIndex(name, isPrimaryKey: body.string("contype") == "CONSTR_PRIMARY", deferral(of: body))
   }
 
   package func deferral(of constraint: ParseNode) -> ConstraintDeferral {
@@ -216,7 +213,7 @@ extension TreeReader {
         at: location)
     }
     let key = try optional(element["expr"]) ?? .column([element.string("name") ?? ""], at: nil)
-    let collation = element.names("collation")
+    let collation = element.qualifiedName("collation")
     return collation.isEmpty ? key : .collate(key, collation, at: nil)
   }
 }

@@ -14,6 +14,10 @@ package struct TreeReader {
   let statementEnd: Int
   /// The text says CREATE TABLESPACE where the tree says ALTER (`TablespaceRewriter`).
   var createsTablespace = false
+  /// Those that `MembershipRewriter` has taken out of the statement.
+  var membershipOptions: [MembershipRewriter.Option] = []
+  /// Of the subqueries in `FROM` that have no alias.
+  var unnamedCount = 0
   package private(set) var parameterCount = 0
   private var depth = 0
 
@@ -95,7 +99,7 @@ package struct TreeReader {
       }
       return .row(try expressions(elements), at: at)
     case "A_ArrayExpr": return .array(try expressions(body.list("elements")), at: at)
-    case "CollateClause": return .collate(try child(body, "arg"), body.names("collname"), at: at)
+    case "CollateClause": return .collate(try child(body, "arg"), body.qualifiedName("collname"), at: at)
     case "SetToDefault": return .defaultValue(at: at)
     case "MultiAssignRef": return try multipleAssignment(body)
     case "SubLink": return try subquery(body)
@@ -177,8 +181,8 @@ package struct TreeReader {
 
   private func columnReference(_ body: ParseNode) -> ExpressionSyntax {
     let fields = body.list("fields")
-    let names = body.names("fields")
     let isStar = fields.last.map { $0["A_Star"] != nil } ?? false
+    let names = body.qualifiedName("fields", partsMax: isStar ? 2 : 3)
     return isStar ? .star(names, at: body.location) : .column(names, at: body.location)
   }
 
@@ -201,7 +205,7 @@ package struct TreeReader {
 
   private mutating func operatorExpression(_ body: ParseNode) throws(SQLError) -> ExpressionSyntax {
     let at = body.location
-    let name = try operatorName(body.names("name"), at: at) ?? ""
+    let name = try operatorName(body.qualifiedName("name"), at: at) ?? ""
     switch body.string("kind") {
     case "AEXPR_OP_ANY":
       return .quantified(name, try child(body, "lexpr"), try child(body, "rexpr"), isAll: false, at: at)
@@ -232,7 +236,7 @@ package struct TreeReader {
 
   package mutating func functionCall(_ body: ParseNode) throws(SQLError) -> FunctionCallSyntax {
     var call = FunctionCallSyntax(
-      name: body.names("funcname"), arguments: [], location: body.location)
+      name: body.qualifiedName("funcname"), arguments: [], location: body.location)
     for argument in body.list("args") {
       guard let named = argument["NamedArgExpr"] else {
         call.arguments.append(try expression(argument))
@@ -303,8 +307,11 @@ package struct TreeReader {
     }
     // As in PostgreSQL, the bounds of an array type mean nothing.
     body["arrayBounds"]?.skip()
+    // `%TYPE` names a column.
+    let names = body.qualifiedName("names", partsMax: body.peek("pct_type") == nil ? 2 : 3)
     return TypeNameSyntax(
-      names: body.names("names"), modifiers: modifiers, isArray: body["arrayBounds"] != nil, location: body.location)
+      names: names, modifiers: modifiers, isArray: body["arrayBounds"] != nil,
+      location: body.location)
   }
 
   mutating func sortItems(_ nodes: [ParseNode]) throws(SQLError) -> [SortSyntax] {
@@ -321,7 +328,8 @@ package struct TreeReader {
       items.append(
         SortSyntax(
           expression: try child(body, "node"), isDescending: direction == "SORTBY_DESC", nullsFirst: nulls,
-          usingOperator: direction == "SORTBY_USING" ? try operatorName(body.names("useOp"), at: body.location) : nil))
+          usingOperator: direction == "SORTBY_USING"
+            ? try operatorName(body.qualifiedName("useOp"), at: body.location) : nil))
     }
     return items
   }

@@ -44,7 +44,7 @@ extension TreeReader {
     if let own = try auxiliary(tag, body) { return .auxiliary(own) }
     switch tag {
     case "CreateRangeStmt":
-      return .createRange(relation(named: body.names("typeName")), attributes(body.list("params")))
+      return .createRange(relation(named: body.qualifiedName("typeName")), attributes(body.list("params")))
     case "CompositeTypeStmt":
       var attributes: [ColumnSyntax] = []
       for node in body.list("coldeflist") { attributes.append(try column(node.tagged.body)) }
@@ -66,12 +66,13 @@ extension TreeReader {
         relation(body["relation"]), body.string("subname") ?? "", to: body.string("newname") ?? "")
     case "DefineStmt" where body.string("kind") == "OBJECT_COLLATION":
       return .createCollation(
-        relation(named: body.names("defnames")), options(body.list("definition")),
+        relation(named: body.qualifiedName("defnames")), options(body.list("definition")),
         ifNotExists: body.bool("if_not_exists"))
     case "CreateExtensionStmt":
       return .createExtension(
         body.string("extname") ?? "", options(body.list("options")), ifNotExists: body.bool("if_not_exists"))
-    case "AlterCollationStmt": return .change(.collation, relation(named: body.names("collname")), .update(to: nil))
+    case "AlterCollationStmt":
+      return .change(.collation, relation(named: body.qualifiedName("collname")), .update(to: nil))
     case "AlterExtensionStmt":
       let version = if case .text(let text)? = options(body.list("options")).first?.value { text } else { String?.none }
       return .change(.extension, relation(named: [body.string("extname") ?? ""]), .update(to: version))

@@ -84,7 +84,7 @@ extension CatalogNames {
   /// Of a user's object.
   func searchID(named name: String, as type: TypeKind) throws(SQLError) -> UInt32 {
     let (kind, parts): (Auxiliary.Kind, [String]) = (
-      type == .regconfig ? .configuration : .dictionary, try QualifiedNameText.parts(of: name)
+      type == .regconfig ? .configuration : .dictionary, try QualifiedNameText.parts(of: name, in: facts.database)
     )
     guard let object = bindingContext.searchObject(kind, named: parts) else {
       throw SQLError(.undefinedObject, "\(kind.rawValue) \"\(parts.joined(separator: "."))\" does not exist")

@@ -27,7 +27,7 @@ extension CatalogNames {
     let isOfColumns = kind.hasSuffix("column")
     guard let object = try object(named, of: isOfColumns ? "table" : kind) else { return .null }
     let valid =
-      isOfColumns ? .ofColumns : kind == "table" ? AccessClass.table.privileges : object.accessClass.privileges
+      isOfColumns ? .ofColumns : kind == "table" ? AccessClass.table.nameable : object.accessClass.privileges
     var columns: [UInt16?] = [nil]
     if let column {
       guard let id = try self.column(column, of: object) else { return .null }

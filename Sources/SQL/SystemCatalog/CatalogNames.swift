@@ -105,7 +105,7 @@ package final class CatalogNames: ObjectNames.Source {
 
   package func objectID(of name: String, as type: TypeKind) throws(SQLError) -> UInt32 {
     switch type {
-    case .regclass: return try relationID(named: try QualifiedNameText.parts(of: name))
+    case .regclass: return try relationID(named: try QualifiedNameText.parts(of: name, in: facts.database))
     case .regtype:
       do throws(SQLError) {
         let (type, declared) = try self.type(named: name)
@@ -128,7 +128,7 @@ package final class CatalogNames: ObjectNames.Source {
     case .regrole:
       return try facts.role(named: try Self.onlyPart(of: name), in: catalog).rawValue
     case .regcollation:
-      return try bindingContext.collation(named: try QualifiedNameText.parts(of: name), at: nil).oid
+      return try bindingContext.collation(named: try QualifiedNameText.parts(of: name, in: facts.database), at: nil).oid
     case _ where type.enumeration != nil:
       let labels = labels(of: type)
       // Stored SQL has their numbers.
@@ -159,7 +159,7 @@ package final class CatalogNames: ObjectNames.Source {
 
   /// A table or view that a function names.
   package func object(named name: String) throws(SQLError) -> TableDescriptor? {
-    catalog.tables[TableID(try relationID(named: try QualifiedNameText.parts(of: name)))]
+    catalog.tables[TableID(try relationID(named: try QualifiedNameText.parts(of: name, in: facts.database)))]
   }
 
   /// A type as SQL writes it: `timestamp(3) with time zone`, `int[]`.
@@ -193,8 +193,9 @@ package final class CatalogNames: ObjectNames.Source {
   }
 
   private static func onlyPart(of name: String) throws(SQLError) -> String {
-    let parts = try QualifiedNameText.parts(of: name)
-    guard parts.count == 1 else { throw SQLError("42602", "invalid name syntax") }
+    guard let parts = SQLText.names(in: name, separator: "."), parts.count == 1 else {
+      throw SQLError("42602", "invalid name syntax")
+    }
     return parts[0]
   }
 }

@@ -30,7 +30,7 @@ extension CatalogNames {
 
   /// - Throws: 42883 where there is none, 42725 where there are several.
   func functionID(named name: String) throws(SQLError) -> UInt32 {
-    let parts = try QualifiedNameText.parts(of: name)
+    let parts = try QualifiedNameText.parts(of: name, in: facts.database)
     let found = functions(named: parts).map(\.oid)
     guard let only = found.first else {
       throw SQLError(.undefinedFunction, "function \"\(name)\" does not exist")
@@ -86,7 +86,7 @@ extension CatalogNames {
 
   func procedureID(named text: String) throws(SQLError) -> UInt32 {
     let (name, types) = try signature(text)
-    let parts = try QualifiedNameText.parts(of: name)
+    let parts = try QualifiedNameText.parts(of: name, in: facts.database)
     guard let found = functions(named: parts).first(where: { $0.types == types }) else {
       throw SQLError(.undefinedFunction, "function \"\(text)\" does not exist")
     }

@@ -62,7 +62,7 @@ enum InformationSchema {
         text($0.map { String($0) })
       }
       let domain = [domain.map { _ in input.facts.database }, domain?.schema, domain?.name].map(text)
-      let named = collation.flatMap { input.catalog.collationName($0) }
+      let named = collation.flatMap { $0 == PredefinedCollation.defaultOID ? nil : input.catalog.collationName($0) }
       var further: Row = [named.map { _ in input.facts.database }, named?.schema, named?.name, nil].map(text)
       if type.kind == .interval, case .fields = type.modifier {
         further[3] = .text(TypeCatalog.format(type).dropFirst("interval ".count).uppercased())

@@ -94,7 +94,9 @@ enum InformationSchemaObjects {
       "domain_* collation_* data_type udt_* domain_default dtd_identifier " + Base.lengthColumns.joined(separator: " ")
     ) { object, input in
       guard let domain = object.domain else { return [] }
-      let collation = (domain.collation ?? domain.type.kind.order?.oid).flatMap { input.catalog.collationName($0) }
+      let collation = (domain.collation ?? domain.type.kind.order?.oid).flatMap {
+        $0 == PredefinedCollation.defaultOID ? nil : input.catalog.collationName($0)
+      }
       return [
         [
           input.name(of: object),

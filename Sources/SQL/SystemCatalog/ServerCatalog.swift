@@ -23,7 +23,7 @@ package enum ServerCatalog {
     "pg_database",
     [
       "oid", "datname", "datdba", "encoding", "datlocprovider", "datallowconn", "datconnlimit", "dattablespace",
-      "datcollate", "datctype", "datacl",
+      "datcollate", "datctype", "datacl", "datistemplate", "daticulocale",
     ]
   ) { input in
     // The cluster's own database has several names. A program that visits all databases is to take it once.
@@ -32,10 +32,14 @@ package enum ServerCatalog {
     return databases(input.dataPlane, input.facts).map { oid, name in
       let allowsConnections = name == visited || !aliases.contains(name)
       let record = input.facts.databaseObject(name, in: input.catalog)
+      let database = record.database ?? DatabaseDescriptor()
+      let icuLocale = database.locale.isOfICU ? database.locale.language : nil
       return [
-        .oid(oid), .text(name), record.ownerOID, .int4(6), .text("c"), .bool(allowsConnections),
-        .int4(record.database?.connectionLimit ?? -1), .oid(TablespaceDescriptor.clusterID.rawValue), .text("C"),
-        .text("C.UTF-8"), input.acl(record.access.grants),
+        .oid(oid), .text(name), record.ownerOID, .int4(6), .text(icuLocale == nil ? "c" : "i"),
+        .bool(allowsConnections && database.allowsConnections), .int4(database.connectionLimit),
+        .oid(TablespaceDescriptor.clusterID.rawValue), .text(database.locale.collate),
+        .text(database.locale.characters), input.acl(record.access.grants), .bool(database.isTemplate),
+        icuLocale.map { .text($0) } ?? .null,
       ]
     }
   }

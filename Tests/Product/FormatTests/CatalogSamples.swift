@@ -87,7 +87,11 @@ extension Sample {
     database.defaults = [
       .init(creator: RoleID(70), schema: TableID(71), objects: .table, grants: Example.access.grants ?? [])
     ]
+    var localized = DatabaseDescriptor()
+    (localized.locale.collate, localized.locale.characters, localized.locale.language) = ("de_AT", "C", "de-AT")
+    localized.isTemplate = true
     let kinds: KeyValuePairs<String, ObjectKind> = [
+      "database with a locale": .shared(.database(localized)),
       "security definer function": .function(definer), "role": .shared(.role(role)),
       "database": .shared(.database(database)), "access to a tablespace": .shared(.tablespace(TableID(20_000))),
       "view of directory 10": .view(resolved), "function of directory 10": .function(standard),

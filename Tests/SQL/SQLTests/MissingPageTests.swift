@@ -1,4 +1,5 @@
 import Foundation
+import Keys
 import Testing
 import Values
 
@@ -12,7 +13,9 @@ import Values
 
   @Test("The page of what is missing is up to date")
   func page() async throws {
-    let session = try await TestSession()
+    let plane = MemoryDataPlane()
+    plane.begin(atClusterVersion: ClusterVersion.points)
+    let session = try await TestSession(plane: plane)
     func isRefused(_ query: String) async -> Bool {
       // One that yields rows of several columns can be asked for in FROM.
       for start in ["SELECT", "SELECT * FROM"] {

@@ -8,11 +8,15 @@ package struct PredefinedCollation: Sendable {
   package let locale: String?
 
   package static let defaultOID: UInt32 = 100
+  package static let byteOrderOID: UInt32 = 950
+  package static let unicodeBytesOID: UInt32 = 12_341
+
+  package init(oid: UInt32, name: String, locale: String?) { (self.oid, self.name, self.locale) = (oid, name, locale) }
 
   package static let byteOrders = [
-    Self(oid: defaultOID, name: "default", locale: nil), Self(oid: 950, name: "C", locale: nil),
+    Self(oid: defaultOID, name: "default", locale: nil), Self(oid: byteOrderOID, name: "C", locale: nil),
     Self(oid: 951, name: "POSIX", locale: nil), Self(oid: 12_340, name: "ucs_basic", locale: nil),
-    Self(oid: 12_341, name: "C.utf8", locale: nil),
+    Self(oid: unicodeBytesOID, name: "C.utf8", locale: nil),
   ]
 
   /// `de-AT-x-icu` for each locale of ICU. Those of a language and a country also have the C library's names, `de_AT` and

@@ -8,6 +8,8 @@ extension TypeKind {
   @inlinable public static var xid8: Self { Self(5069, .bytes) }
   /// A block's number of 32 bits and an offset of 16, held big-endian.
   @inlinable public static var tid: Self { Self(27, .bytes) }
+  /// Held as `Point` says.
+  @inlinable public static var point: Self { Self(600, .bytes) }
 
   @inlinable public static var citext: Self { Self(15_500, .text) }
   @inlinable public static var hstore: Self { Self(15_600, .bytes) }
@@ -24,6 +26,9 @@ extension TypeKind {
 
   /// Whether it exists only in a database that has its extension. Stored SQL names such a type by its id.
   package var isOfExtension: Bool { (15_000..<16_384).contains(oid) }
+
+  /// Whether PostgreSQL has neither `=` nor an order for its values, or for its elements.
+  package var isIncomparable: Bool { [.json, .point].contains(element ?? self) }
 
   package var isBitString: Bool { self == .bit || self == .varbit }
 }
@@ -68,8 +73,8 @@ enum HeldBytes {
     case .ltree, .lquery, .ltxtquery:
       guard bytes.first == 1 else { throw malformed }
       return try parse(try TextFormat.utf8Text(bytes.dropFirst()), as: kind)
-    case .lsn, .xid8, .tid:
-      guard bytes.count == (kind == .tid ? 6 : 8) else { throw malformed }
+    case .lsn, .xid8, .tid, .point:
+      guard bytes.count == (kind == .tid ? 6 : kind == .point ? 16 : 8) else { throw malformed }
       return bytes
     default: return nil
     }

@@ -10,7 +10,8 @@ extension FunctionCatalog {
     let all = types.map(\.kind).filter(\.hasCollation)
     let explicit = all.filter(\.hasExplicitCollation)
     let deciding = explicit.isEmpty ? all.filter { $0.collation?.oid != PredefinedCollation.defaultOID } : explicit
-    guard let first = deciding.first, let own = first.collation else { return nil }
+    // The default collation of a database with a language yields to any other.
+    guard let first = deciding.first, let own = first.collation else { return all.first { $0.order != nil } }
     guard let other = deciding.compactMap(\.collation).first(where: { $0.oid != own.oid }) else { return first }
     if !explicit.isEmpty {
       throw SQLError("42P21", "collation mismatch between explicit collations \(own.mark) and \(other.mark)")
@@ -65,6 +66,16 @@ extension ResolvedCall {
 }
 
 extension Expression {
+  /// A value that has no collation yet, with the one that its database gives it.
+  package func collated(byDefault collation: Collation) -> Expression {
+    let new = SQLType(type.kind.collated(by: collation), type.modifier)
+    switch self {
+    case .parameter(let index, _): return .parameter(index, new)
+    case .call(let id, let arguments, _): return .call(id, arguments, new)
+    default: return collated(like: new.kind)
+    }
+  }
+
   /// The same value with the collation of a type. Where that changes its order, it is a cast, which no planner looks through.
   package func collated(like other: TypeKind) -> Expression {
     guard !type.kind.hasSameCollation(as: other), type.kind.isCollatable else { return self }

@@ -17,6 +17,26 @@ extension FunctionID {
 
   /// - Parameter place: in `BuiltinFunction.caseChanges`.
   package static func caseChange(_ place: Int) -> FunctionID { FunctionID(9146 + UInt32(place)) }
+
+  /// For a change of case by the rules of a language, the one that takes each character alone.
+  package var withoutLanguage: FunctionID {
+    guard let place = BuiltinFunction.caseChanges.indices.first(where: { self == .caseChange($0) }) else { return self }
+    return FunctionID(870 + UInt32(place))
+  }
+
+  /// The function that does the same where only ASCII has letters, as with `LC_CTYPE 'C'`.
+  package var forASCII: FunctionID {
+    if (870...872).contains(rawValue) { return .asciiCaseChange(Int(rawValue) - 870) }
+    guard case .matching? = FunctionCatalog.function(self)?.implementation,
+      let name = FunctionCatalog.operatorName(of: self), let place = BuiltinOperator.asciiMatches.firstIndex(of: name)
+    else { return self }
+    return .asciiMatch(place)
+  }
+
+  /// - Parameter place: in `BuiltinFunction.caseChanges`.
+  package static func asciiCaseChange(_ place: Int) -> FunctionID { FunctionID(9150 + UInt32(place)) }
+  /// - Parameter place: in `BuiltinOperator.asciiMatches`.
+  package static func asciiMatch(_ place: Int) -> FunctionID { FunctionID(9154 + UInt32(place)) }
 }
 
 extension BuiltinOperator {
@@ -26,6 +46,16 @@ extension BuiltinOperator {
       oid: FunctionID.collated(operation).rawValue, name: operation.rawValue, left: .any, right: .any,
       function: .collated(operation), result: .boolean, commutator: FunctionID.collated(operation.commuted).rawValue,
       negator: FunctionID.collated(operation.negated).rawValue)
+  }
+
+  /// The pattern operators that depend on what letters are. Each stands beside its negation.
+  package static let asciiMatches = ["~~*", "!~~*", "~", "!~", "~*", "!~*"]
+
+  /// No call finds these by name either.
+  static let forASCII = asciiMatches.enumerated().map { place, name in
+    BuiltinOperator(
+      oid: FunctionID.asciiMatch(place).rawValue, name: name, left: .any, right: .any, function: .asciiMatch(place),
+      result: .boolean, commutator: 0, negator: FunctionID.asciiMatch(place ^ 1).rawValue)
   }
 }
 
@@ -39,13 +69,19 @@ extension BuiltinFunction {
         id: .collated(operation), name: "collated_comparison", kind: .function, argumentTypes: [.any, .any],
         variadicType: nil, returnType: .boolean, isStrict: true, volatility: .immutable)
     }
-    let changes = caseChanges.enumerated().map { place, name in
-      FunctionSignature(
-        id: .caseChange(place), name: name, kind: .function, argumentTypes: [.text], variadicType: nil,
-        returnType: .text,
-        isStrict: true, volatility: .immutable)
+    let changes = caseChanges.enumerated().flatMap { place, name in
+      [FunctionID.caseChange(place), .asciiCaseChange(place)].map { id in
+        FunctionSignature(
+          id: id, name: name, kind: .function, argumentTypes: [.text], variadicType: nil, returnType: .text,
+          isStrict: true, volatility: .immutable)
+      }
     }
-    return comparisons + changes
+    let matches = BuiltinOperator.asciiMatches.indices.map { place in
+      FunctionSignature(
+        id: .asciiMatch(place), name: "ascii_match", kind: .function, argumentTypes: [.text, .text], variadicType: nil,
+        returnType: .boolean, isStrict: true, volatility: .immutable)
+    }
+    return comparisons + changes + matches
   }()
 
   private static let byteSearches: Set<String> = [

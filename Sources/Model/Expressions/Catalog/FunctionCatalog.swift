@@ -73,7 +73,7 @@ package enum FunctionCatalog {
 
     init() {
       var library = linkedFunctions()
-      operators = BuiltinOperator.readAll() + BuiltinOperator.collated + library.operators
+      operators = BuiltinOperator.readAll() + BuiltinOperator.collated + BuiltinOperator.forASCII + library.operators
       for definition in operators {
         if definition.right != .any { operatorsByName[definition.name, default: []].append(definition) }
         operatorsByID[definition.oid] = definition

@@ -188,7 +188,7 @@ extension FunctionLibrary {
   mutating func defineComparisons(_ operators: [BuiltinOperator]) {
     for definition in operators {
       guard let operation = ComparisonOperation(rawValue: definition.name), let left = definition.left,
-        definition.result == .boolean, let comparator = Comparator(left, definition.right)
+        definition.result == .boolean, left != .point, let comparator = Comparator(left, definition.right)
       else { continue }
       define(definition.function, .comparison(operation, comparator))
     }

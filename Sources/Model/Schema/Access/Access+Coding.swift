@@ -32,6 +32,12 @@ extension ByteWriter {
       }
       write(role.settings)
     case .database(let database):
+      if database.hasLocaleOrFlags {
+        write(UInt8(201))
+        for name in [database.locale.collate, database.locale.characters] { write(name) }
+        writeOptional(database.locale.language) { $0.write($1) }
+        for flag in [database.locale.isOfICU, database.isTemplate, database.allowsConnections] { write(flag) }
+      }
       write(UInt8(database.origin == nil ? 2 : 200))
       if let origin = database.origin {
         write(origin.database)
@@ -98,8 +104,16 @@ extension ByteReader {
       }
       role.settings = try readSettings()
       return .role(role)
-    case let tag where tag == 2 || tag == 200:
-      var database = DatabaseDescriptor()
+    case let first where [2, 200, 201].contains(first):
+      var (database, tag) = (DatabaseDescriptor(), first)
+      if first == 201 {
+        (database.locale.collate, database.locale.characters) = (try readString(), try readString())
+        database.locale.language = try readOptional { reader throws(CodingError) in try reader.readString() }
+        database.locale.isOfICU = try readBool()
+        (database.isTemplate, database.allowsConnections) = (try readBool(), try readBool())
+        tag = try readByte()
+        guard tag == 2 || tag == 200 else { throw .malformed(what: "kind of a database") }
+      }
       if tag == 200 { database.origin = (try readString(), HybridTime(rawValue: try readFixed())) }
       database.connectionLimit = try readLimit()
       database.settings = try readSettings()

@@ -16,6 +16,8 @@ package struct Privileges: OptionSet, Hashable, Sendable {
   package static let create = Self(rawValue: 1 << 9)
   package static let temporary = Self(rawValue: 1 << 10)
   package static let connect = Self(rawValue: 1 << 11)
+  /// Of PostgreSQL 17. A role has it only where a statement has named it, since `ALL` means what it does in 15.
+  package static let maintain = Self(rawValue: 1 << 14)
 
   package static let ofColumns: Self = [.insert, .select, .update, .references]
 
@@ -24,7 +26,7 @@ package struct Privileges: OptionSet, Hashable, Sendable {
     (.insert, "INSERT", "a"), (.select, "SELECT", "r"), (.update, "UPDATE", "w"), (.delete, "DELETE", "d"),
     (.truncate, "TRUNCATE", "D"), (.references, "REFERENCES", "x"), (.trigger, "TRIGGER", "t"),
     (.execute, "EXECUTE", "X"), (.usage, "USAGE", "U"), (.create, "CREATE", "C"), (.temporary, "TEMPORARY", "T"),
-    (.connect, "CONNECT", "c"),
+    (.connect, "CONNECT", "c"), (.maintain, "MAINTAIN", "m"),
   ]
 
   package init?(named name: String) {
@@ -57,6 +59,9 @@ package enum AccessClass: String, Sendable {
     case .tablespace: .create
     }
   }
+
+  /// With those that `ALL` does not grant.
+  package var nameable: Privileges { self == .table ? privileges.union(.maintain) : privileges }
 
   /// The grants of an object before any GRANT or REVOKE.
   package func standardGrants(owner: RoleID) -> [Grant] {

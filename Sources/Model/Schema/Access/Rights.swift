@@ -60,7 +60,7 @@ package struct Rights: Sendable {
 
   /// On the whole object, or on one of its columns.
   package func privileges(on object: TableDescriptor, column: UInt16? = nil) -> Privileges {
-    let all = object.accessClass.privileges
+    let all = object.accessClass.nameable
     if isSuperuser { return all }
     var held = applying(object.grants + (column.flatMap { object.access.columns[$0] } ?? []), \.privileges)
     let (reads, writes) = (inherited.contains(.readAllData), inherited.contains(.writeAllData))
@@ -70,12 +70,13 @@ package struct Rights: Sendable {
       if reads { held.insert(.select) }
       if writes { held.formUnion([.insert, .update, .delete]) }
     }
+    if owns(object) { held.insert(.maintain) }
     return held.intersection(all)
   }
 
   /// The privileges that it may grant. An owner may grant all, even those that it has revoked from itself.
   package func options(on object: TableDescriptor, column: UInt16? = nil) -> Privileges {
-    if owns(object) { return object.accessClass.privileges }
+    if owns(object) { return object.accessClass.nameable }
     return options(in: object.grants + (column.flatMap { object.access.columns[$0] } ?? []))
   }
 
@@ -102,6 +103,11 @@ package struct Rights: Sendable {
   /// - Throws: 42501 unless it has at least one of the privileges.
   package func require(_ wanted: Privileges, on object: TableDescriptor) throws(SQLError) {
     guard has(wanted, on: object) else { throw .permissionDenied(for: object) }
+  }
+
+  /// Whether it may analyze, vacuum, reindex or refresh a relation.
+  package func maintains(_ object: TableDescriptor) -> Bool {
+    owns(object) || has(.maintain, on: object.indexedTable.flatMap { catalog.tables[$0] } ?? object)
   }
 
   package func requireOwnership(of object: TableDescriptor) throws(SQLError) {

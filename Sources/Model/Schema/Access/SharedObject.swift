@@ -112,10 +112,20 @@ package struct DatabaseDescriptor: Sendable {
   package var connectionLimit: Int32 = -1
   package var settings: [StoredSetting] = []
   package var defaults: [DefaultGrants] = []
+  package var locale = DatabaseLocale()
+  /// Whether every role that creates databases may copy it. None may drop it then.
+  package var isTemplate = false
+  package var allowsConnections = true
   /// Of a branch: the database that it is a copy of, and as of when.
   package var origin: (database: String, time: HybridTime)?
 
   package init() {}
+
+  /// Whether it has what a cluster before `ClusterVersion.databaseLocales` cannot keep.
+  package var hasLocaleOrFlags: Bool { locale != DatabaseLocale() || isTemplate || !allowsConnections }
+
+  /// The name of the empty database that `pg_dumpall` and other tools connect to.
+  package static let templateName = "template1"
 
   /// The record of the cluster's own database, under whichever name clients connect to it.
   package static let ownName = "apus"

@@ -75,8 +75,10 @@ package struct ReferencingRows {
   private let child: TableDescriptor
   private let key: ForeignKey
   private let keys: [GoneKeys.Key]
+  private let exactColumns: [Int]
 
-  package init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key]) {
+  package init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key], in catalog: CatalogSnapshot) {
+    exactColumns = key.exactColumns(of: child, in: catalog)
     self.child = child
     self.key = key
     self.keys = keys
@@ -103,16 +105,19 @@ package struct ReferencingRows {
     return parts.count == 1 ? parts[0] : .and(parts)
   }
 
-  private func column(_ position: Int) -> Expression { .column(position, child.columns[position].type) }
-  private func constant(_ value: Datum, _ position: Int) -> Expression {
-    .constant(value, child.columns[position].type)
+  private func column(_ position: Int) -> Expression {
+    let column = Expression.column(position, child.columns[position].type)
+    return exactColumns.contains(position) ? .cast(column, to: .text, isExplicit: false) : column
   }
+
+  private func constant(_ value: Datum, _ position: Int) -> Expression { .constant(value, column(position).type) }
 
   package func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
     let own = covered(child.userKeyPositions.map { Optional($0) })
     var best: (index: IndexDescriptor, relation: TableDescriptor, columns: [Int])?
     for index in child.indexes where index.state.isReadable && !index.isInverted && hasAllRows(index) {
-      guard let relation = catalog.tables[index.relation] else { continue }
+      // No condition is tested on the entries.
+      guard exactColumns.isEmpty, let relation = catalog.tables[index.relation] else { continue }
       let columns = covered(index.userKeys(of: child).map(\.column))
       guard columns.count >= max(1, relation.primaryKey.hashColumnCount) else { continue }
       if columns.count > best?.columns.count ?? 0 { best = (index, relation, columns) }
@@ -177,6 +182,16 @@ package struct ReferencingRows {
     var unique: [KeyRange] = []
     for range in ranges where range != unique.last { unique.append(range) }
     return unique
+  }
+}
+
+extension ForeignKey {
+  /// The columns of `citext` that refer to another type of text. The key compares them by their bytes.
+  package func exactColumns(of child: TableDescriptor, in catalog: CatalogSnapshot) -> [Int] {
+    zip(columns, referencedColumns).filter { own, referenced in
+      child.columns[own].type.kind == .citext
+        && catalog.tables[referencedTable].map { $0.columns[referenced].type.kind != .citext } == true
+    }.map(\.0)
   }
 }
 

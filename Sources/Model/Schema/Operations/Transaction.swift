@@ -155,6 +155,14 @@ package protocol Transaction: AnyObject, Sendable {
   /// before its snapshot was taken.
   func mayMissRows(of table: TableID) -> Bool
 
+  /// Whether no other transaction has written to a table since the snapshot. If one has, no later plan reads the table's indexes,
+  /// since one that is built now has the entries of the newest rows.
+  /// - Precondition: the transaction keeps others from writing to the table.
+  func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool
+
+  /// Opens a read of the rows as they are committed now, with the transaction's own writes. It takes no locks.
+  func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches
+
   /// Changes the catalog when the transaction commits; until then for the transaction alone. Others go on reading what it
   /// changes, and wait with writing to it.
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult
@@ -250,6 +258,13 @@ extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
   package func suspendStatement() -> @Sendable () -> Void { {} }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
+  package func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
+    !mayMissRows(of: table)
+  }
+  package func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+    beginStatement()
+    return try await self.read(read, locking: nil, deadline: deadline)
+  }
   package func exportSnapshot() async throws(SQLError) -> HybridTime {
     throw SQLError(.featureNotSupported, "this snapshot cannot be exported")
   }

@@ -43,9 +43,9 @@ extension Definer {
     case .alterTable(_, let relation, let alterations, _):
       guard let table = try requireOwnership(of: relation) else { return }
       for alteration in alterations { try authorize(alteration, of: table) }
-    case .alterEnumeration(let relation, _), .alterDomain(let relation, _), .refreshView(let relation, _, _),
-      .reindex(_, let relation?):
-      try requireOwnership(of: relation)
+    case .alterEnumeration(let relation, _), .alterDomain(let relation, _): try requireOwnership(of: relation)
+    case .refreshView(let relation, _, _), .reindex(_, let relation?):
+      if let object = try named(relation), !rights.maintains(object) { try rights.requireOwnership(of: object) }
     case .reindex(_, nil): try rights.requireOwnership(of: ownDatabase)
     case .alterFunction(let name, let change):
       guard let function = try requireOwnership(of: name) else { return }

@@ -68,6 +68,9 @@ extension Definer {
   }
 
   private func grantees(of change: PrivilegesSyntax) throws(SQLError) -> [RoleID] {
+    if change.isGrant, change.items.contains(where: { $0.name.flatMap { Privileges(named: $0) } == .maintain }) {
+      try catalog.requireUpgrade(for: "grants of MAINTAIN", to: ClusterVersion.maintainPrivilege)
+    }
     if let grantor = change.grantor, try role(grantor).id != settings.role {
       throw SQLError(.featureNotSupported, "grantor must be current user")
     }
@@ -81,7 +84,7 @@ extension Definer {
     to object: inout TableDescriptor
   ) async throws(SQLError) {
     let isAll = change.items.allSatisfy { $0.name == nil }
-    let valid = column == nil ? object.accessClass.privileges : .ofColumns
+    let valid = column == nil ? object.accessClass.nameable : .ofColumns
     let name = shown(object).function?.name ?? shown(object).name
     if !isAll, !valid.isSuperset(of: named) {
       guard object.sequence != nil else {
@@ -90,7 +93,7 @@ extension Definer {
       let text = "sequence \"\(name)\" only supports USAGE, SELECT, and UPDATE privileges"
       try await notice(SQLError("0LP01", text), .warning)
     }
-    let wanted = isAll ? valid : named.intersection(valid)
+    let wanted = isAll ? valid.subtracting(change.isGrant ? .maintain : []) : named.intersection(valid)
     let (grantor, options) = grantor(of: wanted, on: object, column: column?.id)
     let subject = column.map { "column \"\($0.name)\" of relation \"\(name)\"" }
     if options.isEmpty, rights.privileges(on: object, column: column?.id).isDisjoint(with: valid), !rights.owns(object)
@@ -148,9 +151,9 @@ extension Definer {
     let grantees = try grantees(of: change)
     let (whole, columns) = try change.privileges()
     guard columns.isEmpty, let whole else { throw SQLError("0LP01", "default privileges cannot be set for columns") }
-    if change.items.contains(where: { $0.name != nil }), !change.objects.privileges.isSuperset(of: whole) {
+    if change.items.contains(where: { $0.name != nil }), !change.objects.nameable.isSuperset(of: whole) {
       throw SQLError(
-        "0LP01", "invalid privilege type \(whole.subtracting(change.objects.privileges).names[0]) for relation")
+        "0LP01", "invalid privilege type \(whole.subtracting(change.objects.nameable).names[0]) for relation")
     }
     let schemas: [TableID?] = try names.map { name throws(SQLError) in
       guard let schema = catalog.schema(named: name) else {
@@ -171,7 +174,7 @@ extension Definer {
         let standard = schema == nil ? change.objects.standardGrants(owner: creator.id) : []
         let place = all.firstIndex { $0.creator == creator.id && $0.schema == schema && $0.objects == change.objects }
         let old = place.map { all.remove(at: $0).grants } ?? standard
-        let grants = try edit.applied(whole.intersection(change.objects.privileges), to: old).sorted {
+        let grants = try edit.applied(whole.intersection(change.objects.nameable), to: old).sorted {
           $0.grantee < $1.grantee
         }
         if grants == standard { continue }
@@ -242,8 +245,8 @@ extension PrivilegesSyntax {
         throw SQLError("0LP01", "column privileges are only valid for relations")
       }
       // ON TABLE may name a sequence.
-      let valid = !item.columns.isEmpty ? .ofColumns : objects.privileges.union(objects == .table ? .usage : [])
-      var privileges = valid
+      let valid = !item.columns.isEmpty ? .ofColumns : objects.nameable.union(objects == .table ? .usage : [])
+      var privileges = valid.subtracting(isGrant ? .maintain : [])
       if let name = item.name {
         guard let named = Privileges(named: name) else {
           throw SQLError(.syntaxError, "unrecognized privilege type \"\(name)\"")

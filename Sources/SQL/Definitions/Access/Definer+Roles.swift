@@ -167,7 +167,15 @@ extension Definer {
       if change.isGrant, grantor != settings.role { try rights.requireSuperuser(to: "set grantor") }
       for place in members.indices {
         let membership = RoleDescriptor.Membership(role: group.id, grantor: grantor, isAdmin: change.isAdmin)
-        if change.isGrant {
+        if let inherits = change.inherits, inherits != members[place].role?.inherits {
+          throw .unsupported(
+            "a membership whose INHERIT differs from that of the role \"\(members[place].name)\"",
+            hint: "Use ALTER ROLE … \(inherits ? "" : "NO")INHERIT, which holds for all its memberships.")
+        }
+        let known = members[place].role?.memberships.firstIndex { $0.role == group.id && $0.isAdmin }
+        if change.deniesAdmin, let known {
+          members[place].role?.memberships[known].isAdmin = false
+        } else if change.isGrant {
           try await add(membership, of: group, to: &members[place])
         } else {
           try await remove(membership, of: group, from: &members[place])

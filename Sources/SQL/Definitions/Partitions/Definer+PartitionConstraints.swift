@@ -97,7 +97,10 @@ extension Definer {
           try await setNotNull(true, at: position, ofPartition: object, changes)
         }
         try await add(index, to: object, isOnly: isOnly, changes)
-      case .usingIndex(let name, let isPrimaryKey):
+      case .usingIndex(let name, let isPrimaryKey, let deferral):
+        guard deferral == .never else {
+          throw .unsupported("a deferrable constraint USING INDEX of a partition", hint: "Name its columns.")
+        }
         try await add(constraint, usingIndex: name, isPrimaryKey: isPrimaryKey, toPartition: object, changes)
       case .check(let condition):
         var check = try builder.check(constraint, condition)

@@ -47,10 +47,8 @@ extension Definer {
     if let own = attributes["subtype_opclass"]?.value.last, own != OperatorClass.standard(for: type.kind)?.name {
       throw .unsupported("a range type with the operator class \(own)")
     }
-    if let names = attributes["collation"]?.value,
-      try bindingContext().collate(type, by: names, at: nil).0.kind.hasCollation
-    {
-      throw .unsupported("a range type with a collation of ICU")
+    if try bindingContext().collate(type, by: attributes["collation"]?.value, at: nil).0.kind.hasCollation {
+      throw .unsupported("a range type with a collation of ICU", hint: "Give it COLLATION = \"C\".")
     }
     return type.kind
   }

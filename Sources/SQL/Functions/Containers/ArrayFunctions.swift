@@ -87,6 +87,9 @@ extension FunctionLibrary {
       return .array(try nest(values, of: element))
     }
     general(.id(FunctionID.element.rawValue)) { (arguments, _) throws(SQLError) in
+      if case .bytes(let held) = try arguments.argument(0) {
+        return arguments.count == 2 ? Point(held: held).coordinate(at: try arguments[1].integer()) : .null
+      }
       let array = try arguments.argument(0).array()
       var subscripts: [Int32] = []
       for argument in arguments.dropFirst() { subscripts.append(Int32(clamping: try argument.integer())) }

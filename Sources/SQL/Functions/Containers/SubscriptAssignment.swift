@@ -6,6 +6,10 @@ import Values
 extension FunctionLibrary {
   mutating func defineSubscriptAssignments() {
     typed(.id(FunctionID.withElement.rawValue)) { (values, types, _) throws(SQLError) in
+      if types[0].kind == .point {
+        guard values.count == 3 else { throw SQLError("2202E", "wrong number of array subscripts") }
+        return try Point.assigning(values[1], at: values[2], in: values[0])
+      }
       let array = try values.argument(0).arrayToChange(types[0])
       return .array(try array.with(try values.argument(1), at: try subscripts(values.dropFirst(2))))
     }

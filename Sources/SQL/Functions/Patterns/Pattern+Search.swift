@@ -187,7 +187,9 @@ struct PatternSearch {
   }
 
   func isSame(_ a: Unicode.Scalar, _ b: Unicode.Scalar) -> Bool {
-    a == b || pattern.options.ignoresCase && foldDown(a) == foldDown(b)
+    a == b
+      || pattern.options.ignoresCase && pattern.options.knows(a) && pattern.options.knows(b)
+        && foldDown(a) == foldDown(b)
   }
 
   private func accepts(_ instruction: Pattern.Instruction, _ scalar: Unicode.Scalar) -> Bool {
@@ -195,7 +197,7 @@ struct PatternSearch {
     case .scalar(let wanted): isSame(scalar, wanted)
     case .any: !(pattern.options.newlineStopsAny && scalar == "\n")
     case .set(let set):
-      set.contains(scalar, ignoresCase: pattern.options.ignoresCase)
+      set.contains(scalar, options: pattern.options)
         && !(pattern.options.newlineStopsAny && set.isNegated && scalar == "\n")
     case .assertion, .lookaround, .split, .jump: false
     }
@@ -211,8 +213,9 @@ struct PatternSearch {
   }
 
   private func holds(_ assertion: PatternNode.Assertion, at position: Int) -> Bool {
-    var before: Bool { position > 0 && ScalarSet.holds(.word, text[position - 1]) }
-    var after: Bool { position < text.count && ScalarSet.holds(.word, text[position]) }
+    func isOfWord(_ scalar: Unicode.Scalar) -> Bool { pattern.options.knows(scalar) && ScalarSet.holds(.word, scalar) }
+    var before: Bool { position > 0 && isOfWord(text[position - 1]) }
+    var after: Bool { position < text.count && isOfWord(text[position]) }
     switch assertion {
     case .textStart: return position == 0
     case .textEnd: return position == text.count

@@ -23,12 +23,16 @@ struct Pattern: Sendable {
     enum Syntax: Sendable { case advanced, extended, basic, literal }
 
     var ignoresCase = false
+    /// `LC_CTYPE 'C'`: a character beyond ASCII has no other case, and is in no class.
+    var knowsOnlyASCII = false
     /// Whether `.` and negated sets leave newlines out, and `^` and `$` match at them.
     var newlineStopsAny = false
     var newlineIsAnchor = false
     /// Whether white space and `#` comments in the pattern are skipped.
     var isExpanded = false
     var syntax = Syntax.advanced
+
+    func knows(_ scalar: Unicode.Scalar) -> Bool { !knowsOnlyASCII || scalar.isASCII }
 
     /// Reads the flags of a function; `g` is for the caller.
     /// - Throws: 22023 for an unknown letter.

@@ -32,9 +32,12 @@ struct ScalarSet: Sendable {
   var classes: [(Class, isNegated: Bool)] = []
   var isNegated = false
 
-  func contains(_ scalar: Unicode.Scalar, ignoresCase: Bool) -> Bool {
+  func contains(_ scalar: Unicode.Scalar, options: Pattern.Options) -> Bool {
+    guard options.knows(scalar) else {
+      return (ranges.contains { $0.contains(scalar.value) } || classes.contains { $0.isNegated }) != isNegated
+    }
     var found = holds(scalar)
-    if !found && ignoresCase { found = holds(foldUp(scalar)) || holds(foldDown(scalar)) }
+    if !found && options.ignoresCase { found = holds(foldUp(scalar)) || holds(foldDown(scalar)) }
     return found != isNegated
   }
 

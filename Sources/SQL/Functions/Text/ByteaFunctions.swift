@@ -246,7 +246,7 @@ extension FunctionLibrary {
     let names = """
       boolsend byteasend int2send int4send int8send oidsend float4send float8send numeric_send cash_send uuid_send date_send \
       time_send timetz_send timestamp_send timestamptz_send interval_send inet_send cidr_send macaddr_send macaddr8_send bit_send \
-      varbit_send tidsend
+      varbit_send tidsend point_send
       """
     for name in names.split(separator: " ") {
       typed(Routine(name: String(name))) { (arguments, types, _) throws(SQLError) -> Datum in

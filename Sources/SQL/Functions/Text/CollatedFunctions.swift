@@ -21,5 +21,37 @@ extension FunctionLibrary {
           return .text(text)
         })
     }
+    defineFunctionsForASCII()
   }
+
+  /// Changes of case and pattern operators under `LC_CTYPE 'C'`.
+  private mutating func defineFunctionsForASCII() {
+    let changes: [@Sendable (String) -> String] = [{ $0.asciiLowercased }, { $0.asciiUppercased }, { asciiTitle($0) }]
+    for (place, change) in changes.enumerated() {
+      define(.asciiCaseChange(place), .unary { (text) throws(SQLError) in .text(change(try text.string())) })
+    }
+    for (place, name) in BuiltinOperator.asciiMatches.enumerated() {
+      let (isLike, ignoresCase) = (name.hasSuffix("~~*"), name.hasSuffix("*"))
+      let matching = Matching(
+        kind: isLike ? .like : .regularExpression, ignoresCase: ignoresCase, isNegated: name.hasPrefix("!")
+      ) { (text) throws(SQLError) -> Matching.Matcher in
+        if isLike {
+          let pattern = LikePattern(Array(text.asciiLowercased.utf8))
+          return .other { (text) throws(SQLError) in try pattern.matches(text.asciiLowercased) }
+        }
+        let pattern = try Pattern(text, options: Pattern.Options(ignoresCase: ignoresCase, knowsOnlyASCII: true))
+        return .other { (text) throws(SQLError) in try pattern.matches(text.scalars) }
+      }
+      define(.asciiMatch(place), .matching(matching))
+    }
+  }
+}
+
+private func asciiTitle(_ text: String) -> String {
+  var (title, isInside) = ("", false)
+  for scalar in text.unicodeScalars {
+    title += isInside ? String(scalar).asciiLowercased : String(scalar).asciiUppercased
+    isInside = scalar.isASCII && ScalarSet.holds(.alnum, scalar)
+  }
+  return title
 }

@@ -18,6 +18,7 @@ extension BindingContext {
     if names.dropLast().last ?? "pg_catalog" == "pg_catalog",
       let predefined = PredefinedCollation.named(names.last ?? "")
     {
+      if predefined.oid == PredefinedCollation.defaultOID { return facts.locale.collation }
       if predefined.locale != nil { try catalog.requireUpgrade(for: "collations of ICU") }
       return predefined.definition
     }
@@ -30,13 +31,32 @@ extension BindingContext {
     return own.definition
   }
 
+  /// The collation that a value of a type has without `COLLATE`; nil in a database that orders texts by their bytes.
+  func defaultCollation(of kind: TypeKind) throws(SQLError) -> Collation? {
+    guard facts.locale.language != nil, kind.isCollatable else { return nil }
+    let isName = (kind.element ?? kind) == .name
+    return try Collation.of(isName ? .init(oid: PredefinedCollation.byteOrderOID) : facts.locale.collation)
+  }
+
+  func withDefaultCollation(_ value: Expression) throws(SQLError) -> Expression {
+    guard facts.locale.language != nil, !value.type.kind.hasCollation,
+      let collation = try defaultCollation(of: value.type.kind)
+    else { return value }
+    return value.collated(byDefault: collation)
+  }
+
   /// A type as a column or a domain has it with `COLLATE`.
   /// - Returns: also the collation's id; nil for the default one. The type itself keeps only a collation of ICU.
   /// - Throws: 42804 for a type without collations.
   package func collate(_ type: SQLType, by names: [String]?, at location: Int?) throws(SQLError) -> (
     SQLType, oid: UInt32?
   ) {
-    guard let names else { return (type, nil) }
+    guard let names else {
+      guard !type.kind.hasCollation, let collation = try defaultCollation(of: type.kind), !collation.isByteOrder else {
+        return (type, nil)
+      }
+      return (SQLType(type.kind.collated(by: collation), type.modifier), nil)
+    }
     let collation = try Collation.of(try collation(named: names, at: location))
     try type.require(collation, at: location)
     let kind = type.kind.collated(by: collation.isByteOrder ? nil : collation)
@@ -50,10 +70,10 @@ extension CatalogSnapshot {
 
   /// Refuses to use what nodes of an earlier release could not read.
   /// - Parameter what: its name in the plural, such as "triggers".
-  package func requireUpgrade(for what: String) throws(SQLError) {
-    guard clusterVersion < ClusterVersion.applications else { return }
+  package func requireUpgrade(for what: String, to version: UInt32 = ClusterVersion.applications) throws(SQLError) {
+    guard clusterVersion < version else { return }
     throw SQLError(
-      .objectNotInPrerequisiteState, "\(what) need cluster version \(ClusterVersion.applications)",
+      .objectNotInPrerequisiteState, "\(what) need cluster version \(version)",
       hint: "Upgrade all nodes, then run apus upgrade finalize.")
   }
 }
@@ -66,7 +86,7 @@ extension SQLType {
     guard TypeCatalog.entry(kind).collation != 0 else {
       throw SQLError(.datatypeMismatch, "collations are not supported by type \(shown)", at: location)
     }
-    guard collation.isByteOrder else {
+    guard collation.isByteOrder || collation.oid == PredefinedCollation.defaultOID else {
       throw .unsupported(
         "a collation of ICU for the type \(shown)", hint: "Use text with a nondeterministic collation.", at: location)
     }

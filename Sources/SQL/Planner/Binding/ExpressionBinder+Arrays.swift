@@ -72,7 +72,8 @@ extension ExpressionBinder {
     try context.shapes.requireComparable([value.type, elements.type])
     let right = resolved.argumentTypes[1]
     return .quantified(
-      function, try coerce(value, to: resolved.argumentTypes[0], .implicit, at: operand.location),
+      context.facts.locale.function(function, over: [value.type, element]),
+      try coerce(value, to: resolved.argumentTypes[0], .implicit, at: operand.location),
       try coerce(elements, to: SQLType(try arrayType(of: right, at: location)), .implicit, at: array.location),
       isAll: isAll)
   }
@@ -98,7 +99,8 @@ extension ExpressionBinder {
     if value.type.kind == .name, subscripts.count == 1, !subscripts[0].isSlice, let index = subscripts[0].upper {
       return try byte(of: value, at: index)
     }
-    guard let element = value.type.kind.element else {
+    try value.type.requireSliceable(by: subscripts)
+    guard let element = value.type.kind.subscripted else {
       throw SQLError(
         .datatypeMismatch,
         "cannot subscript type \(TypeCatalog.format(SQLType(value.type.kind))) because it does not support subscripting",

@@ -25,7 +25,8 @@ extension ExpressionBinder {
     if type.kind == .hstore {
       return try store(old, with: try coerce(value, to: .text, .assignment, at: location), at: target)
     }
-    guard type.kind == .jsonb || type.kind.element != nil else {
+    try type.requireSliceable(by: subscripts)
+    guard type.kind == .jsonb || type.kind.subscripted != nil else {
       throw SQLError(
         .datatypeMismatch,
         "cannot subscript type \(TypeCatalog.format(SQLType(type.kind))) because it does not support subscripting",
@@ -103,9 +104,21 @@ extension SQLType {
   /// What is assigned to a part of a value of this type.
   package func part(at subscripts: [SubscriptSyntax]) -> SQLType {
     if kind == .hstore, !subscripts.isEmpty { return .text }
-    guard !subscripts.isEmpty, !subscripts.contains(where: \.isSlice), let element = kind.element else { return self }
+    guard !subscripts.isEmpty, !subscripts.contains(where: \.isSlice), let element = kind.subscripted else {
+      return self
+    }
     return SQLType(element, modifier)
   }
+
+  func requireSliceable(by subscripts: [SubscriptSyntax]) throws(SQLError) {
+    guard kind == .point, subscripts.contains(where: \.isSlice) else { return }
+    throw SQLError(.featureNotSupported, "slices of fixed-length arrays not implemented")
+  }
+}
+
+extension TypeKind {
+  /// What a number as a subscript yields: an element of an array, or a coordinate of a point.
+  var subscripted: TypeKind? { self == .point ? .float8 : element }
 }
 
 /// What INSERT has put together of columns whose parts it names: they begin as NULL.

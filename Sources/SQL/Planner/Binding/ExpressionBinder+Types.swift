@@ -77,12 +77,18 @@ extension BindingContext {
     if isRestricted || TypeKind.further.contains(type.kind.element ?? type.kind) {
       try catalog.requireUpgrade(for: "values of type \(TypeCatalog.format(type))")
     }
+    try requireKnownToAllNodes(type)
     guard let own, !own.hasOwnType else { return (type, nil) }
     if syntax.isArray, own.domain?.type.kind.element != nil {
       throw .unsupported(
         "an array of a domain over an array", hint: "Use an array of two dimensions.", at: syntax.location)
     }
     return (type, DeclaredType(own.id, isArray: syntax.isArray))
+  }
+
+  func requireKnownToAllNodes(_ type: SQLType) throws(SQLError) {
+    guard catalog.clusterVersion < ClusterVersion.points, (type.kind.element ?? type.kind) == .point else { return }
+    try catalog.requireUpgrade(for: "values of type point", to: ClusterVersion.points)
   }
 
   package func rowType(of relation: TableDescriptor) -> SQLType {

@@ -35,6 +35,7 @@ extension ExpressionBinder {
         WindowCall.Order(
           value: try bind(item.expression), isDescending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
     }
+    for key in bound.partition + bound.order.map(\.value) { try key.type.requireOrder(at: window.location) }
     bound.countsRows = window.frame.countsRows
     (bound.countsGroups, bound.exclusion) = (window.frame.countsGroups, window.frame.exclusion)
     bound.start = try self.bound(window.frame.start, of: &bound, at: window.location)

@@ -48,7 +48,7 @@ package struct ExpressionBinder {
   package mutating func bind(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
     let bound = try bindUnsettled(syntax)
     guard bound.type.kind == .unknown else { return bound }
-    return try coerce(bound, to: .text, .implicit, at: syntax.location)
+    return try context.withDefaultCollation(try coerce(bound, to: .text, .implicit, at: syntax.location))
   }
 
   /// Binds a condition.
@@ -157,7 +157,7 @@ package struct ExpressionBinder {
       context.depth.leave(1)
       isInsideExpression = !isRoot
     }
-    let bound = underSettings(try bindNode(syntax))
+    let bound = underSettings(try context.withDefaultCollation(try bindNode(syntax)))
     // Casts and comparisons of rows make it deeper than its text.
     if isRoot, bound.isTooDeep { throw Nesting.tooDeep }
     if isInsideAggregate || grouping == nil { return bound }
@@ -209,6 +209,7 @@ package struct ExpressionBinder {
     case .extremum(let operands, let isGreatest, let at):
       let (bound, type) = try unified(operands, isGreatest ? "GREATEST" : "LEAST", at: at)
       try context.shapes.requireComparable(bound.map(\.type))
+      try type.requireOrder(at: at)
       return isGreatest ? .greatest(bound, type) : .least(bound, type)
     case .nullIf(let left, let right, let at): return try nullIf(left, right, at: at)
     case .cast(let operand, let type, let at): return try cast(operand, to: type, at: at)
@@ -354,6 +355,7 @@ package struct ExpressionBinder {
     let given = (left.map { [$0] } ?? []) + [right]
     if let own = try ownOperation(name, given, syntax: operands, at: location) { return own }
     let call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
+    if call.resultType == .boolean, right.type.kind.element != nil { try right.type.requireOrder(at: location) }
     if let left, right.type.holdsRows, call.resultType == .boolean {
       try context.shapes.requireComparable([left.type, right.type])
     }
@@ -375,8 +377,9 @@ package struct ExpressionBinder {
       coerced += context.searchDefinitions(for: function, naming: name)
     }
     let made = call.expression(coerced)
-    guard case .call(let id, let operands, let type) = made, type.holdsRows else { return made }
-    return .call(id, operands, type.shaped(like: coerced))
+    guard case .call(let id, let operands, let type) = made else { return made }
+    try context.requireKnownToAllNodes(type)
+    return .call(context.facts.locale.function(id, over: arguments.map(\.type)), operands, type.shaped(like: coerced))
   }
 
   mutating func unsettled(_ operands: [ExpressionSyntax]) throws(SQLError) -> [Expression] {

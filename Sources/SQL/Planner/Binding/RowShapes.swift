@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Schema
 import Synchronization
+import Syntax
 import Values
 
 /// The fields of the row values of one statement. A type names its entry by a modifier, so the fields stay known through
@@ -58,6 +59,13 @@ package final class RowShapes: Sendable {
 }
 
 extension SQLType {
+  /// - Throws: 42883 for points, which have neither `=` nor an order.
+  func requireOrder(at location: Int?) throws(SQLError) {
+    guard (kind.element ?? kind) == .point else { return }
+    throw SQLError(
+      .undefinedFunction, "could not identify an ordering operator for type \(TypeCatalog.format(self))", at: location)
+  }
+
   package var hasShape: Bool { if case .shape = modifier { true } else { composite != nil } }
   /// Whether it is the type of rows, or of arrays of rows.
   package var holdsRows: Bool { (kind.element ?? kind) == .record }

@@ -163,7 +163,7 @@ extension StatementBinder {
   /// - Throws: 42883 where values of one of the types cannot be compared.
   static func requireEquality(_ types: [SQLType]) throws(SQLError) {
     for type in types { try FunctionCatalog.requireCollation(of: type.kind) }
-    guard let type = types.first(where: { ($0.kind.element ?? $0.kind) == .json }) else { return }
+    guard let type = types.first(where: \.kind.isIncomparable) else { return }
     throw SQLError(.undefinedFunction, "could not identify an equality operator for type \(TypeCatalog.format(type))")
   }
 
@@ -350,9 +350,9 @@ extension StatementBinder {
       }
       guard position < output.count, visibleCount <= output.count else { continue }
       try FunctionCatalog.requireCollation(of: output[position].type.kind)
-      if output[position].type.kind == .json {
+      if case let type = output[position].type, type.kind.isIncomparable {
         throw SQLError(
-          .undefinedFunction, "could not identify an ordering operator for type json",
+          .undefinedFunction, "could not identify an ordering operator for type \(TypeCatalog.format(type))",
           hint: "Use an explicit ordering operator or modify the query.", at: item.expression.location)
       }
       keys.append(

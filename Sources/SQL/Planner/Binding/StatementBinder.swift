@@ -54,7 +54,7 @@ package struct StatementBinder {
     _ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext
   ) throws(SQLError) -> StatementPlan {
     if let other = statement.databases.first(where: { $0 != context.facts.database }) {
-      throw .unsupported("a reference to the database \"\(other)\" from another", hint: "Connect to that database.")
+      throw .otherDatabase(other)
     }
     func bind(_ access: SessionAccess?) throws(SQLError) -> StatementPlan {
       var binder = StatementBinder(

@@ -98,7 +98,8 @@ struct ValueQueryPlanner {
     }
     // A restore gives objects other ids, and does not look into the coded query.
     let namesObject = value.contains { node in
-      node.type.kind.ownObject != nil || node.type.composite != nil || node.type.kind.order != nil
+      node.type.kind.ownObject != nil || node.type.composite != nil
+        || node.type.kind.order.map { $0.oid != PredefinedCollation.defaultOID } == true
     }
     if overColumns.volatility == .stable { isStable = true }
     if namesObject || overColumns.containsParameter

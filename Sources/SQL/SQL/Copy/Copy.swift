@@ -54,14 +54,17 @@ extension SQLSession {
     executor.transaction?.beginStatement()
     let cursor = QueryThreadCursor(plan, executor, on: queryLoop)
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
-    if options.header != .none || options.format == .binary {
-      var bytes: [UInt8] = []
-      try writer.writeHeader(into: &bytes)
-      try await sink.copyOut(bytes, rowEnds: [bytes.count])
+    var header: [UInt8] = []
+    if options.header != .none || options.format == .binary { try writer.writeHeader(into: &header) }
+    // Clients rely on a binary header in one message with the first row, or with the trailer.
+    if options.format != .binary, !header.isEmpty {
+      try await sink.copyOut(header, rowEnds: [header.count])
+      header = []
     }
     var count = 0
     while let rows = try await cursor.next() {
-      var bytes: [UInt8] = []
+      if rows.isEmpty { continue }
+      var bytes = exchange(&header, with: [])
       var ends: [Int] = []
       ends.reserveCapacity(rows.count)
       for row in rows {
@@ -72,7 +75,10 @@ extension SQLSession {
       count += rows.count
       activity.advance { ($0.rowsWritten, $0.byteCount) = (count, $0.byteCount + bytes.count) }
     }
-    if options.format == .binary { try await sink.copyOut(BinaryCopy.trailer, rowEnds: [BinaryCopy.trailer.count]) }
+    if options.format == .binary {
+      let last = header + BinaryCopy.trailer
+      try await sink.copyOut(last, rowEnds: [last.count])
+    }
     try await sink.copyOutEnd()
     return count
   }

@@ -76,6 +76,7 @@ extension SQLSession {
   func authorize(locking table: TableDescriptor, mode: Int) throws(SQLError) {
     let (accessShare, rowExclusive) = (1, 3)
     let writing: Privileges = [.update, .delete, .truncate]
+    if !rights.owns(table), rights.maintains(table) { return }
     try rights.require(
       mode == accessShare ? .select : mode == rowExclusive ? writing.union(.insert) : writing, on: table)
   }
@@ -86,11 +87,11 @@ extension SQLSession {
   {
     let rights = rights
     if rights.owns(facts.databaseObject(in: catalog)) { return tables }
-    for table in tables where !rights.owns(table) {
+    for table in tables where !rights.maintains(table) {
       let text = "skipping \"\(table.name)\" --- only table or database owner can \(command.lowercased()) it"
       try await warn("01000", text, sink)
     }
-    return tables.filter(rights.owns)
+    return tables.filter(rights.maintains)
   }
 
   func authorize(copying copy: CopySyntax, into relation: RelationSyntax) throws(SQLError) {

@@ -1,4 +1,5 @@
 import Executor
+import Expressions
 import Planner
 import Schema
 import SessionState
@@ -11,6 +12,8 @@ extension SQLSession {
     _ syntax: StatementSyntax, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     switch syntax {
+    case .createTableAs(let create) where create.prepared != nil:
+      return try await createTable(fromPrepared: create, execution, sink: sink)
     case .policy, .createAggregate, .typeDefinition,
       .createTable, .createTableAs, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate, .tablespace,
       .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
@@ -292,6 +295,37 @@ extension SQLSession {
     name: String, _ arguments: [ExpressionSyntax], explaining options: [OptionSyntax]? = nil, _ execution: Execution,
     sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
+    let (statement, values, types) = try await bindPrepared(name: name, arguments, execution, sink: sink)
+    guard let options else { return try await start(try begin(statement, parameters: values), sink: sink) }
+    var explained = statement.statement
+    explained.syntax = .explain(explained.syntax, options)
+    return try await start(
+      try begin(CachedStatement(explained, text: statement.text, given: types), parameters: values), sink: sink)
+  }
+
+  private func createTable(fromPrepared given: CreateTableAsSyntax, _ execution: Execution, sink: any ResultSink)
+    async throws(SQLError) -> StatementResult
+  {
+    let (source, values, types) = try await bindPrepared(
+      name: given.prepared?.name ?? "", given.prepared?.arguments ?? [], execution, sink: sink)
+    guard case .select(let query) = source.statement.syntax else {
+      throw SQLError(.wrongObjectType, "prepared statement is not a SELECT")
+    }
+    var (create, parsed) = (given, execution.statement.statement)
+    (create.query, create.prepared) = (query, nil)
+    (parsed.syntax, parsed.parameterCount) = (.createTableAs(create), 0)
+    // The definition plans its query later, so the arguments go into it as constants.
+    var variables = RoutineVariables(VariableNames(), conflict: .error, shapes: bindingContext().shapes)
+    variables.values = zip(values, types).map { .constant($0, $1) }
+    let statement = CachedStatement(parsed, text: source.text)
+    statement.arguments = variables
+    return try await start(try begin(statement, parameters: []), sink: sink)
+  }
+
+  /// The statement that `EXECUTE` names, with the values and types of its parameters.
+  func bindPrepared(name: String, _ arguments: [ExpressionSyntax], _ execution: Execution, sink: any ResultSink)
+    async throws(SQLError) -> (statement: CachedStatement, values: [Datum], types: [SQLType])
+  {
     guard let statement = prepared[name] else { throw Self.noStatement(name) }
     let context = bindingContext()
     let plan = try plan(of: statement)
@@ -313,12 +347,7 @@ extension SQLSession {
         values.append(try await evaluate(value, executor.evaluation))
       }
     } catch { throw error.located(in: execution.statement.text) }
-    guard let options else { return try await start(try begin(statement, parameters: values), sink: sink) }
-    var explained = statement.statement
-    explained.syntax = .explain(explained.syntax, options)
-    let types = Array(plan.parameterTypes.prefix(plan.userParameterCount))
-    return try await start(
-      try begin(CachedStatement(explained, text: statement.text, given: types), parameters: values), sink: sink)
+    return (statement, values, Array(plan.parameterTypes.prefix(plan.userParameterCount)))
   }
 }
 

@@ -9,6 +9,12 @@ extension SQLSessionFactory {
   /// - Throws: 28000 for a role that may not log in, 42501 without `CONNECT`, 53300 at a connection limit.
   func admit(_ facts: inout SessionFacts, trustsAnyName: Bool, _ dataPlane: any DataPlane) async throws(SQLError) {
     let catalog = dataPlane.catalog
+    let database = facts.databaseObject(in: catalog)
+    guard database.database?.allowsConnections != false else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "database \"\(facts.database)\" is not currently accepting connections")
+    }
+    facts.locale = database.database?.locale ?? DatabaseLocale()
     guard let object = catalog.roleObject(named: facts.user), let role = object.role else {
       if trustsAnyName { return }
       throw SQLError("28000", "role \"\(facts.user)\" does not exist")
@@ -16,7 +22,6 @@ extension SQLSessionFactory {
     guard role.canLogin else { throw SQLError("28000", "role \"\(facts.user)\" is not permitted to log in") }
     facts.loginRole = object.id
     if role.isSuperuser { return }
-    let database = facts.databaseObject(in: catalog)
     guard facts.rights(of: object.id, in: catalog).has(.connect, on: database) else {
       throw SQLError(
         .insufficientPrivilege, "permission denied for database \"\(facts.database)\"",
@@ -42,6 +47,7 @@ extension SQLSessionFactory {
     let rights = facts.rights(of: facts.loginRole, in: catalog)
     var settings = Settings(
       user: facts.user, role: facts.loginRole, isSuperuser: rights.isSuperuser, connectionsMax: limits.connectionsMax)
+    settings.start(in: facts.locale)
     if limits.logMinDurationMilliseconds >= 0 {
       try settings.start("log_min_duration_statement", "\(limits.logMinDurationMilliseconds)")
     }

@@ -128,7 +128,7 @@ package struct SQLSessionFactory: SessionFactory {
     var dataPlane = dataPlane
     if !limits.databases.contains(database) {
       let name = DatabaseName(name: database)
-      guard dataPlane.catalog.schema(named: name.prefix) != nil else {
+      guard dataPlane.catalog.schema(named: name.prefix) != nil || database == DatabaseDescriptor.templateName else {
         throw SQLError(.invalidCatalogName, "database \"\(database)\" does not exist")
       }
       dataPlane = planes.plane(of: name, dataPlane)

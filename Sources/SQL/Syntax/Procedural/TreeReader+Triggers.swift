@@ -7,7 +7,7 @@ extension TreeReader {
   mutating func procedural(_ tag: String, _ body: ParseNode) throws(SQLError) -> StatementSyntax? {
     func isTrigger(_ member: StaticString) -> Bool { body.string(member) == "OBJECT_TRIGGER" }
     func change(_ object: ParseNode?, _ change: TriggerChangeSyntax) -> StatementSyntax {
-      let names = names(of: object)
+      let names = names(of: object, partsMax: 3)
       return .trigger(relation(named: names.dropLast()), name: names.last ?? "", change)
     }
     switch tag {
@@ -68,7 +68,7 @@ extension TreeReader {
       if isNew { trigger.newTable = transition.string("name") } else { trigger.oldTable = transition.string("name") }
     }
     let create = CreateTriggerSyntax(
-      trigger: trigger, function: body.names("funcname"), columns: body.names("columns"),
+      trigger: trigger, function: body.qualifiedName("funcname"), columns: body.names("columns"),
       condition: try optional(body["whenClause"]), replaces: body.bool("replace"))
     return .trigger(relation(body["relation"]), name: trigger.name, .create(create))
   }

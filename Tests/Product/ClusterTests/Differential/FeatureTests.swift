@@ -10,7 +10,7 @@ extension ClusterTests {
       "get PostgreSQL's answers",
       arguments: [
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
-        "values",
+        "values", "points", "prepared_queries", "migration_steps",
         "sessions",
         "row_security", "merge_and_views", "aggregates_and_options", "policies_with_routines",
         "text_search", "jsonpath", "inverted_indexes", "frequent_terms", "narrowed_reads", "merged_queries",

@@ -920,16 +920,15 @@ SELECT relname FROM pg_class WHERE relname IN ('one', 'two');
 relname:name
 SELECT 0
 
-# At a higher level rows may be there that the snapshot is too old for.
+# At a higher level an index gets the entries of the newest rows.
 BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM base; CREATE INDEX base_v ON base (v);
 ----
 BEGIN
 count:bigint
 3
 SELECT 1
-ERROR: 0A000: checking the rows of a table in a transaction whose snapshot may be older than some of them is not supported
-HINT: Change the table in a READ COMMITTED transaction, or before the transaction's first query.
-(in a failed block)
+CREATE INDEX
+(in a block)
 
 ROLLBACK;
 ----

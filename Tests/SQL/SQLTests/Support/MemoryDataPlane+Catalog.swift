@@ -16,6 +16,14 @@ extension MemoryDataPlane {
     version: 0, tables: [:], tablets: [:], nodes: Dictionary(uniqueKeysWithValues: nodes.map { ($0.id, $0) }),
     clusterVersion: ClusterVersion.applications)
 
+  /// Gives a plane that is still empty another cluster version.
+  func begin(atClusterVersion version: UInt32) {
+    state.withLock { state in
+      state.catalog = CatalogSnapshot(
+        version: 0, tables: [:], tablets: [:], nodes: Self.emptyCatalog.nodes, clusterVersion: version)
+    }
+  }
+
   /// The placement service's own planner decides; here its documents are the catalog at once.
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
     let change = change.unwrapped
@@ -89,7 +97,7 @@ extension MemoryDataPlane.State {
     }
     catalog = CatalogSnapshot(
       version: version, tables: tables, tablets: tablets.filter { new.isCurrent($0.value) }, nodes: catalog.nodes,
-      tablespaces: tablespaces, statistics: statistics, clusterVersion: ClusterVersion.applications)
+      tablespaces: tablespaces, statistics: statistics, clusterVersion: catalog.clusterVersion)
   }
 }
 

@@ -168,22 +168,28 @@ struct ForeignKeyChecks {
 
   /// Values of the referring columns, equal where SQL says so.
   func comparable(_ values: [Datum]) -> GroupKey {
-    GroupKey(zip(values, key.columns).map { $0.groupable(as: child.columns[$1].type.kind) })
+    let exact = key.exactColumns(of: child, in: catalog)
+    return GroupKey(
+      zip(values, key.columns).map { exact.contains($1) ? $0 : $0.groupable(as: child.columns[$1].type.kind) })
   }
 
   /// Searches for some keys. A row is compared with one key of several columns after the other, so those go in parts.
   func parts(of keys: [GoneKeys.Key]) throws(SQLError) -> [ReferencingRows] {
     if keys.isEmpty { return [] }
-    guard keys.count > Self.indexedKeysMax, key.columns.count > 1 else { return [ReferencingRows(child, key, keys)] }
+    guard keys.count > Self.indexedKeysMax, key.columns.count > 1 else {
+      return [ReferencingRows(child, key, keys, in: catalog)]
+    }
     let size = try isUnindexed(keys[0]) ? Self.scannedKeysMax : Self.indexedKeysMax
     return stride(from: 0, to: keys.count, by: size).map {
-      ReferencingRows(child, key, Array(keys[$0...].prefix(size)))
+      ReferencingRows(child, key, Array(keys[$0...].prefix(size)), in: catalog)
     }
   }
 
   /// Whether a search reads the whole table.
   func isUnindexed(_ gone: GoneKeys.Key) throws(SQLError) -> Bool {
-    guard case .ranges(let ranges) = try ReferencingRows(child, key, [gone]).path(in: catalog) else { return false }
+    guard case .ranges(let ranges) = try ReferencingRows(child, key, [gone], in: catalog).path(in: catalog) else {
+      return false
+    }
     return ranges == [child.range(of: key.scope)]
   }
 

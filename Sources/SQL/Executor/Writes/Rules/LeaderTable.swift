@@ -130,7 +130,8 @@ final class LeaderTable: Sendable {
       guard case .referenced(let key, let child) = reaction.kind else { continue }
       // The locks on the keys that go away keep others from referring to them, so the tablet has every row that does.
       let gone = GoneKeys(changes, of: key, from: writes.table, in: child)
-      if let read = try ReferencingRows(child, key, gone.deleted + gone.updated).probe(in: keyValues.base.catalog) {
+      let catalog = keyValues.base.catalog
+      if let read = try ReferencingRows(child, key, gone.deleted + gone.updated, in: catalog).probe(in: catalog) {
         try require(try keyValues.base.read(read).isEmpty)
       }
     }

@@ -135,7 +135,10 @@ extension Interpreter {
   private func only(_ query: Program.Query, _ session: isolated SQLSession) async throws(SQLError) -> Prepared {
     let all = try await prepare(query, session)
     guard all.count == 1 else { throw SQLError("42P11", "cannot open multi-query plan as cursor") }
-    return all[0]
+    guard case .execute(let name, let arguments) = all[0].statement.statement.syntax else { return all[0] }
+    let bound = try await session.bindPrepared(
+      name: name, arguments, try session.begin(all[0].statement, parameters: all[0].parameters), sink: frame.sink)
+    return (bound.statement, bound.values)
   }
 
   private func unusedPortalName(_ session: isolated SQLSession) -> String {

@@ -1,0 +1,24 @@
+-- EXECUTE where a query may stand.
+PREPARE few (int) AS SELECT n, $2::text AS label FROM generate_series(1, $1) n
+PREPARE one AS SELECT 1 AS n
+CREATE TABLE copied (a, b) AS EXECUTE few (1 + 2, 'x')
+SELECT * FROM copied
+DO $$BEGIN EXECUTE 'CREATE TEMP TABLE empty AS EXECUTE one WITH NO DATA'; END$$
+SELECT count(n) FROM empty
+CREATE TABLE IF NOT EXISTS copied AS EXECUTE one
+CREATE TABLE wrong AS EXECUTE few (1) -- fails
+CREATE TABLE wrong AS EXECUTE absent -- fails
+PREPARE adding AS INSERT INTO copied VALUES (9, 'y') RETURNING a
+CREATE TABLE wrong AS EXECUTE adding -- fails
+CREATE FUNCTION opened(q text) RETURNS int LANGUAGE plpgsql AS $$DECLARE c refcursor; r record; BEGIN OPEN c FOR EXECUTE q; FETCH c INTO r; FETCH c INTO r; CLOSE c; RETURN r.n; END$$
+SELECT opened('EXECUTE few (3, ''a'')')
+CREATE FUNCTION looped(q text) RETURNS int LANGUAGE plpgsql AS $$DECLARE r record; s int := 0; BEGIN FOR r IN EXECUTE q LOOP s := s + r.n; END LOOP; RETURN s; END$$
+SELECT looped('EXECUTE few (4, NULL)'), looped('EXECUTE one')
+CREATE FUNCTION returned(q text) RETURNS TABLE (n int, label text) LANGUAGE plpgsql AS $$BEGIN RETURN QUERY EXECUTE q; END$$
+SELECT * FROM returned('EXECUTE few (2, ''b'')')
+DO $$BEGIN EXECUTE 'CREATE TEMP TABLE inside AS EXECUTE few (2, ''c'')'; END$$
+SELECT * FROM inside
+DROP TABLE empty, inside
+DEALLOCATE few
+DEALLOCATE one
+DEALLOCATE adding
