@@ -17,7 +17,7 @@ struct FoundRowCheck {
     (self.operation, self.table, self.reader, self.leader) = (operation, table, reader, leader)
   }
 
-  /// The keys to evaluate. A request that follows its rows skips the deleted ones.
+  /// The keys to evaluate. A request that follows its rows skips the deleted ones, and those that have come since.
   /// - Throws: as `requireUnmoved`.
   func remaining(of keys: [[UInt8]]) throws(MVCCError) -> [[UInt8]] {
     // Above READ COMMITTED, the comparison with the snapshot has dealt with newer rows.
@@ -25,10 +25,24 @@ struct FoundRowCheck {
       let time = operation.foundAt ?? operation.waitsSince
     else { return keys }
     let fates = try fates(of: keys, after: time)
-    if fates.isEmpty { return keys }
-    // What a request names by key it does not mean under another one.
-    if !operation.namesRows, fates.values.contains(.moved) { try refuse() }
-    return keys.filter { fates[$0] != .deleted }
+    // A row that has left the only key of its statement is not meant under another one.
+    if fates.values.contains(.moved), !operation.namesOneRow { try refuse() }
+    let newcomers = operation.namesRows && !operation.namesOneRow ? try self.keys(keys, filledAfter: time) : []
+    return fates.isEmpty && newcomers.isEmpty ? keys : keys.filter { fates[$0] != .deleted && !newcomers.contains($0) }
+  }
+
+  /// The keys that had no row at a time, and that another transaction has written since.
+  private func keys(_ keys: [[UInt8]], filledAfter time: HybridTime) throws(MVCCError) -> Set<[UInt8]> {
+    guard time >= leader.tablet.historyCutoff else { return [] }
+    let stored = RowReader(store: reader.store, codec: reader.codec, historyCutoff: .zero)
+    var filled: Set<[UInt8]> = []
+    for key in keys {
+      let newest =
+        if let known = leader.unapplied.time(of: key) { known } else { try stored.newestTime(of: key) ?? .zero }
+      guard newest > time, try !isOwn(key) else { continue }
+      if try stored.get(key, at: time) == nil { filled.insert(key) }
+    }
+    return filled
   }
 
   /// - Throws: 40001 where a row has another key by now. Its statement has shown nothing yet, and looks again.

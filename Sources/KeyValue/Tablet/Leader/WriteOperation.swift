@@ -98,6 +98,15 @@ final class WriteOperation {
     }
   }
 
+  /// Whether its whole statement names a single key.
+  var namesOneRow: Bool {
+    guard namesRows, hasOneView, case .rows(let mutation) = request.payload else { return false }
+    return switch mutation.mutation {
+    case .update(.points(let keys), _, _), .delete(.points(let keys), _): keys.count == 1
+    case .insert, .update, .delete: false
+    }
+  }
+
   /// Whether all tablets of its statement would say the same of a row that is not there: one alone is asked, or there is a
   /// snapshot. Otherwise a lock keeps a row from coming here that the statement meets elsewhere.
   var hasOneView: Bool { request.transaction.map { $0.isWhole || $0.isolation > .readCommitted } ?? true }

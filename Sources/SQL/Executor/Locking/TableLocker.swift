@@ -25,6 +25,8 @@ final class TableLocker: RowLocker {
   ) async throws(SQLError) {
     let filter = plan.filter?.foldConstants(executor.evaluation)
     if filter?.isNeverTrue == true { return nil }
+    // A lock must find the rows that the search has found, to notice one that was replaced since.
+    if locking.policy != .skipLocked { try await executor.transaction?.takeSnapshot() }
     let output =
       plan.shape.projection.map { $0.foldConstants(executor.evaluation) }
       + table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
@@ -60,12 +62,12 @@ final class TableLocker: RowLocker {
     return (keys.compactMap { found[$0] }, last.map { $0 + 1 } ?? keys.count)
   }
 
-  /// In READ COMMITTED the rows may be newer than the snapshot that found them. A queue's workers would otherwise fail whenever
-  /// another one took a row.
+  /// In READ COMMITTED the rows may be newer than the snapshot that found them. `SKIP LOCKED` looks for them anew, so that a queue's
+  /// workers pass the jobs that others have taken since.
   private func lockNewest(_ keys: [[UInt8]], limit: Int) async throws(SQLError) -> any RowBatches {
-    let resume = executor.transaction?.suspendStatement()
+    let resume = locking.policy == .skipLocked ? executor.transaction?.suspendStatement() : nil
     defer { resume?() }
-    executor.transaction?.beginStatement()
+    if resume != nil { executor.transaction?.beginStatement() }
     var locking = locking
     if leaderChooses { locking.order = keys }
     let pipeline = RowPipeline(filter: filter, output: .rows(projection: output, limit: leaderChooses ? limit : nil))

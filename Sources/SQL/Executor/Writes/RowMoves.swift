@@ -11,17 +11,19 @@ package final class RowMoves: @unchecked Sendable {
     /// Where its command began. A command moves a row once, also where rows exchange their keys.
     var began: SavepointMark
     var written: SavepointMark
-    /// The values of the new key; nil where the row has left its partition.
+    /// The values of the new key; nil where the row is gone.
     var key: [Datum]?
+    /// Whether another row has come to the key. The one before it was deleted, unless the same command has moved it.
+    var isArrival = false
   }
 
   package let table: TableID
-  /// By the former key, oldest first.
+  /// By the key that a row has left or taken, oldest first.
   private var moves: [[UInt8]: [Move]] = [:]
   private var byteCount = 0
   private let memory: MemoryShare
 
-  private static let bytesPerMove = 160
+  private static let bytesPerMove = 128
 
   package init(of table: TableID, _ limits: ExecutionLimits) {
     (self.table, memory) = (table, MemoryShare(of: limits.memory))
@@ -32,13 +34,15 @@ package final class RowMoves: @unchecked Sendable {
     -> [Datum]?
   {
     var (key, since) = (first, SavepointMark(sequence: 0))
-    while let move = moves[try table.documentKey(keyValues: key)]?.first(where: {
-      $0.began >= since && !transaction.hasUndone(before: $0.written)
-    }) {
+    while true {
+      let later = moves[try table.documentKey(keyValues: key), default: []].filter {
+        $0.began >= since && !transaction.hasUndone(before: $0.written)
+      }
+      guard let oldest = later.first else { return key }
+      let move = later.first { $0.began == oldest.began && !$0.isArrival } ?? oldest
       guard let next = move.key else { return nil }
       (key, since) = (next, move.written)
     }
-    return key
   }
 
   /// Notes an update, if it changes its row's key.
@@ -51,7 +55,10 @@ package final class RowMoves: @unchecked Sendable {
     let key = staysInPartition ? change.new.map { new in table.keyPositions.map { new[$0] } } : nil
     let former = try table.documentKey(for: old)
     moves[former, default: []].append(Move(began: began, written: written, key: key))
-    byteCount += 2 * former.count + Self.bytesPerMove
+    if let new = change.new {
+      moves[try table.documentKey(for: new), default: []].append(Move(began: began, written: written, isArrival: true))
+    }
+    byteCount += 3 * former.count + 2 * Self.bytesPerMove
     guard memory.holds(byteCount) else { throw .tooMuchMemory("The keys that change under an open cursor", memory) }
   }
 }

@@ -32,7 +32,9 @@ extension StatementBinder {
   ) throws(SQLError) -> (JoinTree, [Scope]) {
     if case .join(let join) = item { return try bindJoin(join, behind: visible, at: &width) }
     var (source, scope, lateral) = try bindRelation(item, behind: visible)
-    if locksRows, case .subquery(let query) = source, query.securedTable == nil, let wide = query.withTableRow {
+    if locksRows, case .subquery(let query) = source, query.securedTable == nil,
+      let wide = query.withTableRow ?? query.withViewsMerged.withTableRow
+    {
       scope.columns += wide.columns[scope.columns.count...].map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
       source = .subquery(wide)
     }

@@ -33,7 +33,8 @@ extension StatementBinder {
         !subquery.query.isSingleRow,
         case .quantified(.call(let function, let operands, _), isAll: false) = subquery.kind, operands.count == 2,
         case .column(SubqueryPlan.resultBase, _) = operands[1], case .plain(let output) = query.shape,
-        !operands[0].isVolatile, !query.isVolatile, sources.allSatisfy(\.isTable),
+        !query.isBarrier || output[0].isLeakproof, !operands[0].isVolatile, !query.isVolatile,
+        sources.allSatisfy(\.isTable),
         // A guard or a grouping key that reads its value would see the difference.
         plan.subqueries.allSatisfy(\.guards.isEmpty),
         plan.subqueries.count(where: { $0.writing == subquery.writing }) == 1,

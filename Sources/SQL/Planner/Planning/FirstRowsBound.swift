@@ -31,7 +31,8 @@ package struct FirstRowsBound {
       .push(plan.filter?.conjuncts ?? [], into: plan.joinTree)
     guard let leaf = tree.leaves.first(where: { $0.range.contains(place) }), !tree.isNullable(leaf.offset),
       let query = Self.firstRow(by: plan.sort[0], at: place, of: leaf), case .table(let table, let keys) = query.source,
-      keys.isWhole, catalog.statistics(of: table) != nil, case .column(let position, _) = query.shape.projection[0]
+      keys.isWhole, catalog.statistics(of: table) != nil, case .column(let position, _) = query.shape.projection[0],
+      table.columns.indices.contains(position)
     else { return nil }
     let (descriptor, own) = (table.columns[position], query.shape.projection[0])
     let kind = own.type.kind == .varchar ? .text : own.type.kind

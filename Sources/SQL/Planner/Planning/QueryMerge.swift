@@ -50,7 +50,10 @@ struct QueryMerge {
       merged.windows = query.windows.map { $0.mapped(renumbered) }
       merged.sets = query.sets.map { $0.isInKey ? $0.mapped(overTables) : $0.mapped(renumbered) }
     }
-    if !view.subqueries.isEmpty { merged.pruneUnaskedSubqueries() }
+    for number in Set(view.subqueries.indices).subtracting(merged.subqueriesAsked)
+    where !view.subqueries[number].runsFirst {
+      merged.subqueries[number].isPruned = true
+    }
     return hasOutgrown ? nil : merged
   }
 

@@ -17,6 +17,10 @@ SELECT l.id, c.who FROM listed l JOIN crews c USING (deck) ORDER BY l.id DESC, c
 SELECT l.id, c.who FROM listed l LEFT JOIN crews c ON c.deck = l.berths AND c.who = 'bo' ORDER BY l.id DESC LIMIT 4 -- ordered
 SELECT c.who, c.deck, l.id FROM crews c LEFT JOIN listed l ON l.id = c.deck ORDER BY l.id DESC, c.who LIMIT 3 -- ordered
 SELECT json_agg(page) FROM (SELECT id, hands FROM listed WHERE id > 390 ORDER BY id LIMIT 2) page
+SELECT id, hands FROM listed JOIN generate_series(1, 2) n ON n = id ORDER BY hands DESC LIMIT 1
+SELECT id, sum(id) OVER (ORDER BY id ROWS (SELECT 1) PRECEDING) FROM listed WHERE id < 9
+CREATE VIEW upper_cabins AS SELECT id, deck FROM listed WHERE deck = 2
+SELECT id, who FROM upper_cabins JOIN crews USING (deck) WHERE id < 9 FOR UPDATE OF upper_cabins
 -- The groups below a window are a query of their own.
 SELECT deck, count(*), rank() OVER (ORDER BY sum(berths) DESC) FROM cabins WHERE id > 7 GROUP BY deck HAVING deck > 0 AND min(id) < 11
 SELECT deck % 2, sum(count(*)) OVER (ORDER BY deck % 2), (SELECT 3), generate_series(0, deck % 2) FROM cabins GROUP BY deck % 2
