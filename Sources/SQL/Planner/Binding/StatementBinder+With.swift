@@ -59,7 +59,7 @@ extension StatementBinder {
     _ operation: SetOperationSyntax, _ syntax: SelectSyntax
   ) throws(SQLError) -> SelectPlan {
     let name = operation.kind == .union ? "UNION" : operation.kind == .intersect ? "INTERSECT" : "EXCEPT"
-    if let clause = syntax.locking.first ?? operation.branches.flatMap(\.locking).first {
+    if let clause = syntax.locking.first {
       throw SQLError(.featureNotSupported, "\(clause.strength.clause) is not allowed with UNION/INTERSECT/EXCEPT")
     }
     var branches: [SelectPlan] = []
