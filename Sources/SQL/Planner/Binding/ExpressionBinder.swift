@@ -294,8 +294,12 @@ package struct ExpressionBinder {
       parameters.domains[index] = declared.id
     }
     // What is wrong inside a literal is shown there.
-    let value = try coerce(
+    var value = try coerce(
       bound, to: target, .explicit, at: isLiteral(operand) ? operand.location : location ?? type.location)
+    // A literal has the collation of its type, which for `name` is not the database's.
+    if isLiteral(operand), target.kind == .name, let own = try context.defaultCollation(of: target.kind) {
+      value = value.collated(byDefault: own)
+    }
     return declared == nil ? value : try bounded(checked(value, as: declared), at: location)
   }
 

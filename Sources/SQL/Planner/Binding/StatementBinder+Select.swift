@@ -350,7 +350,7 @@ extension StatementBinder {
       }
       guard position < output.count, visibleCount <= output.count else { continue }
       try FunctionCatalog.requireCollation(of: output[position].type.kind)
-      if case let type = output[position].type, type.kind.isIncomparable {
+      if case let type = output[position].type, type.kind == .json || (type.kind.element ?? type.kind) == .point {
         throw SQLError(
           .undefinedFunction, "could not identify an ordering operator for type \(TypeCatalog.format(type))",
           hint: "Use an explicit ordering operator or modify the query.", at: item.expression.location)
