@@ -141,7 +141,8 @@ package struct CommittedLogs {
       }
       if piece.isLast { log.prepared[piece.transaction] = write.time }
     case .decide(let decision, let documents):
-      log.commit(documents[...], at: decision.commitTime)
+      // The catalog's documents lie in the order of its log, also where their transaction has an earlier commit time.
+      log.commit(documents[...], at: write.time)
       log.decisions[decision.transaction] = decision
       return judge(decision.transaction, .committed(decision.commitTime))
     case .resolve(let transaction, let commitTime, let count):
