@@ -100,18 +100,22 @@ package struct SchemaChanges: Sendable {
   }
 
   /// Locks a table for a change that writes its rows anew.
-  /// - Throws: 40001 where the transaction's snapshot lacks some of them. Its later reads would mix both states.
   @discardableResult
   package func hold(_ table: TableDescriptor) async throws(SQLError) -> TableDescriptor {
-    guard let transaction else { return table }
+    guard transaction != nil else { return table }
     let held = try await lock(table.id)
-    guard try await transaction.confirmSnapshot(of: table.id, deadline: deadline) else {
+    try await requireSnapshot(of: table)
+    return held
+  }
+
+  /// - Throws: 40001 where the transaction's snapshot lacks rows of a locked table. Its later reads would mix both states.
+  func requireSnapshot(of table: TableDescriptor) async throws(SQLError) {
+    guard try await transaction?.confirmSnapshot(of: table.id, deadline: deadline) ?? true else {
       throw SQLError(
         .serializationFailure, "could not serialize access due to concurrent update",
         detail: "Table \"\(table.name)\" has changed since the transaction's snapshot.",
         hint: "Run the transaction again, or lock the table before its first query.")
     }
-    return held
   }
 
   /// Constraints hold for the newest rows, whatever the transaction's snapshot is.

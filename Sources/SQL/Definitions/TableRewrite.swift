@@ -42,7 +42,7 @@ struct TableRewrite {
         .serializationFailure, "could not go on with the change of table \"\(table.name)\"",
         detail: "Nothing was changed.", hint: "Run the statement again.")
     }
-    try await changes.hold(frozen)
+    try await changes.requireSnapshot(of: frozen)
     changes.activity.advance { $0.phase = .scanning }
     try await copyRows(of: frozen, to: target)
     try await changes.change(
