@@ -29,8 +29,9 @@ import Testing
     for name in TranscriptTests.scripts.usualShare {
       let node = Node(.always)
       node.plane.state.withLock { $0.hasLeaders = true }
-      let session = try await node.session()
       let text = try String(contentsOf: TranscriptTests.directory.appending(path: name), encoding: .utf8)
+      node.plane.ready(for: text)
+      let session = try await node.session()
       for block in Script.blocks(text) {
         guard let statement = block.statement else { continue }
         #expect(await session.transcript(statement, copyInput: block.input) == block.expected, "\(name): \(statement)")

@@ -1,4 +1,5 @@
 import Foundation
+import Keys
 import SQL
 import TestSupport
 import Testing
@@ -16,7 +17,7 @@ import Testing
   @Test("The gateway alone yields the rows that leaders do", arguments: scripts.usualShare)
   func atGateway(_ name: String) async throws {
     let text = try String(contentsOf: Self.directory.appending(path: name), encoding: .utf8)
-    let session = try await TestSession()
+    let session = try await TestSession(plane: MemoryDataPlane().ready(for: text))
     for block in Script.blocks(text) {
       guard let statement = block.statement else { continue }
       let said = await session.transcript(statement, copyInput: block.input)
@@ -33,7 +34,7 @@ import Testing
   func script(_ name: String) async throws {
     let url = Self.directory.appending(path: name)
     let text = try String(contentsOf: url, encoding: .utf8)
-    let session = try await TestSession()
+    let session = try await TestSession(plane: MemoryDataPlane().ready(for: text))
     session.plane.state.withLock { $0.hasLeaders = true }
     var rewritten = ""
     for block in Script.blocks(text) {
@@ -50,6 +51,15 @@ import Testing
     if ProcessInfo.processInfo.environment["APUS_REWRITE_SCRIPTS"] != nil {
       try rewritten.write(to: url, atomically: true, encoding: .utf8)
     }
+  }
+}
+
+extension MemoryDataPlane {
+  /// A script runs at cluster version 11, unless it begins with `# Cluster version 12.`
+  @discardableResult
+  func ready(for script: String) -> MemoryDataPlane {
+    if script.hasPrefix("# Cluster version 12.") { begin(atClusterVersion: ClusterVersion.laterFunctions) }
+    return self
   }
 }
 
