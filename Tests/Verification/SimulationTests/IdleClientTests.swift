@@ -25,7 +25,7 @@ struct IdleClientTests {
     try writer.run("INSERT INTO t VALUES (1, 0), (2, 0)")
     try idle.run(Self.clients[client].idle)
     let waiter = try Self.clients[client].waiting.map { try OpenSession(on: node, of: cluster).start($0) }
-    // A lone statement waits for 10 s before it gets a transaction.
+    // A lone statement waits for a while before it gets a transaction.
     cluster.advance(seconds: 12)
     for _ in 0..<40 {
       try writer.run("UPDATE t SET v = v + 1 WHERE k = 1")

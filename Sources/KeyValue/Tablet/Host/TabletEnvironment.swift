@@ -142,7 +142,7 @@ package struct TabletSettings: Sendable {
   package var blindHandOverTicks = 150
   /// How long a write outside of transactions waits for row locks, in nanoseconds. Its gateway then runs it in a transaction,
   /// which system views show and the deadlock search follows.
-  package var lockWaitNanoseconds: UInt64 = 10_000_000_000
+  package var lockWaitNanoseconds: UInt64 = 500_000_000
   /// How long versions that are superseded stay readable, in microseconds.
   package var historyMicroseconds: UInt64 = 900_000_000
   /// The age up to which a snapshot or a statement keeps its history beyond that, in microseconds.
