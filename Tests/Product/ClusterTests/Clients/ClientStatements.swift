@@ -162,7 +162,8 @@ private struct ClientAnswer: Equatable, CustomStringConvertible {
 private struct Mask {
   private let cost = #/\(cost=[^)]*\)/#
   private let time = #/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d+)?/#
-  private let id = #/(\D|^)(?:1[6-9]\d{3}|[2-9]\d{4}|\d{6,10})(?!\d)/#
+  /// From 12,000 on: `initdb` numbers its last objects after one collation for each locale of the machine.
+  private let id = #/(\D|^)(?:1[2-9]\d{3}|[2-9]\d{4}|\d{6,10})(?!\d)/#
 
   func of(_ value: String) -> String {
     if value.hasPrefix("PostgreSQL 15.") { return "VERSION" }
