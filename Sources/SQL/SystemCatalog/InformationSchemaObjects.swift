@@ -31,14 +31,16 @@ enum InformationSchemaObjects {
 
   /// A view with rows for each object.
   /// - Parameter columns: with blanks between them. `x_*` stands for `x_catalog`, `x_schema` and `x_name`.
+  /// - Parameter builtIn: the rows about what the database of this name has from the start.
   private static func view(
-    _ name: String, _ columns: String, rows: @escaping @Sendable (TableDescriptor, Input) -> [[Row]]
+    _ name: String, _ columns: String, builtIn: @escaping @Sendable (String) -> [Row] = { _ in [] },
+    rows: @escaping @Sendable (TableDescriptor, Input) -> [[Row]]
   ) -> VirtualTable {
     let filled = columns.split(separator: " ").flatMap { column in
       column.hasSuffix("*") ? ["catalog", "schema", "name"].map { "\(column.dropLast())\($0)" } : [String(column)]
     }
     return VirtualTable(name, in: schema, filled) { input in
-      input.visibleObjects.flatMap { rows($0, input) }.map { Row($0.joined()) }
+      input.visibleObjects.flatMap { rows($0, input) }.map { Row($0.joined()) } + builtIn(input.facts.database)
     }
   }
 
@@ -49,7 +51,8 @@ enum InformationSchemaObjects {
       "routines",
       "specific_* routine_* data_type type_udt_* routine_type dtd_identifier routine_body routine_definition external_language"
         + " parameter_style sql_data_access security_type is_deterministic is_null_call"
-        + " schema_level_routine as_locator is_udt_dependent max_dynamic_result_sets"
+        + " schema_level_routine as_locator is_udt_dependent max_dynamic_result_sets",
+      builtIn: { database in BuiltInRoutine.all.map { $0.routineRow(in: database) } }
     ) { object, input in
       guard let function = object.function else { return [] }
       let (isProcedure, isAggregate) = (function.traits.isProcedure, object.traits.aggregate != nil)
@@ -72,7 +75,8 @@ enum InformationSchemaObjects {
     },
     view(
       "parameters",
-      "specific_* data_type udt_* ordinal_position dtd_identifier parameter_mode parameter_name parameter_default is_result as_locator"
+      "specific_* data_type udt_* ordinal_position dtd_identifier parameter_mode parameter_name parameter_default is_result as_locator",
+      builtIn: { database in BuiltInRoutine.all.flatMap { $0.parameterRows(in: database) } }
     ) { object, input in
       guard let function = object.function else { return [] }
       return function.declaredParameters.enumerated().map { place, declared in

@@ -206,8 +206,7 @@ extension ExpressionBinder {
     for argument in call.isDistinct ? coerced : [] { try argument.type.requireOrder(at: call.location) }
     var order: [AggregateOrder] = []
     for item in call.orderBy {
-      let isDescending = item.isDescending || item.usingOperator == ">"
-      let key = try bind(item.expression)
+      let (key, isDescending) = try item.key(try bind(item.expression))
       try key.type.requireOrder(at: item.expression.location)
       if call.isDistinct, !(coerced + arguments).contains(where: { $0.isSame(as: key) }) {
         throw SQLError(

@@ -30,10 +30,10 @@ extension ExpressionBinder {
     var bound = try bindWindowCall(name, call)
     for item in window.partition { bound.partition.append(try bind(item)) }
     for item in window.order {
-      let isDescending = item.isDescending || item.usingOperator == ">"
+      let (key, isDescending) = try item.key(try bind(item.expression))
       bound.order.append(
         WindowCall.Order(
-          value: try bind(item.expression), isDescending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
+          value: key, isDescending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
     }
     for key in bound.partition + bound.order.map(\.value) { try key.type.requireOrder(at: window.location) }
     bound.countsRows = window.frame.countsRows

@@ -358,6 +358,7 @@ package struct ExpressionBinder {
   ) throws(SQLError) -> Expression {
     let given = (left.map { [$0] } ?? []) + [right]
     if let own = try ownOperation(name, given, syntax: operands, at: location) { return own }
+    if let comparison = try bytewiseComparison(name, given, syntax: operands, at: location) { return comparison }
     let call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
     if call.resultType == .boolean, right.type.kind.element != nil { try right.type.requireOrder(at: location) }
     if let left, right.type.holdsRows, call.resultType == .boolean {

@@ -312,13 +312,7 @@ extension StatementBinder {
     var keys: [SortKey] = []
     let visibleCount = targets.count
     for item in items {
-      var isDescending = item.isDescending
-      switch item.usingOperator {
-      case nil, "<": break
-      case ">": isDescending = true
-      case let other?: throw .unsupported("ORDER BY … USING \(other)", at: item.expression.location)
-      }
-      let position: Int
+      var position: Int
       switch item.expression {
       case .constant(.integer(let ordinal), let at):
         _ = try target(ordinal, of: targets, clause: "ORDER BY", at: at)
@@ -349,6 +343,11 @@ extension StatementBinder {
         }
       }
       guard position < output.count, visibleCount <= output.count else { continue }
+      let (key, isDescending) = try item.key(output[position])
+      if !key.type.kind.hasSameOrder(as: output[position].type.kind) {
+        position = output.count
+        output.append(key)
+      }
       try FunctionCatalog.requireCollation(of: output[position].type.kind)
       if case let type = output[position].type, type.kind == .json || (type.kind.element ?? type.kind) == .point {
         throw SQLError(

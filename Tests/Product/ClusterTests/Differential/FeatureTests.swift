@@ -28,7 +28,7 @@ extension ClusterTests {
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
         "composed_functions", "system_information", "rest_servers",
         "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
-        "trigger_order",
+        "trigger_order", "programs",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
