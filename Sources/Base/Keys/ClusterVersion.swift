@@ -29,6 +29,8 @@ package enum ClusterVersion {
   package static let rowVersions: UInt32 = 12
   /// From here on an advisory lock belongs to a database.
   package static let advisoryLocksOfDatabases: UInt32 = 12
+  /// From here on tables form colocation groups, and nodes report which tablets are used together.
+  package static let colocation: UInt32 = 12
   /// From here on a database keeps its locale, and whether it is a template or allows connections.
   package static let databaseLocales: UInt32 = 12
   /// From here on nodes know the type `point`.

@@ -77,7 +77,9 @@ final class ClusterServices: Sendable {
       await commits.requireCatalog(version)
       return []
     }
-    transport.handle(NodeService.status.rawValue, on: loop) { _, _, _ in await self.ownStatus().encoded() }
+    transport.handle(NodeService.status.rawValue, on: loop) { _, _, _ in
+      await self.ownStatus().encoded(withUse: self.catalog.current.clusterVersion >= ClusterVersion.colocation)
+    }
   }
 
   /// The catalog's leader decides a change. Which versions the members know, it has from its handshakes with them.
@@ -238,12 +240,17 @@ struct OwnStatus: Sendable {
   var damagedCount: Int
   var load: NodeLoad
 
-  func encoded() -> [UInt8] {
+  /// - Parameter withUse: whether the users and the region of each replica follow at the end.
+  func encoded(withUse: Bool) -> [UInt8] {
     var writer = ByteWriter()
     writer.writeVarint(catalogVersion)
     writer.writeArray(replicas) { $1.write(to: &$0) }
     writer.writeCount(damagedCount)
     writer.write(load)
+    for replica in withUse ? replicas : [] {
+      writer.writeArray(replica.load.users.hashes) { $0.writeFixed($1) }
+      writer.writeOptional(replica.load.regionalOrigin) { $0.writeFixed($1.rawValue) }
+    }
     return writer.bytes
   }
 
@@ -260,6 +267,13 @@ struct OwnStatus: Sendable {
     replicas = try reader.readArray(minimumSize: 8) { reader throws(CodingError) in try ReplicaStatus(from: &reader) }
     damagedCount = Int(clamping: try reader.readVarint())
     load = try reader.readNodeLoad()
+    for position in reader.isAtEnd ? 0..<0 : replicas.indices {
+      replicas[position].load.users = UserSample(
+        hashes: try reader.readArray(minimumSize: 4) { reader throws(CodingError) in try reader.readFixed() })
+      replicas[position].load.regionalOrigin = try reader.readOptional { reader throws(CodingError) in
+        NodeID(try reader.readFixed())
+      }
+    }
   }
 }
 

@@ -257,7 +257,7 @@ package final class NodeCore: Sendable {
       catalog: catalog, tablets: tablets, transport: transport, live: live, members: members,
       replicationFactor: configuration.replicationFactor, blocking: runtime.blocking)
     balancer = LoadBalancer(
-      service: catalogService, windowNanoseconds: configuration.tablets.windowNanoseconds, logger: logger
+      service: catalogService, mover: mover, windowNanoseconds: configuration.tablets.windowNanoseconds, logger: logger
     ) { await services.clusterStatus() }
     gateway = Gateway(
       router: router, clock: clock,

@@ -43,13 +43,15 @@ extension CatalogPlanner {
     let splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
     let byID = Dictionary(objects.map { ($0.id, $0) }) { first, _ in first }
     var made: [TableID: TableDescriptor] = [:]
+    var groups: [ColocationKey: [TabletDescriptor]] = [:]
     let originals = Dictionary(adoption.objects.map { (ids[$0.id] ?? $0.id, $0) }) { first, _ in first }
     for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
       if object.isStored, let old = originals[object.id] {
         let table = object.indexedTable.flatMap { byID[$0] ?? catalog.tables[$0] } ?? object
         let links = adoption.linked.filter { old.holds($0.lower) }
         let own = links.isEmpty ? splits[object.id] : []
-        let shares = table.partitioning == nil && own == nil && !adoption.defersPlacement
+        let group = !object.isIndex || table.isColocated(with: object) ? table.colocationKey : nil
+        let shares = table.partitioning == nil && own == nil && group == nil && !adoption.defersPlacement
         let indexed = object.indexedTable.flatMap { made[$0] }
         object.storage = counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: indexed?.storage)
         // A scan meets the partitions of the copy in the same order.
@@ -62,8 +64,17 @@ extension CatalogPlanner {
         made[object.id] = object
         var placed = object
         if adoption.defersPlacement { placed.tablespace = TablespaceDescriptor.clusterID }
+        // The relations of a colocation group have tablets of their own, however few.
+        let isWhole = group != nil && own == nil
+        let start = plan.puts.count
         try planner.addTablets(
-          for: placed, of: table, .range(splits: own ?? []), to: &plan, counters: &counters)
+          for: placed, of: table, isWhole ? .hash(tabletCount: 1) : .range(splits: own ?? []),
+          beside: group.flatMap { groups[$0] } ?? [], to: &plan, counters: &counters)
+        if let group, groups[group]?.isEmpty ?? true {
+          for case .tablet(let tablet) in plan.puts[start...] where tablet.table != nil {
+            groups[group, default: []].append(tablet)
+          }
+        }
         for range in links {
           link(object.storage(like: range.lower, of: old), of: object.id, to: range, in: &plan, counters: &counters)
         }

@@ -14,10 +14,16 @@ extension CatalogPlanner {
         throw SQLError(
           .objectNotInPrerequisiteState, "a table is leaving one of the tablets", hint: "Try again in a moment.")
       }
+      guard !catalog.beginsAtBoundOfGroup(right) else {
+        throw SQLError(
+          .objectNotInPrerequisiteState, "the tablets are split where those of their colocation group are",
+          detail: "All tables and indexes of a group have the same bounds.")
+      }
       guard let tablespace = catalog.tablespace(of: left),
         // It has no keys until it has their rows.
         let new = try makeTablets(
-          for: left.table, [KeyRange(lower: right.lower, upper: right.lower)], in: tablespace, counters: &counters
+          for: left.table, [KeyRange(lower: right.lower, upper: right.lower)], in: tablespace, beside: [left],
+          counters: &counters
         ).first
       else { return plan }
       left.split = PlannedSplit(key: left.upper, child: new.id)

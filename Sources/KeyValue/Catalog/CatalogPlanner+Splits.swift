@@ -1,5 +1,4 @@
 import Keys
-import PlacementRules
 import Schema
 
 /// Tablets that have grown are cut in two. Why the catalog comes first and last stands on the page of `Tablet`, "A split".
@@ -27,7 +26,8 @@ extension CatalogPlanner {
       plan.puts = [.tablet(tablet)]
     case .finish(let child, let replicas):
       guard let split = tablet.split, split.child == child else { return plan }
-      let order = leaders(ofTabletFrom: tablet, among: replicas.map { ReplicaDescriptor.node(of: $0) })
+      // One node leads both halves, as statements may use them together. `LoadBalance` parts them where that helps.
+      let order = tablet.replicas.map(\.node)
       let sorted = replicas.sorted {
         let (a, b) = (ReplicaDescriptor.node(of: $0), ReplicaDescriptor.node(of: $1))
         return (order.firstIndex(of: a) ?? .max, $0) < (order.firstIndex(of: b) ?? .max, $1)
@@ -45,20 +45,21 @@ extension CatalogPlanner {
     return plan
   }
 
-  /// Who should lead a new tablet: where its rule prefers it, and near to the leader of the tablet that it comes from, as the
-  /// work is there. Among those, the node that leads the fewest, so that several machines serve what has grown.
-  private func leaders(ofTabletFrom tablet: TabletDescriptor, among voters: [NodeID]) -> [NodeID] {
-    let rule = catalog.tablespace(of: tablet).flatMap {
-      try? catalog.rule(of: $0, replicationFactor: replicationFactor)
+  /// The next splits that give all relations of each colocation group the bounds that any of them has.
+  package func alignGroups() -> Plan {
+    var (plan, counters) = (Plan(), counters)
+    for group in catalog.colocationGroups.all where !group.isAligned {
+      let bounds = group.bounds
+      for relation in group.relations {
+        let own = Set(catalog.parts(of: relation).compactMap { HashBound.hash(at: $0.range.lower) })
+        let missing = bounds.filter { !own.contains($0) }.map { HashBound.key($0, in: relation.storage) }
+        let cuts = Dictionary(grouping: missing) { catalog.map.tablet(of: $0) }
+        for tablet in cuts.keys.compactMap(\.self).sorted() {
+          guard let keys = cuts[tablet], catalog.tablets[tablet]?.split == nil else { continue }
+          plan.puts += split(tablet, .plan(key: keys[keys.count / 2], isAutomatic: true), counters: &counters).puts
+        }
+      }
     }
-    let leader = tablet.replicas.first.flatMap { catalog.nodes[$0.node]?.place }
-    func rank(_ node: PlacementNode) -> (Int, Int, Int, Int, NodeID) {
-      let isNear = node.place.cloud == leader?.cloud && node.place.region == leader?.region
-      return (
-        liveNodes.contains(node.id) ? 0 : 1, rule?.leaderPreference(at: node.place) ?? 0, isNear ? 0 : 1,
-        node.leaderCount, node.id
-      )
-    }
-    return catalog.placementNodes.filter { voters.contains($0.id) }.sorted { rank($0) < rank($1) }.map(\.id)
+    return completed(plan, counters: counters)
   }
 }

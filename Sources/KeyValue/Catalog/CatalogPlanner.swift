@@ -223,16 +223,24 @@ package struct CatalogPlanner: Sendable {
 
   /// Tablets of its own for a relation that is spread.
   /// - Parameter table: the relation's, which is itself unless it is that of an index.
+  /// - Parameter models: in key order, tablets of a relation that the new ones are to lie beside.
   func addTablets(
-    for relation: TableDescriptor, of table: TableDescriptor, _ sharding: NewTable.Sharding, to plan: inout Plan,
-    counters: inout CatalogCounters
+    for relation: TableDescriptor, of table: TableDescriptor, _ sharding: NewTable.Sharding,
+    beside models: [TabletDescriptor] = [], to plan: inout Plan, counters: inout CatalogCounters
   ) throws(SQLError) {
     try addSharedTablet(of: relation.storage.home, to: &plan, counters: &counters)
     if table.partitioning != nil {
       return try addTablets(of: catalog.partitions(of: table), for: relation, to: &plan, counters: &counters)
     }
     let ranges: [KeyRange]
+    var models = models
     switch sharding {
+    case .like(let id):
+      let parts = catalog.parts(of: try self.table(id, after: plan)).enumerated().filter { place, part in
+        place == 0 || !relation.isHashSharded || HashBound.hash(at: part.range.lower) != nil
+      }.map(\.element)
+      let splits = parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
+      (ranges, models) = (try TabletBounds.range(relation.storage, splits: splits), parts.map(\.tablet))
     case .hash(let count):
       let count = count ?? max(1, min(replicationFactor, catalog.nodes.count))
       guard (1...Self.tabletsPerTableMax).contains(count) else {
@@ -247,8 +255,11 @@ package struct CatalogPlanner: Sendable {
         throw SQLError(.invalidParameterValue, "a table cannot have \(splits.count + 1) tablets")
       }
       ranges = try TabletBounds.range(relation.storage, splits: splits)
+      // The index of a table that has grown by itself is used together with that.
+      let grown = relation.isIndex ? catalog.parts(of: table).map(\.tablet) : []
+      if grown.count > 1, grown.allSatisfy({ $0.table == nil }) { models = grown }
     }
-    plan.puts += try makeTablets(for: relation.id, ranges, in: relation.tablespace, counters: &counters)
+    plan.puts += try makeTablets(for: relation.id, ranges, in: relation.tablespace, beside: models, counters: &counters)
       .map { .tablet($0) }
   }
 
@@ -264,10 +275,13 @@ package struct CatalogPlanner: Sendable {
     }
   }
 
+  /// - Parameter models: for each range, a tablet whose nodes and leader it gets if it can.
   func makeTablets(
-    for table: TableID?, _ ranges: [KeyRange], in tablespace: TableID, counters: inout CatalogCounters
+    for table: TableID?, _ ranges: [KeyRange], in tablespace: TableID, beside models: [TabletDescriptor] = [],
+    counters: inout CatalogCounters
   ) throws(SQLError) -> [TabletDescriptor] {
-    let choices = try placement.nodes(forTablets: ranges.count, in: tablespace)
+    var choices = models.prefix(ranges.count).compactMap { placement.nodes(beside: $0, in: tablespace) }
+    if choices.count < ranges.count { choices = try placement.nodes(forTablets: ranges.count, in: tablespace) }
     var tablets: [TabletDescriptor] = []
     for (range, nodes) in zip(ranges, choices) {
       counters.tablet += 1
@@ -345,7 +359,8 @@ package struct CatalogPlanner: Sendable {
     } else if !shares {
       let splits = parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
       plan.puts += try makeTablets(
-        for: relation.id, try TabletBounds.range(storage, splits: splits), in: relation.tablespace, counters: &counters
+        for: relation.id, try TabletBounds.range(storage, splits: splits), in: relation.tablespace,
+        beside: parts.map(\.tablet), counters: &counters
       ).map { .tablet($0) }
     }
     retire(relation, in: &plan)

@@ -44,8 +44,8 @@ package actor CatalogService {
   /// Tablets that are to take over others, and those that were taken over.
   private var merging = TabletAges()
   private var merged = TabletAges()
-  /// The version of the catalog in which no relation had a step to take out of a shared tablet.
-  private var separatedVersion: UInt64 = 0
+  /// The version of the catalog in which no relation had to leave a shared tablet, or lacked a bound of its colocation group.
+  private var arrangedVersion: UInt64 = 0
   private var isBusy = false
   private var queue: [CheckedContinuation<Void, Never>] = []
 
@@ -309,7 +309,7 @@ package actor CatalogService {
     await dropAbandoned()
     await takeBackUnfinished()
     await giveUpMerges()
-    await separateRelations()
+    await arrangeTablets()
     await removeTablets(isDrained)
     await forgetRetired()
   }
@@ -342,12 +342,13 @@ package actor CatalogService {
     }
   }
 
-  /// Takes relations out of shared tablets that were put into other tablespaces.
-  private func separateRelations() async {
-    guard separatedVersion != box.current.version else { return }
+  /// Takes relations out of shared tablets that were put into other tablespaces, and splits the tablets of colocation groups alike.
+  private func arrangeTablets() async {
+    guard arrangedVersion != box.current.version else { return }
     await carryOut { planner in
-      let plan = planner.separate()
-      if plan.isEmpty { separatedVersion = planner.catalog.version }
+      let separation = planner.separate()
+      let plan = separation.isEmpty ? planner.alignGroups() : separation
+      if plan.isEmpty { arrangedVersion = planner.catalog.version }
       return plan
     }
   }

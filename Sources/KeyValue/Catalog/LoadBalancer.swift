@@ -10,6 +10,7 @@ package actor LoadBalancer {
   nonisolated package var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
 
   private let service: CatalogService
+  private let mover: ReplicaMover
   /// Over how long nodes measure their load.
   private let windowNanoseconds: UInt64
   private let status: @Sendable () async -> ClusterStatus
@@ -21,11 +22,12 @@ package actor LoadBalancer {
   private static let windowsAfterStep: UInt64 = 3
 
   package init(
-    service: CatalogService, windowNanoseconds: UInt64, logger: Logger,
+    service: CatalogService, mover: ReplicaMover, windowNanoseconds: UInt64, logger: Logger,
     status: @escaping @Sendable () async -> ClusterStatus
   ) {
     loop = service.loop
     self.service = service
+    self.mover = mover
     self.windowNanoseconds = windowNanoseconds
     self.logger = logger
     self.status = status
@@ -45,35 +47,71 @@ package actor LoadBalancer {
   private func look() async -> Bool {
     resting = resting.compactMapValues { $0 > 1 ? $0 - 1 : nil }
     guard service.box.current.isBalancing, await service.isServing() else { return false }
-    let change: CatalogChange
-    switch balance(of: await status()).nextStep {
+    let catalog = service.box.current
+    let balance = LoadBalance(of: await status(), in: catalog, resting: Set(resting.keys))
+    await mover.allowEvening(balance.isCalm)
+    switch balance.nextStep {
     case nil: return false
-    case .transferLeadership(let tablet, let node):
+    case .transferLeadership(let tablets, let node):
       logger.notice(
-        "a leader is to move for its load, or to its clients", metadata: ["tablet": "\(tablet)", "to": "\(node)"])
-      resting[tablet] = Self.restingLooks
-      change = .preferLeader(of: tablet, node)
+        "leaders are to move for their load, or to their clients", metadata: ["tablets": "\(tablets)", "to": "\(node)"])
+      for tablet in tablets { resting[tablet] = Self.restingLooks }
+      await mover.lead(tablets, at: node)
+    case .gather(let tablets, let node):
+      logger.notice(
+        "leaders are to join those that they are used with", metadata: ["tablets": "\(tablets)", "to": "\(node)"])
+      await mover.lead(tablets, at: node)
     case .split(let tablet, let key):
       logger.notice("a tablet is to be split for its load", metadata: ["tablet": "\(tablet)"])
-      change = .splitTablet(tablet, .plan(key: key, isAutomatic: true))
+      await service.changeInBackground(.change(.splitTablet(tablet, .plan(key: key, isAutomatic: true)), owner: nil))
     }
-    await service.changeInBackground(.change(change, owner: nil))
     return true
   }
+}
 
-  private func balance(of cluster: ClusterStatus) -> LoadBalance {
-    var balance = LoadBalance(nodes: [:], tablets: [])
+extension LoadBalance {
+  /// - Parameter resting: the tablets whose leaders stay.
+  fileprivate init(of cluster: ClusterStatus, in catalog: CatalogSnapshot, resting: Set<TabletID>) {
+    self.init(nodes: [:], tablets: [])
     for status in cluster.nodes where status.isLive && !status.node.isLeaving {
-      balance.nodes[status.node.id] = LoadBalance.Node(place: status.node.place, load: status.load)
+      nodes[status.node.id] = Node(place: status.node.place, load: status.load)
     }
+    var led: [TabletID: Tablet] = [:]
     for status in cluster.tablets {
-      let tablet = status.tablet
-      guard let leader = status.leader, resting[tablet.id] == nil, tablet.split == nil else { continue }
-      balance.tablets.append(
-        LoadBalance.Tablet(
-          id: tablet.id, leader: leader, voters: tablet.replicas.filter(\.isVoter).map(\.node),
-          rule: service.box.current.rule(for: tablet), load: status.load))
+      guard let leader = status.leader else { continue }
+      let own = status.tablet
+      var tablet = Tablet(
+        id: own.id, leader: leader, voters: own.replicas.filter(\.isVoter).map(\.node), rule: catalog.rule(for: own),
+        load: status.load)
+      (tablet.kind, tablet.mayBeCopied) = (own.home.map(Tablet.Kind.shared) ?? .own, catalog.keepsLeader(own))
+      tablet.isResting = resting.contains(own.id) || own.split != nil
+      tablet.hasDeputy = leader != own.members.first
+      led[own.id] = tablet
     }
-    return balance
+    for group in catalog.colocationGroups.all {
+      let isAligned = group.isAligned
+      for range in group.ranges {
+        let members = range.tablets.compactMap { led.removeValue(forKey: $0) }
+        if isAligned, let whole = Tablet(standingFor: members, in: range) { tablets.append(whole) }
+      }
+    }
+    tablets += led.values.sorted { $0.id < $1.id }
+  }
+}
+
+extension LoadBalance.Tablet {
+  /// The busiest tablet of a range, with the load of all. It splits only between two hashes.
+  fileprivate init?(standingFor members: [Self], in range: ColocationGroup.Range) {
+    guard let busiest = members.max(by: { $0.load.requestsPerSecond < $1.load.requestsPerSecond }) else { return nil }
+    self = busiest
+    (kind, isResting) = (.range, members.contains(where: \.isResting))
+    load.requestsPerSecond = members.reduce(0) { $0 + $1.load.requestsPerSecond }
+    load.busyPercent = members.reduce(0) { $0 + $1.load.busyPercent }
+    load.isOverloaded = members.contains(where: \.load.isOverloaded)
+    load.users = UserSample()
+    load.splitKey = load.splitKey.flatMap { key in
+      let hash = HashBound.hash(of: key)
+      return hash > range.hashes.lowerBound ? HashBound.key(hash, in: StorageID(startOf: key)) : nil
+    }
   }
 }

@@ -42,7 +42,12 @@ package actor ReplicaMover {
   /// What the last look was at, if there was nothing to do: nobody need look at the same again.
   private var atRest: Situation?
   /// What nodes hold, by a version of the catalog: looking at all tablets for each tablet would take too long.
-  private var held: (version: UInt64, nodes: [PlacementNode])?
+  private var held: (version: UInt64, nodes: [PlacementNode], companions: Companions)?
+  /// Where `LoadBalancer` wants leaders that are not there yet, and until when.
+  private var wishes: [TabletID: (node: NodeID, expiry: UInt64)] = [:]
+  private var isCalm = true
+  /// Counts what `LoadBalancer` has said: a look that began before has not seen it.
+  private var adviceCount = 0 { didSet { atRest = nil } }
   private var pace = BalancePace()
   private var status: @Sendable () async -> ClusterStatus? = { nil }
   /// The bytes of tablets as their leaders last reported them, and when they are to be asked for again.
@@ -83,6 +88,22 @@ package actor ReplicaMover {
     scheduleLook(after: settings.intervalNanoseconds)
   }
 
+  /// A wish that cannot be met is forgotten after this time, unless its copy has begun.
+  private static let wishNanoseconds: UInt64 = 600_000_000_000
+
+  /// Has a node lead tablets, each with its range of a colocation group. The node gets the replicas that it lacks.
+  func lead(_ tablets: [TabletID], at node: NodeID) {
+    let (groups, expiry) = (catalog.current.colocationGroups, clock.monotonicNanoseconds() + Self.wishNanoseconds)
+    for tablet in tablets { wishes[groups[tablet]?.range.guide ?? tablet] = (node, expiry) }
+    adviceCount += 1
+  }
+
+  /// Says whether leaders may move just to even out their counts (`LoadBalance.isCalm`).
+  func allowEvening(_ isCalm: Bool) {
+    if isCalm, !self.isCalm { adviceCount += 1 }
+    self.isCalm = isCalm
+  }
+
   private func scheduleLook(after delay: UInt64) {
     loop.schedule(after: delay) { [weak self] in
       guard let self else { return }
@@ -97,20 +118,25 @@ package actor ReplicaMover {
   /// - Returns: whether it has changed something.
   private func look() async -> Bool {
     guard await service.isServing() else {
-      silentSince = [:]
+      (silentSince, wishes) = ([:], [:])
       atRest = nil
       pace = BalancePace()
       return false
     }
     let situation = situation()
     let states = situation.states
+    wishes = wishes.filter { id, wish in
+      guard let tablet = catalog.current.tablets[id], tablet.members.first != wish.node else { return false }
+      return clock.monotonicNanoseconds() < wish.expiry || tablet.replicas.contains(where: \.isJoining)
+    }
     if situation == atRest { return false }
+    let advice = adviceCount
     pace.observe(catalog.current.tablets, at: clock.monotonicNanoseconds())
     var outcomes = [await tendCatalog(situation)]
     let restless = catalog.current.tablets.keys.sorted().filter { choice(for: $0, states) != nil }
     let members = await members(of: restless)
     for id in restless { outcomes.append(await tend(id, members[id], states)) }
-    atRest = outcomes.allSatisfy { $0 == .rest } ? situation : nil
+    atRest = outcomes.allSatisfy { $0 == .rest } && advice == adviceCount ? situation : nil
     return outcomes.contains(.changed)
   }
 
@@ -132,11 +158,11 @@ package actor ReplicaMover {
 
   private static let votersPatience: UInt64 = 1_000_000_000
 
-  private func placementNodes(of catalog: CatalogSnapshot) -> [PlacementNode] {
-    if let held, held.version == catalog.version { return held.nodes }
-    let nodes = catalog.placementNodes
-    held = (catalog.version, nodes)
-    return nodes
+  private func holdings(of catalog: CatalogSnapshot) -> (nodes: [PlacementNode], companions: Companions) {
+    if let held, held.version == catalog.version { return (held.nodes, held.companions) }
+    let (nodes, companions) = (catalog.placementNodes, Companions(catalog))
+    held = (catalog.version, nodes, companions)
+    return (nodes, companions)
   }
 
   private func nodeStates() -> [NodeID: PlacementNode.State] {
@@ -208,12 +234,13 @@ package actor ReplicaMover {
     guard let tablespace = catalog.tablespace(of: tablet),
       let rule = try? catalog.rule(of: tablespace, replicationFactor: replicationFactor)
     else { return nil }
-    var choice = VoterChoice(rule: rule, nodes: placementNodes(of: catalog))
+    var (nodes, companions) = holdings(of: catalog)
+    for position in nodes.indices { nodes[position].state = states[nodes[position].id] ?? .silent }
+    (companions.wishes, companions.isCalm) = (wishes.mapValues(\.node), isCalm)
+    var choice = VoterChoice(rule: rule, nodes: nodes)
     choice.evensOutLeaders = false
     choice.evensOutReplicas = catalog.isBalancing
-    for position in choice.nodes.indices {
-      choice.nodes[position].state = states[choice.nodes[position].id] ?? .silent
-    }
+    choice = companions.choice(choice, for: tablet)
     // A read replica may have left its group for a decision that was given up since. Only the leader knows that.
     if choice.isAtRest(tablet), tablet.replicas.allSatisfy(\.isVoter) { return nil }
     return (tablet, choice)

@@ -34,6 +34,16 @@ struct ReplicaPlacement {
     return choices
   }
 
+  /// The voters of a tablet, for a new one that is to lie beside it; nil where the rule or the nodes' health ask for others.
+  func nodes(beside tablet: TabletDescriptor, in tablespace: TableID) -> [NodeID]? {
+    guard let rule = try? catalog.rule(of: tablespace, replicationFactor: replicationFactor) else { return nil }
+    let voters = tablet.replicas.filter(\.isVoter).map(\.node)
+    let healthy = catalog.nodes.values.filter { liveNodes.contains($0.id) && !$0.isLeaving }
+    var choice = VoterChoice(rule: rule, nodes: healthy.map { PlacementNode(id: $0.id, place: $0.place) })
+    choice.favored = voters
+    return choice.voters() == voters.sorted() ? choice.leadersByPreference(voters) : nil
+  }
+
   private func unkept(_ obstacle: PlacementObstacle, _ tablespace: TableID) -> SQLError {
     guard !catalog.nodes.isEmpty else {
       return SQLError(

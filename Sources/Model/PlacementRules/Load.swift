@@ -29,6 +29,9 @@ package struct TabletLoad: Hashable, Sendable {
   package var mainOrigin: NodeID?
   /// A key that divides the requests, and that few transactions cross.
   package var splitKey: [UInt8]?
+  /// The busiest node of the region that most requests came from.
+  package var regionalOrigin: NodeID?
+  package var users = UserSample()
 
   package init() {}
 }

@@ -58,11 +58,14 @@ extension VoterChoice {
       ?? decideReaders(replicas)
   }
 
-  /// The voters in the order in which they should lead: those that answer, by the rule's preference, then those that lead
-  /// little.
+  /// The voters in the order in which they should lead: those that answer, by the rule's preference, then favored ones,
+  /// then those that lead little.
   package func leadersByPreference(_ voters: [NodeID]) -> [NodeID] {
-    func rank(_ node: PlacementNode) -> (Int, Int, Int, NodeID) {
-      (node.state == .live ? 0 : 1, rule.leaderPreference(at: node.place), node.leaderCount, node.id)
+    func rank(_ node: PlacementNode) -> (Int, Int, Int, Int, NodeID) {
+      (
+        node.state == .live ? 0 : 1, rule.leaderPreference(at: node.place), favored.firstIndex(of: node.id) ?? .max,
+        node.leaderCount, node.id
+      )
     }
     return nodes.filter { voters.contains($0.id) }.sorted { rank($0) < rank($1) }.map(\.id)
   }
@@ -71,6 +74,7 @@ extension VoterChoice {
   /// followed by the new replica there: its requests come from that region.
   package func heir(for successor: NodeID, of replicas: TabletReplicas) -> NodeID {
     func region(_ id: NodeID?) -> Place? { nodes.first { $0.id == id }.map { FailureDomain.region.around($0.place) } }
+    if let first = favored.first, first == successor || replicas.learners[first] != nil { return first }
     let home = region(replicas.leader)
     if region(successor) == home { return successor }
     return replicas.learners.keys.filter { region($0) == home }.min() ?? successor
@@ -80,14 +84,14 @@ extension VoterChoice {
     leadersByPreference(voters).first { id in nodes.contains { $0.id == id && $0.state == .live } }
   }
 
-  /// A successor at a place that is preferred to the leader's, or at one as good that leads two tablets less.
+  /// A successor at a place that is preferred to the leader's, or at one as good that is favored or leads two tablets less.
   private func betterLeader(than leader: NodeID?, among voters: [NodeID]) -> NodeID? {
     guard let leader = nodes.first(where: { $0.id == leader }), let best = bestLeader(among: voters),
       let successor = nodes.first(where: { $0.id == best }), best != leader.id
     else { return nil }
     let (current, better) = (rule.leaderPreference(at: leader.place), rule.leaderPreference(at: successor.place))
     let isEvener = evensOutLeaders && successor.leaderCount + 1 < leader.leaderCount
-    let isWorthIt = better < current || (better == current && isEvener)
+    let isWorthIt = better < current || (better == current && (isEvener || best == favored.first))
     return isWorthIt ? best : nil
   }
 }

@@ -8,8 +8,8 @@ import Keys
 /// ```
 ///
 /// One unit is one replica. What the rule demands are capacities. What is merely better are costs, each kind far above the
-/// next: blocks get their least number; replicas share zones, regions and clouds with few others; replicas stay where they
-/// are, unless another node holds two less; nodes that hold few replicas are taken first.
+/// next: blocks get their least number; replicas share zones, regions and clouds with few others; favored nodes get them; replicas stay
+/// where they are, unless another node holds two less; nodes that hold few replicas are taken first.
 package struct VoterChoice {
   package var rule: PlacementRule
   package var nodes: [PlacementNode]
@@ -17,6 +17,10 @@ package struct VoterChoice {
   package var evensOutLeaders = true
   /// Whether a replica moves just to even out how many replicas each node holds.
   package var evensOutReplicas = true
+  /// Nodes that should have the replicas where the rule leaves a choice, whatever they hold. The first one should lead.
+  package var favored: [NodeID] = []
+  /// What one replica of this tablet adds to a node's `replicaCount`.
+  package var weight = 1
 
   package init(rule: PlacementRule, nodes: [PlacementNode]) {
     self.rule = rule
@@ -37,13 +41,14 @@ package struct VoterChoice {
   /// What it costs that a node has a replica. A move pays only if it evens out replica counts, so moves come to an end.
   private func cost(of node: PlacementNode, for replicas: TabletReplicas) -> Int {
     let isMember = replicas.isMember(node.id)
-    let others = min(node.replicaCount, Self.loadMax) - (isMember ? 1 : 0)
+    let others = min(node.replicaCount, Self.loadMax) - (isMember ? weight : 0)
     // A copy that has begun is not given up because counts changed a little meanwhile.
-    let begun = replicas.learners[node.id] != nil ? 2 : 0
+    let begun = replicas.learners[node.id] != nil ? 2 * weight : 0
     // One that only reads is made a voter where no other node will do.
     let reading = replicas.readers[node.id] != nil ? 4 * Self.loadMax : 0
     let copying = evensOutReplicas ? 1 : 2 * Self.loadMax
-    return 2 * others + (isMember ? 0 : copying) - begun + reading
+    let apart = favored.isEmpty || favored.contains(node.id) ? 0 : 16 * Self.loadMax
+    return 2 * others + (isMember ? 0 : copying) - begun + reading + apart
   }
 }
 

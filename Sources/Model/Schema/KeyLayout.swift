@@ -5,6 +5,8 @@ package struct KeyLayout: Hashable, Sendable {
   /// The position of the column whose hash leads the key of the rows, whichever primary key the table has
   /// (`create_distributed_table`).
   package var distributionColumn: Int?
+  /// Nil for a table that is not distributed, or was before cluster version 12.
+  package var colocation: Colocation?
   /// The positions of the primary key's columns as they were declared, where the rows lie in another order of them.
   package var declaredKey: [Int] = []
   /// How keys and indexes are to be sharded that a dump adds later: SQL that is read, and never executed.

@@ -43,12 +43,17 @@ extension ByteWriter {
     if !table.triggers.isEmpty { flags |= 4 }
     if !table.traits.isStandard { flags |= 8 }
     if table.hasLayout { flags |= 32 }
+    if table.keyLayout.colocation != nil { flags |= 64 }
     if table.hasPartitionStorages { flags |= 128 }
     write(flags)
     if let access = table.storedAccess { write(access) }
     if flags & 4 != 0 { writeArray(table.triggers) { $0.write($1) } }
     if flags & 8 != 0 { write(table.traits) }
     if flags & 32 != 0 { writeLayout(of: table) }
+    if let colocation = table.keyLayout.colocation {
+      writeVarint(UInt64(colocation.number))
+      writeCount(colocation.defaultCount)
+    }
     if flags & 128 != 0 { write(table.partitionStorages) }
   }
 
@@ -143,12 +148,15 @@ extension ByteReader {
     table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
     table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
     let flags = try readByte()
-    guard flags & ~(1 | 2 | 4 | 8 | 32 | 128) == 0 else { throw .malformed(what: "flags of a table") }
+    guard flags & ~(1 | 2 | 4 | 8 | 32 | 64 | 128) == 0 else { throw .malformed(what: "flags of a table") }
     table.skipsForeignKeys = flags & 1 != 0
     if flags & 2 != 0 { table.storedAccess = try readObjectAccess() }
     if flags & 4 != 0 { table.triggers = try readArray { reader throws(CodingError) in try reader.readTrigger() } }
     if flags & 8 != 0 { table.traits = try readObjectTraits() }
     if flags & 32 != 0 { try readLayout(of: &table) }
+    if flags & 64 != 0 {
+      table.keyLayout.colocation = Colocation(number: try readNarrow(), defaultCount: try readNarrow())
+    }
     if flags & 128 != 0 { table.partitionStorages = try readPartitionStorages() }
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {

@@ -28,6 +28,9 @@ extension Definer {
       return
     }
     try await requireNoPendingChecks(of: [table.id], for: "CREATE INDEX", changes)
+    if syntax.split != nil, new.colocated(with: table) != nil {
+      try await notice(SQLError("00000", "index \"\(new.name)\" gets the tablets of its colocation group"), .notice)
+    }
     let isMade = try await build(
       new, on: table, isOnly: syntax.relation.isOnly, ifNotExists: syntax.ifNotExists, changes)
     if !isMade {

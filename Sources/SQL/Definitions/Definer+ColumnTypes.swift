@@ -114,9 +114,10 @@ extension Definer {
       // `finish` looks for NULL, and names the right table.
       retyped.columns[position].isNotNull = false
     }
+    let sharding: NewTable.Sharding = table.keyLayout.colocation == nil ? .range(splits: []) : .like(table.id)
     try await TableRewrite(
       changes: changes, evaluation: executor.evaluation, table: table, hidden: [],
-      replacement: retyped.emptyCopy(in: table.tablespace, .range(splits: []), changes.catalog), isMove: true,
+      replacement: retyped.emptyCopy(in: table.tablespace, sharding, changes.catalog), isMove: true,
       converted: Dictionary(uniqueKeysWithValues: change.conversions.map { ($0.position, $0.value) })
     ).run()
     try await changes.redefine(table.id) { change.apply(to: &$0) }

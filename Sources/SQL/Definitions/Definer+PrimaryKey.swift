@@ -104,10 +104,14 @@ extension Definer {
       try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
     }
     guard let bare = changes.catalog.tables[table.id] else { return }
+    let sharding: NewTable.Sharding =
+      if let model = sharded.model { .like(model) } else {
+        try sharded.split.sharding(of: key, columns, bindingContext())
+      }
     let replacement = NewTable(
       name: TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)"), columns: columns,
       primaryKey: key, checks: table.checks, sequences: [],
-      sharding: try sharded.split.sharding(of: key, columns, bindingContext()), tablespace: table.tablespace)
+      sharding: sharding, tablespace: table.tablespace)
     var rewrite = TableRewrite(
       changes: changes, evaluation: executor.evaluation, table: bare, hidden: [], replacement: replacement)
     if columns.count > table.columns.count {

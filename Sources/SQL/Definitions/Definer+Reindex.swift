@@ -1,3 +1,4 @@
+import Keys
 import Plan
 import Planner
 import Schema
@@ -7,7 +8,8 @@ import SystemCatalog
 import Values
 
 extension Definer {
-  /// Indexes need no upkeep: they are changed with their rows, and what is deleted leaves no room behind.
+  /// Indexes need no upkeep: they are changed with their rows, and what is deleted leaves no room behind. Only those
+  /// are built again that can join their table's colocation group.
   package func reindex(_ type: ObjectTypeSyntax, _ relation: RelationSyntax?) async throws(SQLError) {
     let context = bindingContext()
     if let relation {
@@ -22,6 +24,18 @@ extension Definer {
           .table(relation, orMaterializedView: true)
       }
     }
+    let scattered = context.catalog.tables.objects(.colocated).filter { !$0.isOfOtherDatabase }.flatMap { table in
+      context.catalog.scatteredIndexes(of: table).map { (table: table, index: $0) }
+    }.filter { table, index in
+      guard let relation else { return false }
+      return context.object(relation)?.id == table.id
+        || relation.name == index.name && context.schemas(of: relation).contains(table.schema)
+    }
+    for (table, index) in scattered {
+      let name = DerivedName.of(index.name, [], "ccnew") { isRelation($0, in: table.schema) }
+      try await IndexReplacement(index: index, table: table.id, changes: try schemaChanges("REINDEX")).run(as: name)
+    }
+    guard scattered.isEmpty else { return }
     try await notice(
       SQLError("00000", "indexes need no rebuilding here", hint: "DROP INDEX and CREATE INDEX build one anew."),
       .notice)

@@ -24,6 +24,7 @@ extension Definer {
     if count >= parts.count {
       return try await splits.cut(table, at: evenCuts(of: table, in: parts, tabletCount: count, changes))
     }
+    try requireNoCompany(toMerge: table)
     // Only small tablets can be merged. The rows are copied into new ones, while others read them and wait with writing.
     let keys = try await evenCuts(of: table, in: [table.wholeRange], tabletCount: count, changes)
     let bounds = keys.map { Array($0.dropFirst(table.storage.keyPrefix.count)) }

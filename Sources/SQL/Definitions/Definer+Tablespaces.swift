@@ -98,7 +98,7 @@ extension TableDescriptor {
         name: "apus_rewrite_\(index.relation.rawValue)", isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         keys: index.keys, includes: index.includes, predicate: index.predicate,
         hashColumnCount: relation.primaryKey.hashColumnCount,
-        sharding: catalog.sharding(like: relation) ?? .range(splits: []))
+        sharding: isColocated(with: relation) ? sharding : catalog.sharding(like: relation) ?? .range(splits: []))
       copy.method = index.method
       return copy
     }
@@ -115,6 +115,7 @@ extension CatalogSnapshot {
     guard !isPartitioned(relation), parts.count <= TableBuilder.tabletCountMax,
       parts.count > 1 || parts.allSatisfy({ $0.tablet.table == nil })
     else { return nil }
+    if parts.count > 1, clusterVersion >= ClusterVersion.colocation { return .like(relation.id) }
     return .range(splits: parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) })
   }
 

@@ -32,7 +32,7 @@ struct IndexBuild {
   func run(_ new: NewIndex, on table: TableDescriptor, ifNotExists: Bool) async throws(SQLError) -> Bool {
     activity.begin(WorkProgress(changes.transaction == nil ? .createIndexBesideWriters : .createIndex, table: table.id))
     defer { activity.begin(nil) }
-    var new = new
+    var new = new.colocated(with: table) ?? new
     if case .range(let splits) = new.sharding, splits.isEmpty {
       do throws(SQLError) {
         new.sharding = .range(

@@ -31,8 +31,8 @@ package enum SlotSource: Sendable {
   case setSeed(Expression)
   /// `random()` in a session that has called `setseed`.
   case seededRandom
-  /// `create_distributed_table` of a table, a column, a method, a table to lie like, and a number of tablets; or
-  /// `create_reference_table` of a table.
+  /// `create_distributed_table` of a table, a column, a method, a table to lie like, and a number of tablets;
+  /// `update_distributed_table_colocation` of a table and a table to lie like; or `create_reference_table` of a table.
   case distribute([Expression])
   /// `pg_stat_statements_reset`: of a user, a database and a query id, as far as they are given.
   case resetStatements([Expression])

@@ -36,9 +36,23 @@ package struct PartitionSyntax: Sendable {
 /// How a table of a Citus schema is spread over the nodes.
 package enum DistributionSyntax: Sendable {
   /// Nil leaves the number of tablets to the cluster.
-  case hash(column: String, tabletCount: Int?)
+  case hash(column: String, tabletCount: Int?, ColocationSyntax)
   /// A replica on every node.
   case reference
+  /// Another group for a table that is distributed.
+  case colocation(ColocationSyntax)
+}
+
+/// Which colocation group a distributed table is to be in.
+package enum ColocationSyntax: Sendable {
+  /// `colocate_with => 'default'`.
+  case standard
+  /// `colocate_with => 'none'`.
+  case alone
+  /// That of the table with this object id.
+  case table(UInt32)
+  /// The group that a dump names.
+  case dumped(number: UInt32, defaultCount: Int)
 }
 
 extension TreeReader {

@@ -5,7 +5,7 @@ import Values
 
 /// Schema `sys`: the cluster as its operators see it.
 enum ClusterViews {
-  static let all = [nodes, tables, tablets, ServerView.servers]
+  static let all = [nodes, tables, tablets, ServerView.servers, colocation]
 
   static let nodes = VirtualTable(
     schema: "sys", name: "nodes", oid: 15_001,
@@ -61,6 +61,34 @@ enum ClusterViews {
       "\(names[$0]) \(key.columns[$0].descending ? "DESC" : "ASC")"
     }
     return ((hashed.isEmpty ? [] : ["(\(hashed.joined(separator: ", "))) HASH"]) + rest).joined(separator: ", ")
+  }
+
+  /// A row for each tablet of the colocation groups of this database.
+  static let colocation = VirtualTable(
+    schema: "sys", name: "colocation", oid: 15_007,
+    columns: [
+      ("group_id", .int8), ("first_hash", .int4), ("last_hash", .int4), ("schema_name", .text), ("table_name", .text),
+      ("distribution_column", .text), ("tablet_id", .int8), ("leader", .int8), ("replicas", .text),
+    ]
+  ) { input in
+    let status = await input.dataPlane.clusterStatus()
+    let leaders = Dictionary(status.tablets.map { ($0.tablet.id, $0.leader) }) { first, _ in first }
+    return input.catalog.colocationGroups.all.flatMap { group in
+      group.ranges.flatMap { range in
+        range.tablets.compactMap { id -> Row? in
+          guard let tablet = input.catalog.tablets[id],
+            let relation = group.relations.first(where: { $0.holds(tablet.lower) }), !relation.isOfOtherDatabase
+          else { return nil }
+          return [
+            .int8(Int64(group.key.number)), .int4(Int32(range.hashes.lowerBound)),
+            .int4(Int32(range.hashes.upperBound - 1)), .text(relation.schema), .text(relation.name),
+            .text(relation.columns[relation.keyPositions[0]].name), .int8(Int64(clamping: id.rawValue)),
+            leaders[id]?.map { .int8(Int64($0.rawValue)) } ?? .null,
+            .text(tablet.members.sorted().map { "\($0)" }.joined(separator: ", ")),
+          ]
+        }
+      }
+    }
   }
 
   /// A row for each relation of each tablet. Size, leader and replicas are those of the whole tablet.

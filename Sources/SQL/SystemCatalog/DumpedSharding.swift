@@ -69,14 +69,16 @@ package struct DumpedSharding {
     }
     if let position = table.keyLayout.distributionColumn {
       let arguments = [name, table.columns[position].name].map(Deparser.literal).joined(separator: ", ")
-      all.append("SELECT create_distributed_table(\(arguments), shard_count => \(tabletCount(of: table)));")
+      let group = table.keyLayout.colocation.map { ", colocation => '\($0.number)', default_for => \($0.defaultCount)" }
+      all.append(
+        "SELECT create_distributed_table(\(arguments), shard_count => \(tabletCount(of: table))\(group ?? ""));")
     } else if !table.hasUserKey {
       if table.isHashSharded { all.append("CREATE TABLE \(name) ()\(split(of: table));") }
     }
     for index in catalog.listedIndexes(of: table) {
       let isKey = index.index == nil
       guard let relation = isKey ? table : catalog.tables[TableID(index.oid)],
-        !isKey || table.keyLayout.distributionColumn == nil
+        isKey ? table.keyLayout.distributionColumn == nil : !table.isColocated(with: relation)
       else { continue }
       let split = split(of: relation)
       guard !split.isEmpty || isKey && index.keys.contains(where: \.isDescending) else { continue }

@@ -74,7 +74,10 @@ package struct ListedIndex {
 
   /// From `USING` to the storage parameters.
   func shape(isPretty: Bool, withOperators: Bool = false, showsHash: Bool = true) -> String {
-    let hashedCount = showsHash && (index != nil || table.keyLayout.declaredKey.isEmpty) ? hashColumnCount : 0
+    // The user has not asked for the hash of an index in a colocation group.
+    let isDeclared =
+      index.map { hashColumnCount > 1 || !table.canColocate($0, in: tablespace) } ?? table.keyLayout.declaredKey.isEmpty
+    let hashedCount = showsHash && isDeclared ? hashColumnCount : 0
     func shown(_ options: [String]) -> String {
       let pairs = options.map { $0.split(separator: "=", maxSplits: 1).map(String.init) }
       return

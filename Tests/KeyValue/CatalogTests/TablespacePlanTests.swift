@@ -83,22 +83,20 @@ struct TablespacePlanTests {
     }
   }
 
-  @Test("A tablet that was cut out of another one is led by a node that leads less")
-  func spreadsLeaders() throws {
+  @Test("A tablet that was cut out of another one has the same leader")
+  func keepsLeader() throws {
     var planned = PlannedCatalog(Self.twoRegions)
     try planned.tablespace("eu", Self.rule("eu", leader: "any"))
     _ = try planned.table("t", in: "eu")
     let table = try #require(planned.catalog.table(schema: "public", name: "t"))
     let before = try #require(planned.catalog.parts(of: table).first?.tablet)
-    var counts: [NodeID: Int] = [:]
     for place in (1...8).reversed() {
       try planned.apply(.splitTablet(before.id, .plan(key: before.lower + [UInt8(place)])))
       let child = try #require(planned.catalog.tablets[before.id]?.split?.child)
       try planned.apply(.splitTablet(before.id, .finish(child: child, replicas: before.replicas.map(\.replica))))
     }
-    for tablet in planned.catalog.tablets.values { counts[tablet.replicas[0].node, default: 0] += 1 }
-    let (least, most) = (counts.values.min() ?? 0, counts.values.max() ?? 0)
-    #expect(counts.count == 3 && most - least <= 1, "\(counts)")
+    let children = planned.catalog.tablets.values.filter { $0.parent == before.id }
+    #expect(children.count == 8 && children.allSatisfy { $0.members == before.members })
   }
 
   @Test("A table and its indexes lie where the tablespace says, led where it prefers")

@@ -36,9 +36,11 @@ struct LoadBalanceTests {
     while let step = Self.balance(tablets).nextStep {
       try #require(tablets.count < 30)
       switch step {
-      case .transferLeadership(let tablet, let node):
-        try #require(moved.insert(tablet).inserted)
-        tablets[Int(tablet.rawValue)].leader = node
+      case .transferLeadership(let part, let node), .gather(let part, let node):
+        for tablet in part {
+          try #require(moved.insert(tablet).inserted)
+          tablets[Int(tablet.rawValue)].leader = node
+        }
       case .split(let tablet, _):
         tablets[Int(tablet.rawValue)].percent /= 2
         tablets.append(tablets[Int(tablet.rawValue)])
@@ -50,7 +52,7 @@ struct LoadBalanceTests {
   func steps() {
     let first = NodeID(1)
     #expect(Self.balance([(first, 79)]).nextStep == nil)
-    #expect(Self.balance([(first, 40), (first, 50)]).nextStep == .transferLeadership(of: TabletID(1), to: NodeID(2)))
+    #expect(Self.balance([(first, 40), (first, 50)]).nextStep == .transferLeadership(of: [TabletID(1)], to: NodeID(2)))
     #expect(Self.balance([(first, 90)]).nextStep == .split(TabletID(0), at: [1]))
   }
 

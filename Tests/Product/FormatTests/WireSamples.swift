@@ -153,7 +153,7 @@ extension Sample {
       Sample("read through a mark", bytes: marked.encoded()) { try ReadRequest(decoding: $0).encoded() },
       Sample("snapshot time", bytes: SnapshotTimeRequest(tablet: tablet, ranges: [.everything], waits: true).encoded())
       {
-        try SnapshotTimeRequest(decoding: $0).encoded()
+        try SnapshotTimeRequest.all(decoding: $0).flatMap { $0.encoded() }
       },
       Sample("snapshot time answer", bytes: SnapshotTimeRequest.encoded(.done(Example.time))) {
         SnapshotTimeRequest.encoded(try SnapshotTimeRequest.answer(decoding: $0))

@@ -73,14 +73,13 @@ package struct TabletDirectory: Sendable {
       return answer.encoded { $1.write(to: &$0) }
     }
     let snapshotTimeAtOnce: RequestHandlerAtOnce = { origin, bytes in
-      guard let request = try? SnapshotTimeRequest(decoding: bytes),
-        let time = self.host(of: request.tablet).snapshotTimeOnCallingThread(request, from: origin)
+      guard let requests = try? SnapshotTimeRequest.all(decoding: bytes),
+        let time = self.snapshotTimeOnCallingThread(requests, from: origin)
       else { return nil }
       return SnapshotTimeRequest.encoded(.done(time))
     }
     transport.handle(NodeService.snapshotTime.rawValue, on: loop, atOnce: snapshotTimeAtOnce) { _, bytes, _ in
-      let request = try SnapshotTimeRequest(decoding: bytes)
-      return SnapshotTimeRequest.encoded(await self.host(of: request.tablet).snapshotTime(request))
+      SnapshotTimeRequest.encoded(await self.snapshotTime(try SnapshotTimeRequest.all(decoding: bytes)))
     }
     transport.handle(NodeService.readPast.rawValue, on: loop) { _, bytes, _ in
       let request = try ReadRequest(decoding: bytes)

@@ -9,6 +9,17 @@ struct HostLoad {
   var tablets: [TabletID: TabletLoad] = [:]
   /// Of this window. Keys are sampled only while the event loop is overloaded.
   var samples: [TabletID: KeySample] = [:]
+  /// Who has used the tablets, in this period and in the one before. Periods go by the wall clock, so the samples of all nodes compare.
+  var users: (period: UInt64, current: [TabletID: UserSample], last: [TabletID: UserSample]) = (0, [:], [:])
+  /// Numbers the requests that are statements of their own.
+  var loneRequests: UInt64 = 0
+
+  /// What the last windows say of a tablet.
+  func report(of tablet: TabletID) -> TabletLoad {
+    var report = tablets[tablet] ?? TabletLoad()
+    report.users = users.last[tablet] ?? UserSample()
+    return report
+  }
 }
 
 extension TabletHost {
@@ -36,7 +47,8 @@ extension TabletHost {
       tablet.busyPercent = min(
         loopLoad.busyPercent * count / total, Int(UInt64(count) * Self.requestNanosecondsMax * 100 / window))
       tablet.isOverloaded = load.meter.overloadedWindows >= 2
-      tablet.isRegional = !replica.origins.mainRegion(in: catalog).isEmpty
+      tablet.regionalOrigin = replica.origins.mainRegion(in: catalog).first
+      tablet.isRegional = tablet.regionalOrigin != nil
       tablet.mainOrigin = replica.origins.mainNode
       // The bound of a scan may lie between the versions of one row.
       if let sample = load.samples[replica.id], let key = sample.splitKey, let end = catalog.tablets[replica.id]?.upper,
@@ -50,7 +62,21 @@ extension TabletHost {
     load.samples = [:]
   }
 
+  /// Comes with every tick.
+  func turnUserSamples() {
+    let period = environment.clock.latest().microseconds / max(1, environment.settings.windowNanoseconds / 1_000)
+    if period != load.users.period { load.users = (period, [:], load.users.current) }
+  }
+
+  /// Notes a request for the measure of joint use.
+  /// - Parameter user: the start of its transaction, or the snapshot of its statement; nil where it has neither.
+  func noteUse(of tablet: TabletID, by user: HybridTime?) {
+    load.loneRequests &+= 1
+    load.users.current[tablet, default: UserSample()].add(user?.rawValue ?? tablet.rawValue << 40 &+ load.loneRequests)
+  }
+
   func sample(_ request: ReadRequest) {
+    noteUse(of: request.tablet, by: request.transaction?.id.start ?? request.time)
     guard load.meter.overloadedWindows > 0 else { return }
     let transaction = request.transaction?.id
     load.samples[request.tablet, default: KeySample()].add(transaction, isFirst: transaction == nil, tick: ticks) {
@@ -59,6 +85,7 @@ extension TabletHost {
   }
 
   func sample(_ payload: MutateRequest.Payload, in tablet: TabletID, _ context: TransactionContext?) {
+    noteUse(of: tablet, by: context?.id.start)
     guard load.meter.overloadedWindows > 0 else { return }
     let catalog = environment.catalog
     load.samples[tablet, default: KeySample()].add(context?.id, isFirst: context?.epoch == nil, tick: ticks) {

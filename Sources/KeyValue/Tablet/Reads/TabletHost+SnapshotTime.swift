@@ -28,11 +28,16 @@ package struct SnapshotTimeRequest: Sendable {
     return writer.bytes
   }
 
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablet = TabletID(try reader.readVarint())
-    ranges = try reader.readKeySelection().asRanges
-    waits = try reader.readBool()
+  /// The requests of one message, which follow each other. Before cluster version 12 there is one.
+  package static func all(decoding bytes: [UInt8]) throws(CodingError) -> [SnapshotTimeRequest] {
+    var (reader, all) = (ByteReader(bytes), [SnapshotTimeRequest]())
+    repeat {
+      all.append(
+        SnapshotTimeRequest(
+          tablet: TabletID(try reader.readVarint()), ranges: try reader.readKeySelection().asRanges,
+          waits: try reader.readBool()))
+    } while !reader.isAtEnd
+    return all
   }
 
   package static func encoded(_ answer: TabletAnswer<HybridTime?>) -> [UInt8] {
@@ -43,6 +48,29 @@ package struct SnapshotTimeRequest: Sendable {
     try TabletAnswer(decoding: bytes) { reader throws(CodingError) in
       try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
     }
+  }
+}
+
+extension TabletDirectory {
+  /// The latest of the times that this node's leaders give, or the first other answer.
+  package func snapshotTime(_ requests: [SnapshotTimeRequest]) async -> TabletAnswer<HybridTime?> {
+    if let time = snapshotTimeOnCallingThread(requests, from: nil) { return .done(time) }
+    var latest = HybridTime.zero
+    for request in requests {
+      let answer = await host(of: request.tablet).snapshotTime(request)
+      guard case .done(let time?) = answer else { return answer }
+      latest = max(latest, time)
+    }
+    return .done(latest)
+  }
+
+  func snapshotTimeOnCallingThread(_ requests: [SnapshotTimeRequest], from origin: NodeID?) -> HybridTime? {
+    var latest = HybridTime.zero
+    for request in requests {
+      guard let time = host(of: request.tablet).snapshotTimeOnCallingThread(request, from: origin) else { return nil }
+      latest = max(latest, time)
+    }
+    return latest
   }
 }
 

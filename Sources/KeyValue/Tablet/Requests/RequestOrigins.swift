@@ -40,14 +40,16 @@ struct RequestOrigins {
 
 extension TabletHost {
   /// Has the leaders of tablets follow their work to other regions, as far as the rules of their tablespaces like them there as
-  /// well as here. Within a region `LoadBalance` decides, which knows how busy the other nodes are.
+  /// well as here. Within a region `LoadBalance` decides, which knows how busy the other nodes are. So it does for
+  /// colocation groups, whose tablets move together.
   func followWork() {
     let catalog = environment.catalog.current
     guard catalog.isBalancing, let own = catalog.nodes[environment.node]?.place else { return }
     for (id, replica) in replicas.sorted(by: { $0.key < $1.key }) where id != .catalog {
       let origins = replica.origins.mainRegion(in: catalog)
       guard replica.leads, let main = origins.first.flatMap({ catalog.nodes[$0]?.place }),
-        own.cloud != main.cloud || own.region != main.region, let tablet = catalog.tablets[id]
+        own.cloud != main.cloud || own.region != main.region, let tablet = catalog.tablets[id],
+        catalog.colocationGroups[id] == nil
       else { continue }
       let rule = catalog.rule(for: tablet)
       func preference(_ place: Place) -> Int { rule?.leaderPreference(at: place) ?? 0 }

@@ -31,7 +31,8 @@ extension TabletHost {
     let automatic = Set(catalog.tablets.values.filter(\.hasAutomaticStart).map(\.table))
     let pairs = quiet.map(\.id).sorted().compactMap { id -> (TabletID, TabletID)? in
       guard let tablet = catalog.tablets[id], automatic.contains(tablet.table), tablet.split == nil,
-        let next = catalog.neighbour(after: tablet), next.hasAutomaticStart, next.split == nil
+        let next = catalog.neighbour(after: tablet), next.hasAutomaticStart, next.split == nil,
+        !catalog.beginsAtBoundOfGroup(next)
       else { return nil }
       return (id, next.id)
     }

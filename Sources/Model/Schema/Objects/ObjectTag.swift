@@ -35,6 +35,8 @@ package enum ObjectTag: Hashable, Sendable {
   case placed
   /// A schema of temporary tables, a frozen table, or one with an index that is not ready.
   case unfinished
+  /// A table that names a colocation group.
+  case colocated
   case hasPolicies
   case hasTriggers
   case hasTruncateTrigger
@@ -66,6 +68,7 @@ extension TableDescriptor {
     {
       tags.insert(.unfinished)
     }
+    if keyLayout.colocation != nil { tags.insert(.colocated) }
     if !triggers.isEmpty { tags.insert(.hasTriggers) }
     if !traits.policies.isEmpty { tags.insert(.hasPolicies) }
     if triggers.contains(where: { $0.operations.contains(.truncate) }) { tags.insert(.hasTruncateTrigger) }

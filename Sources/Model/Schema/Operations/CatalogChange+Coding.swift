@@ -190,6 +190,9 @@ extension ByteWriter {
     case .range(let splits):
       write(UInt8(2))
       writeArray(splits) { $0.write($1) }
+    case .like(let relation):
+      write(UInt8(3))
+      writeVarint(UInt64(relation.rawValue))
     }
   }
 }
@@ -318,6 +321,7 @@ extension ByteReader {
     switch try readByte() {
     case 1: .hash(tabletCount: try readOptional { reader throws(CodingError) in try reader.readNarrow() })
     case 2: .range(splits: try readArray { reader throws(CodingError) in try reader.readBytes() })
+    case 3: .like(try readTableID())
     default: throw .malformed(what: "sharding")
     }
   }

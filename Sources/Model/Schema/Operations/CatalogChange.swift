@@ -145,6 +145,8 @@ package struct NewTable: Sendable {
     case hash(tabletCount: Int?)
     /// Split at these keys (encoded document keys without the table id), sorted, each once; none means one tablet.
     case range(splits: [[UInt8]])
+    /// The bounds of that relation's tablets, and their nodes where the rule allows these. Needs `ClusterVersion.colocation`.
+    case like(TableID)
   }
 
   package init(

@@ -63,10 +63,14 @@ package struct NewIndex: Sendable {
   /// The relation of the index, in the schema of its table.
   package func relation(_ id: TableID, of table: TableDescriptor, storage: StorageID) -> TableDescriptor {
     let layout = descriptor(relation: id, state: .ready).layout(of: table)
+    // A hash has no direction, and that of a descending key would not be the table's.
+    let keyColumns = layout.keyColumns.enumerated().map { place, key in
+      KeyColumn(column: key.column, descending: key.descending && place >= hashColumnCount)
+    }
     var relation = TableDescriptor(
       id: id, schema: table.schema, name: name, version: 1, columns: layout.columns,
       primaryKey: PrimaryKey(
-        constraintName: name, hashColumnCount: hashColumnCount, columns: layout.keyColumns),
+        constraintName: name, hashColumnCount: hashColumnCount, columns: keyColumns),
       checks: [], storage: storage, sequences: [], indexedTable: table.id)
     relation.tablespace = tablespace ?? table.tablespace
     return relation

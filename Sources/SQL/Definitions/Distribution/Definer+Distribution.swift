@@ -13,13 +13,14 @@ extension Definer {
     _ found: TableDescriptor, _ distribution: DistributionSyntax, _ changes: SchemaChanges
   ) async throws(SQLError) {
     try requireUpgradedCluster(for: "distributed and reference tables")
+    if case .colocation(let colocation) = distribution { return try await colocate(found, colocation, changes) }
     let table = try await changes.lock(found.id)
     let isReference = catalog.tablespaces[table.tablespace]?.name == TablespaceDescriptor.referenceName
     guard table.keyLayout.distributionColumn == nil, !isReference else {
       throw SQLError(.invalidTableDefinition, "table \"\(table.name)\" is already distributed")
     }
     guard !table.isTemporary else { throw .unsupported("distributing a temporary table") }
-    guard case .hash(let column, let tabletCount) = distribution else {
+    guard case .hash(let column, var tabletCount, let colocation) = distribution else {
       let tablespace = try await referenceTablespace()
       for object in [table] + catalog.partitions(of: table) {
         try await setTablespace(of: object, to: tablespace, changes)
@@ -33,7 +34,9 @@ extension Definer {
     distributed.keyLayout.distributionColumn = position
     let names = table.hasUserKey ? table.userKeyPositions.map { table.columns[$0].name } : [column]
     var key = try ShardedKey(names: names, orders: [], of: distributed, in: catalog)
+    let group = try await group(colocation, for: table, column: position, tabletCount: &tabletCount, changes)
     key.split = KeptSplit(tabletCount: tabletCount)
+    (key.layout.colocation, key.model) = (group?.colocation, group?.member?.id)
     try await withoutForeignKeys(to: table.id, losesRows: false, changes) { [key] () async throws(SQLError) in
       try await rekey(try changes.table(table.id), as: key, changes) { columns throws(SQLError) in
         guard table.hasUserKey else { return table.primaryKey.led(byHashOf: position) }
@@ -130,10 +133,16 @@ extension DistributionSyntax {
       self = .reference
       return
     }
-    guard call.name == ["create_distributed_table"], call.arguments.count == 3,
+    guard call.name == ["create_distributed_table"], call.arguments.count >= 3,
       case .constant(.string(let column), _) = call.arguments[1],
       case .constant(.integer(let count), _) = call.arguments[2]
     else { return nil }
-    self = .hash(column: column, tabletCount: Int(count))
+    var colocation = ColocationSyntax.standard
+    if call.arguments.count == 5, case .constant(.string(let text), _) = call.arguments[3], let number = UInt32(text),
+      case .constant(.integer(let first), _) = call.arguments[4], first >= 0
+    {
+      colocation = .dumped(number: number, defaultCount: Int(first))
+    }
+    self = .hash(column: column, tabletCount: Int(count), colocation)
   }
 }

@@ -10,6 +10,8 @@ struct ShardedKey {
   var names: [String] = []
   var orders: [ShardingSyntax.KeyOrder] = []
   var split = KeptSplit()
+  /// A table of its colocation group, whose tablets count instead of `split`.
+  var model: TableID?
   /// What the table has afterwards.
   var layout: KeyLayout
 
@@ -18,6 +20,7 @@ struct ShardedKey {
     layout = table.keyLayout
     layout.declaredKey = []
     if layout.distributionColumn != nil { split = KeptSplit(tabletCount: catalog.parts(of: table).count) }
+    if layout.colocation != nil { model = table.id }
   }
 
   /// - Throws: 0A000 for the key of a distributed table without the column that it is distributed by.

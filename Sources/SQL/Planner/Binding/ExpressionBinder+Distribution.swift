@@ -6,16 +6,24 @@ import Values
 extension ExpressionBinder {
   /// The functions by which Citus schemas spread their tables; nil for any other name.
   mutating func distributionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
-    guard name == "create_distributed_table" || name == "create_reference_table" else { return nil }
-    // Schemas that also run without Citus bring functions of these names.
-    guard context.ownFunctions(named: call.name).isEmpty else { return nil }
     var parameters: [(name: String, type: SQLType, value: Datum?)] = [("table_name", SQLType(.regclass), nil)]
-    if name == "create_distributed_table" {
+    switch name {
+    case "create_reference_table": break
+    case "create_distributed_table":
       parameters.append(("distribution_column", .text, nil))
       parameters.append(("distribution_type", .text, .text("hash")))
       parameters.append(("colocate_with", .text, .text("default")))
       parameters.append(("shard_count", .int4, .null))
+    case "update_distributed_table_colocation": parameters.append(("colocate_with", .text, nil))
+    case "alter_distributed_table":
+      parameters.append(("distribution_column", .text, .null))
+      parameters.append(("shard_count", .int4, .null))
+      parameters.append(("colocate_with", .text, .null))
+      parameters.append(("cascade_to_colocated", .boolean, .null))
+    default: return nil
     }
+    // Schemas that also run without Citus bring functions of these names.
+    guard context.ownFunctions(named: call.name).isEmpty else { return nil }
     var given: [Int: Expression] = [:]
     for index in call.arguments.indices {
       let label = call.argumentNames.isEmpty ? "" : call.argumentNames[index]
@@ -30,6 +38,14 @@ extension ExpressionBinder {
         throw try undefinedFunction(call)
       }
       arguments.append(value)
+    }
+    if name == "alter_distributed_table" {
+      if let place = [1, 2, 4].first(where: { given[$0] != nil }) {
+        throw .unsupported(
+          "alter_distributed_table with \(parameters[place].name)",
+          hint: "It takes colocate_with. ALTER TABLE … SPLIT INTO gives a colocation group more tablets.")
+      }
+      arguments = [arguments[0], arguments[3]]
     }
     return try slot(.distribute(arguments), SQLType(.void), call)
   }

@@ -6,7 +6,7 @@ import SystemCatalog
 import Values
 
 extension SQLSession {
-  /// `create_distributed_table` and `create_reference_table`: an `ALTER TABLE` inside of the calling statement's transaction.
+  /// `create_distributed_table` and its kin: an `ALTER TABLE` inside of the calling statement's transaction.
   func distribute(_ arguments: [Datum], in function: FunctionContext, sink: any ResultSink) async throws(SQLError)
     -> Datum
   {
@@ -14,11 +14,17 @@ extension SQLSession {
     guard let table = catalog.tables[TableID(oid)] else {
       throw SQLError(.undefinedTable, "relation with OID \(oid) does not exist")
     }
-    let alteration = AlterationSyntax.distribute(arguments.count == 1 ? .reference : try distribution(arguments))
+    let (name, distribution): (String, DistributionSyntax) =
+      switch arguments.count {
+      case 1: ("create_reference_table", .reference)
+      case 2: ("update_distributed_table_colocation", .colocation(try colocation(with: arguments[1])))
+      default: ("create_distributed_table", try self.distribution(arguments))
+      }
     let relation = RelationSyntax(schema: table.schema, name: table.name)
-    let text = "SELECT \(arguments.count == 1 ? "create_reference_table" : "create_distributed_table")(\(oid))"
+    let text = "SELECT \(name)(\(oid))"
     let statement = ParsedScript.Statement(
-      syntax: .alterTable(.table, relation, [alteration], ifExists: false), text: text, parameterCount: 0)
+      syntax: .alterTable(.table, relation, [.distribute(distribution)], ifExists: false), text: text, parameterCount: 0
+    )
     let outer = (place, settings.function)
     (place.isLast, settings.function.role) = (false, function.role ?? settings.function.role)
     defer { (place, settings.function) = outer }
@@ -35,16 +41,23 @@ extension SQLSession {
     }
     var count = (try? settings.value("citus.shard_count")).flatMap { Int($0) }
     if case .int4(let given) = arguments[4] { count = Int(given) }
-    if case .text(let name) = arguments[3], !["default", "none"].contains(name.lowercased()) {
-      guard arguments[4].isNull else {
-        throw SQLError(.invalidParameterValue, "cannot use colocate_with with a table and shard_count at the same time")
-      }
-      guard let other = try names.object(named: name), other.keyLayout.distributionColumn != nil || other.isDivided
-      else {
-        throw SQLError(.invalidParameterValue, "relation \(name) is not distributed")
-      }
-      if !other.isDivided { count = catalog.parts(of: other).count }
+    let colocation = arguments[3].isNull ? .standard : try colocation(with: arguments[3])
+    if case .table = colocation, !arguments[4].isNull {
+      throw SQLError(.invalidParameterValue, "cannot use colocate_with with a table and shard_count at the same time")
     }
-    return .hash(column: column, tabletCount: count)
+    return .hash(column: column, tabletCount: count, colocation)
+  }
+
+  private func colocation(with argument: Datum) throws(SQLError) -> ColocationSyntax {
+    guard case .text(let name) = argument else {
+      throw SQLError(.invalidParameterValue, "colocate_with has to name a table, 'default' or 'none'")
+    }
+    if name.lowercased() == "default" { return .standard }
+    if name.lowercased() == "none" { return .alone }
+    guard let other = try names.object(named: name), other.keyLayout.distributionColumn != nil || other.isDivided else {
+      throw SQLError(.invalidParameterValue, "relation \(name) is not distributed")
+    }
+    // A partitioned table is in no group.
+    return other.isDivided ? .standard : .table(other.id.rawValue)
   }
 }

@@ -1,0 +1,80 @@
+import Keys
+import Schema
+import Syntax
+import Values
+
+/// Tables join colocation groups.
+extension Definer {
+  /// `update_distributed_table_colocation`. It only names the group: the catalog's leader splits and moves the tablets while they serve.
+  func colocate(_ found: TableDescriptor, _ syntax: ColocationSyntax, _ changes: SchemaChanges) async throws(SQLError) {
+    try catalog.requireUpgrade(for: "colocation groups", to: ClusterVersion.colocation)
+    let table = try await changes.lock(found.id)
+    guard let column = table.keyLayout.distributionColumn else {
+      throw SQLError(.invalidParameterValue, "relation \(table.name) is not distributed")
+    }
+    let count = changes.catalog.hashRangeCount(of: table)
+    guard let choice = GroupChoice(syntax, for: table, column: column, tabletCount: count, in: changes.catalog) else {
+      throw unlike(table, syntax, state: .invalidParameterValue)
+    }
+    if let member = choice.member, case .table = syntax { try rights.requireOwnership(of: member) }
+    try await admitMember(of: choice, changes)
+    try await enter(table.id, into: choice.colocation, changes)
+  }
+
+  /// The group of a table that is being distributed; nil before cluster version 12.
+  /// - Parameter tabletCount: becomes that of a table which the statement names.
+  func group(
+    _ syntax: ColocationSyntax, for table: TableDescriptor, column: Int, tabletCount: inout Int?,
+    _ changes: SchemaChanges
+  ) async throws(SQLError) -> GroupChoice? {
+    if case .table(let id) = syntax { tabletCount = catalog.hashRangeCount(of: try changes.table(TableID(id))) }
+    guard catalog.clusterVersion >= ClusterVersion.colocation else { return nil }
+    guard let choice = GroupChoice(syntax, for: table, column: column, tabletCount: tabletCount, in: changes.catalog)
+    else {
+      try await notice(unlike(table, syntax, state: "01000"), .warning)
+      return GroupChoice(.alone, for: table, column: column, tabletCount: tabletCount, in: changes.catalog)
+    }
+    try await admitMember(of: choice, changes)
+    return choice
+  }
+
+  /// A table that was distributed before there were groups founds one when another table names it.
+  private func admitMember(of choice: GroupChoice, _ changes: SchemaChanges) async throws(SQLError) {
+    guard let member = choice.member, member.keyLayout.colocation == nil else { return }
+    try rights.requireOwnership(of: member)
+    try await enter(member.id, into: choice.colocation, changes)
+  }
+
+  private func enter(_ id: TableID, into colocation: Colocation, _ changes: SchemaChanges) async throws(SQLError) {
+    try await changes.redefine(id) { $0.keyLayout.colocation = colocation }
+    let table = try changes.table(id)
+    // A restore leaves a table with one tablet in the shared one.
+    if changes.catalog.parts(of: table).contains(where: { $0.tablet.table == nil }) {
+      try await move(table, to: table.tablespace, .hash(tabletCount: 1), changes)
+    }
+    let scattered = changes.catalog.scatteredIndexes(of: try changes.table(id))
+    if scattered.isEmpty { return }
+    try await notice(
+      SQLError(
+        "00000",
+        "indexes of table \"\(table.name)\" are not colocated yet: \(scattered.map(\.name).joined(separator: ", "))",
+        hint: "REINDEX TABLE builds them again while others write."), .notice)
+  }
+
+  private func unlike(_ table: TableDescriptor, _ syntax: ColocationSyntax, state: SQLState) -> SQLError {
+    let other = if case .table(let id) = syntax { catalog.tables[TableID(id)]?.name ?? "" } else { "" }
+    return SQLError(
+      state, "cannot colocate tables \(other) and \(table.name)",
+      detail: "Their distribution columns have different types, or they lie in different tablespaces.")
+  }
+
+  /// - Throws: 0A000 where the other tables of its group would have a table split again at once.
+  func requireNoCompany(toMerge table: TableDescriptor) throws(SQLError) {
+    guard let key = table.colocationKey,
+      catalog.tables.objects(.colocated).contains(where: { $0.id != table.id && $0.colocationKey == key })
+    else { return }
+    throw .unsupported(
+      "fewer tablets for one table of a colocation group",
+      hint: "update_distributed_table_colocation(…, colocate_with => 'none') takes it out of the group.")
+  }
+}
