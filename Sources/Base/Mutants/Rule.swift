@@ -31,6 +31,8 @@ package enum Rule: String, CaseIterable, Sendable {
 
   /// A read of rows that may be committed before its time waits for the decision.
   case readsAwaitDecisions
+  /// A query over several tablets of a node reads at a time that is after the last write of each.
+  case queriesAtNodeHaveOneTime
   /// A snapshot is no earlier than any commit that a client was told of (I-SNAPSHOT).
   case snapshotsAskOthers
   /// What a serializable transaction has read is unchanged when it commits.

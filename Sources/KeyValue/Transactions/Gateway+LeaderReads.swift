@@ -4,20 +4,27 @@ import Tablet
 import Transport
 import Values
 
-/// Whole queries that run at their tablet's leader (see "Queries at the leader" on the module's page).
+/// Whole queries that run at the node which leads their tablets (see "Queries at the leader" on the module's page).
 extension Gateway {
-  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { runAtOnce(LeaderRequest(read), for: nil) }
+  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { runAtOnce(request(for: read), for: nil) }
 
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
-    try await run(LeaderRequest(read), for: nil, deadline: deadline)
+    try await run(request(for: read), for: nil, deadline: deadline)
+  }
+
+  fileprivate func request(for read: LeaderRead) -> LeaderRequest {
+    var request = LeaderRequest(read)
+    if read.readsOtherTablets, case let catalog = catalog, catalog.clusterVersion >= ClusterVersion.nodeReads {
+      request.reach = LeaderRequest.Reach(catalogVersion: catalog.version, transactions: [:])
+    }
+    return request
   }
 
   func runAtOnce(_ request: LeaderRequest, for transaction: GatewayTransaction?) -> LeaderOutcome {
-    let host = router.tablets.host(of: request.read.tablet)
     guard !mayLosePartition(request.read),
       !router.runtime.faults.perturb("lose an answer of a tablet")
     else { return .waits }
-    return outcome(of: host.runOnCallingThread(request), request.read, for: transaction)
+    return outcome(of: router.tablets.runAtOnce(request), request.read, for: transaction)
   }
 
   func run(
@@ -28,7 +35,7 @@ extension Gateway {
     let maySend = catalog.clusterVersion >= ClusterVersion.leaderReads
     let answer: TabletAnswer<LeaderAnswer> = try await router.ask(read.tablet, members: members, deadline: deadline) {
       node, timeout in
-      if node == router.node { return .answer(await router.tablets.host(of: read.tablet).run(request)) }
+      if node == router.node { return .answer(await router.tablets.run(request)) }
       guard maySend, let plan = read.plan.encoded else { return .answer(.moved) }
       return await send(request, plan, to: node, timeout: timeout)
     }
@@ -57,7 +64,7 @@ extension Gateway {
   ) -> LeaderOutcome {
     switch answer {
     case .done(let answer):
-      guard transaction?.note(answer, of: read.tablet) ?? true else { return .declined }
+      guard transaction?.note(answer) ?? true else { return .declined }
       read.meter?.countRoundTrip()
       read.meter?.countAnswer(of: answer.node, rowsRead: answer.rowsRead, rowsReturned: 0)
       return .rows(answer.rows)
@@ -77,6 +84,7 @@ extension Gateway {
       tablet: request.read.tablet, planID: id, plan: wasSentBefore ? nil : plan.bytes,
       arguments: PlanArguments(of: request.read, withSession: plan.readsSession))
     (remote.time, remote.transaction, remote.listsKeys) = (request.time, request.transaction, request.listsKeys)
+    remote.reach = request.reach
     while true {
       let attempt = await router.remote(node, leading: remote.tablet, .leaderRead, remote.encoded(), timeout: timeout) {
         try RemoteLeaderRequest.answer(decoding: $0)
@@ -97,13 +105,13 @@ extension Gateway {
   func serveLeaderReads() {
     let atOnce: RequestHandlerAtOnce = { origin, bytes in
       guard let request = try? self.request(decoding: bytes) else { return nil }
-      let answer = self.router.tablets.host(of: request.read.tablet).runOnCallingThread(request, from: origin)
+      let answer = self.router.tablets.runAtOnce(request, from: origin)
       if case .notReady = answer { return nil }
       return RemoteLeaderRequest.encoded(answer.map { $0 })
     }
     router.transport.handle(NodeService.leaderRead.rawValue, on: router.loop, atOnce: atOnce) { origin, bytes, _ in
       guard let request = try self.request(decoding: bytes) else { return RemoteLeaderRequest.encoded(.done(nil)) }
-      let answer = await self.router.tablets.host(of: request.read.tablet).run(request, from: origin)
+      let answer = await self.router.tablets.run(request, from: origin)
       return RemoteLeaderRequest.encoded(answer.map { $0 })
     }
   }
@@ -120,6 +128,7 @@ extension Gateway {
     }
     var request = LeaderRequest(read)
     (request.time, request.transaction, request.listsKeys) = (remote.time, remote.transaction, remote.listsKeys)
+    request.reach = remote.reach
     return request
   }
 }
@@ -143,9 +152,16 @@ extension GatewayTransaction {
     if options.isolation > .readCommitted || isHomeRegionOnly || scope != nil {
       guard read.plan.relations.allSatisfy({ isReadable($0, in: read.tablet, scope: scope) }) else { return nil }
     }
-    var request = LeaderRequest(read)
+    var request = gateway.request(for: read)
     (request.time, request.transaction) = (snapshot, reference(in: read.tablet))
     request.listsKeys = options.isolation == .serializable && !options.isReadOnly
+    if request.reach != nil, !isHomeRegionOnly, scope == nil, reshapedParticipants.isEmpty {
+      request.reach?.transactions = state.withLock { state in
+        state.participants.compactMapValues { $0.epoch.map { TransactionReference(id: id, epoch: $0) } }
+      }
+      return request
+    }
+    request.reach = nil
     return request.transaction != nil || reshapedParticipants.isEmpty ? request : nil
   }
 
@@ -164,14 +180,14 @@ extension GatewayTransaction {
 
   /// Remembers what a query has read.
   /// - Returns: false where the catalog has changed so that it cannot.
-  fileprivate func note(_ answer: LeaderAnswer, of tablet: TabletID) -> Bool {
+  fileprivate func note(_ answer: LeaderAnswer) -> Bool {
     if let time = answer.time { hasRead(at: time) }
     if answer.keys.isEmpty { return true }
     let catalog = catalog
     for (table, selection) in answer.keys {
       guard let relation = catalog.tables[table] else { return false }
       let shares = TabletShares(of: relation, in: catalog).shares(of: selection)
-      guard !shares.isEmpty, shares.allSatisfy({ $0.tablet.id == tablet }) else { return false }
+      guard !shares.isEmpty else { return false }
       note(reading: shares, of: relation)
     }
     return true

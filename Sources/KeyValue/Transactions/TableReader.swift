@@ -113,7 +113,8 @@ actor TableReader: RowBatches {
     var part = read
     part.selection = share.selection
     // Columns take little room, and each request compiles the pipeline anew.
-    let rowsMax = min(gateway.router.settings.batchRowsMax * (read.wantsColumns ? 8 : 1), left)
+    let rowsMax = min(
+      gateway.router.settings.batchRowsMax * (read.wantsColumns ? 8 : 1), left, read.expectedRows ?? .max)
     return ReadRequest(
       tablet: share.tablet.id, read: part, time: time, resume: share.resume, maxRows: rowsMax,
       maxBytes: gateway.router.settings.batchBytesMax, transaction: transaction?.reference(in: share.tablet.id))
@@ -133,6 +134,7 @@ actor TableReader: RowBatches {
     }
     let (open, answers) = await nextAnswers()
     read.meter?.countRoundTrip()
+    read.expectedRows = read.expectedRows.flatMap { $0 < 1 << 20 ? 4 * $0 : nil }
     var rows: [Row] = []
     var moved: [Int] = []
     var isRefused = false

@@ -52,15 +52,14 @@ extension Executor {
       known[subquery.place] = own.reduce(into: own) { $0.formUnion(known[$1] ?? []) }
     }
     read.formUnion(filter.flatMap { $0.columnsUsed.filter { $0 >= relations } })
-    let cached =
-      places.isEmpty ? joinPlans?.plan(tree, plan.filter?.conjuncts ?? [], read: read, in: catalog, evaluation) : nil
     var planner = JoinPlanner(catalog: catalog, evaluation, readBySubqueries: readBySubqueries)
     planner.isCanceled = { Task.isCancelled }
-    let (planned, rest): JoinPlanCache.Planned = cached ?? planner.plan(tree, filter, read: read)
+    let (planned, rest) = planner.plan(tree, filter, read: read)
     try Pace.checkCancellation()
     let input: any BatchCursor =
       filter.contains(where: \.isNeverTrue)
-      ? BatchList([]) : try await JoinOpener(executor: self, types: types, subqueries: applied).open(planned)
+      ? BatchList([])
+      : try await StageBuilder(executor: self, subqueries: applied).open(planned, types: types, isAlone: true)
     var stages: any BatchCursor = input
     // What needs no subquery is tested before any runs.
     let early = rest.filter { $0.columnsUsed.allSatisfy { $0 < relations } }

@@ -23,7 +23,7 @@ extension Executor {
       guard let value = try await all(of: within("probe").open(probe), "A query").first?[0],
         let narrowed = bound.narrowed(to: value)
       else { return nil }
-      let cursor = try run(narrowed)
+      let cursor = try run(PlanNode(of: narrowed))
       let memory = limits.share()
       var (rows, size): ([Row], Int) = ([], 0)
       while let more = try await cursor.next() {

@@ -83,6 +83,35 @@ extension Executor {
     return results
   }
 
+  /// The rows of a tree's query behind its subquery.
+  func open(_ first: InitPlan, then body: PlanNode, _ demand: Demand) async throws(SQLError) -> any RowCursor {
+    guard let value = try await value(of: first) else {
+      guard let around = first.around else { throw SQLError(.internalError, "a node's subquery at the gateway") }
+      return try await within(PlanStep.subquery).open(around)
+    }
+    var parameters = evaluation.parameters
+    parameters[first.parameter] = value
+    return try with(parameters: parameters).run(body, demand)
+  }
+
+  /// Nil where the value has to be left to the rows, or to be written out.
+  private func value(of first: InitPlan) async throws(SQLError) -> Datum? {
+    let value = CompiledValue(first.value)
+    let wanted = value.rowsWanted ?? Self.elementsMax + 1
+    do throws(SQLError) {
+      let cursor = try run(first.query, .first(wanted))
+      var rows: [Row] = []
+      while rows.count < wanted, let more = try await cursor.next() { rows += more }
+      return value.rowsWanted == nil && rows.count >= wanted ? nil : try value.value(of: rows, beside: [], evaluation)
+    } catch {
+      guard error.isOfValues else { throw error }
+      return nil
+    }
+  }
+
+  /// Rows are compared with each element of an array.
+  private static var elementsMax: Int { 200 }
+
   /// The executor of a subquery. A policy judges by the present, also where its statement reads the past.
   func running(_ subquery: SubqueryPlan) -> Executor {
     guard subquery.isOfPolicy, transaction?.options.readTime != nil else { return self }

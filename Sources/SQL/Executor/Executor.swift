@@ -71,8 +71,6 @@ package struct Executor: Sendable {
   package var transaction: (any Transaction)?
   package var counters: ExecutionCounters?
   package var loadPermission: LoadPermission?
-  /// Nil where each execution plans its joins.
-  package var joinPlans: JoinPlanCache?
   /// Set while a query runs on the session's loop.
   var budget: RowBudget?
   /// Set for a statement that may call functions of the session.
@@ -81,6 +79,8 @@ package struct Executor: Sendable {
   package var writing: WritingStatement?
   /// Which part of the plan it carries out, for the counters: `PlanDescriber` names the parts in the same way.
   package private(set) var part = ""
+  /// What the part calls the scan that is being opened.
+  var scanStep = PlanStep.scan
   /// Rows of WITH that several places read.
   package var commonRows = CommonRows()
   /// Where a statement that writes began. Its queries do not see what the transaction has written since.
@@ -113,7 +113,7 @@ package struct Executor: Sendable {
   package func within(_ part: String) -> Executor {
     guard counters != nil else { return self }
     var copy = self
-    copy.part += part + "/"
+    (copy.part, copy.scanStep) = (copy.part + part + "/", PlanStep.scan)
     return copy
   }
 
@@ -121,7 +121,7 @@ package struct Executor: Sendable {
   private func charged(_ cursor: any RowCursor) -> any RowCursor { budget?.charging(cursor) ?? cursor }
 
   /// Counts the reads of this part's scan for EXPLAIN ANALYZE.
-  package var meter: ReadMeter? { counters?.meter(of: part + PlanStep.scan) }
+  package var meter: ReadMeter? { counters?.meter(of: part + scanStep) }
 
   /// The same execution with more parameters.
   package func with(parameters: [Datum]) -> Executor {
@@ -134,7 +134,7 @@ package struct Executor: Sendable {
 
   package func read(_ read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any RowBatches {
     if locking != nil { counters?.countWrite() }
-    try budget?.admit(read, in: catalog)
+    await budget?.admit(read, in: catalog)
     limits.spillSpace?.sources?.add(read.selection, in: catalog)
     var read = read
     read.schemaVersion = version(of: read.table, planned: read.schemaVersion)
@@ -181,13 +181,13 @@ package struct Executor: Sendable {
     let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation).passingDemand(evaluation)
     if let locking = plan.locking, let cursor = try await open(plan, locking: locking) { return cursor }
     if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
-    return try run(plan)
+    return try run(PlanNode(of: plan))
   }
 
-  /// The rows of a query whose way is chosen.
-  func run(_ plan: SelectPlan) throws(SQLError) -> any RowCursor {
+  /// The rows of a tree.
+  func run(_ node: PlanNode, _ demand: Demand = .all) throws(SQLError) -> any RowCursor {
     var compiler = PlanCompiler(folding: evaluation, isCounted: counters != nil)
-    return Driver(try compiler.compile(PlanNode(atGateway: plan))(Run(self), evaluation, .all))
+    return Driver(try compiler.compile(node)(Run(self), evaluation, demand))
   }
 
   /// The read of a table's rows at these keys; nil where no row can match.
@@ -239,8 +239,10 @@ package struct Executor: Sendable {
   }
 
   /// The rows of a scan from its tablets.
-  /// - Parameter bound: how many rows the caller takes at most.
-  func open(_ scan: TableScan, bound: Int?) async throws(SQLError) -> any RowCursor {
+  func open(_ scan: TableScan, _ demand: Demand) async throws(SQLError) -> any RowCursor {
+    let bound = demand.bound
+    let expected =
+      scan.direction == nil || scan.locking != nil || bound != nil ? nil : demand.expected.map { max($0, 8) }
     func folded(_ expressions: [Expression]) -> [Expression] { expressions.map { $0.foldConstants(evaluation) } }
     let output: RowPipeline.Output
     switch scan.output {
@@ -257,14 +259,16 @@ package struct Executor: Sendable {
     if pipeline.filter?.isNeverTrue == true { return ListCursor([]) }
     switch scan.access {
     case .index(let path):
-      return charged(try await open(path, pipeline, direction: scan.direction, locking: scan.locking) ?? ListCursor([]))
+      let rows = try await open(path, pipeline, direction: scan.direction, locking: scan.locking, expecting: expected)
+      return charged(rows ?? ListCursor([]))
     case .indexOnly(let path): try requireReadable(path.index)
     case .table: break
     }
     let (relation, keys) = scan.access.searches[0]
-    guard let read = try tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: scan.locking != nil)
+    guard var read = try tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: scan.locking != nil)
     else { return ListCursor([]) }
-    if scan.locking == nil, let found = readAtOnce(read) { return charged(ListCursor(found)) }
+    read.expectedRows = expected
+    if scan.locking == nil, expected == nil, let found = readAtOnce(read) { return charged(ListCursor(found)) }
     return charged(TabletCursor(try await self.read(read, locking: scan.locking)))
   }
 

@@ -138,8 +138,10 @@ extension Executor {
   }
 
   /// The rows that an index leads to, at one snapshot.
+  /// - Parameter expected: see `TableRead.expectedRows`.
   package func open(
-    _ path: IndexPath, _ pipeline: RowPipeline, direction: ScanDirection?, locking: RowLocking? = nil
+    _ path: IndexPath, _ pipeline: RowPipeline, direction: ScanDirection?, locking: RowLocking? = nil,
+    expecting expected: Int? = nil
   ) async throws(SQLError) -> (any RowCursor)? {
     try requireReadable(path.index)
     let selection = try path.isOneRead ? path.keys.selection(in: path.relation, evaluation) : entriesOfOneTerm(path)
@@ -154,11 +156,12 @@ extension Executor {
       // Where every entry's row passes, no more entries are wanted than rows.
       var limit: Int?
       if case .rows(_, let rows?) = pipeline.output, path.isWholeCondition { limit = rows }
-      let read = entryRead(path, selection, limit: limit, direction: direction)
-      if let found = transaction.readAtOnce(read) {
+      var read = entryRead(path, selection, limit: limit, direction: direction)
+      read.expectedRows = expected
+      if expected == nil, let found = transaction.readAtOnce(read) {
         keys = try path.table.documentKeys(found)
       } else {
-        try budget?.admit(read, in: catalog)
+        await budget?.admit(read, in: catalog)
         entries = try await transaction.read(read, locking: nil, deadline: deadline)
       }
     } else {
@@ -213,7 +216,7 @@ extension Executor {
       let entries: any RowCursor =
         if let found = readAtOnce(read) { ListCursor(found) } else { TabletCursor(try await self.read(read)) }
       while let batch = try await entries.next() {
-        try budget?.charge(batch.count)
+        await budget?.charge(batch.count)
         keys += try path.table.documentKeys(batch)
         size += batch.reduce(0) { $0 + $1.sizeEstimate }
         guard path.others.isEmpty || memory.holds(size) else { throw .tooMuchMemory("An OR of indexes", memory) }

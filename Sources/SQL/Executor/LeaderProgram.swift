@@ -1,13 +1,14 @@
 import Expressions
 import Keys
 import Plan
+import Planner
 import Schema
 import Synchronization
 import Values
 
-/// A `LeaderTree`, compiled. The gateway has one for each statement, and so has each leader that it was sent to.
+/// A `QueryTree`, compiled for the node that has its rows. The gateway has one for each statement, and so has each node that it was sent to.
 package final class LeaderProgram: LeaderPlan {
-  package let tree: LeaderTree
+  package let tree: QueryTree
   package let relations: [RelationUse]
   private let open: Opener
   private let firstScan: LeaderScan.Compiled?
@@ -23,10 +24,10 @@ package final class LeaderProgram: LeaderPlan {
   /// The time of a search is the size of a row's value times that of the value that it looks for.
   private static let searchBytesMax = 512
 
-  package init(_ tree: LeaderTree) throws(SQLError) {
+  package init(_ tree: QueryTree) throws(SQLError) {
     var compiler = PlanCompiler(folding: nil, isCounted: tree.isCounted)
     var bytes = 0
-    for expression in tree.root.nodes.flatMap(\.expressions) {
+    for expression in tree.root.nodes.flatMap(\.expressionsAtNode) {
       _ = expression.contains { node in
         if case .parameter(let number, _) = node { compiler.rowParameters.insert(number) }
         if case .constant(let value, _) = node { bytes += value.heapSizeEstimate }
@@ -47,7 +48,7 @@ package final class LeaderProgram: LeaderPlan {
 
   /// For `DataPlane.acceptPlans`.
   package static let decoder: LeaderPlanDecoder = { bytes, catalog in
-    (try? LeaderTree(decoding: bytes, in: catalog)).flatMap { try? LeaderProgram($0) }
+    (try? QueryTree(decoding: bytes, in: catalog)).flatMap { try? LeaderProgram($0) }
   }
 
   // MARK: At the leader
@@ -121,7 +122,7 @@ package final class LeaderProgram: LeaderPlan {
     for pattern in tree.patterns {
       guard case .call(let function, let operands, let type) = pattern.condition,
         let value = try? operands[1].evaluate(row: [], given), case .text(let text) = value,
-        text.utf8.count <= LeaderTree.LikePattern.bytesMax
+        text.utf8.count <= QueryTree.LikePattern.bytesMax
       else { return nil }
       guard let first = pattern.boundsParameter else { continue }
       guard let bounds = PrefixMatch.bounds(of: .call(function, [operands[0], .constant(value, .text)], type)) else {
@@ -132,14 +133,18 @@ package final class LeaderProgram: LeaderPlan {
     return given.with(parameters: parameters)
   }
 
-  /// The tablet of an execution; nil where its first keys lie in several, or in none.
+  /// The tablet whose leader gets an execution: that of its first key. Nil where no node is likely to lead all its keys.
   func tablet(in catalog: CatalogSnapshot, _ context: EvaluationContext) -> TabletID? {
     guard tree.choosesTablet else { return tree.tablets.first }
-    guard let search = firstScan?.searches[0], let selection = try? search.keys.selection(in: search.relation, context),
-      let part = selection.firstKey.flatMap(catalog.map.part), selection.isWithin([part.range]),
-      relations.count == 1 || tree.tablets.contains(part.tablet)
-    else { return nil }
-    return part.tablet
+    guard let search = firstScan?.searches[0] else { return nil }
+    guard let selection = try? search.keys.selection(in: search.relation, context) else {
+      return tree.readsSeveralTablets ? search.relation.allKeys.firstKey.flatMap(catalog.map.tablet) : nil
+    }
+    guard let part = selection.firstKey.flatMap(catalog.map.part) else { return nil }
+    // Hashing is there to spread tablets over the nodes.
+    if tree.readsSeveralTablets, search.relation.primaryKey.hashColumnCount == 0 { return part.tablet }
+    let isLed = tree.readsSeveralTablets || relations.count == 1 || tree.tablets.contains(part.tablet)
+    return isLed && selection.isWithin([part.range]) ? part.tablet : nil
   }
 }
 
@@ -153,4 +158,10 @@ final class NoRows: LeaderRows {
   ) -> ScanEnd { ScanEnd(stop: nil, versionCount: 0) }
 
   func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) -> Intersection? { nil }
+}
+
+extension PlanNode {
+  fileprivate var expressionsAtNode: [Expression] {
+    if case .scan(let scan) = operation { PlanNode(.scan(scan.atNode)).expressions } else { expressions }
+  }
 }

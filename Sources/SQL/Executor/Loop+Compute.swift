@@ -2,8 +2,8 @@ import Expressions
 import Runtime
 import Values
 
-extension Loop {
-  /// Runs work on this loop, which is a thread for queries. The caller's cancellation reaches it there.
+extension TaskExecutor {
+  /// Runs work on this executor, most often a thread for queries. The caller's cancellation reaches it there.
   ///
   /// The work has a task of its own. With a mere hop to an actor on this loop, optimized code ran parts of the work on
   /// the loop that the caller's task prefers.

@@ -7,7 +7,9 @@ import Values
 package final class QueryThreadCursor: RowCursor {
   private let run: QueryRun
 
-  package init(_ plan: SelectPlan, _ executor: Executor, on loop: any Loop) { run = QueryRun(plan, executor, on: loop) }
+  package init(_ plan: SelectPlan, preparedAs query: PreparedQuery? = nil, _ executor: Executor, on loop: any Loop) {
+    run = QueryRun(plan, query, executor, on: loop)
+  }
 
   package func next() async throws(SQLError) -> [Row]? { try await run.next() }
 }
@@ -17,10 +19,12 @@ private actor QueryRun {
   private nonisolated let loop: any Loop
   nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
   private let plan: SelectPlan
+  private let query: PreparedQuery?
   private let executor: Executor
   private var cursor: (any RowCursor)?
 
-  init(_ plan: SelectPlan, _ executor: Executor, on loop: any Loop) {
+  init(_ plan: SelectPlan, _ query: PreparedQuery?, _ executor: Executor, on loop: any Loop) {
+    self.query = query
     self.plan = plan
     self.executor = executor
     self.loop = loop
@@ -28,7 +32,7 @@ private actor QueryRun {
 
   func next() async throws(SQLError) -> [Row]? {
     if let cursor { return try await cursor.next() }
-    let cursor = try await executor.open(plan)
+    let cursor = try await executor.open(plan, preparedAs: query)
     self.cursor = cursor
     return try await cursor.next()
   }

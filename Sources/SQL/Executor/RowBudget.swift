@@ -1,53 +1,47 @@
 import Batches
 import Plan
+import Runtime
 import Schema
 import Synchronization
 import Values
 
-extension Executor {
-  /// Runs a query on the caller's loop, which spares it two thread switches for each read.
-  /// - Returns: all its rows; nil where it has spent its budget. It then has to run again, on a query thread.
-  package func shortRows(of plan: SelectPlan) async throws(SQLError) -> [Row]? {
-    let budget = RowBudget()
-    var executor = self
-    (executor.budget, executor.commonRows) = (budget, CommonRows())
-    do throws(SQLError) {
-      let cursor = try await executor.open(plan)
-      var all: [Row] = []
-      while let rows = try await cursor.next() { all += rows }
-      return budget.isSpent ? nil : all
-    } catch {
-      if budget.isSpent { return nil }
-      throw error
-    }
-  }
-}
+/// The rows that a query may read and join on the session's loop, which also drives consensus. Beyond them it goes on on a query thread.
+///
+/// It is the executor of the query's task, so all that the query has done stays as it is.
+final class RowBudget: TaskExecutor {
+  private let left = Atomic(RowBudget.rowsMax)
+  private let loop: any Loop
+  private let thread: any Loop
 
-/// The rows that a query may read and join on the session's loop, which also drives consensus.
-final class RowBudget: Sendable {
-  private let left = Atomic(600)
+  static let rowsMax = 600
   /// What opening a relation counts as, in rows.
   private static let scanCost = 10
   /// A wider row counts as several.
   fileprivate static let bytesPerRow = 4_096
 
+  init(on loop: any Loop, then thread: any Loop) { (self.loop, self.thread) = (loop, thread) }
+
   var isSpent: Bool { left.load(ordering: .relaxed) < 0 }
 
-  /// - Throws: an error that ends the attempt, and that no client sees.
-  func charge(_ rows: Int) throws(SQLError) {
-    guard left.subtract(rows, ordering: .relaxed).newValue < 0 else { return }
-    throw SQLError(.programLimitExceeded, "the query is too long for the session's loop")
+  func enqueue(_ job: consuming ExecutorJob) {
+    let job = UnownedJob(job)
+    (isSpent ? thread : loop).execute { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
   }
 
-  /// For a read that has to be waited for. One that may take long would be done twice, so the query moves before it.
-  func admit(_ read: TableRead, in catalog: CatalogSnapshot) throws(SQLError) {
+  /// Returns on the query thread, once the budget is spent.
+  func charge(_ rows: Int) async {
+    if left.subtract(rows, ordering: .relaxed).newValue < 0, loop.isCurrent { await Task.yield() }
+  }
+
+  /// For a read that has to be waited for. The query moves before one that may yield many rows.
+  func admit(_ read: TableRead, in catalog: CatalogSnapshot) async {
     guard case .ranges(let ranges) = read.selection else { return }
     if case .rows = read.pipeline.output,
       read.pipeline.filter == nil || ranges.first != catalog.tables[read.table]?.wholeRange
     {
       return
     }
-    try charge(1 << 20)
+    await charge(Self.rowsMax + 1)
   }
 
   func charging(_ rows: any RowCursor) -> any RowCursor {
@@ -69,7 +63,7 @@ private final class ChargedRows: RowCursor {
 
   func next() async throws(SQLError) -> [Row]? {
     let rows = try await input.next()
-    try budget.charge(rows?.reduce(0) { $0 + 1 + $1.sizeEstimate / RowBudget.bytesPerRow } ?? 0)
+    await budget.charge(rows?.reduce(0) { $0 + 1 + $1.sizeEstimate / RowBudget.bytesPerRow } ?? 0)
     return rows
   }
 }
@@ -85,7 +79,7 @@ private final class ChargedBatches: BatchCursor {
 
   func next() async throws(SQLError) -> Batch? {
     let batch = try await input.next()
-    try budget.charge(batch?.count ?? 0)
+    await budget.charge(batch?.count ?? 0)
     return batch
   }
 }

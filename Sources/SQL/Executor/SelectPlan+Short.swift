@@ -3,8 +3,8 @@ import Plan
 import Values
 
 extension SelectPlan {
-  /// Whether it may begin on the session's loop (`Executor.shortRows`): its work grows with the rows that it reads and joins
-  /// alone, and running it a second time does no harm.
+  /// Whether it may begin on the session's loop (`ShortQueryCursor`): its work grows with the rows that it reads and joins
+  /// alone.
   package var mayBeShort: Bool {
     guard locking == nil, joinLocks.isEmpty, sets.isEmpty, windows.isEmpty, groupingSets == nil else { return false }
     var budget = CostBudget()

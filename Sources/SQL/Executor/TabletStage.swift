@@ -48,8 +48,14 @@ extension Executor {
   private func openBlocks(_ plan: SelectPlan) async throws(SQLError) -> (any RowBatches)? {
     guard case .table(let table, let keys) = plan.source, case .plain(let projection) = plan.shape, !plan.needsBlock,
       !plan.isDistinct, plan.sort.isEmpty, plan.limit == nil, plan.offset == nil, plan.locking == nil,
-      plan.joinLocks.isEmpty, plan.distinctOn.isEmpty, !plan.isPlannedLate, budget == nil
+      plan.joinLocks.isEmpty, plan.distinctOn.isEmpty, !plan.isPlannedLate
     else { return nil }
+    if let budget, !budget.isSpent {
+      // Few rows come sooner as rows.
+      let count = RowEstimator(catalog: catalog, context: evaluation).inputRows(of: plan)
+      guard count > Double(RowBudget.rowsMax) else { return nil }
+      await budget.charge(RowBudget.rowsMax + 1)
+    }
     let filter = plan.filter?.foldConstants(evaluation)
     guard !(filter?.isNeverTrue ?? false), let selection = try selection(of: keys, in: table),
       case .ranges = selection

@@ -44,7 +44,7 @@ final class TermList {
     let stage = TabletStage(try await executor.read(read), at: Array(types.indices), types: types)
     var (owners, count): ([Batch], Int) = ([], 0)
     while let batch = try await stage.next() {
-      try executor.budget?.charge(batch.count / Self.entriesPerRow)
+      await executor.budget?.charge(batch.count / Self.entriesPerRow)
       owners.append(batch)
       count += batch.count
     }
@@ -56,7 +56,7 @@ final class TermList {
   /// Those of the rows that have an entry. A range of terms cannot be looked up for a row: all rows pass.
   func owners(among rows: Batch) async throws(SQLError) -> [Batch] {
     guard ranges.count <= Self.termsPerRow, ranges.allSatisfy(\.isSingle) else { return [rows] }
-    try executor.budget?.charge(rows.count * ranges.count / 4)
+    await executor.budget?.charge(rows.count * ranges.count / 4)
     let terms = Set(ranges.map(\.first))
     var points: [[UInt8]] = []
     for owner in rows.rows(types: types) {
@@ -93,7 +93,7 @@ final class TermList {
       let batches = try await executor.read(read)
       while let more = try await batches.next() { owners += more }
     }
-    try executor.budget?.charge(1 + owners.count / 4)
+    await executor.budget?.charge(1 + owners.count / 4)
     return owners
   }
 

@@ -32,7 +32,7 @@ struct TermLookup {
   func documentKeys(_ query: TermQuery) async throws(SQLError) -> [[UInt8]]? {
     let limit = max(TermList.headCount, executor.limits.memoryBytesMax / Self.bytesPerRow)
     guard let search = try search(for: query), let found = try await owners(search, limit: limit) else { return nil }
-    try executor.budget?.charge(found.reduce(0) { $0 + $1.count })
+    await executor.budget?.charge(found.reduce(0) { $0 + $1.count })
     return try path.table.documentKeys(found.flatMap { $0.rows(types: path.keyTypes) })
   }
 

@@ -38,6 +38,22 @@ package indirect enum JoinTree: Sendable {
   /// The places of its columns in the wide row.
   package var places: Set<Int> { Set(leaves.flatMap(\.range)) }
 
+  /// Of the columns that its relations yield, in the order in which they are joined.
+  package var yieldedPlaces: [Int] { leaves.flatMap { leaf in leaf.yielded.map { $0 + leaf.offset } } }
+
+  /// Its first relation, and the joins that bring the others to it.
+  package var steps: (first: JoinLeaf, joins: [JoinNode]) {
+    var (tree, joins): (JoinTree, [JoinNode]) = (self, [])
+    while true {
+      switch tree {
+      case .leaf(let leaf): return (leaf, joins.reversed())
+      case .join(let join):
+        joins.append(join)
+        tree = join.left
+      }
+    }
+  }
+
   /// The same tree with other conditions between its relations.
   package func mapped(_ map: (Expression) -> Expression) -> JoinTree {
     guard case .join(var join) = self else { return self }

@@ -107,11 +107,11 @@ extension KeyPlan {
 }
 
 extension PlanNode {
-  /// The same tree with other `expressions` in each node.
+  /// The same tree with other `expressions` in each node. What the gateway computes in batches stays as it is.
   package func mapped(_ map: (Expression) -> Expression) -> PlanNode {
     var node = self
     switch operation {
-    case .result, .source, .block: break
+    case .result, .source, .relation, .block: break
     case .scan(var scan):
       if case .index(let path) = scan.access { scan.access = .index(path.mappingConditions(map)) }
       scan.filter = scan.filter.map(map)
@@ -123,23 +123,30 @@ extension PlanNode {
       node.operation = .scan(scan)
     case .project(let input, let filter, let output):
       node.operation = .project(input.mapped(map), filter: filter.map(map), output.map(map))
-    case .group(let input, let keys, let calls, let merges):
-      node.operation = .group(input.mapped(map), by: keys.map(map), calls.map { $0.mapped(map) }, merges: merges)
+    case .group(let input, let keys, let calls):
+      node.operation = .group(input.mapped(map), by: keys.map(map), calls.map { $0.mapped(map) })
     case .sort(let input, let keys): node.operation = .sort(input.mapped(map), keys)
     case .unique(let input, let columns): node.operation = .unique(input.mapped(map), columns)
     case .limit(let input, let limit): node.operation = .limit(input.mapped(map), limit)
     case .append(let branches): node.operation = .append(branches.map { $0.mapped(map) })
-    case .nestedLoop(let outer, let inner, let parameters, var kind):
-      if case .subplan(var value, let condition) = kind {
-        if case .quantified(let comparison, let isAll) = value { value = .quantified(map(comparison), isAll: isAll) }
-        kind = .subplan(value, guard: condition.map(map))
-      }
-      let values = parameters.map { OuterValue(parameter: $0.parameter, value: map($0.value)) }
-      node.operation = .nestedLoop(outer: outer.mapped(map), inner: inner.mapped(map), values, kind)
-    case .initPlan(let query, let value, let parameter, let body):
-      node.operation = .initPlan(query.mapped(map), value, parameter: parameter, body: body.mapped(map))
+    case .join(let left, var join):
+      join.eachRow = join.eachRow?.mapped(map)
+      node.operation = .join(left.mapped(map), join)
+    case .subplan(let input, var subplan):
+      (subplan.eachRow, subplan.condition) = (subplan.eachRow.mapped(map), subplan.condition.map(map))
+      if case .quantified(let test, let isAll) = subplan.value { subplan.value = .quantified(map(test), isAll: isAll) }
+      node.operation = .subplan(input.mapped(map), subplan)
+    case .initPlan(var first, let body):
+      first.query = first.query.mapped(map)
+      node.operation = .initPlan(first, body: body.mapped(map))
     }
     return node
+  }
+}
+
+extension InnerPlan {
+  fileprivate func mapped(_ map: (Expression) -> Expression) -> InnerPlan {
+    InnerPlan(plan.mapped(map), parameters.map { OuterValue(parameter: $0.parameter, value: map($0.value)) })
   }
 }
 

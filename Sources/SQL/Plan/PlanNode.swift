@@ -11,21 +11,23 @@ package struct PlanNode: Sendable {
     case result
     /// Rows that are no table's. A system view may leave out rows that fail the filter.
     case source(RowSource, filter: Expression?)
-    /// The output of a query that the gateway computes in batches of columns: hash joins, windows and their like.
+    /// The first relation of some joins, in batches of columns. Its way to the rows is chosen when it is opened.
+    case relation(JoinLeaf, isAlone: Bool)
+    /// The output of a query that the gateway computes in stages over its joins: windows, calls, many rows and their like.
     case block(SelectPlan)
     case project(PlanNode, filter: Expression?, [Expression])
     /// Yields the keys of each group, and then its aggregates.
-    /// - Parameter merges: whether the input has the partial groups of tablets.
-    case group(PlanNode, by: [Expression], [AggregateCall], merges: Bool)
+    case group(PlanNode, by: [Expression], [AggregateCall])
     case sort(PlanNode, [SortKey])
     /// The first of consecutive rows that are equal in these columns.
     case unique(PlanNode, [Int])
     case limit(PlanNode, RowLimit)
     case append([PlanNode])
-    /// Runs the inner plan for each row of the outer one, which gives it parameters.
-    case nestedLoop(outer: PlanNode, inner: PlanNode, [OuterValue], NestedLoop)
-    /// Runs a query once, and gives its value to the body as a parameter.
-    case initPlan(PlanNode, SubqueryValue, parameter: Int, body: PlanNode)
+    /// Yields the columns of its input, and then those of the right side.
+    case join(PlanNode, JoinStep)
+    /// Yields the columns of its input, and then the subquery's value.
+    case subplan(PlanNode, Subplan)
+    case initPlan(InitPlan, body: PlanNode)
   }
 
   package var operation: Operation
@@ -54,7 +56,7 @@ package struct TableScan: Sendable {
     case rows([Expression])
     /// The same. Where the sort above needs its first rows only, each tablet sends no others.
     case top([Expression], [SortKey])
-    /// Partial groups; at the leader, whole ones.
+    /// Each tablet groups its own rows.
     case groups(by: [Expression], [AggregateCall])
   }
 
@@ -95,34 +97,6 @@ package struct RowLimit: Sendable {
   init(limit: Expression?, offset: Expression?, ties: [SortKey]?, keepsSkippedRows: Bool, visibleCount: Int) {
     (self.limit, self.offset, self.ties) = (limit, offset, ties)
     (self.keepsSkippedRows, self.visibleCount) = (keepsSkippedRows, visibleCount)
-  }
-}
-
-/// What a nested loop makes of an outer row and its inner rows.
-package enum NestedLoop: Sendable {
-  /// Each pair.
-  case inner
-  /// Each pair, or the outer row with NULLs.
-  case left
-  /// The outer row and one value. The value is NULL, and the inner plan does not run, where `guard` is not true.
-  case subplan(SubqueryValue, guard: Expression?)
-}
-
-/// How the rows of a subquery become one value.
-package enum SubqueryValue: Sendable {
-  case exists
-  case scalar(SQLType)
-  /// Of the first column's values.
-  case array(of: TypeKind)
-  /// Whether a comparison holds for any row, or for all. It reads the outer row, and the inner row behind it.
-  case quantified(Expression, isAll: Bool)
-
-  package var type: SQLType {
-    switch self {
-    case .exists, .quantified: .boolean
-    case .scalar(let type): type
-    case .array(let element): SQLType(element.array ?? element)
-    }
   }
 }
 
@@ -187,13 +161,14 @@ extension PlanNode {
   /// In the order in which they begin to run.
   package var children: [PlanNode] {
     switch operation {
-    case .scan, .result, .source, .block: []
-    case .project(let input, _, _), .group(let input, _, _, _), .sort(let input, _), .unique(let input, _),
+    case .scan, .result, .source, .relation, .block: []
+    case .project(let input, _, _), .group(let input, _, _), .sort(let input, _), .unique(let input, _),
       .limit(let input, _):
       [input]
     case .append(let branches): branches
-    case .nestedLoop(let outer, let inner, _, _): [outer, inner]
-    case .initPlan(let query, _, _, let body): [query, body]
+    case .join(let left, let join): [left] + (join.eachRow.map { [$0.plan] } ?? [])
+    case .subplan(let input, let subplan): [input, subplan.eachRow.plan]
+    case .initPlan(let first, let body): [first.query, body]
     }
   }
 
@@ -208,19 +183,21 @@ extension PlanNode {
     case .scan(let scan): scan.output.types
     case .result: []
     case .source(let source, _): source.types
+    case .relation(let leaf, _): leaf.yielded.map { leaf.types[$0] }
     case .block(let plan): plan.shape.projection.map(\.type)
     case .project(_, _, let projection): projection.map(\.type)
-    case .group(_, let keys, let aggregates, _): TableScan.Output.groups(by: keys, aggregates).types
-    case .sort(let input, _), .unique(let input, _), .initPlan(_, _, _, let input): input.types
+    case .group(_, let keys, let aggregates): TableScan.Output.groups(by: keys, aggregates).types
+    case .sort(let input, _), .unique(let input, _), .initPlan(_, let input): input.types
     case .limit(let input, let limit): Array(input.types.prefix(limit.visibleCount))
     case .append(let branches): branches.first?.types ?? []
-    case .nestedLoop(let outer, _, _, .subplan(let value, _)): outer.types + [value.type]
-    case .nestedLoop(let outer, let inner, _, _): outer.types + inner.types
+    case .join(let left, let join):
+      join.inBatches.map { all in all.places.map { all.types[$0] } } ?? left.types + (join.eachRow?.plan.types ?? [])
+    case .subplan(let input, let subplan): input.types + [subplan.value.type]
     }
   }
 
   package var aggregates: [AggregateCall] {
-    if case .group(_, _, let calls, _) = operation { return calls }
+    if case .group(_, _, let calls) = operation { return calls }
     if case .scan(let scan) = operation, case .groups(_, let calls) = scan.output { return calls }
     return []
   }
@@ -233,48 +210,14 @@ extension PlanNode {
       if case .index(let path) = scan.access { filters.append(path.entryFilter) }
       return scan.output.expressions + filters.compactMap { $0 }
     case .project(_, let filter, let projection): return projection + [filter].compactMap { $0 }
-    case .group(_, let keys, let aggregates, _): return TableScan.Output.groups(by: keys, aggregates).expressions
+    case .group(_, let keys, let aggregates): return TableScan.Output.groups(by: keys, aggregates).expressions
     case .limit(_, let limit): return [limit.limit, limit.offset].compactMap { $0 }
-    case .nestedLoop(_, _, let parameters, let kind):
-      var all = parameters.map(\.value)
-      if case .subplan(_, let condition?) = kind { all.append(condition) }
-      if case .subplan(.quantified(let comparison, _), _) = kind { all.append(comparison) }
+    case .join(_, let join): return join.eachRow?.parameters.map(\.value) ?? []
+    case .subplan(_, let subplan):
+      var all = subplan.eachRow.parameters.map(\.value) + (subplan.condition.map { [$0] } ?? [])
+      if case .quantified(let comparison, _) = subplan.value { all.append(comparison) }
       return all
-    case .result, .source, .block, .sort, .unique, .append, .initPlan: return []
+    case .result, .source, .relation, .block, .sort, .unique, .append, .initPlan: return []
     }
-  }
-}
-
-/// A plan for one tablet's leader. It holds for all executions of its statement.
-package struct LeaderTree: Sendable {
-  package var root: PlanNode
-  /// Those of the statement, and behind them those that the plan sets.
-  package var parameterCount: Int
-  /// Whether it yields what its steps have counted, in place of its rows.
-  package var isCounted = false
-  /// Of its LIKE conditions. They stay at the gateway, which checks them for each execution.
-  package var patterns: [LikePattern] = []
-  /// What its conditions search for in arrays, documents and texts. The gateway computes these for each execution, and checks that
-  /// they are small.
-  package var searchValues: [OuterValue] = []
-  /// The tablets that have a part of each of its relations; none where it reads no table.
-  package var tablets: [TabletID] = []
-  /// Whether the keys of an execution decide on the tablet, as some relation has several.
-  package var choosesTablet = false
-
-  package init(root: PlanNode, parameterCount: Int) {
-    self.root = root
-    self.parameterCount = parameterCount
-  }
-
-  package struct LikePattern: Sendable {
-    package var condition: Expression
-    /// The first of two parameters that get the bounds of the pattern's prefix; nil where the plan reads no such range.
-    package var boundsParameter: Int?
-
-    package init(condition: Expression) { self.condition = condition }
-
-    /// The time of a match is the length of the text times that of the pattern.
-    package static let bytesMax = 64
   }
 }

@@ -49,8 +49,11 @@ package struct Settings: Sendable {
   package private(set) var isReplica = false
   /// `standard_conforming_strings`.
   package private(set) var hasStandardStrings = true
-  /// Counts changes of what binding depends on: plans of another generation are stale.
-  package private(set) var generation = 0
+  /// Stands for all that binding depends on: plans of another generation are stale. Settings that return to earlier values get the earlier
+  /// generation back, so a transaction that sets a role keeps the plans on both sides.
+  package var generation: Int { bindings.number &+ functionNumber }
+  private var bindings = RecentValues<Binding>()
+  private var functionNumber = 0
   /// Counts all changes.
   package private(set) var changeCount = 0
   /// `session_user`.
@@ -61,8 +64,7 @@ package struct Settings: Sendable {
   package var function = FunctionContext() {
     didSet {
       guard function != oldValue else { return }
-      // Leaving the function brings the earlier generation back, so that the plans on both sides stay valid.
-      generation = generation &- oldValue.hashValue >> 2 &+ function.hashValue >> 2
+      functionNumber = function == FunctionContext() ? 0 : function.hashValue >> 2
       changeCount += 1
     }
   }
@@ -449,7 +451,6 @@ package struct Settings: Sendable {
   private mutating func settle() {
     changeCount += 1
     bytes = values.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
-    let (oldFormat, oldPath) = (format, searchPath)
     func current(_ key: String) -> String { values[key] ?? "" }
     _ = format.setDateStyle(current("datestyle"))
     _ = format.setIntervalStyle(current("intervalstyle"))
@@ -461,16 +462,11 @@ package struct Settings: Sendable {
     hasStandardStrings = current("standard_conforming_strings") != "off"
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
-    let oldRoles = (sessionRole, chosenRole)
     sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
     chosenRole = UInt32(current("role id")).map { RoleID($0) }
-    if oldRoles != (sessionRole, chosenRole) { generation += 1 }
     searchPath = Self.schemas(
       current("search_path"), user: current(chosenRole == nil ? "session_authorization" : "role"))
-    if isReplica != (current("session_replication_role") == "replica") {
-      isReplica.toggle()
-      generation += 1
-    }
+    isReplica = current("session_replication_role") == "replica"
     applicationName = current("application_name")
     statementTimeoutMilliseconds = Self.base(current("statement_timeout"), .milliseconds)
     workMemoryBytes = 1024 * Self.base(current("work_mem"), .kilobytes)
@@ -496,19 +492,20 @@ package struct Settings: Sendable {
     defaultCharacteristics.set(.level, to: current("default_transaction_isolation"))
     defaultCharacteristics.set(.readOnly, to: current("default_transaction_read_only"))
     defaultCharacteristics.set(.deferrable, to: current("default_transaction_deferrable"))
-    if appliesRowSecurity == (current("row_security") == "off") {
-      appliesRowSecurity.toggle()
-      generation += 1
-    }
-    if optimizes == (current("apus.optimize") == "off") {
-      optimizes.toggle()
-      generation += 1
-    }
-    if forbidsViews != current("restrict_nonsystem_relation_kind").hasPrefix("view") {
-      forbidsViews.toggle()
-      generation += 1
-    }
-    if format != oldFormat || searchPath != oldPath { generation += 1 }
+    appliesRowSecurity = current("row_security") != "off"
+    optimizes = current("apus.optimize") != "off"
+    forbidsViews = current("restrict_nonsystem_relation_kind").hasPrefix("view")
+    bindings.take(
+      Binding(
+        roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
+        searchPath: searchPath, format: format))
+  }
+
+  private struct Binding: Equatable {
+    var roles: [RoleID?]
+    var flags: [Bool]
+    var searchPath: [String]
+    var format: FormatSettings
   }
 
   /// The schemas of a search path; `"$user"` stands for the user's own.

@@ -37,6 +37,7 @@ struct MutantTests {
     case .refusesStaleChanges: .simulation("alter")
     case .gatewaysLearnOfSplits: .test("SplitTransactionTests/commits")
     case .readsAwaitDecisions: .simulation("bank")
+    case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")
     case .snapshotsAskOthers: .test("SnapshotTests")
     case .validatesReads: .simulation("g2")
     case .levelIsChosenLate: .isolation("level-after-savepoint")

@@ -74,6 +74,23 @@ struct LeaderQueryTests {
     try read()
   }
 
+  @Test("reads several tablets of a node in one call, with the last write of each", arguments: [1, 3])
+  func severalTablets(loops: Int) throws {
+    let cluster = try begin(seed: 1, size: 1, loops: loops)
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("ALTER TABLE a SPLIT AT VALUES ((10)); ALTER TABLE b SPLIT AT VALUES ((20))")
+    let sql = "SELECT sum(a.v + b.v) FROM a JOIN b ON b.owner = a.k WHERE a.k IN (2, 19)"
+    for round in 1...20 {
+      // The tablets of `a` are idle, so their safe times lag.
+      try session.run("UPDATE b SET v = \(round) WHERE k = 38")
+      #expect(try session.run(sql) == "\(round)")
+      #expect(try session.run("BEGIN; UPDATE b SET v = 100 WHERE k = 1; \(sql)") == "\(round + 100)")
+      try session.run("ROLLBACK")
+    }
+    let probe = cluster.world.faults.probeCounts.first { $0.name == "a query reads several tablets of a node" }
+    #expect(probe?.count ?? 0 >= 10)
+  }
+
   @Test("lets a serializable transaction fail whose rows another one has changed")
   func serializable() throws {
     let cluster = try begin(seed: 1)
@@ -87,8 +104,9 @@ struct LeaderQueryTests {
     }
   }
 
-  private func begin(seed: UInt64) throws -> SimulatedCluster {
-    let cluster = SimulatedCluster(seed: seed)
+  private func begin(seed: UInt64, size: Int = 3, loops: Int = 1) throws -> SimulatedCluster {
+    let cluster = SimulatedCluster(seed: seed, size: size)
+    cluster.loops = { _ in loops }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
     for node in cluster.members { _ = try OpenSession(on: node, of: cluster) }

@@ -13,6 +13,8 @@ package struct RemoteLeaderRequest: Sendable {
   package var time: HybridTime?
   package var transaction: TransactionReference?
   package var listsKeys = false
+  /// From cluster version 12 on.
+  package var reach: LeaderRequest.Reach?
 
   package init(tablet: TabletID, planID: RequestID, plan: [UInt8]?, arguments: PlanArguments) {
     self.tablet = tablet
@@ -31,6 +33,13 @@ package struct RemoteLeaderRequest: Sendable {
     writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
     writer.writeOptional(transaction) { $0.write($1) }
     writer.write(listsKeys)
+    if let reach {
+      writer.writeVarint(reach.catalogVersion)
+      writer.writeArray(reach.transactions.sorted { $0.key < $1.key }) { writer, entry in
+        writer.writeVarint(entry.key.rawValue)
+        writer.write(entry.value)
+      }
+    }
     return writer.bytes
   }
 
@@ -44,6 +53,12 @@ package struct RemoteLeaderRequest: Sendable {
     time = try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionReference() }
     listsKeys = try reader.readBool()
+    if reader.isAtEnd { return }
+    let version = try reader.readVarint()
+    let transactions = try reader.readArray { reader throws(CodingError) in
+      (TabletID(try reader.readVarint()), try reader.readTransactionReference())
+    }
+    reach = LeaderRequest.Reach(catalogVersion: version, transactions: Dictionary(transactions) { first, _ in first })
   }
 
   /// - Parameter answer: nil as its value where the node does not have the plan.

@@ -10,6 +10,10 @@ struct ReadOffer: Sendable {
   var store: any Store
   /// A safe time, at or after every applied write.
   var time: HybridTime
+  /// No applied write is later.
+  var appliedTime: HybridTime
+  /// The transactions that are prepared. Reads of their rows have to wait on the tablet's loop.
+  var prepared: [TransactionLedger.Staged]
   /// The end of the leader's lease, in monotonic nanoseconds.
   var leaseEnd: UInt64
   var historyCutoff: HybridTime
@@ -17,7 +21,9 @@ struct ReadOffer: Sendable {
   var end: [UInt8]?
   var relations: [TableID: TabletReplica.HeldRelation]
 
-  func has(_ selection: KeySelection) -> Bool { end.map(selection.reaches) != true }
+  func has(_ selection: KeySelection) -> Bool {
+    end.map(selection.reaches) != true && !prepared.contains { $0.writes(in: selection) { _ in true } }
+  }
 }
 
 /// The read offers of one host's leaders.
@@ -59,15 +65,19 @@ extension TabletReplica {
   /// Called at the end of each turn, before its messages and answers leave.
   func publishReadOffer() {
     guard environment.runtime.loops.count > 1 else { return }
-    guard let leader, leader.hasAdoptedStaged, ledger.staged.isEmpty, obstacle(Void.self) == nil, let store,
+    guard let leader, leader.hasAdoptedStaged, !hasIntents, obstacle(Void.self) == nil, let store,
       let leaseEnd = raft.leaseEnd, let time = leader.unwrittenTime(wanted: nil)
     else { return replaceReadOffer(with: nil) }
     servedLast = max(servedLast, Served(time: time, applied: raft.appliedIndex))
     replaceReadOffer(
       with: ReadOffer(
-        store: store, time: time, leaseEnd: leaseEnd, historyCutoff: historyCutoff, end: cuts.last?.key,
+        store: store, time: time, appliedTime: appliedTime, prepared: Array(ledger.staged.values), leaseEnd: leaseEnd,
+        historyCutoff: historyCutoff, end: cuts.last?.key,
         relations: relations))
   }
+
+  /// Whether a large transaction has rows beside the versions.
+  var hasIntents: Bool { unwritten != nil || ledger.staged.values.contains { $0.spill != nil } }
 
   func withdrawReadOffer() { replaceReadOffer(with: nil) }
 
@@ -94,23 +104,6 @@ extension TabletHost {
     return ReadAnswer(batch, at: view.time, on: environment.node)
   }
 
-  /// As `runAtOnce`, on any thread. Off the host's loop, any obstacle or error is `notReady`.
-  nonisolated package func runOnCallingThread(_ request: LeaderRequest, from origin: NodeID? = nil) -> TabletAnswer<
-    LeaderAnswer
-  > {
-    if loop.isCurrent { return assumeIsolated { $0.runAtOnce(request, from: origin) } }
-    guard request.transaction == nil, !request.listsKeys,
-      let view = view(of: request.read.tablet, at: request.time, from: origin)
-    else { return .notReady }
-    let tablet = OfferedRows(view)
-    guard let rows = try? request.read.plan.rows(over: tablet, request.read.context), isIntact(view) else {
-      return .notReady
-    }
-    var answer = LeaderAnswer(node: environment.node)
-    (answer.rows, answer.time, answer.rowsRead) = (rows, view.time, tablet.rowsRead)
-    return .done(answer)
-  }
-
   /// As `snapshotTimeAtOnce`, on any thread.
   nonisolated package func snapshotTimeOnCallingThread(_ request: SnapshotTimeRequest, from origin: NodeID? = nil)
     -> HybridTime?
@@ -123,7 +116,7 @@ extension TabletHost {
   }
 
   /// - Parameter time: nil for the offer's own.
-  private nonisolated func view(of tablet: TabletID, at time: HybridTime?, from origin: NodeID?) -> OfferedView? {
+  nonisolated func view(of tablet: TabletID, at time: HybridTime?, from origin: NodeID?) -> OfferedView? {
     guard environment.runtime.loops.count > 1 else { return nil }
     let rewriteCount = environment.offers.rewriteCount
     guard let offer = environment.offers.use(tablet, for: origin ?? environment.node), time ?? offer.time <= offer.time,
@@ -134,7 +127,7 @@ extension TabletHost {
   }
 
   /// Asked when a read is over: whether no compaction can have dropped what it should have met.
-  private nonisolated func isIntact(_ view: OfferedView) -> Bool {
+  nonisolated func isIntact(_ view: OfferedView) -> Bool {
     guard environment.offers.rewriteCount == view.rewriteCount, view.time >= view.offer.store.historyCutoff else {
       return false
     }

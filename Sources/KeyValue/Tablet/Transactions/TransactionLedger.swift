@@ -253,7 +253,7 @@ extension TransactionLedger.Staged {
   }
 
   /// Whether a document of the selection is written.
-  fileprivate func writes(in selection: KeySelection, _ hasIntents: (SpilledWrites) -> Bool) -> Bool {
+  func writes(in selection: KeySelection, _ hasIntents: (SpilledWrites) -> Bool) -> Bool {
     if let spill { return spill.range.meets(selection) && hasIntents(spill) }
     switch selection {
     case .points(let keys):

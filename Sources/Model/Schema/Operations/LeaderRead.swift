@@ -4,12 +4,15 @@ import Keys
 import Synchronization
 import Values
 
-/// A whole query that one tablet's leader runs in one call, at one time.
+/// A whole query that the node which leads its tablets runs in one call, at one time.
 package struct LeaderRead: Sendable {
   package var plan: any LeaderPlan
   /// Has the parameters.
   package var context: EvaluationContext
+  /// Its leader gets the query.
   package var tablet: TabletID
+  /// Whether it may also read the other tablets that this node leads.
+  package var readsOtherTablets = false
   /// Counts what the read costs. It stays at the gateway.
   package var meter: ReadMeter?
 
@@ -67,13 +70,13 @@ package enum LeaderOutcome: Sendable {
   case rows([Row])
   /// The leader is elsewhere, or has to wait.
   case waits
-  /// The query failed, took too long, or needs rows of another tablet.
+  /// The query failed, took too long, or needs rows that another node leads.
   case failed
   /// This attempt was not possible. The next execution may succeed.
   case declined
 }
 
-/// A plan that is ready to run over the rows of a tablet. The module `Executor` implements it.
+/// A plan that is ready to run over the rows of a node. The module `Executor` implements it.
 package protocol LeaderPlan: AnyObject, Sendable {
   /// All relations that it may read.
   var relations: [RelationUse] { get }
@@ -104,9 +107,9 @@ package struct RelationUse: Sendable {
   }
 }
 
-/// The rows of one tablet as of one time. It is valid during one call of `LeaderPlan.rows`, and never waits.
+/// The rows of a node's tablets as of one time. It is valid during one call of `LeaderPlan.rows`, and never waits.
 ///
-/// Both calls set the used columns of `row`, which is as wide as the relation. They throw where a key is not the tablet's, or
+/// Both calls set the used columns of `row`, which is as wide as the relation. They throw where a key is out of reach, or
 /// where the read would have to wait.
 package protocol LeaderRows: AnyObject {
   /// - Returns: whether a row has that key.

@@ -32,6 +32,8 @@ package struct TableRead: Sendable {
   package var isBackward = false
   /// Set where a read without locks must not see what its transaction has written after this mark.
   package var ownWritesThrough: SavepointMark?
+  /// Set where the reader will probably stop after so many rows: the first batches are small then. It stays at the gateway.
+  package var expectedRows: Int?
   /// Counts what the read costs. It stays at the gateway.
   package var meter: ReadMeter?
   /// The session of a read outside of transactions, for its `HistoryHold`. It stays at the gateway.

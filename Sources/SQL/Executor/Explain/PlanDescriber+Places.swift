@@ -8,7 +8,16 @@ import Values
 /// Where a plan runs, and how often it waits for other regions. A tablet's leader is expected at its preferred replica.
 extension PlanDescriber {
   /// The plan of a query that runs at a leader.
-  package func describe(_ attempt: LeaderQuery.Attempt) -> ExplainNode {
+  package func describe(_ attempt: PreparedQuery.Attempt) -> ExplainNode {
+    var root = describe(attempt, isAtGateway: false)
+    guard let tablet = attempt.tablet else { return root }
+    let others = attempt.program.tree.readsSeveralTablets && attempt.program.relations.count > 1
+    let place = "leader of tablet \(tablet.rawValue)" + (others ? ", if its node leads the others" : "")
+    root.details.append(.init(name: "Runs At", value: .text(place)))
+    return showing(roundTrips: isInOtherRegion(tablet) ? 1 : 0, in: root)
+  }
+
+  private func describe(_ attempt: PreparedQuery.Attempt, isAtGateway: Bool) -> ExplainNode {
     var describer = PlanDescriber(executor: executor.with(parameters: attempt.context.parameters), isVerbose: isVerbose)
     for first in attempt.program.tree.patterns.compactMap(\.boundsParameter) {
       for number in [first, first + 1] {
@@ -18,17 +27,15 @@ extension PlanDescriber {
     for searched in attempt.program.tree.searchValues {
       describer.outerNames[searched.parameter] = describer.deparser([]).text(searched.value)
     }
-    var tree = TreeDescriber(describer, part: "")
-    var root = tree.describe(attempt.program.tree.root)
-    guard let tablet = attempt.tablet else { return root }
-    root.details.append(.init(name: "Runs At", value: .text("leader of tablet \(tablet.rawValue)")))
-    return showing(roundTrips: isInOtherRegion(tablet) ? 1 : 0, in: root)
+    var tree = TreeDescriber(describer, part: "", isAtGateway: isAtGateway)
+    return tree.describe(attempt.program.tree.root)
   }
 
   /// The plan of a statement that the gateway runs.
-  package func describeAtGateway(_ plan: StatementPlan) -> ExplainNode {
+  /// - Parameter tree: nil where it is planned with the values of the execution.
+  package func describeAtGateway(_ plan: StatementPlan, _ tree: PreparedQuery.Attempt?) -> ExplainNode {
     func reads(_ node: ExplainNode) -> Int { node.children.reduce(node.remoteReads) { $0 + reads($1) } }
-    let root = describe(plan)
+    let root = tree.map { describe($0, isAtGateway: true) } ?? describe(plan)
     guard case .select = plan.body else { return root }
     // Several reads ask their leaders for a snapshot first.
     return showing(roundTrips: reads(root) + (reads(root) > 0 && plan.readsInSteps ? 1 : 0), in: root)

@@ -71,9 +71,7 @@ extension RowSource {
     case .table(let table, _): return names(table)
     case .index(let path): return names(path.table)
     case .joined(let tree):
-      return tree.leaves.sorted { $0.offset < $1.offset }.flatMap { leaf in
-        leaf.columnNames.map { "\(leaf.name).\($0)" }
-      }
+      return tree.leaves.sorted { $0.offset < $1.offset }.flatMap(\.qualifiedNames)
     case .subquery(let plan): return plan.columns.map { Deparser.quoted($0.name) }
     default: return []
     }

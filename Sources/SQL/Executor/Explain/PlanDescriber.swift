@@ -93,7 +93,7 @@ package struct PlanDescriber {
 
   private func describe(_ plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> ExplainNode {
     var tree = TreeDescriber(self, part: part, query: plan, subplans: subplans)
-    return tree.describe(PlanNode(atGateway: plan))
+    return tree.describe(PlanNode(of: plan))
   }
 
   /// The stages of a block, and the names of its output columns.
@@ -165,7 +165,7 @@ package struct PlanDescriber {
       names = plan.columns.map(\.name)
       node = self.node("Subquery Scan", width: 0)
       node.children = [describe(plan, part.map { $0 + PlanStep.subquery + "/" })]
-    case .joined(let tree): return describe(tree, filter: filter, part)
+    case .joined(let tree): return JoinDescriber(describer: self, part: part).describe(tree, filter: filter)
     case .setOperation(let operation):
       names = operation.branches[0].columns.map(\.name)
       node = self.node(operation.title, width: 0)
@@ -198,89 +198,6 @@ package struct PlanDescriber {
     case .index(let path): (scan(path, filter: filter, isIndexOnly: false), path.table.columns.map(\.name))
     case .indexOnly(let path): (scan(path, filter: filter, isIndexOnly: true), path.relation.columns.map(\.name))
     }
-  }
-
-  /// Joins as they are planned.
-  private func describe(
-    _ tree: JoinTree, filter: Expression?, _ part: String?
-  ) -> (ExplainNode, names: [String]) {
-    let names = tree.leaves.sorted { $0.offset < $1.offset }.flatMap { leaf in
-      leaf.columnNames.map { "\(leaf.name).\($0)" }
-    }
-    let all = Set(names.indices)
-    let (planned, rest) = JoinPlanner(catalog: executor.catalog, executor.evaluation).plan(
-      tree, filter?.conjuncts ?? [], read: all)
-    var node = describe(planned, names, part)
-    if let rest = Expression.conjunction(rest) {
-      node.details.append(.init(name: "Filter", value: .text(deparser(names).text(rest))))
-    }
-    return (node, names)
-  }
-
-  private func describe(_ tree: JoinTree, _ names: [String], _ part: String?) -> ExplainNode {
-    guard case .join(let join) = tree else {
-      let leaf = tree.leaves[0]
-      var node = describe(leaf.query.improved(in: executor.catalog), part.map { $0 + PlanStep.relation(leaf) + "/" })
-      node.rename(to: leaf.name)
-      return node
-    }
-    let (left, right) = (join.left.places, join.right.places)
-    let keys = join.conditions.filter { JoinKey($0, left: left, right: right) != nil }
-    let others = join.conditions.filter { JoinKey($0, left: left, right: right) == nil }
-    let isLateral = join.right.leaves.count == 1 && !join.right.leaves[0].lateral.isEmpty
-    let type = keys.isEmpty || isLateral ? "Nested Loop" : "Hash Join"
-    let kind =
-      switch join.kind {
-      case .inner: ""
-      case .left: " Left"
-      case .full: " Full"
-      }
-    let title =
-      type == "Hash Join" && join.kind != .inner ? "Hash\(kind) Join" : "\(type)\(kind)\(kind.isEmpty ? "" : " Join")"
-    var node = ExplainNode(
-      title: title, members: [("Node Type", type), ("Join Type", kind.isEmpty ? "Inner" : String(kind.dropFirst()))],
-      rows: shown(join.rowCount), width: 0, step: part.map { $0 + PlanStep.join(tree) },
-      children: [describe(join.left, names, part), describe(rightOf: join, names, part)])
-    node.width = node.children.reduce(0) { $0 + $1.width }
-    let deparser = self.deparser(verbatim: names)
-    if let condition = Expression.conjunction(keys) {
-      node.details.append(.init(name: "Hash Cond", value: .text(deparser.text(condition))))
-    }
-    if let condition = Expression.conjunction(others) {
-      node.details.append(.init(name: "Join Filter", value: .text(deparser.text(condition))))
-    }
-    return node
-  }
-
-  /// The right side of a join, with the values of the left side by which its rows are looked up: those that the execution
-  /// used, or else those that the estimates let expect.
-  private func describe(rightOf join: JoinNode, _ names: [String], _ part: String?) -> ExplainNode {
-    guard case .leaf(var leaf) = join.right, join.kind != .full, leaf.query.source.takesConditions,
-      !join.right.reads(join.left)
-    else { return describe(join.right, names, part) }
-    let keys: [JoinKey]
-    if let counters = executor.counters, let part, counters[part + PlanStep.join(.join(join))] != nil {
-      keys = counters.lookups(of: part + PlanStep.relation(leaf))
-    } else {
-      keys = join.conditions.compactMap { JoinKey($0, left: join.left.places, right: join.right.places) }
-        .filter { key in leaf.lookup(by: key.right, estimator).map { join.left.rowCount <= $0.keysMax } ?? false }
-    }
-    var describer = self
-    for key in keys {
-      guard case .column(let place, let type) = key.right,
-        case .call(let equals, _, _)? = join.conditions.first(where: { condition in
-          JoinKey(condition, left: join.left.places, right: join.right.places)?.right.isSame(as: key.right) == true
-        })
-      else { continue }
-      let parameter = (describer.outerNames.keys.max() ?? 0) + executor.evaluation.parameters.count + 1
-      describer.outerNames[parameter] = deparser(verbatim: names).text(key.left)
-      let sides = [Expression.column(place - leaf.offset, type), .parameter(parameter, type)]
-      let test = Expression.call(equals, sides, .boolean)
-      leaf.query.filter = Expression.conjunction((leaf.query.filter?.conjuncts ?? []) + [test])
-    }
-    var node = describer.describe(.leaf(leaf), names, part)
-    if !keys.isEmpty { node.rows = shown(min(join.rowCount, leaf.rowCount)) }
-    return node
   }
 
   /// The branches of an OR, each by its own key, and the rows that they lead to.

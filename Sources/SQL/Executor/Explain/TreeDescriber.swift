@@ -12,18 +12,30 @@ struct TreeDescriber {
   private var describer: PlanDescriber
   /// What the counters call the tree; nil where it is not counted.
   private let part: String?
-  /// The query of a tree that the gateway runs, which has the estimates; nil for a leader's tree.
+  /// The query of a tree that is planned for one execution, which has the estimates.
   private let query: SelectPlan?
+  private let isAtGateway: Bool
+  /// The nearest one above the node that is being described.
+  private var limit: RowLimit?
   private let subplans: [ExplainNode]
   /// Whether columns are shown with their tables.
   private var isQualified = false
 
-  init(_ describer: PlanDescriber, part: String?, query: SelectPlan? = nil, subplans: [ExplainNode] = []) {
+  init(
+    _ describer: PlanDescriber, part: String?, isAtGateway: Bool = true, query: SelectPlan? = nil,
+    subplans: [ExplainNode] = []
+  ) {
+    self.isAtGateway = isAtGateway
     (self.describer, self.part, self.query, self.subplans) = (describer, part, query, subplans)
   }
 
   mutating func describe(_ root: PlanNode) -> ExplainNode {
-    isQualified = root.nodes.contains { if case .nestedLoop = $0.operation { true } else { false } }
+    isQualified = root.nodes.contains { node in
+      switch node.operation {
+      case .join, .subplan: true
+      default: false
+      }
+    }
     let node = described(root).node
     if case .limit = root.operation { return node }
     return locking(node)
@@ -56,6 +68,7 @@ struct TreeDescriber {
     case .scan(let scan): return output(described(scan, of: plan, step: step), of: plan)
     case .result: return output(described(.nothing, of: plan, step: step), of: plan)
     case .source(let source, _): return output(described(source, of: plan, step: step), of: plan)
+    case .relation(let leaf, _): return output(described(leaf.query.source, of: plan, step: step), of: plan)
     case .block(let block): return output(describer.describe(block: block, part, with: subplans), of: plan)
     case .project(let input, let filter, let projection):
       var (node, names) = described(input)
@@ -64,13 +77,11 @@ struct TreeDescriber {
       let name = if case .result = input.operation { "One-Time Filter" } else { "Filter" }
       if let filter { node.details.append(.init(name: name, value: .text(deparser.text(filter)))) }
       return output((node, projection.map(deparser.text)), of: plan)
-    case .group(let input, let keys, let aggregates, let merges):
+    case .group(let input, let keys, let aggregates):
       var (node, names) = described(input)
       let deparser = describer.deparser(verbatim: names)
-      if !merges { names = keys.map(deparser.text) + aggregates.map(deparser.text) }
-      node = node.aggregated(
-        by: Array(names.prefix(keys.count)), mode: merges ? "Finalize" : "Simple", rows: estimates(of: plan).output,
-        step: step)
+      names = keys.map(deparser.text) + aggregates.map(deparser.text)
+      node = node.aggregated(by: Array(names.prefix(keys.count)), rows: estimates(of: plan).output, step: step)
       return output((node, names), of: plan)
     case .sort(let input, let keys):
       let (child, names) = described(input)
@@ -81,6 +92,7 @@ struct TreeDescriber {
       let (child, names) = described(input)
       return (ExplainNode("Unique", over: child), names)
     case .limit(let input, let limit):
+      self.limit = limit
       let (child, names) = described(input)
       var node = locking(child)
       if limit.limit != nil || limit.offset != nil {
@@ -93,18 +105,15 @@ struct TreeDescriber {
       var node = ExplainNode("Append", over: all[0].node, step: step)
       (node.children, node.rows) = (all.map(\.node), estimates(of: plan).output)
       return (node, all[0].names)
-    case .nestedLoop(let outer, let inner, let parameters, let kind):
-      let outer = described(outer)
-      let deparser = describer.deparser(verbatim: outer.names)
-      for value in parameters { describer.outerNames[value.parameter] = deparser.text(value.value) }
-      return described(kind, of: plan, outer, inner, step: step)
-    case .initPlan(let query, _, let parameter, let body):
+    case .join(let left, let join): return described(join, of: plan, described(left), step: step)
+    case .subplan(let input, let subplan): return described(subplan, described(input))
+    case .initPlan(let first, let body):
       describer.numbers.latest += 1
       describer.numbers.latestValue += 1
       let (number, name) = (describer.numbers.latest, "$\(describer.numbers.latestValue)")
-      var child = described(query).node
+      var child = described(first.query).node
       child.subplan = ("InitPlan", "InitPlan \(number) (returns \(name))")
-      describer.outerNames[parameter] = name
+      describer.outerNames[first.parameter] = name
       var (node, names) = described(body)
       node.children.insert(child, at: 0)
       return (node, names)
@@ -127,7 +136,8 @@ struct TreeDescriber {
     return (node, names.map(Deparser.quoted))
   }
 
-  private func described(_ scan: TableScan, of plan: PlanNode, step: String?) -> Described {
+  private func described(_ planned: TableScan, of plan: PlanNode, step: String?) -> Described {
+    let scan = isAtGateway ? planned : planned.atNode
     var (node, columns) = describer.describe(scan.access, filter: scan.filter, isOrdered: scan.direction != nil)
     let rows = estimates(of: plan)
     (node.step, node.rows) = (step, rows.input)
@@ -140,34 +150,59 @@ struct TreeDescriber {
     case .rows(let projection): return (node, projection.map(deparser.text))
     case .top(let projection, let keys):
       let names = projection.map(deparser.text)
-      if let limit = constant(query?.limit) {
+      if isAtGateway, let count = constant(limit?.limit) {
         // Each tablet sends the first of its rows only.
         node.details.append(.init(name: "Storage Sort Key", value: .list(Self.texts(of: keys, names))))
-        node.details.append(.init(name: "Storage Limit", value: .number(limit &+ (constant(query?.offset) ?? 0))))
+        node.details.append(.init(name: "Storage Limit", value: .number(count &+ (constant(limit?.offset) ?? 0))))
       }
       return (node, names)
     case .groups(let keys, let aggregates):
       // Of what a tablet groups, only the groups are counted.
       node.step = nil
       let names = keys.map(deparser.text)
-      node = node.aggregated(by: names, mode: query == nil ? "Simple" : "Partial", rows: rows.output, step: step)
-      return (node, names + aggregates.map(deparser.text))
+      let all = names + aggregates.map(deparser.text)
+      node = node.aggregated(by: names, mode: isAtGateway ? "Partial" : "Simple", rows: rows.output, step: step)
+      guard isAtGateway else { return (node, all) }
+      node = output((node, all), of: plan).node
+      return (node.aggregated(by: names, mode: "Finalize", rows: rows.output, step: step.map(PlanStep.merge)), all)
     }
   }
 
-  private mutating func described(
-    _ kind: NestedLoop, of plan: PlanNode, _ outer: Described, _ inner: PlanNode, step: String?
-  ) -> Described {
-    if case .subplan = kind {
-      describer.numbers.latest += 1
-      let name = "SubPlan \(describer.numbers.latest)"
-      var (node, child) = (outer.node, described(inner).node)
-      child.subplan = ("SubPlan", name)
-      node.children.append(child)
-      return (node, outer.names + ["(\(name))"])
+  /// Lets an inner plan show its parameters as the outer row's values.
+  private mutating func name(_ parameters: [OuterValue], over outer: Described) {
+    let deparser = describer.deparser(verbatim: outer.names)
+    for value in parameters { describer.outerNames[value.parameter] = deparser.text(value.value) }
+  }
+
+  private mutating func described(_ subplan: Subplan, _ outer: Described) -> Described {
+    name(subplan.eachRow.parameters, over: outer)
+    describer.numbers.latest += 1
+    let name = "SubPlan \(describer.numbers.latest)"
+    var (node, child): (ExplainNode, ExplainNode)
+    if isAtGateway, let subquery = subplan.inBatches {
+      (node, child) = (
+        outer.node, describer.describe(subquery.query, part.map { $0 + PlanStep.subplan(subplan) + "/" })
+      )
+    } else {
+      (node, child) = (outer.node, described(subplan.eachRow.plan).node)
     }
-    let inner = described(inner)
-    let isLeft = if case .left = kind { true } else { false }
+    child.subplan = ("SubPlan", name)
+    node.children.append(child)
+    return (node, outer.names + ["(\(name))"])
+  }
+
+  private mutating func described(_ join: JoinStep, of plan: PlanNode, _ outer: Described, step: String?) -> Described {
+    if isAtGateway, let all = join.inBatches {
+      var names = [String](repeating: "", count: all.types.count)
+      for (place, name) in zip(all.leftPlaces, outer.names) { names[place] = name }
+      for leaf in all.right.leaves { for (place, name) in zip(leaf.range, leaf.qualifiedNames) { names[place] = name } }
+      let node = JoinDescriber(describer: describer, part: part).describe(plan, over: outer.node, names)
+      return (node, all.places.map { names[$0] })
+    }
+    guard let eachRow = join.eachRow else { return outer }
+    name(eachRow.parameters, over: outer)
+    let inner = described(eachRow.plan)
+    let isLeft = join.kind == .left
     let node = ExplainNode(
       title: isLeft ? "Nested Loop Left Join" : "Nested Loop",
       members: [("Node Type", "Nested Loop"), ("Join Type", isLeft ? "Left" : "Inner")],

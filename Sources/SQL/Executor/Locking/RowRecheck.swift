@@ -66,7 +66,7 @@ struct RowRecheck {
       plan.source = changed.max().map { query.source.withTable(replacedBy: source[$0...]) } ?? .only(source[...], types)
     }
     var own = executor
-    (own.joinPlans, own.counters) = (nil, nil)
+    own.counters = nil
     return try await own.open(plan).next()?.first
   }
 

@@ -3,10 +3,10 @@ import Plan
 import Schema
 import Values
 
-/// Runs an inner plan for each outer row, at a leader: a join by look-ups, or a correlated subquery.
+/// Runs an inner plan for each outer row, at the node that has the rows: a join by look-ups, or a correlated subquery.
 final class NestedLoopOperator: Operator {
   final class Loop: Sendable {
-    fileprivate enum Kind {
+    enum Kind {
       /// - Parameter padding: the inner columns of an outer row without partners; nil drops that row.
       case join(padding: Row?)
       case subplan(CompiledValue, guard: CompiledExpression?)
@@ -16,16 +16,9 @@ final class NestedLoopOperator: Operator {
     fileprivate let parameters: [(number: Int, value: CompiledExpression)]
     fileprivate let kind: Kind
 
-    init(_ inner: @escaping Opener, width: Int, _ parameters: [OuterValue], _ kind: NestedLoop) {
-      self.inner = inner
+    init(_ inner: @escaping Opener, _ parameters: [OuterValue], _ kind: Kind) {
+      (self.inner, self.kind) = (inner, kind)
       self.parameters = parameters.map { ($0.parameter, CompiledExpression($0.value)) }
-      self.kind =
-        switch kind {
-        case .inner: .join(padding: nil)
-        case .left: .join(padding: Row(repeating: .null, count: width))
-        case .subplan(let value, let condition):
-          .subplan(CompiledValue(value), guard: condition.map { CompiledExpression($0) })
-        }
     }
   }
 

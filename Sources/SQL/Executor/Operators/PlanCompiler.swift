@@ -6,19 +6,23 @@ import Values
 
 /// Compiles the expressions of a plan once, and yields what starts its operators for each execution.
 struct PlanCompiler {
-  /// At the gateway, the values of the only execution. Nil for a leader's plan.
+  /// At the gateway, the values of the only execution. Nil at the node that has the rows.
   var folding: EvaluationContext?
   var isCounted: Bool
   /// The parameters that are read for each row. The others only choose keys.
   var rowParameters: Set<Int> = []
-  /// Of a leader's plan, in the order in which they begin to run.
+  /// At the node, in the order in which they begin to run.
   private(set) var scans: [LeaderScan.Compiled] = []
 
   init(folding: EvaluationContext?, isCounted: Bool) { (self.folding, self.isCounted) = (folding, isCounted) }
 
   mutating func compile(_ node: PlanNode) throws(SQLError) -> Opener {
-    let open = try opener(of: node)
-    guard isCounted, let step = node.step else { return open }
+    if folding != nil, let open = try openerAtGateway(of: node) { return open }
+    return counted(try opener(of: node), as: node.step)
+  }
+
+  private func counted(_ open: @escaping Opener, as step: String?) -> Opener {
+    guard isCounted, let step else { return open }
     return { run, context, demand throws(SQLError) in
       let input = try open(run, context, demand)
       return run.counters.map { CountingOperator(input, $0, (run.executor?.part ?? "") + step, context.clock) } ?? input
@@ -29,18 +33,53 @@ struct PlanCompiler {
     folding.map { expression.foldConstants($0) } ?? expression
   }
 
-  private mutating func opener(of node: PlanNode) throws(SQLError) -> Opener {
+  /// Nil for a node whose operator is the same everywhere.
+  private func openerAtGateway(of node: PlanNode) throws(SQLError) -> Opener? {
+    let rows: Opener
     switch node.operation {
-    case .scan(let scan) where folding == nil:
-      let compiled = try LeaderScan.Compiled(scan, step: node.step)
-      scans.append(compiled)
-      return { run, context, demand throws(SQLError) in try LeaderScan(compiled, run, context, demand) }
     case .scan(let scan):
-      return Self.awaiting { executor, bound throws(SQLError) in try await executor.open(scan, bound: bound) }
+      let step = node.step ?? PlanStep.scan
+      rows = Self.awaiting { around, demand throws(SQLError) in
+        var executor = around
+        executor.scanStep = step
+        return try await executor.open(scan, demand)
+      }
+      guard case .groups(let keys, let aggregates) = scan.output else { break }
+      let merge = try grouping(counted(rows, as: node.step), by: keys, aggregates, merges: true)
+      return counted(merge, as: PlanStep.merge(of: step))
     case .source(let source, let filter):
       let filter = filter.map(folded)
-      return Self.awaiting { executor, _ throws(SQLError) in try await executor.open(source, where: filter) }
-    case .block(let plan): return Self.awaiting { executor, _ throws(SQLError) in try await executor.openBlock(plan) }
+      rows = Self.awaiting { executor, _ throws(SQLError) in try await executor.open(source, where: filter) }
+    case .block(let plan): rows = Self.awaiting { executor, _ throws(SQLError) in try await executor.openBlock(plan) }
+    case .initPlan(let first, let body):
+      rows = Self.awaiting { executor, demand throws(SQLError) in try await executor.open(first, then: body, demand) }
+    case .relation, .join, .subplan:
+      // Their stages count themselves.
+      return Self.awaiting { executor, demand throws(SQLError) in
+        let types = node.types.map(\.kind)
+        return WholeRows(
+          try await StageBuilder(executor: executor).open(node, at: Array(types.indices), types: types, demand), types)
+      }
+    case .result, .project, .group, .sort, .unique, .limit, .append: return nil
+    }
+    return counted(rows, as: node.step)
+  }
+
+  private func grouping(_ open: @escaping Opener, by keys: [Expression], _ aggregates: [AggregateCall], merges: Bool)
+    throws(SQLError) -> Opener
+  {
+    let calls = folding.map { context in aggregates.map { $0.folded(context) } } ?? aggregates
+    let grouping = try GroupOperator.Grouping(by: keys.map(folded), calls, merges: merges)
+    return { run, context, _ throws(SQLError) in GroupOperator(try open(run, context, .all), grouping, run, context) }
+  }
+
+  private mutating func opener(of node: PlanNode) throws(SQLError) -> Opener {
+    switch node.operation {
+    case .scan(let scan):
+      let compiled = try LeaderScan.Compiled(scan.atNode, step: node.step)
+      scans.append(compiled)
+      return { run, context, demand throws(SQLError) in try LeaderScan(compiled, run, context, demand) }
+    case .source, .relation, .block: throw Self.misplaced
     case .result: return { _, _, _ in ListedRows([[]]) }
     case .project(let input, let filter, let output):
       let (open, projection) = (try compile(input), Projection(output.map(folded), where: filter.map(folded)))
@@ -48,12 +87,8 @@ struct PlanCompiler {
         let input = try open(run, context, projection.hasFilter ? demand.unbounded : demand)
         return ProjectOperator(input, projection, run, context, bound: demand.bound)
       }
-    case .group(let input, let keys, let aggregates, let merges):
-      let calls = folding.map { context in aggregates.map { $0.folded(context) } } ?? aggregates
-      let (open, grouping) = (
-        try compile(input), try GroupOperator.Grouping(by: keys.map(folded), calls, merges: merges)
-      )
-      return { run, context, _ throws(SQLError) in GroupOperator(try open(run, context, .all), grouping, run, context) }
+    case .group(let input, let keys, let aggregates):
+      return try grouping(try compile(input), by: keys, aggregates, merges: false)
     case .sort(let input, let keys):
       let (open, sorter) = (try compile(input), RowSorter(keys: keys, types: input.types))
       var isTop = false
@@ -77,14 +112,16 @@ struct PlanCompiler {
       var openers: [Opener] = []
       for branch in branches { openers.append(try compile(branch)) }
       return { [openers] run, context, demand in AppendOperator(openers, run, context, demand) }
-    case .nestedLoop(let outer, let inner, let parameters, let kind):
-      let open = try compile(outer)
-      let loop = NestedLoopOperator.Loop(try compile(inner), width: inner.types.count, parameters, kind)
-      return { run, context, demand throws(SQLError) in
-        NestedLoopOperator(try open(run, context, demand.unbounded), loop, run, context, demand)
-      }
-    case .initPlan(let query, let kind, let parameter, let body):
-      let (openQuery, openBody, value) = (try compile(query), try compile(body), CompiledValue(kind))
+    case .join(let left, let join):
+      guard let inner = join.eachRow else { throw Self.misplaced }
+      let padding = join.kind == .left ? Row(repeating: .null, count: inner.plan.types.count) : nil
+      return try loop(over: left, inner, .join(padding: padding))
+    case .subplan(let input, let subplan):
+      let condition = subplan.condition.map { CompiledExpression($0) }
+      return try loop(over: input, subplan.eachRow, .subplan(CompiledValue(subplan.value), guard: condition))
+    case .initPlan(let first, let body):
+      let (openQuery, openBody) = (try compile(first.query), try compile(body))
+      let (value, parameter) = (CompiledValue(first.value), first.parameter)
       let isReadForEachRow = rowParameters.contains(parameter)
       return { run, context, demand throws(SQLError) in
         let rows = try openQuery(run, context, value.rowsWanted.map(Demand.first) ?? .all).firstWithoutWaiting(
@@ -97,15 +134,25 @@ struct PlanCompiler {
     }
   }
 
+  private mutating func loop(over outer: PlanNode, _ inner: InnerPlan, _ kind: NestedLoopOperator.Loop.Kind)
+    throws(SQLError) -> Opener
+  {
+    let open = try compile(outer)
+    let loop = NestedLoopOperator.Loop(try compile(inner.plan), inner.parameters, kind)
+    return { run, context, demand throws(SQLError) in
+      NestedLoopOperator(try open(run, context, demand.unbounded), loop, run, context, demand)
+    }
+  }
+
+  private static var misplaced: SQLError { SQLError(.internalError, "an operator of the gateway at a node") }
+
   /// For rows that the gateway has to wait for.
   private static func awaiting(
-    _ open: @escaping @Sendable (Executor, _ bound: Int?) async throws(SQLError) -> any RowCursor
+    _ open: @escaping @Sendable (Executor, Demand) async throws(SQLError) -> any RowCursor
   ) -> Opener {
     { run, _, demand throws(SQLError) in
-      guard let executor = run.executor else {
-        throw SQLError(.internalError, "an operator of the gateway at a leader")
-      }
-      return AwaitedRows { () throws(SQLError) in try await open(executor, demand.bound) }
+      guard let executor = run.executor else { throw misplaced }
+      return AwaitedRows { () throws(SQLError) in try await open(executor, demand) }
     }
   }
 }

@@ -101,7 +101,7 @@ struct LeaderFitness {
   }
 
   private mutating func hasShortPattern(_ condition: Expression, _ pattern: Expression) -> Bool {
-    if case .constant(.text(let text), _) = pattern { return text.utf8.count <= LeaderTree.LikePattern.bytesMax }
+    if case .constant(.text(let text), _) = pattern { return text.utf8.count <= QueryTree.LikePattern.bytesMax }
     guard pattern.isKnown(withParameters: userParameterCount) else { return false }
     patterns.append(condition)
     return true

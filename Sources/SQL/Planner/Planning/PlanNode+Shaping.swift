@@ -12,14 +12,19 @@ package enum PlanStep {
   package static let subquery = "subquery"
   package static let common = "common"
   package static let expression = "expression"
+  /// The merging of a scan's groups.
+  package static func merge(of scan: String) -> String { scan + " merged" }
+  package static func subplan(_ subplan: Subplan) -> String {
+    "subplan \(subplan.eachRow.plan.nodes.compactMap(\.step).first ?? "")"
+  }
   package static func branch(_ number: Int) -> String { "branch \(number)" }
   package static func relation(_ leaf: JoinLeaf) -> String { "relation \(leaf.offset)" }
   package static func join(_ tree: JoinTree) -> String { "join \(tree.leaves.map(\.offset).sorted())" }
 }
 
 extension PlanNode {
-  /// The plan by which the gateway runs a query. Each tablet filters, projects and groups its own rows.
-  package init(atGateway plan: SelectPlan) {
+  /// The steps of a query whose way to its rows is chosen. Each tablet filters, projects and groups its own rows.
+  package init(of plan: SelectPlan) {
     let rows: PlanNode
     if plan.needsBlock {
       var isGrouped = plan.isDistinct
@@ -29,9 +34,7 @@ extension PlanNode {
       rows = Self.shaping(plan) { output in
         var scan = TableScan(access, filter: plan.filter, output: output, direction: plan.direction)
         scan.locking = plan.locking
-        let node = PlanNode(.scan(scan), step: PlanStep.scan)
-        guard case .groups(let keys, let aggregates) = output else { return node }
-        return PlanNode(.group(node, by: keys, aggregates, merges: true), step: PlanStep.group)
+        return PlanNode(.scan(scan), step: PlanStep.scan)
       }
     } else {
       var source = PlanNode(.source(plan.source, filter: plan.filter), step: PlanStep.scan)
@@ -39,6 +42,23 @@ extension PlanNode {
       rows = Self.shaping(plan) { source.yielding($0, where: plan.filter) }
     }
     self = rows.finishing(plan)
+  }
+
+  /// The steps of joins whose order is chosen. They yield the columns of `tree.yieldedPlaces`.
+  /// - Parameters:
+  ///   - types: of the wide row.
+  ///   - isAlone: whether the tree is all of a FROM.
+  package init(joining tree: JoinTree, types: [SQLType], isAlone: Bool, isCounted: Bool) {
+    let (first, joins) = tree.steps
+    self.init(.relation(first, isAlone: isAlone && joins.isEmpty), rowCount: first.rowCount)
+    var places = JoinTree.leaf(first).yieldedPlaces
+    for join in joins {
+      let all = BatchJoin(join, behind: places, types: types)
+      self = PlanNode(
+        .join(self, JoinStep(join.kind, eachRow: nil, inBatches: all)), rowCount: join.rowCount,
+        step: isCounted ? PlanStep.join(.join(join)) : nil)
+      places = all.places
+    }
   }
 
   /// The output rows of a query, before its order and its limit.
@@ -65,7 +85,7 @@ extension PlanNode {
       return changesNothing ? self : PlanNode(.project(self, filter: filter, projection), rowCount: rowCount)
     case .groups(let keys, let aggregates):
       return PlanNode(
-        .group(keeping(filter), by: keys, aggregates, merges: false),
+        .group(keeping(filter), by: keys, aggregates),
         rowCount: keys.isEmpty ? rowCount.map { _ in 1 } : rowCount,
         step: PlanStep.group)
     }
@@ -74,7 +94,7 @@ extension PlanNode {
   func keeping(_ filter: Expression?) -> PlanNode { yielding(.rows(columns), where: filter) }
 
   func distinct(step: String) -> PlanNode {
-    PlanNode(.group(self, by: columns, [], merges: false), rowCount: rowCount, step: step)
+    PlanNode(.group(self, by: columns, []), rowCount: rowCount, step: step)
   }
 
   private var columns: [Expression] { types.enumerated().map { .column($0.offset, $0.element) } }

@@ -11,6 +11,8 @@ package struct ReadScope {
   private let context: EvaluationContext
   /// Later parameters get their values while the statement runs.
   private let knownParameterCount: Int
+  /// Whether its tables are read as the binder has chosen. `TreePlanner` chooses anew.
+  private var keepsWays = true
   private var ranges: [KeyRange] = []
   /// The tables that it reads, also those of which its conditions exclude every partition.
   package private(set) var tables: [TableDescriptor] = []
@@ -22,6 +24,7 @@ package struct ReadScope {
   package init(of given: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
     let statement = if case .explain(let plan) = given.body { plan.statement } else { given }
     (self.catalog, self.context, knownParameterCount) = (catalog, context, statement.userParameterCount)
+    if case .select(let query) = statement.body { keepsWays = query.inner.isEmpty }
     for change in statement.changes { add(change) }
     add(statement.body)
   }
@@ -66,7 +69,7 @@ package struct ReadScope {
     case .keys(let own): keys = own
     case .index(let path):
       keys = path.keys
-      if path.others.isEmpty { indexes = [path.relation] }
+      if path.others.isEmpty, keepsWays { indexes = [path.relation] }
       // They may be about other partitions.
       if table.partitioning != nil { for other in path.others { add(table, other, filter: nil) } }
     }

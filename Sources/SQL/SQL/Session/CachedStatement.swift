@@ -25,10 +25,9 @@ final class CachedStatement {
   /// Whether the session's loop may carry the plan out.
   private(set) var isCheap = false
   private(set) var writePlan: WritePlan?
-  private(set) var leaderQuery: LeaderQuery?
+  private(set) var query: PreparedQuery?
   private var mayBeShort = false
   private var scope: PlanScope?
-  private(set) var joinPlans: JoinPlanCache?
   /// Executions that go to a query thread at once, as an earlier one was long.
   private var longRunsLeft = 0
   /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
@@ -138,10 +137,9 @@ final class CachedStatement {
     plan = made
     planningNanoseconds = nanoseconds
     isCheap = made.isCheap(in: catalog)
-    joinPlans = isCheap || !made.isReusable ? nil : JoinPlanCache()
     mayBeShort = if case .select(let query) = made.body { made.changes.isEmpty && query.mayBeShort } else { false }
     writePlan = statement.readTime == nil ? WritePlan.of(made, isCheap: isCheap) : nil
-    leaderQuery = statement.readTime == nil ? LeaderQuery(made) : nil
+    query = statement.readTime == nil ? PreparedQuery(made) : nil
     catalogVersion = catalog.version
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration

@@ -116,7 +116,7 @@ extension SQLSession {
 
   /// Whether the statement has a plan that may run at once, and the session may use it now.
   func isReady(_ statement: CachedStatement) -> Bool {
-    guard statement.writePlan != nil || statement.leaderQuery?.isComplete == true, readsThePresent,
+    guard statement.writePlan != nil || statement.query?.isComplete == true, readsThePresent,
       !settings.isHomeRegionOnly, settings.optimizes, transaction?.lockedNames.isEmpty != false
     else { return false }
     let data = transaction?.data
@@ -127,7 +127,7 @@ extension SQLSession {
     _ statement: CachedStatement, _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard let query = statement.leaderQuery, statement.lifted == nil, isReady(statement), let plan = statement.plan
+    guard let query = statement.query, statement.lifted == nil, isReady(statement), let plan = statement.plan
     else { return nil }
     try requireNotFailed(statement)
     messageCame(statement.text)
@@ -206,7 +206,7 @@ extension SQLSession {
   }
 
   private func rows(of portal: Portal) throws(SQLError) -> [Row]? {
-    guard let query = portal.statement.leaderQuery,
+    guard let query = portal.statement.query,
       let attempt = query.attempt(evaluation(parameters: portal.parameters), in: catalog),
       // What reads no table does not begin the transaction of a block.
       transaction == nil || attempt.tablet != nil, try beginStatement()

@@ -8,16 +8,17 @@ extension SQLSession {
   /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
   func explain(_ plan: ExplainPlan, _ execution: Execution, sink: any ResultSink) async throws(SQLError) -> [Row] {
     let executor = execution.executor
-    func describe(_ executor: Executor, _ attempt: LeaderQuery.Attempt?) async throws(SQLError) -> ExplainNode {
-      try await queryLoop.compute {
-        let describer = PlanDescriber(executor: executor, isVerbose: plan.isVerbose)
-        return attempt.map(describer.describe) ?? describer.describeAtGateway(plan.statement)
-      }
-    }
     let mayUseLeader =
       settings.optimizes && readTime == nil && settings.stalenessMilliseconds == 0
       && transaction?.data?.seesOwnCatalog != true
-    let query = mayUseLeader ? LeaderQuery(plan.statement, isCounted: plan.isAnalyze) : nil
+    let query = mayUseLeader ? PreparedQuery(plan.statement, isCounted: plan.isAnalyze) : nil
+    func describe(_ executor: Executor, _ attempt: PreparedQuery.Attempt?) async throws(SQLError) -> ExplainNode {
+      try await queryLoop.compute {
+        let describer = PlanDescriber(executor: executor, isVerbose: plan.isVerbose)
+        return attempt.map(describer.describe)
+          ?? describer.describeAtGateway(plan.statement, query?.atGateway(executor))
+      }
+    }
     var attempt = query?.attempt(executor.evaluation, in: executor.catalog)
     var root: ExplainNode
     var summary: [ExplainNode.Detail] = [
@@ -38,7 +39,7 @@ extension SQLSession {
         counters.add(figures.dropFirst(), returning: rows)
       } else {
         attempt = nil
-        rows = try await count(plan.statement, counted, sink: sink)
+        rows = try await count(plan.statement, query, counted, sink: sink)
       }
       let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
       root = try await describe(counted, attempt)
@@ -63,13 +64,15 @@ extension SQLSession {
     }
   }
 
-  private func count(_ plan: StatementPlan, _ executor: Executor, sink: any ResultSink) async throws(SQLError) -> Int {
+  private func count(_ plan: StatementPlan, _ query: PreparedQuery?, _ executor: Executor, sink: any ResultSink)
+    async throws(SQLError) -> Int
+  {
     let cursor: any RowCursor
     if plan.changesRows {
       try requireWritable(plan.body.command)
       cursor = try await execute(PlanScope(of: plan), executor, isCheap: false, sink: sink).cursor
     } else if case .select(let select) = plan.body {
-      cursor = QueryThreadCursor(select, executor, on: queryLoop)
+      cursor = QueryThreadCursor(select, preparedAs: query, executor, on: queryLoop)
     } else {
       return 0
     }

@@ -40,7 +40,6 @@ extension SQLSession {
       if let data, !hasSnapshot || restarts > 0 { try await chooseSnapshot(for: execution, in: data) }
       execution.executor.transaction = data
       if execution.plan.writes { execution.executor.beginning = mark }
-      execution.executor.joinPlans = execution.statement.joinPlans
       let catalogVersion = catalog.version
       // Functions change more than rows.
       let effects = execution.plan.runsRoutines ? transaction.map { ($0.channels, $0.droppedAtCommit, settings) } : nil

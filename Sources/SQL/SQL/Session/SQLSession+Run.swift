@@ -270,25 +270,28 @@ extension SQLSession {
   /// The rows of a query from its tablet's leader; nil where the gateway has to run it.
   func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
     let executor = execution.executor
-    guard settings.optimizes, let query = execution.statement.leaderQuery,
+    guard settings.optimizes, let query = execution.statement.query,
       let attempt = query.attempt(executor.evaluation, in: executor.catalog),
       executor.seesAllWrites(to: attempt.program.relations)
     else { return nil }
     return try await query.rows(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
   }
 
-  /// At the gateway a query begins on the session's loop, and runs again on a query thread if it turns out to be long.
+  /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
   private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
     if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListCursor(rows) }
     if execution.statement.isCheap, plan.isLookup || plan.locksFewRows {
       return try await execution.executor.open(plan)
     }
     let search = execution.plan.changes.isEmpty ? plan.withSearchValues(execution.executor.evaluation) : nil
-    if execution.statement.beginsShort(as: search) {
-      if let rows = try await execution.executor.shortRows(of: search ?? plan) { return ListCursor(rows) }
-      execution.statement.wasLong()
+    let query = settings.optimizes ? execution.statement.query : nil
+    guard execution.statement.beginsShort(as: search) else {
+      return QueryThreadCursor(plan, preparedAs: query, execution.executor, on: queryLoop)
     }
-    return QueryThreadCursor(plan, execution.executor, on: queryLoop)
+    let cursor = ShortQueryCursor(search ?? plan, preparedAs: query, execution.executor, on: loop, then: queryLoop)
+    let first = try await cursor.next()
+    if cursor.hasMoved { execution.statement.wasLong() }
+    return FetchedCursor(first, then: cursor)
   }
 
   /// The value of an expression that reads no row.

@@ -4,8 +4,8 @@ import Keys
 import Schema
 import Values
 
-/// The binary form names relations by id and version, and leaves out estimates.
-extension LeaderTree {
+/// The binary form names relations by id and version, and leaves out estimates and what only the gateway needs.
+extension QueryTree {
   package func encoded() -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.writeCount(parameterCount)
@@ -30,7 +30,7 @@ extension ByteWriter {
     writeOptional(withSteps ? node.step : nil) { $0.write($1) }
     writeArray(node.children) { $0.write($1, withSteps: withSteps) }
     switch node.operation {
-    case .source, .block: write(UInt8(0))
+    case .source, .relation, .block: write(UInt8(0))
     case .scan(let scan):
       write(UInt8(1))
       write(scan)
@@ -39,7 +39,7 @@ extension ByteWriter {
       write(UInt8(3))
       write(optional: filter)
       write(projection)
-    case .group(_, let keys, let aggregates, _):
+    case .group(_, let keys, let aggregates):
       write(UInt8(4))
       write(keys)
       writeArray(aggregates) { $0.write($1) }
@@ -57,30 +57,29 @@ extension ByteWriter {
       write(limit.keepsSkippedRows)
       writeCount(limit.visibleCount)
     case .append: write(UInt8(8))
-    case .nestedLoop(_, _, let parameters, let kind):
+    case .join(_, let join):
       write(UInt8(9))
-      writeArray(parameters) { writer, outer in
-        writer.writeCount(outer.parameter)
-        writer.write(outer.value)
-      }
-      write(kind)
-    case .initPlan(_, let value, let parameter, _):
+      write(join.eachRow?.parameters ?? [])
+      write(UInt8(join.kind == .inner ? 0 : 1))
+    case .subplan(_, let subplan):
+      write(UInt8(9))
+      write(subplan.eachRow.parameters)
+      write(UInt8(2))
+      write(subplan.value)
+      write(optional: subplan.condition)
+    case .initPlan(let first, _):
       write(UInt8(10))
-      write(value)
-      writeCount(parameter)
+      write(first.value)
+      writeCount(first.parameter)
     }
   }
 
   private mutating func write(optional expression: Expression?) { writeOptional(expression) { $0.write($1) } }
 
-  private mutating func write(_ kind: NestedLoop) {
-    switch kind {
-    case .inner: write(UInt8(0))
-    case .left: write(UInt8(1))
-    case .subplan(let value, let condition):
-      write(UInt8(2))
-      write(value)
-      write(optional: condition)
+  private mutating func write(_ parameters: [OuterValue]) {
+    writeArray(parameters) { writer, outer in
+      writer.writeCount(outer.parameter)
+      writer.write(outer.value)
     }
   }
 
@@ -200,7 +199,7 @@ private struct PlanDecoder {
     case (1, 0): return .scan(try scan())
     case (2, 0): return .result
     case (3, 1): return .project(children[0], filter: try optional(), try reader.readExpressions())
-    case (4, 1): return .group(children[0], by: try reader.readExpressions(), try aggregates(), merges: false)
+    case (4, 1): return .group(children[0], by: try reader.readExpressions(), try aggregates())
     case (5, 1): return .sort(children[0], try sortKeys())
     case (6, 1): return .unique(children[0], try list { decoder throws(CodingError) in try decoder.number() })
     case (7, 1):
@@ -214,18 +213,19 @@ private struct PlanDecoder {
         OuterValue(
           parameter: try decoder.number(below: decoder.parameterCount), value: try decoder.reader.readExpression())
       }
-      return .nestedLoop(outer: children[0], inner: children[1], parameters, try loop())
+      return try loop(over: children[0], InnerPlan(children[1], parameters))
     case (10, 2):
-      return .initPlan(children[0], try value(), parameter: try number(below: parameterCount), body: children[1])
+      let first = InitPlan(children[0], try value(), parameter: try number(below: parameterCount), around: nil)
+      return .initPlan(first, body: children[1])
     default: throw .malformed(what: "operator of a plan")
     }
   }
 
-  private mutating func loop() throws(CodingError) -> NestedLoop {
+  private mutating func loop(over outer: PlanNode, _ inner: InnerPlan) throws(CodingError) -> PlanNode.Operation {
     switch try number(below: 3) {
-    case 0: .inner
-    case 1: .left
-    default: .subplan(try value(), guard: try optional())
+    case 0: .join(outer, JoinStep(.inner, eachRow: inner, inBatches: nil))
+    case 1: .join(outer, JoinStep(.left, eachRow: inner, inBatches: nil))
+    default: .subplan(outer, Subplan(inner, try value(), where: try optional(), inBatches: nil))
     }
   }
 

@@ -3,14 +3,8 @@ import Plan
 import Schema
 import Values
 
-/// Joins and correlated subqueries as nested loops: each outer row gives parameters to a look-up.
-extension LeaderPlanner {
-  /// A relation, and the conditions of its LEFT JOIN if it is the optional side of one.
-  private struct Member {
-    var leaf: JoinLeaf
-    var outerConditions: [Expression]?
-  }
-
+/// The steps of joins in the order of `JoinPlanner`, and of correlated subqueries.
+extension TreePlanner {
   /// Rows on their way through the joins.
   private struct Joined {
     var node: PlanNode
@@ -40,51 +34,50 @@ extension LeaderPlanner {
     for number in asked { read.formUnion(plan.subqueries[number].inputs.flatMap(\.columnsUsed)) }
     let written = plan.joinTree
     guard !written.conditions.contains(where: hasSubquery) else { return nil }
-    var (tree, pooled) = JoinPlanner(catalog: catalog, estimator.context).plan(
-      written, conditions.filter { !hasSubquery($0) }, read: read)
-    var members: [Member] = []
-    while case .join(let join) = tree {
-      guard let leaf = join.right.leaf, join.kind != .full else { return nil }
-      members.insert(Member(leaf: leaf, outerConditions: join.kind == .left ? join.conditions : nil), at: 0)
-      if join.kind == .inner { pooled += join.conditions }
-      tree = join.left
-    }
-    members.insert(Member(leaf: tree.leaves[0]), at: 0)
-    pooled += conditions.filter(hasSubquery)
-
-    let planned = complete(plan, members, pooled, subqueries: asked)
+    let planner = JoinPlanner(catalog: catalog, estimator.context)
+    let (tree, rest) = planner.plan(written, conditions.filter { !hasSubquery($0) }, read: read)
+    let (first, joins) = tree.steps
+    guard joins.allSatisfy({ $0.right.leaf != nil && $0.kind != .full }) else { return nil }
+    expectations += tree.leaves
+    let late = conditions.filter(hasSubquery)
+    let planned = complete(plan, tree, rest + late, subqueries: asked)
     // The first rows of an order may come sooner from the relation that has it.
-    guard let sorted = members.firstIndex(where: { order(of: plan, in: $0) != nil }), sorted > 0 else { return planned }
-    members.insert(members.remove(at: sorted), at: 0)
-    let candidates = [planned, complete(plan, members, pooled, subqueries: asked)].compactMap { $0 }
+    guard order(of: plan, in: first) == nil,
+      let sorted = joins.compactMap({ $0.kind == .inner ? $0.right.leaf : nil }).first(where: {
+        order(of: plan, in: $0) != nil
+      }),
+      let other = planner.starting(with: sorted, tree, rest: rest)
+    else { return planned }
+    let candidates = [planned, complete(plan, other.0, other.rest + late, subqueries: asked)].compactMap { $0 }
     return candidates.min { work(of: $0).total < work(of: $1).total }
   }
 
   /// The values of a relation by which a query with a LIMIT sorts; nil where it sorts by others, too.
-  private func order(of plan: SelectPlan, in member: Member) -> [Expression]? {
+  private func order(of plan: SelectPlan, in leaf: JoinLeaf) -> [Expression]? {
     guard case .plain(let projection) = plan.shape, plan.limit != nil, !plan.sort.isEmpty, !plan.isDistinct,
-      member.outerConditions == nil, member.leaf.lateral.isEmpty
+      leaf.lateral.isEmpty
     else { return nil }
     let keys = plan.sort.map { projection[$0.column] }
-    guard keys.allSatisfy({ $0.columnsUsed.allSatisfy(member.leaf.range.contains) }) else { return nil }
-    return keys.map { $0.mapColumns { $0 - member.leaf.offset } }
+    guard keys.allSatisfy({ $0.columnsUsed.allSatisfy(leaf.range.contains) }) else { return nil }
+    return keys.map { $0.mapColumns { $0 - leaf.offset } }
   }
 
-  /// The whole query, with the first member as its outermost relation.
-  private mutating func complete(
-    _ query: SelectPlan, _ members: [Member], _ pooled: [Expression], subqueries: [Int]
-  ) -> PlanNode? {
-    var (conditions, rest) = (pooled, members)
+  /// The whole query.
+  /// - Parameter rest: the conditions that no join tests.
+  private mutating func complete(_ query: SelectPlan, _ tree: JoinTree, _ rest: [Expression], subqueries: [Int])
+    -> PlanNode?
+  {
+    var (conditions, (first, joins)) = (rest, tree.steps)
     var joined = Joined(node: PlanNode(.result, rowCount: 1, step: newStep()))
-    if members[0].leaf.lateral.isEmpty {
-      guard let first = outermost(rest.removeFirst(), of: query) else { return nil }
-      joined = first
+    if first.lateral.isEmpty {
+      guard let rows = outermost(first, of: query) else { return nil }
+      joined = rows
+    } else {
+      joins.insert(JoinNode(kind: .inner, left: tree, right: .leaf(first), conditions: []), at: 0)
     }
-    while !rest.isEmpty {
+    for join in joins {
       joined.test(&conditions)
-      guard let place = next(of: rest, joining: joined, conditions),
-        add(rest.remove(at: place), to: &joined, &conditions)
-      else { return nil }
+      guard add(join, to: &joined, types: tree.types) else { return nil }
     }
     joined.test(&conditions)
     // A subquery of the output runs only for the rows that pass the conditions.
@@ -106,10 +99,9 @@ extension LeaderPlanner {
     return finish(PlanNode.shaping(plan) { joined.node.yielding($0, where: nil) }, plan)
   }
 
-  private mutating func outermost(_ member: Member, of query: SelectPlan) -> Joined? {
-    let leaf = member.leaf
+  private mutating func outermost(_ leaf: JoinLeaf, of query: SelectPlan) -> Joined? {
     let places = Dictionary(uniqueKeysWithValues: leaf.yielded.enumerated().map { (leaf.offset + $1, $0) })
-    if let keys = order(of: query, in: member) {
+    if let keys = order(of: query, in: leaf) {
       var sorted = leaf.query
       for (key, written) in zip(keys, query.sort) {
         let known = sorted.shape.projection.firstIndex { $0.isSame(as: key) }
@@ -127,31 +119,12 @@ extension LeaderPlanner {
     return plan(leaf.query, alias: leaf.alias).map { Joined(node: $0, places: places) }
   }
 
-  /// The first member that can follow, and that a condition ties to those before it; without such a one, the first that can follow.
-  private func next(of members: [Member], joining joined: Joined, _ conditions: [Expression]) -> Int? {
-    func isReady(_ condition: Expression, _ member: Member) -> Bool {
-      condition.columnsUsed.allSatisfy { joined.places[$0] != nil || member.leaf.range.contains($0) }
-    }
-    let ready = members.indices.filter { place in
-      let member = members[place]
-      return member.leaf.lateral.allSatisfy { joined.has($0.value) }
-        && (member.outerConditions ?? []).allSatisfy { isReady($0, member) }
-    }
-    return ready.first { place in
-      members[place].outerConditions != nil || conditions.contains { isReady($0, members[place]) }
-    } ?? ready.first
-  }
-
-  private mutating func add(_ member: Member, to joined: inout Joined, _ conditions: inout [Expression]) -> Bool {
-    let (leaf, known) = (member.leaf, joined.places)
-    func isReady(_ condition: Expression) -> Bool {
-      condition.columnsUsed.allSatisfy { known[$0] != nil || leaf.range.contains($0) }
-    }
-    let own = member.outerConditions ?? conditions.filter(isReady)
-    if member.outerConditions == nil { conditions.removeAll(where: isReady) }
+  private mutating func add(_ join: JoinNode, to joined: inout Joined, types: [SQLType]) -> Bool {
+    guard let leaf = join.right.leaf else { return false }
+    let known = joined.places
     var outer = leaf.lateral.map { OuterValue(parameter: $0.parameter, value: joined.settled($0.value)) }
     var numbers: [Int: Int] = [:]
-    let tests = own.map { condition in
+    let tests = join.conditions.map { condition in
       condition.replacing { node in
         guard case .column(let place, let type) = node else { return nil }
         guard let position = known[place] else { return .column(place - leaf.offset, type) }
@@ -167,21 +140,24 @@ extension LeaderPlanner {
     guard let inner = plan(query, alias: leaf.alias) else { return false }
     let width = joined.node.types.count
     for (number, column) in leaf.yielded.enumerated() { joined.places[leaf.offset + column] = width + number }
+    var all = BatchJoin(join, behind: known.sorted { $0.value < $1.value }.map(\.key), types: types)
+    all.keepsOrder = joined.isSorted
     joined.node = PlanNode(
-      .nestedLoop(outer: joined.node, inner: inner, outer, member.outerConditions == nil ? .inner : .left),
+      .join(joined.node, JoinStep(join.kind, eachRow: InnerPlan(inner, outer), inBatches: all)),
       rowCount: (joined.node.rowCount ?? 1) * (inner.rowCount ?? 1), step: newStep())
     return true
   }
 
   private mutating func add(_ subquery: SubqueryPlan, as column: Int, to joined: inout Joined) -> Bool {
     let (width, known) = (joined.node.types.count, joined.places)
-    let settled = subquery.mappingInputs { input in
-      input.mapColumns { SubqueryPlan.results.contains($0) ? width + $0 - SubqueryPlan.resultBase : known[$0] ?? $0 }
+    let settled = subquery.mappingInputs { input in input.mapColumns { known[$0] ?? $0 } }
+    let beside = settled.mappingInputs { input in
+      input.mapColumns { SubqueryPlan.results.contains($0) ? width + $0 - SubqueryPlan.resultBase : $0 }
     }
-    guard let (query, value) = rows(of: settled) else { return false }
-    let kind = NestedLoop.subplan(value, guard: Expression.conjunction(settled.guards))
-    joined.node = PlanNode(
-      .nestedLoop(outer: joined.node, inner: query, settled.outer, kind), rowCount: joined.node.rowCount)
+    guard let (query, value) = rows(of: beside) else { return false }
+    let subplan = Subplan(
+      InnerPlan(query, settled.outer), value, where: Expression.conjunction(settled.guards), inBatches: settled)
+    joined.node = PlanNode(.subplan(joined.node, subplan), rowCount: joined.node.rowCount)
     joined.places[column] = width
     return true
   }
@@ -202,11 +178,13 @@ extension PlanNode {
   /// The plan of a query with ORDER BY and LIMIT, without that limit; nil where it has to sort its rows.
   fileprivate var rowsInIndexOrder: PlanNode? {
     switch operation {
-    case .initPlan(let query, let value, let parameter, let body):
-      return body.rowsInIndexOrder.map {
-        PlanNode(.initPlan(query, value, parameter: parameter, body: $0), rowCount: $0.rowCount)
-      }
-    case .limit(let rows, _): if case .sort = rows.operation { return nil } else { return rows }
+    case .initPlan(var first, let body):
+      first.around?.limit = nil
+      return body.rowsInIndexOrder.map { PlanNode(.initPlan(first, body: $0), rowCount: $0.rowCount) }
+    case .limit(let rows, let limit):
+      if case .sort = rows.operation { return nil }
+      let visible = rows.types.prefix(limit.visibleCount).enumerated().map { Expression.column($0.offset, $0.element) }
+      return rows.yielding(.rows(visible), where: nil)
     default: return nil
     }
   }

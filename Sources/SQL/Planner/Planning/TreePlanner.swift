@@ -4,74 +4,70 @@ import Plan
 import Schema
 import Values
 
-/// Plans a query of few rows for the leader of the one tablet that has them.
+/// Plans a query of few rows once, as a tree that the node of its tablets or the gateway can run.
 ///
 /// Parameters stay open, so the plan serves all executions. The values of one execution only guide the estimates.
-package struct LeaderPlanner {
+package struct TreePlanner {
   let estimator: RowEstimator
   /// The values of that execution. Those that the plan sets while it runs are NULL.
   var parameters: [Datum]
-  private var patterns: [LeaderTree.LikePattern]
+  private var patterns: [QueryTree.LikePattern]
   private let userParameterCount: Int
   private var stepCount = 0
+  /// See `QueryTree.expectations`.
+  var expectations: [JoinLeaf] = []
   /// Bounds the search: a subquery is planned once for each way to run the query around it.
   private var queriesLeft = 100
 
   var catalog: CatalogSnapshot { estimator.catalog }
 
-  /// The estimated work up to which a query goes to the leader, in rows.
+  /// The estimated work up to which a query gets such a tree, in rows.
   private static let workMax = 2_500.0
+  /// A join that stops at a limit reads all of its left side where few rows have a partner.
+  private static let orderedWorkMax = 20_000.0
   private static let rowsPerTerm = 20.0
 
-  /// - Returns: nil for a statement that never runs at a leader; `.some(nil)` where other parameters may change that.
+  /// - Returns: nil for a statement that never gets a tree; `.some(nil)` where other parameters may change that.
   package static func tree(
     for statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
-  ) -> LeaderTree?? {
+  ) -> QueryTree?? {
     var fitness = LeaderFitness(userParameterCount: statement.userParameterCount)
     guard case .select(let query) = statement.body, statement.changes.isEmpty, fitness.admits(query) else { return nil }
     let known = Array(context.parameters.prefix(statement.userParameterCount))
-    var planner = LeaderPlanner(
-      // A call that may take long fails, and the estimator guesses.
-      estimator: RowEstimator(catalog: catalog, context: context.with(parameters: known).stopping { true }),
+    var planner = TreePlanner(
+      estimator: RowEstimator(for: statement, in: catalog, context),
       parameters: known + Array(repeating: .null, count: max(0, statement.parameterTypes.count - known.count)),
-      patterns: fitness.patterns.map { LeaderTree.LikePattern(condition: $0) },
+      patterns: fitness.patterns.map { QueryTree.LikePattern(condition: $0) },
       userParameterCount: statement.userParameterCount, values: context)
     guard let root = planner.plan(query), planner.work(of: root).total <= workMax else { return .some(nil) }
     let searched = fitness.searchValues.map { OuterValue(parameter: planner.newParameter(), value: $0) }
-    var tree = LeaderTree(root: root.reading(searched), parameterCount: planner.parameters.count)
+    var tree = QueryTree(root: root.reading(searched), parameterCount: planner.parameters.count)
     (tree.patterns, tree.searchValues) = (planner.patterns, searched)
-    return .some(planner.place(&tree) ? tree : nil)
+    TreePlacement(catalog: catalog).place(&tree)
+    if planner.isSafeAtGateway(root) { tree.expectations = planner.expectations }
+    return tree
   }
 
   private let values: EvaluationContext
 
   private init(
-    estimator: RowEstimator, parameters: [Datum], patterns: [LeaderTree.LikePattern], userParameterCount: Int,
+    estimator: RowEstimator, parameters: [Datum], patterns: [QueryTree.LikePattern], userParameterCount: Int,
     values: EvaluationContext
   ) {
     (self.estimator, self.parameters, self.patterns) = (estimator, parameters, patterns)
     (self.userParameterCount, self.values) = (userParameterCount, values)
   }
 
-  /// Finds the tablets that can run a plan.
-  /// - Returns: false where its rows may lie in several.
-  private func place(_ tree: inout LeaderTree) -> Bool {
-    var relations: [TableID: (relation: TableDescriptor, isPartitioned: Bool)] = [:]
-    for scan in tree.root.scans {
-      var read = scan.access.searches.map(\.relation)
-      if case .index(let path) = scan.access { read.append(path.table) }
-      for relation in read { relations[relation.id] = (relation, scan.access.table.partitioning != nil) }
-    }
-    var common: Set<TabletID>?
-    for (relation, isPartitioned) in relations.values {
-      let tablets = Set(catalog.parts(of: relation).map(\.tablet.id))
-      // The partitions of one place share a tablet. The other tablets of a relation have nothing in common with any.
-      guard tablets.count == 1 || isPartitioned || relations.count == 1 else { return false }
-      common = common?.intersection(tablets) ?? tablets
-      tree.choosesTablet = tree.choosesTablet || tablets.count > 1
-    }
-    tree.tablets = common?.sorted() ?? []
-    return common?.isEmpty != true
+  /// Whether the gateway gains by the tree, and loses little where the estimates are wrong. A node gives up then; the gateway cannot.
+  private func isSafeAtGateway(_ root: PlanNode) -> Bool {
+    // A query of one table has its way from the binder.
+    let hasParts = root.nodes.contains { $0.children.count > 1 }
+    // The snapshot of a statement is right only for the partitions that its values name (`ReadScope`).
+    return hasParts && root.scans.allSatisfy { !$0.access.searchesTerms && $0.access.table.partitioning == nil }
+      && root.nodes.allSatisfy { node in
+        guard case .join(let left, let join) = node.operation, join.inBatches?.keepsOrder == true else { return true }
+        return work(of: left).total <= Self.orderedWorkMax
+      }
   }
 
   mutating func newParameter(_ value: Datum = .null) -> Int {
@@ -91,7 +87,7 @@ package struct LeaderPlanner {
     queriesLeft -= 1
     guard queriesLeft >= 0 else { return nil }
     var results: [Expression?] = []
-    var initPlans: [(query: PlanNode, value: SubqueryValue, parameter: Int)] = []
+    var initPlans: [InitPlan] = []
     for written in bound.subqueries {
       let subquery = written.mappingInputs { $0.putting(results) }
       guard !subquery.isPruned, !subquery.isCorrelated, let (query, value, result) = initPlan(of: subquery) else {
@@ -99,13 +95,11 @@ package struct LeaderPlanner {
         results.append(nil)
         continue
       }
-      initPlans.append((query, value, newParameter()))
+      initPlans.append(InitPlan(query, value, parameter: newParameter(), around: bound))
       results.append(result(.parameter(parameters.count - 1, value.type)))
     }
     guard var node = body(of: results.isEmpty ? bound : bound.putting(results), alias: alias) else { return nil }
-    for (query, value, parameter) in initPlans.reversed() {
-      node = PlanNode(.initPlan(query, value, parameter: parameter, body: node), rowCount: node.rowCount)
-    }
+    for first in initPlans.reversed() { node = PlanNode(.initPlan(first, body: node), rowCount: node.rowCount) }
     return node
   }
 
@@ -180,12 +174,11 @@ package struct LeaderPlanner {
     }
     switch node.operation {
     case .project(let input, let filter, let output): node.operation = .project(named(input), filter: filter, output)
-    case .group(let input, let keys, let calls, _):
-      node.operation = .group(named(input), by: keys, calls, merges: false)
+    case .group(let input, let keys, let calls): node.operation = .group(named(input), by: keys, calls)
     case .sort(let input, let keys): node.operation = .sort(named(input), keys)
     case .unique(let input, let columns): node.operation = .unique(named(input), columns)
     case .limit(let input, let limit): node.operation = .limit(named(input), limit)
-    case .scan, .result, .source, .block, .append, .nestedLoop, .initPlan: break
+    case .scan, .result, .source, .relation, .block, .append, .join, .subplan, .initPlan: break
     }
     return node
   }
@@ -236,7 +229,7 @@ package struct LeaderPlanner {
       let textLess = FunctionCatalog.comparison("<", of: .text),
       let (lower, upper) = PrefixMatch.bounds(of: condition.foldConstants(values))
     else { return [] }
-    var pattern = LeaderTree.LikePattern(condition: condition)
+    var pattern = QueryTree.LikePattern(condition: condition)
     let first = newParameter(.text(lower))
     pattern.boundsParameter = first
     patterns = patterns.filter { $0.boundsParameter != nil || !$0.condition.isSame(as: condition) } + [pattern]
@@ -251,23 +244,12 @@ package struct LeaderPlanner {
   ) -> PlanNode {
     var scan = TableScan(access, filter: plan.filter, output: output, direction: plan.direction)
     scan.alias = alias
-    switch access {
-    case .table(let table, let keys): scan.filter = keys.unimplied(of: plan.filter, in: table)
-    case .indexOnly(let path): scan.filter = path.keys.unimplied(of: plan.filter, in: path.relation)
-    case .index(let path) where !path.isOneRead: break
-    case .index(var path):
-      // An entry and its row are read at one time, so what holds for the entry holds for the row.
-      let translation = IndexTranslation(path.index, of: path.table)
-      scan.filter = Expression.conjunction(plan.filter?.conjuncts.filter { translation($0) == nil } ?? [])
-      path.entryFilter = path.keys.unimplied(of: path.entryFilter, in: path.relation)
-      scan.access = .index(path)
-    }
     var overRows = plan
     if case .indexOnly(_, let instead) = plan.source { overRows = instead }
     var rowCount = estimator.inputRows(of: overRows)
     let searches = access.searches
     if access.searchesTerms {
-      // Terms have no statistics. The leader gives up where they are frequent.
+      // Terms have no statistics. A node gives up where they are frequent.
       rowCount = min(rowCount, Self.rowsPerTerm)
       scan.rowsLookedAt = rowCount
     } else if searches.contains(where: { $0.keys.isWhole(of: access.table) }) {
@@ -296,10 +278,11 @@ package struct LeaderPlanner {
       guard let count = counts[0] else { return below[0] }
       let share = min(1, (Double(count) + Double(counts[1] ?? 0)) / max(1, input.rowCount ?? 1))
       return (below[0].first, below[0].first + (total - below[0].first) * share)
-    case .nestedLoop(let outer, _, _, _):
+    case .join(let outer, _), .subplan(let outer, _):
       return (below[0].first, below[0].total + (outer.rowCount ?? 1) * max(1, below[1].total))
     case .initPlan: return (below[0].total + below[1].first, total)
-    case .result, .source, .block, .project, .unique, .append: return (below.reduce(0) { $0 + $1.first }, total)
+    case .result, .source, .relation, .block, .project, .unique, .append:
+      return (below.reduce(0) { $0 + $1.first }, total)
     }
   }
 }
@@ -341,22 +324,6 @@ extension KeyPlan {
       return KeyPlan.product(count, values.count)
     }
   }
-
-  /// A filter without the `k = ANY ($1)` that chooses these keys. A leader takes no array so long that `selection` ignores it.
-  fileprivate func unimplied(of filter: Expression?, in relation: TableDescriptor) -> Expression? {
-    guard let place = candidates.firstIndex(where: { !$0.isOneValue }), case .elements(let array) = candidates[place],
-      candidates[(place + 1)...].allSatisfy(\.isOneValue)
-    else { return filter }
-    let column = relation.primaryKey.columns[place].column
-    guard KeyPlanner.hasExactKeys(relation.columns[column].type.kind) else { return filter }
-    return Expression.conjunction(
-      filter?.conjuncts.filter { condition in
-        guard case .quantified(let function, let operand, let tested, isAll: false) = condition,
-          case .column(column, _) = operand
-        else { return true }
-        return Comparison(function) != .equal || !tested.isSame(as: array)
-      } ?? [])
-  }
 }
 
 extension PlanNode {
@@ -369,5 +336,24 @@ extension PlanNode {
         computed.first { $0.value.isSame(as: node) }.map { Expression.parameter($0.parameter, node.type) }
       }
     }
+  }
+}
+
+extension RowEstimator {
+  /// Knows the values that the client has given for one execution. A call that may take long fails, and the estimator guesses.
+  fileprivate init(for statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
+    let known = Array(context.parameters.prefix(statement.userParameterCount))
+    self.init(catalog: catalog, context: context.with(parameters: known).stopping { true })
+  }
+}
+
+extension QueryTree {
+  /// Whether the values of an execution let expect about as many rows of each relation as those did that it was made for.
+  package func suits(_ context: EvaluationContext, of statement: StatementPlan, in catalog: CatalogSnapshot) -> Bool {
+    let estimator = RowEstimator(for: statement, in: catalog, context)
+    return expectations?.allSatisfy { leaf in
+      let (planned, now) = (max(leaf.rowCount, 30), max(estimator.rows(of: leaf.query), 30))
+      return now <= 3 * planned && planned <= 3 * now
+    } ?? false
   }
 }

@@ -1,0 +1,313 @@
+import Keys
+import MVCC
+import Mutants
+import Schema
+import Values
+
+/// What a query sees of the tablets that a node leads, without waiting: of those on the calling loop their replicas, and of the
+/// others their read offers.
+///
+/// A tablet has the same rows at all times from its last write to its safe time. The query's time lies in that span for each tablet that it
+/// has read, so it need not be known before the last one.
+final class NodeRows: LeaderRows {
+  /// What has to be served before the query can run.
+  struct Wait: Sendable {
+    var tablet: TabletID
+    var time: HybridTime?
+    var selection: KeySelection
+    var transaction: TransactionID?
+  }
+
+  typealias Outcome = (answer: TabletAnswer<LeaderAnswer>, wait: Wait?)
+
+  private final class Tablet {
+    enum Store {
+      case replica(TabletReplica)
+      case offer(OfferedView, of: TabletHost)
+    }
+
+    let store: Store
+    /// Its latest read.
+    var request: ReadRequest
+    var hasTime = false
+
+    init(_ store: Store, _ request: ReadRequest) { (self.store, self.request) = (store, request) }
+  }
+
+  /// What a tablet has of a relation.
+  private final class Part {
+    let table: TableID
+    let tablet: Tablet
+    let known: RetiredRelation
+    /// Without the keys of dropped partitions, where rows may be left.
+    let bounds: [KeyRange]
+    /// Set once a read by key has shown that no other one can meet an obstacle.
+    var points: RowReader?
+
+    init(_ known: RetiredRelation, in tablet: Tablet, bounds: [KeyRange]) {
+      (table, self.known, self.tablet, self.bounds) = (known.relation.id, known, tablet, bounds)
+    }
+  }
+
+  private let request: LeaderRequest
+  private let directory: TabletDirectory
+  /// Those of the calling loop.
+  private let replicas: [TabletID: TabletReplica]
+  private let origin: NodeID?
+  private let catalog: CatalogSnapshot
+  private var tablets: [Tablet] = []
+  private var parts: [Part] = []
+  private var answer: LeaderAnswer
+  /// The last write of the tablets that were read, and the tablet with the least safe time.
+  private var lastWrite = HybridTime.zero
+  private var earliest: TabletID
+  /// Why a read was not possible.
+  private var refusal: Outcome?
+
+  /// No client sees it: the gateway runs the query then.
+  static var stopped: SQLError { SQLError(.programLimitExceeded, "the node cannot run the query") }
+
+  init(
+    _ request: LeaderRequest, in directory: TabletDirectory, replicas: [TabletID: TabletReplica], from origin: NodeID?
+  ) {
+    (self.request, self.directory, self.replicas, self.origin) = (request, directory, replicas, origin)
+    let environment = directory.hosts[0].environment
+    (catalog, answer, earliest) = (
+      environment.catalog.current, LeaderAnswer(node: environment.node), request.read.tablet
+    )
+  }
+
+  func run() -> Outcome {
+    do throws(SQLError) {
+      _ = try tablet(request.read.tablet)
+      answer.rows = try request.read.plan.rows(over: self, request.read.context)
+      for tablet in tablets { try requireIntact(tablet) }
+      if tablets.count > 1 {
+        directory.hosts[0].environment.runtime.faults.probe("a query reads several tablets of a node")
+      }
+      return (.done(answer), nil)
+    } catch {
+      return refusal ?? (.failed(error), nil)
+    }
+  }
+
+  /// With one read of each.
+  var replicasRead: [(TabletReplica, ReadRequest)] {
+    tablets.compactMap { if case .replica(let replica) = $0.store { (replica, $0.request) } else { nil } }
+  }
+
+  /// Asked when the query is over: no compaction may have dropped what it should have met.
+  private func requireIntact(_ tablet: Tablet) throws(SQLError) {
+    guard tablet.hasTime, let time = answer.time else { return }
+    switch tablet.store {
+    case .replica(let replica): if replica.store.map({ time < $0.historyCutoff }) ?? true { throw .snapshotTooOld }
+    case .offer(var view, let host):
+      view.time = time
+      guard host.isIntact(view) else { throw wait(for: tablet.request.read.selection, in: tablet.request.tablet) }
+    }
+  }
+
+  // MARK: Reads
+
+  func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
+    let reader = try pointReader(for: key, in: relation)
+    do throws(MVCCError) {
+      guard try reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
+    } catch { throw Self.failure(error) }
+    answer.rowsRead += 1
+    return true
+  }
+
+  func scan(
+    _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
+    _ take: (Row) throws(SQLError) -> Bool
+  ) throws(SQLError) -> ScanEnd {
+    var end = ScanEnd(stop: nil, versionCount: 0)
+    let shares = try shares(of: ranges, in: relation)
+    for number in shares.indices where end.stop == nil {
+      let (tablet, ranges) = shares[isBackward ? shares.count - 1 - number : number]
+      let reader = try reader(of: .ranges(ranges), in: try part(of: relation, in: tablet))
+      do throws(MVCCError) {
+        let own = try reader.scan(
+          ranges, isBackward: isBackward, at: time, columns: relation.columns,
+          versionsMax: versionsMax - end.versionCount, into: &row
+        ) { row throws(SQLError) in
+          answer.rowsRead += 1
+          return try take(row)
+        }
+        end = ScanEnd(stop: own.stop, versionCount: end.versionCount + own.versionCount)
+      } catch { throw Self.failure(error) }
+    }
+    return end
+  }
+
+  func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) throws(SQLError) -> Intersection? {
+    let shares = try shares(of: ranges, in: relation)
+    guard shares.count == 1 else { return nil }
+    let reader = try reader(of: .ranges(ranges), in: try part(of: relation, in: shares[0].tablet))
+    do throws(MVCCError) { return try reader.intersect(ranges, at: time, stepsMax: stepsMax) } catch {
+      throw Self.failure(error)
+    }
+  }
+
+  private var time: HybridTime { answer.time ?? .zero }
+
+  private static func failure(_ error: MVCCError) -> SQLError {
+    if case .statement(let error) = error { error } else { stopped }
+  }
+
+  private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> RowReader {
+    for part in parts where part.table == use.table {
+      if let reader = part.points, part.bounds.contains(key) { return reader }
+    }
+    guard let id = request.reach == nil ? request.read.tablet : catalog.map.tablet(of: key) else { throw Self.stopped }
+    let part = try part(of: use, in: id)
+    let reader = try reader(of: .points([key]), in: part)
+    let isFree =
+      switch part.tablet.store {
+      case .replica(let replica): replica.ledger.staged.isEmpty
+      case .offer(let view, _): view.offer.prepared.isEmpty
+      }
+    if isFree, !request.listsKeys { part.points = reader }
+    return reader
+  }
+
+  /// The ranges of each tablet, in key order.
+  private func shares(of ranges: [KeyRange], in use: RelationUse) throws(SQLError)
+    -> [(tablet: TabletID, ranges: [KeyRange])]
+  {
+    guard request.reach != nil else { return [(request.read.tablet, ranges)] }
+    var shares: [(tablet: TabletID, ranges: [KeyRange])] = []
+    for range in ranges {
+      let parts = catalog.map.parts(of: range)
+      if parts.isEmpty, !range.isEmpty { throw Self.stopped }
+      for part in parts {
+        if shares.last?.tablet != part.tablet { shares.append((part.tablet, [])) }
+        shares[shares.count - 1].ranges.append(part.range)
+      }
+    }
+    return shares
+  }
+
+  private func reader(of selection: KeySelection, in part: Part) throws(SQLError) -> RowReader {
+    guard selection.isWithin(part.bounds) else { throw Self.stopped }
+    let tablet = part.tablet
+    (tablet.request.read.table, tablet.request.read.selection) = (part.table, selection)
+    if request.listsKeys { answer.keys.append((part.table, selection)) }
+    switch tablet.store {
+    case .replica(let replica):
+      try admit(selection, in: replica, of: tablet)
+      guard let held = replica.held(part.known.relation),
+        case .success(let reader) = TabletHost.reader(for: tablet.request, of: part.known, held, at: time, by: replica)
+      else { throw refuse(.moved) }
+      return reader
+    case .offer(let view, _):
+      guard view.offer.has(selection),
+        let (reader, _) = view.reader(of: part.table, version: part.known.relation.version)
+      else { throw wait(for: selection, in: tablet.request.tablet) }
+      if !tablet.hasTime { try narrow(to: view.offer.appliedTime, view.time, of: tablet) }
+      return reader
+    }
+  }
+
+  // MARK: The time
+
+  /// - Throws: where a read of these keys has to wait.
+  private func admit(_ selection: KeySelection, in replica: TabletReplica, of tablet: Tablet) throws(SQLError) {
+    let own = tablet.request.transaction?.id
+    guard tablet.hasTime else {
+      guard let safe = replica.leader?.readTimeAtOnce(request.time, of: selection, for: own) else {
+        throw wait(for: selection, in: replica.id)
+      }
+      // The log may not have the commit time of intents yet.
+      return try narrow(to: replica.hasIntents ? safe : replica.appliedTime, safe, of: tablet)
+    }
+    let later = request.time ?? .max
+    if replica.blocker(of: selection, at: time, exceptThrough: time, exceptAfter: later, except: own) != nil {
+      throw wait(for: selection, in: replica.id)
+    }
+  }
+
+  /// Takes in a tablet whose rows are the same at all times of a span.
+  private func narrow(to written: HybridTime, _ safe: HybridTime, of tablet: Tablet) throws(SQLError) {
+    tablet.hasTime = true
+    if safe < answer.time ?? .max { (answer.time, earliest) = (safe, tablet.request.tablet) }
+    guard request.time == nil else { return }
+    lastWrite = max(lastWrite, written)
+    guard time < lastWrite, Rule.queriesAtNodeHaveOneTime.holds else { return }
+    refusal = (.notReady, Wait(tablet: earliest, time: lastWrite, selection: .points([]), transaction: nil))
+    throw Self.stopped
+  }
+
+  // MARK: Tablets
+
+  private func part(of use: RelationUse, in id: TabletID) throws(SQLError) -> Part {
+    for part in parts where part.table == use.table && part.tablet.request.tablet == id { return part }
+    let tablet = try tablet(id)
+    guard let known = catalog.readableRelation(use.table, version: use.version), known.until == .max else {
+      throw refuse(.moved)
+    }
+    var (bounds, end): ([KeyRange], [UInt8]?)
+    switch tablet.store {
+    case .replica(let replica):
+      guard let held = replica.held(known.relation) else { throw refuse(.moved) }
+      (bounds, end) = (held.bounds, replica.cuts.last?.key)
+    case .offer(let view, _):
+      guard let (_, held) = view.reader(of: use.table, version: use.version) else {
+        throw wait(for: .points([]), in: id)
+      }
+      (bounds, end) = (held, view.offer.end)
+    }
+    if let end { bounds = bounds.intersection(KeyRange(lower: [], upper: end)) }
+    if use.partitionsKnownFrom != nil {
+      bounds = bounds.subtracting(catalog.rangesOfDroppedPartitions(in: known.relation))
+    }
+    let part = Part(known, in: tablet, bounds: bounds)
+    parts.append(part)
+    return part
+  }
+
+  private func tablet(_ id: TabletID) throws(SQLError) -> Tablet {
+    for tablet in tablets where tablet.request.tablet == id { return tablet }
+    if id != request.read.tablet, let reach = request.reach, !reach.transactions.isEmpty,
+      reach.catalogVersion != catalog.version
+    {
+      throw refuse(.moved)
+    }
+    let (host, transaction) = (directory.host(of: id), transaction(in: id))
+    let store: Tablet.Store
+    if host.loop.isCurrent {
+      guard let replica = replicas[id], replica.leader != nil else { throw Self.stopped }
+      store = .replica(replica)
+    } else if transaction != nil {
+      // Only its own loop sees what a transaction has written.
+      throw refuse(id == request.read.tablet ? .notReady : .moved)
+    } else {
+      guard let view = host.view(of: id, at: request.time, from: origin) else { throw wait(for: .points([]), in: id) }
+      store = .offer(view, of: host)
+    }
+    let read = TableRead(counting: .points([]), of: TableID(0), version: 0)
+    let tablet = Tablet(
+      store,
+      ReadRequest(tablet: id, read: read, time: nil, resume: nil, maxRows: 0, maxBytes: 0, transaction: transaction))
+    tablets.append(tablet)
+    return tablet
+  }
+
+  private func transaction(in tablet: TabletID) -> TransactionReference? {
+    tablet == request.read.tablet ? request.transaction : request.reach?.transactions[tablet]
+  }
+
+  private func refuse(_ answer: TabletAnswer<LeaderAnswer>) -> SQLError {
+    refusal = (answer, nil)
+    return Self.stopped
+  }
+
+  private func wait(for selection: KeySelection, in tablet: TabletID) -> SQLError {
+    refusal = (
+      .notReady,
+      Wait(tablet: tablet, time: request.time, selection: selection, transaction: transaction(in: tablet)?.id)
+    )
+    return Self.stopped
+  }
+}

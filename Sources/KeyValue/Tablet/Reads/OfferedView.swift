@@ -1,0 +1,22 @@
+import Keys
+import MVCC
+import Schema
+import Values
+
+/// A read offer as one read uses it.
+struct OfferedView {
+  var offer: ReadOffer
+  var time: HybridTime
+  var catalog: CatalogSnapshot
+  /// `ReadOffers.rewriteCount` before the offer was taken.
+  var rewriteCount: UInt64
+
+  /// Nil unless the relation is current, and the leader has served it under this catalog.
+  func reader(of table: TableID, version: UInt32) -> (reader: RowReader, bounds: [KeyRange])? {
+    guard let held = offer.relations[table], held.catalogVersion == catalog.version,
+      held.codec.table.version == version,
+      catalog.readableRelation(table, version: version)?.until == .max
+    else { return nil }
+    return (RowReader(store: offer.store, codec: held.codec, historyCutoff: offer.historyCutoff), held.bounds)
+  }
+}
