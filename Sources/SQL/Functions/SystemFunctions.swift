@@ -52,11 +52,15 @@ extension FunctionLibrary {
       })
     define(.withElements, .typed(calledWithElements))
     for id in [FunctionID.valueQuery, .stableValueQuery] { define(id, .general(ValueQuery.value)) }
-    // Migrations order rows by it, and run on empty tables in a new database.
-    unary("xid_age") { (_) throws(SQLError) in
-      throw SQLError(
-        .featureNotSupported, "the age of a transaction id is not supported",
-        hint: "xmin tells whether a row has changed, not when. Order the rows by a column with a time.")
+    // Monitors ask for the age of the catalog's oldest ids, which are the first ones. Migrations order rows by the age of `xmin`,
+    // and run on empty tables in a new database.
+    for (name, first) in [("xid_age", UInt32(3)), ("mxid_age", 1)] {
+      unary(Routine(name: name)) { (value) throws(SQLError) in
+        if case .oid(let id) = value, id <= first { return .int4(id == first ? 0 : .max) }
+        throw SQLError(
+          .featureNotSupported, "the age of a transaction id is not supported",
+          hint: "xmin tells whether a row has changed, not when. Order the rows by a column with a time.")
+      }
     }
     define(.withFunctions, .general { (arguments, _) throws(SQLError) in try arguments.argument(0) })
     define(

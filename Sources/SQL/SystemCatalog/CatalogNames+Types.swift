@@ -84,7 +84,7 @@ extension CatalogNames {
   /// `pg_collation_actual_version`.
   func actualVersion(ofCollation oid: UInt32) throws(SQLError) -> Datum {
     guard
-      let definition = PredefinedCollation.with(oid: oid)?.definition
+      let definition = PredefinedCollation.with(oid: ListedCollation.storedOID(of: oid))?.definition
         ?? catalog.tables[TableID(oid)]?.collation?.definition
     else { throw SQLError(.undefinedObject, "collation with OID \(oid) does not exist") }
     guard let locale = definition.locale else { return .null }

@@ -128,7 +128,8 @@ package final class CatalogNames: ObjectNames.Source {
     case .regrole:
       return try facts.role(named: try Self.onlyPart(of: name), in: catalog).rawValue
     case .regcollation:
-      return try bindingContext.collation(named: try QualifiedNameText.parts(of: name, in: facts.database), at: nil).oid
+      let parts = try QualifiedNameText.parts(of: name, in: facts.database)
+      return ListedCollation.oid(ofStored: try bindingContext.collation(named: parts, at: nil).oid)
     case _ where type.enumeration != nil:
       let labels = labels(of: type)
       // Stored SQL has their numbers.

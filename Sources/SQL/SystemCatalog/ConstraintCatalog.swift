@@ -29,7 +29,7 @@ enum ConstraintCatalog {
       let state = listed.index?.state ?? .ready
       var numbers: [Int] = keys.map { key in key.column.map { $0 + 1 } ?? 0 }
       numbers += listed.includes.map { $0 + 1 }
-      return [
+      var row: Row = [
         .oid(listed.oid), .oid(listed.table.id.rawValue), .int2(Int16(clamping: keys.count + listed.includes.count)),
         .int2(Int16(clamping: keys.count)), .bool(listed.isUnique), .bool(listed.index?.nullsAreEqual ?? false),
         .bool(listed.isPrimaryKey), .bool(!(listed.index?.deferral.isDeferrable ?? false)),
@@ -52,6 +52,8 @@ enum ConstraintCatalog {
         listed.index?.predicate.map { .text($0.sql) } ?? .null,
         .bool(listed.table.traits.replicaIdentity == .index(listed.oid)), .bool(listed.index?.isExclusion ?? false),
       ]
+      row[12] = .collations(row[12])
+      return row
     }
   }
 

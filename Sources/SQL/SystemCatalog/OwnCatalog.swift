@@ -28,7 +28,7 @@ enum OwnCatalog {
     row += [
       .int2(entry.length), .bool(entry.isByValue), .bool(false), .text(","),
       .oid(domain.base.map(catalog.oid) ?? domain.type.oid),
-      .oid(domain.collation ?? domain.type.kind.order?.oid ?? entry.collation),
+      .collation(domain.collation ?? domain.type.kind.order?.oid ?? entry.collation),
     ]
     return row + [
       .owner, .bool(true), .int4(TypeCatalog.typmod(domain.type)), .bool(domain.isNotNull),

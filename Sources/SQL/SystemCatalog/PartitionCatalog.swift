@@ -35,7 +35,7 @@ enum PartitionCatalog {
       let expressions = partitioning.expressions.map(\.sql).joined(separator: ", ")
       let kinds: [TypeKind] = table.keys(of: partitioning).map(\.expression.type.kind)
       let classes: [Datum] = kinds.map { .oid(OperatorClass.standard(for: $0)?.oid ?? 0) }
-      let collations: [Datum] = kinds.map { .oid($0.order?.oid ?? TypeCatalog.entry($0).collation) }
+      let collations: [Datum] = kinds.map { .collation($0.order?.oid ?? TypeCatalog.entry($0).collation) }
       return [
         .oid(object.id.rawValue), .text(partitioning.strategy.letter), .int2(Int16(clamping: numbers.count)),
         .oid(others?.id.rawValue ?? 0), .array(ArrayValue(numbers, of: .int2, lowerBound: 0)),

@@ -36,8 +36,8 @@ enum RelationCatalog {
     [
       "oid", "relname", "relnamespace", "relkind", "relnatts", "relowner", "relpersistence", "relispopulated",
       "relreplident", "relam", "reltype", "relfilenode", "reltablespace", "reltuples", "relhasindex", "relchecks",
-      "relhasrules", "relhastriggers", "relispartition", "relpartbound", "relhassubclass", "relacl", "relrowsecurity",
-      "relforcerowsecurity", "reloptions",
+      "relhasrules", "relhastriggers", "relispartition", "relpartbound", "relhassubclass", "relfrozenxid",
+      "relminmxid", "relacl", "relrowsecurity", "relforcerowsecurity", "reloptions",
     ]
   ) { input in
     let catalog = input.catalog
@@ -61,7 +61,7 @@ enum RelationCatalog {
         .bool(hasIndex),
         .int2(Int16(clamping: checkCount)), .bool(isView), .bool(hasForeignKeys), .bool(partitionBound != nil),
         partitionBound.map { .text($0) } ?? .null, .bool(hasPartitions),
-      ]
+      ] + (method == 2 ? ServerCatalog.oldestTransactions : [.oid(0), .oid(0)])
     }
     var rows: [Row] = input.systemRelations.map { view in
       let isView = view.hiddenCount == 0
@@ -158,7 +158,7 @@ enum RelationCatalog {
         .oid(relation), .text(name), .oid(type.oid), .int2(entry.length), .int2(Int16(clamping: number)),
         .int4(TypeCatalog.typmod(type)), .int4(isArray ? 1 : 0), .bool(entry.isByValue),
         .text(String(entry.alignment)), .text(String(entry.storage)),
-        .oid(collation ?? type.kind.order?.oid ?? entry.collation), .int4(number < 0 ? 0 : -1),
+        .collation(collation ?? type.kind.order?.oid ?? entry.collation), .int4(number < 0 ? 0 : -1),
         .int4(-1), .bool(true), .bool(isNotNull),
       ]
       let plain: Row = [.bool(false), .bool(false), .text(""), .text(""), .bool(false)]

@@ -21,7 +21,7 @@ package enum ServerCatalog {
 
   package static let database = VirtualTable(
     "pg_database",
-    [
+    ["datfrozenxid", "datminmxid"] + [
       "oid", "datname", "datdba", "encoding", "datlocprovider", "datallowconn", "datconnlimit", "dattablespace",
       "datcollate", "datctype", "datacl", "datistemplate", "daticulocale",
     ]
@@ -34,7 +34,7 @@ package enum ServerCatalog {
       let record = input.facts.databaseObject(name, in: input.catalog)
       let database = record.database ?? DatabaseDescriptor()
       let icuLocale = database.locale.isOfICU ? database.locale.language : nil
-      return [
+      return oldestTransactions + [
         .oid(oid), .text(name), record.ownerOID, .int4(6), .text(icuLocale == nil ? "c" : "i"),
         .bool(allowsConnections && database.allowsConnections), .int4(database.connectionLimit),
         .oid(TablespaceDescriptor.clusterID.rawValue), .text(database.locale.collate),
@@ -43,6 +43,10 @@ package enum ServerCatalog {
       ]
     }
   }
+
+  /// The oldest transaction id and multixact id of a table or a database. Rows have times in their place, which never wrap around.
+  /// So both stay the first that PostgreSQL gives out, and `age` and `mxid_age` say 0 of them.
+  static let oldestTransactions: Row = [.oid(3), .oid(1)]
 
   package static let settings = VirtualTable(
     "pg_settings", from: .moment,

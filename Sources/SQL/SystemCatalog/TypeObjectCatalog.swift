@@ -32,7 +32,7 @@ enum TypeObjectCatalog {
 
   private static let predefined: [Row] = (PredefinedCollation.byteOrders + PredefinedCollation.ofLanguages).map {
     collation in
-    let front: Row = [.oid(collation.oid), .text(collation.name), .oid(11), .owner]
+    let front: Row = [.collation(collation.oid), .text(collation.name), .oid(11), .owner]
     if collation.oid == PredefinedCollation.defaultOID {
       return front + [.text("d"), .bool(true), .int4(-1), .null, .null, .null, .null]
     }
@@ -184,7 +184,9 @@ extension CatalogSnapshot {
 
   /// Nil for an id that no collation has.
   func collationName(_ oid: UInt32) -> (schema: String, name: String)? {
-    if let predefined = PredefinedCollation.with(oid: oid) { return ("pg_catalog", predefined.name) }
+    if let predefined = PredefinedCollation.with(oid: ListedCollation.storedOID(of: oid)) {
+      return ("pg_catalog", predefined.name)
+    }
     return tables[TableID(oid)].flatMap { $0.collation == nil ? nil : ($0.schema, $0.plainName) }
   }
 
