@@ -45,6 +45,11 @@ package struct OperatorClass: Sendable {
     return all
   }()
 
+  /// Without those of the extensions that the database lacks.
+  static func all(in catalog: CatalogSnapshot) -> [OperatorClass] {
+    all.filter { catalog.schema(ofBuiltIn: $0.oid) != nil }
+  }
+
   package static func with(oid: UInt32) -> OperatorClass? { all.first { $0.oid == oid } }
 
   /// The class that a btree on a type has where none is named.

@@ -250,12 +250,12 @@ enum ProgramCatalog {
   }
 
   static let classes = VirtualTable(
-    "pg_opclass", from: .program,
+    "pg_opclass",
     [
       "oid", "opcname", "opcfamily", "opcintype", "opcdefault", "opcmethod", "opcnamespace", "opcowner",
     ]
-  ) { _ in
-    OperatorClass.all.map {
+  ) { input in
+    OperatorClass.all(in: input.catalog).map {
       [
         .oid($0.oid), .text($0.name), .oid($0.family), .oid($0.type), .bool($0.isStandard), .oid($0.method.listed.oid),
         schema, .owner,
@@ -264,10 +264,10 @@ enum ProgramCatalog {
   }
 
   static let families = VirtualTable(
-    "pg_opfamily", from: .program, ["oid", "opfname", "opfmethod", "opfnamespace", "opfowner"]
-  ) { _ in
+    "pg_opfamily", ["oid", "opfname", "opfmethod", "opfnamespace", "opfowner"]
+  ) { input in
     let names = Dictionary(
-      OperatorClass.all.map { ($0.family, $0) }, uniquingKeysWith: { first, _ in first })
+      OperatorClass.all(in: input.catalog).map { ($0.family, $0) }, uniquingKeysWith: { first, _ in first })
     return names.sorted { $0.key < $1.key }.map {
       [.oid($0.key), .text($0.value.familyName), .oid($0.value.method.listed.oid), schema, .owner]
     }

@@ -35,3 +35,5 @@ SELECT collname, c.oid::regcollation, c.oid = '"sv-x-icu"'::regcollation, pg_col
 SELECT collname FROM pg_index JOIN pg_collation c ON c.oid = indcollation[0] WHERE indrelid = 'watched'::regclass
 SELECT collname FROM pg_type t JOIN pg_collation c ON c.oid = typcollation WHERE t.oid = 'german'::regtype
 SELECT collname FROM pg_partitioned_table JOIN pg_collation c ON c.oid = partcollation[0] WHERE partrelid = 'parted'::regclass
+SELECT EXISTS (SELECT FROM pg_opclass WHERE opcname = 'gist_ltree_ops') = EXISTS (SELECT FROM pg_extension WHERE extname = 'ltree')
+SELECT EXISTS (SELECT FROM pg_opfamily WHERE opfname = 'gist_enum_ops') = EXISTS (SELECT FROM pg_extension WHERE extname = 'btree_gist')
