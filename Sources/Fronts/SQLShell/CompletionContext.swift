@@ -37,10 +37,10 @@ struct CompletionContext {
   ///   - before: the statement up to the cursor, which is in no string and no comment.
   ///   - after: the rest of the line.
   init(before: String, after: String) {
-    let scalars = Array(before.unicodeScalars)
-    var tokens = Self.tokens(scalars)
-    if let last = tokens.last, last.range.upperBound == scalars.count, last.isName || last.bare.hasPrefix("\\") {
-      typed = String(String.UnicodeScalarView(scalars[last.range]))
+    let bytes = Array(before.utf8)
+    var tokens = Self.tokens(bytes)
+    if let last = tokens.last, last.range.upperBound == bytes.count, last.isName || last.bare.hasPrefix("\\") {
+      typed = String(decoding: bytes[last.range], as: UTF8.self)
       (prefix, isQuoted) = (last.text, last.kind == .quotedName)
       tokens.removeLast()
       if last.bare.hasPrefix("\\") {
@@ -60,8 +60,8 @@ struct CompletionContext {
       wanted = Self.arguments(of: String(command.text.dropFirst()), after: earlier, schema: qualifiers.last)
       return
     }
-    var rest = Array(after.unicodeScalars)
-    if isQuoted, rest.first == "\"" { rest.removeFirst() }
+    var rest = Array(after.utf8)
+    if isQuoted, rest.first == UInt8(ascii: "\"") { rest.removeFirst() }
     let following = Array(Self.tokens(rest).prefix { $0.bare != ";" })
     wanted = Self.wanted(after: tokens, qualifiers: qualifiers, following: following)
   }
@@ -170,40 +170,23 @@ struct CompletionContext {
     }
   }
 
-  private static func tokens(_ scalars: [Unicode.Scalar]) -> [Token] {
-    func isNamePart(_ scalar: Unicode.Scalar) -> Bool {
-      !scalar.isASCII || scalar == "_" || scalar == "$" || scalar.properties.isAlphabetic
-        || ("0"..."9").contains(scalar)
-    }
-    /// The index after the next `text`, or the end.
-    func end(of text: String, from start: Int) -> Int {
-      let found = (start..<max(start, scalars.count)).first { scalars[$0...].starts(with: text.unicodeScalars) }
-      return found.map { $0 + text.unicodeScalars.count } ?? scalars.count
-    }
-    var tokens: [Token] = []
-    var index = 0
-    while index < scalars.count {
-      let (start, first) = (index, scalars[index])
-      var kind: Token.Kind?
-      if scalars[start...].starts(with: "--".unicodeScalars) {
-        index = end(of: "\n", from: start)
-      } else if scalars[start...].starts(with: "/*".unicodeScalars) {
-        index = end(of: "*/", from: start + 2)
-      } else if first == "'" || first == "\"" {
-        repeat { index = end(of: String(first), from: index + 1) } while scalars[index...].first == first
-        kind = first == "'" ? .literal : .quotedName
-      } else if first == "\\" {
-        index = scalars[start...].firstIndex { $0.properties.isWhitespace } ?? scalars.count
-        kind = .symbol
-      } else if isNamePart(first) {
-        index = scalars[start...].firstIndex { !isNamePart($0) } ?? scalars.count
-        kind = first == "$" || ("0"..."9").contains(first) ? .literal : .word
-      } else {
-        index += 1
-        kind = first.properties.isWhitespace ? nil : .symbol
+  private static func tokens(_ bytes: [UInt8]) -> [Token] {
+    var (tokens, index): ([Token], Int) = ([], 0)
+    while index < bytes.count {
+      let (start, first) = (index, Unicode.Scalar(bytes[index]))
+      var state = LexicalState.plain
+      index += state.step(bytes, index)
+      let opened = state
+      // A doubled quote opens a name again.
+      while index < bytes.count, state != .plain || opened == .name && bytes[index] == bytes[start] {
+        index += state.step(bytes, index)
       }
-      guard let kind else { continue }
-      let text = String(String.UnicodeScalarView(scalars[start..<index]))
+      if opened.isComment || StatementScanner.isBlank(bytes[start]) { continue }
+      if first == "\\" { index = bytes[start...].firstIndex(where: StatementScanner.isBlank) ?? bytes.count }
+      let isLiteral = opened != .plain || first == "$" || ("0"..."9").contains(first)
+      let kind: Token.Kind =
+        opened == .name ? .quotedName : isLiteral ? .literal : LexicalState.isNamePart(bytes[start]) ? .word : .symbol
+      let text = String(decoding: bytes[start..<index], as: UTF8.self)
       let isName = kind == .word || kind == .quotedName
       tokens.append(Token(kind: kind, text: isName ? Quoting.parts(ofName: text)[0] : text, range: start..<index))
     }

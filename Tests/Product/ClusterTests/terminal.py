@@ -85,6 +85,8 @@ expect(r" x\n\(1 row\)")
 expect(r"apus=> ")
 type_keys("sel\tnspname fr\tpg_namesp\tn where n.nspn\t = 'public' \\watch i=0 c=2\n")  # Tab completes
 expect(r"(?s)(\(every 0s\).*? public\n\(1 row\).*?){2}apus=> ")
+type_keys("select $$ ' $$, E'\\'' /* /* ' */ */, nspn from pg_namespace" + "\x1b[D" * 18 + "\t\x05 where oid = 11;\n")
+expect(r"(?s)\| pg_catalog\n\(1 row\).*?apus=> ")  # Tab reads strings and comments as the server does
 type_keys("\\x\n")
 expect(r"Expanded display is on\.")
 type_keys("select 7 as seven;\n")
