@@ -166,7 +166,10 @@ let modules: [Target] = [
     ]),
   module(
     "SQL/SystemCatalog",
-    ["Expressions", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState", "Syntax", "Values"]),
+    [
+      "Encodings", "Expressions", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState", "Syntax",
+      "Values",
+    ]),
   module(
     "SQL/Definitions",
     [

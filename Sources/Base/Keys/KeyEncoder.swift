@@ -18,7 +18,7 @@ package enum KeyEncoder {
       throw SQLError(
         .featureNotSupported, "this key of a composite type is not supported", hint: "Create an index on its fields.")
     }
-    switch held == .lquery || held == .ltxtquery || held == .point ? .none : held.representation {
+    switch held == .lquery || held == .ltxtquery || held.isIncomparable ? .none : held.representation {
     case .json, .none, .array, .record:
       throw SQLError(
         .undefinedObject,
@@ -76,7 +76,7 @@ package enum KeyEncoder {
     case (.text, .text(let value)):
       if let order = type.kind.order {
         try order.requireRecordedVersion()
-        let text = type.kind == .char ? value.withoutTrailingBlanks : value
+        let text = type.kind.significant(value)
         appendEscaped(order.sortKey(text), into: &key)
         if order.definition.isDeterministic { appendEscaped(text.utf8, into: &key) }
       } else if type.kind == .citext {

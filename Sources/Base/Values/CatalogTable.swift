@@ -16,6 +16,16 @@ package struct CatalogTable: Sendable {
   package static let relations = CatalogTable(catalog_relations())
   /// `pg_opclass`.
   package static let operatorClasses = CatalogTable(catalog_operator_classes())
+  /// `pg_amop`.
+  package static let familyOperators = CatalogTable(catalog_family_operators())
+  /// `pg_amproc`.
+  package static let familyFunctions = CatalogTable(catalog_family_functions())
+  /// The rows of `pg_conversion` from and to UTF-8.
+  package static let conversions = CatalogTable(catalog_conversions())
+  /// What `pg_proc` tells a planner, where that is not the default.
+  package static let functionCosts = CatalogTable(catalog_function_costs())
+  /// The functions of `pg_type` that read and write modifiers.
+  package static let typeModifiers = CatalogTable(catalog_type_modifiers())
   /// `pg_get_keywords()`.
   package static let keywords = CatalogTable(catalog_keywords())
   /// The words that the dictionary of each language leaves out.

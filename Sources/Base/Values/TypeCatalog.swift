@@ -85,7 +85,7 @@ package enum TypeCatalog {
       .int8Range, .record,
       // cid, refcursor, cstring
       TypeKind(29, .oid), TypeKind(1790, .text), TypeKind(2275, .text),
-      .tsvector, .tsquery, .jsonpath, .regconfig, .regdictionary, .point,
+      .tsvector, .tsquery, .jsonpath, .regconfig, .regdictionary, .point, .snapshot, .txidSnapshot,
     ]
     return Dictionary(uniqueKeysWithValues: (kinds + TypeKind.further).map { ($0.oid, $0.representation) })
   }()

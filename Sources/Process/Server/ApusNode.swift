@@ -146,6 +146,7 @@ package final class ApusNode: Sendable {
       on: node, settings: backupSettings, logger: logger, open: BackupAccess.opener(files: runtime.files))
     backups.start()
     limits.backups = backups
+    limits.clusterNumber = node.identity.cluster.high
     let sessions = SQLSessionFactory(dataPlane: node.gateway, runtime: runtime, limits: limits)
     let passwords = gatekeeper.map { PasswordChecker(for: $0, runtime: runtime) }
     var redis = RedisServer.Settings(

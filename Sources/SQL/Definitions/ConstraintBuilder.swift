@@ -401,7 +401,7 @@ extension TypeKind {
 extension ColumnDescriptor {
   /// - Throws: 42804 where PostgreSQL cannot compare the two columns of a foreign key, 0A000 where only it can.
   func requireReferable(to other: ColumnDescriptor, by key: String, at location: Int?) throws(SQLError) {
-    let isLoose = [type.kind, other.type.kind].contains { $0.equatesOtherBytes && $0.hasCollation }
+    let isLoose = [type.kind, other.type.kind].contains(where: \.isNondeterministic)
     if !type.kind.hasSameOrder(as: other.type.kind), isLoose {
       throw .unsupported(
         "a foreign key between a nondeterministic collation and another one",

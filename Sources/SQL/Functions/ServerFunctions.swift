@@ -23,12 +23,38 @@ extension FunctionLibrary {
       let wanted = given == "unicode" ? "utf8" : given
       return .int4(Int32(encodings.firstIndex { plain($0.name) == wanted } ?? -1))
     }
+    defineSnapshotFunctions()
     binary("aclcontains") { (list, item) throws(SQLError) in
       let wanted = GrantText(try item.string())
       for case .text(let held) in try list.array().elements where GrantText(held).covers(wanted) { return .bool(true) }
       return .bool(false)
     }
   }
+
+  /// Those of `txid_snapshot` have the same routines, and `bigint` in the place of `xid8`.
+  private mutating func defineSnapshotFunctions() {
+    typed("pg_snapshot_xmin") { (values, types, _) throws(SQLError) in
+      transaction(try snapshot(values).first, of: types)
+    }
+    typed("pg_snapshot_xmax") { (values, types, _) throws(SQLError) in transaction(try snapshot(values).end, of: types)
+    }
+    rows("pg_snapshot_xip") { (values, types, _) throws(SQLError) in
+      FunctionRows(column: try snapshot(values).running.map { transaction($0, of: types) })
+    }
+    binary("pg_visible_in_snapshot") { (id, value) throws(SQLError) in
+      let number = if case .bytes(let held) = id { UInt64(held: held) } else { UInt64(bitPattern: try id.integer()) }
+      return .bool(try snapshot([value]).hasEnded(number))
+    }
+  }
+}
+
+private func snapshot(_ values: [Datum]) throws(SQLError) -> SnapshotValue {
+  guard let value = SnapshotValue(held: try values.argument(0).byteArray()) else { throw Datum.mismatch("pg_snapshot") }
+  return value
+}
+
+private func transaction(_ number: UInt64, of types: [SQLType]) -> Datum {
+  types.first?.kind == .txidSnapshot ? .int8(Int64(bitPattern: number)) : .bytes(number.held)
 }
 
 /// By their numbers in PostgreSQL, each with the length of its longest character.

@@ -9,6 +9,8 @@ package struct ScopeColumn: Sendable {
   package var isHidden = false
   /// Whether the role lacks the privilege to read it.
   package var isForbidden = false
+  /// Of a view that is written to: whether a subquery computes it. The statement cannot read it.
+  package var needsSubquery = false
   /// `pg_attribute`'s key, 0 where it is not a column of a table.
   package var tableOID: UInt32 = 0
   package var attributeNumber: Int16 = 0

@@ -180,9 +180,11 @@ package enum SessionFact: String, Sendable {
   case configurationLoad = "pg_conf_load_time"
   case query = "current_query"
   case transaction = "txid_current"
+  case assignedTransaction = "txid_current_if_assigned"
   case encoding = "pg_client_encoding"
   case triggerDepth = "pg_trigger_depth"
   case schema = "apus_schema"
+  case cluster = "apus_system_identifier"
   case channels = "apus_channels"
   case cursors = "apus_cursors"
   case preparedStatements = "apus_prepared_statements"
@@ -193,7 +195,7 @@ package enum SessionFact: String, Sendable {
     case .clientPort, .processID, .serverPort, .triggerDepth: .int4
     case .start, .configurationLoad: .timestampTZ
     case .query: .text
-    case .transaction: .int8
+    case .transaction, .assignedTransaction, .cluster: .int8
     case .encoding, .schema: .name
     case .channels: .textArray
     case .cursors, .preparedStatements: SQLType(.json)

@@ -36,6 +36,8 @@ package struct SessionCounts: Sendable {
   package var deadlocks = 0
   /// Spent in statements.
   package var activeNanoseconds: UInt64 = 0
+  package var openMicroseconds: UInt64 = 0
+  package var idleInTransactionMicroseconds: UInt64 = 0
   /// In transactions that committed.
   package var rows = RowChanges()
 
@@ -55,6 +57,8 @@ package struct SessionCounts: Sendable {
     sum.rollbacks += other.rollbacks
     sum.deadlocks += other.deadlocks
     sum.activeNanoseconds &+= other.activeNanoseconds
+    sum.openMicroseconds &+= other.openMicroseconds
+    sum.idleInTransactionMicroseconds &+= other.idleInTransactionMicroseconds
     sum.rows += other.rows
   }
 }

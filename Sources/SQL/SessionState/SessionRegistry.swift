@@ -27,6 +27,7 @@ package final class SessionActivity: Sendable {
     var changedTable: UInt32?
     var progress: WorkProgress?
     var counts = SessionCounts(sessions: 1, open: 1)
+    var idleInTransactionMicroseconds: UInt64 = 0
   }
 
   package let user: String
@@ -59,6 +60,9 @@ package final class SessionActivity: Sendable {
 
   package func began(_ query: String, at time: UInt64, transactionStart: UInt64, applicationName: String) {
     state.withLock { state in
+      if state.state == .idleInTransaction || state.state == .idleInFailedTransaction, time > state.stateChange {
+        state.idleInTransactionMicroseconds += time - state.stateChange
+      }
       state.state = .active
       state.query = query
       state.queryStart = time
@@ -68,7 +72,15 @@ package final class SessionActivity: Sendable {
     }
   }
 
-  package var counts: SessionCounts { state.withLock { $0.counts } }
+  /// Its times end at its last change of state.
+  package var counts: SessionCounts {
+    state.withLock { state in
+      var counts = state.counts
+      counts.openMicroseconds = max(state.stateChange, startMicroseconds) - startMicroseconds
+      counts.idleInTransactionMicroseconds = state.idleInTransactionMicroseconds
+      return counts
+    }
+  }
 
   package func becameIdle(_ status: TransactionStatus, at time: UInt64, _ counts: SessionCounts) {
     state.withLock { state in

@@ -293,6 +293,9 @@ extension TreeReader {
       return sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) } ?? .tune(column: nil)
     case "AT_SetStatistics", "AT_SetStorage", "AT_SetCompression": return .tune(column: name.isEmpty ? nil : name)
     case "AT_ClusterOn", "AT_DropCluster", "AT_DropOids", "AT_SetUnLogged": return .tune(column: nil)
+    case "AT_SetAccessMethod":
+      guard name == "heap" else { throw .unsupported("the access method \(name)") }
+      return .tune(column: nil)
     case "AT_SetOptions", "AT_ResetOptions": return .tune(column: name)
     case "AT_SetRelOptions", "AT_ResetRelOptions":
       let isKnown = definition?["List"]?.list("items").allSatisfy { option in

@@ -25,7 +25,7 @@ enum ActivityStatistics {
     [
       "datid", "datname", "numbackends", "xact_commit", "xact_rollback", "tup_inserted", "tup_updated", "tup_deleted",
       "conflicts", "sessions", "stats_reset", "deadlocks", "active_time", "blks_read", "blks_hit", "blk_read_time",
-      "blk_write_time",
+      "blk_write_time", "session_time", "idle_in_transaction_time",
     ]
   ) { input in
     let counts = input.registry.counts
@@ -36,7 +36,8 @@ enum ActivityStatistics {
         count(own.rows.inserted), count(own.rows.updated), count(own.rows.deleted), count(0), count(own.sessions),
         ActivityView.time(input.facts.nodeStart), count(own.deadlocks),
         .float8(Double(own.activeNanoseconds / 1_000) / 1e3),
-        count(0), count(0), .float8(0), .float8(0),
+        count(0), count(0), .float8(0), .float8(0), .float8(Double(own.openMicroseconds) / 1e3),
+        .float8(Double(own.idleInTransactionMicroseconds) / 1e3),
       ]
     }
   }

@@ -81,11 +81,14 @@ extension CatalogNames {
     return (isInReach(object) ? "" : SQLText.identifier(object.schema) + ".") + SQLText.identifier(own.name)
   }
 
-  /// Of a user's object.
+  /// Of a user's object, or of a built-in one whose name begins with the database.
   func searchID(named name: String, as type: TypeKind) throws(SQLError) -> UInt32 {
     let (kind, parts): (Auxiliary.Kind, [String]) = (
       type == .regconfig ? .configuration : .dictionary, try QualifiedNameText.parts(of: name, in: facts.database)
     )
+    if let builtIn = try? SearchLanguage.named(parts.map(SQLText.identifier).joined(separator: "."), as: type) {
+      return builtIn.oid(as: type)
+    }
     guard let object = bindingContext.searchObject(kind, named: parts) else {
       throw SQLError(.undefinedObject, "\(kind.rawValue) \"\(parts.joined(separator: "."))\" does not exist")
     }

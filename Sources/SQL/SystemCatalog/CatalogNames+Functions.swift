@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Plan
 import Planner
 import Schema
 import SessionState
@@ -23,6 +24,7 @@ extension CatalogNames {
     case "pg_get_expr": return expression(arguments)
     case "pg_get_indexdef": return indexDefinition(oid, arguments)
     case "pg_get_constraintdef":
+      if let trigger = trigger(ofConstraint: oid) { return .text("TRIGGER" + (trigger.deferral ?? .never).shown) }
       guard let constraint = listedConstraint(oid) else {
         let checks = catalog.tables.objects(.part(oid)).compactMap { object in
           object.domain?.checks.first { object.partIDs[.constraint($0.name)] == oid }
@@ -45,10 +47,12 @@ extension CatalogNames {
     case "pg_get_partkeydef":
       return catalog.tables[TableID(oid)].flatMap { catalog.shownPartitionKey(of: $0) }.map { .text($0) } ?? .null
     case "pg_get_serial_sequence": return try sequence(arguments)
-    case "obj_description", "col_description": return description(arguments, ofColumn: function == "col_description")
+    case "obj_description": return description(of: oid, in: arguments.dropFirst().first)
+    case "col_description": return description(of: oid, column: arguments.last)
     case "pg_get_userbyid": return .text(facts.shownName(of: RoleID(oid), in: catalog))
     case "current_user": return .text(facts.shownName(of: roles.current, in: catalog))
     case "session_user": return .text(facts.shownName(of: roles.session, in: catalog))
+    case "makeaclitem": return try grantItem(arguments)
     case "acldefault": return try standardGrants(arguments)
     case "to_regrole": return found(arguments, as: .regrole)
     case "to_regclass": return found(arguments, as: .regclass)
@@ -63,16 +67,24 @@ extension CatalogNames {
       return signature(oid, function)
     case "pg_get_function_arg_default":
       guard case .int4(let number)? = arguments.last, number > 0 else { return .null }
+      if let builtIn = FunctionCatalog.function(FunctionID(oid)) {
+        let place = Int(number) - 1 - (builtIn.argumentTypes.count - builtIn.defaults.count)
+        return builtIn.defaults.indices.contains(place) ? .text(builtIn.defaults[place]) : .null
+      }
       let declared = catalog.tables[TableID(oid)]?.function?.declaredParameters.dropFirst(Int(number) - 1).first
       return declared?.parameter.defaultValue.map { .text(naming($0)) } ?? .null
-    case "pg_get_functiondef":
-      guard let object = catalog.tables[TableID(oid)], let function = object.function else { return .null }
-      return .text(naming(function.definition(schema: object.schema, body: body(of: object))))
+    case "pg_get_functiondef": return try functionDefinition(oid)
+    case "pg_get_function_sqlbody": return InformationSchema.text(catalog.tables[TableID(oid)].flatMap(standardBody))
     // PostgreSQL's number for a relation's file; here it says only that there are rows.
     case "pg_relation_filenode":
       if let index = listedIndex(oid) { return .oid(index.oid) }
       return catalog.tables[TableID(oid)]?.fileNumber.map { .oid($0) } ?? .null
-    case "pg_relation_is_publishable": return .bool(catalog.tables[TableID(oid)]?.isTable ?? false)
+    case "pg_relation_is_publishable":
+      guard isVisible(relation: oid) != nil else { return .null }
+      guard let object = catalog.tables[TableID(oid)], TemporarySchema.processID(of: object.schema) == nil else {
+        return .bool(false)
+      }
+      return .bool(object.isTable && !object.isMaterializedView || object.partition != nil)
     default: break
     }
     if let value = partitionFunction(function, of: oid) { return value }
@@ -97,7 +109,14 @@ extension CatalogNames {
       if let own = catalog.tables[TableID(oid)], own.function != nil { return .bool(searchPath.contains(own.schema)) }
       return FunctionCatalog.function(FunctionID(oid)) == nil ? .null : .bool(qualifier(ofBuiltIn: oid).isEmpty)
     case "pg_collation_is_visible": return catalog.collationName(oid) == nil ? .null : .bool(isVisible(collation: oid))
-    case "pg_conversion_is_visible", "pg_statistics_obj_is_visible": return .null
+    case "pg_statistics_obj_is_visible": return .null
+    case "pg_conversion_is_visible": return AccessCatalog.hasConversion(oid) ? .bool(true) : .null
+    case "pg_ts_parser_is_visible" where oid != 3722: return .null
+    case "pg_ts_template_is_visible" where !SearchDictionary.Template.allCases.contains(where: { $0.oid == oid }):
+      return .null
+    case "pg_ts_config_is_visible" where SearchLanguage.with(oid: oid, as: .regconfig) == nil && searchName(oid) == nil,
+      "pg_ts_dict_is_visible" where SearchLanguage.with(oid: oid, as: .regdictionary) == nil && searchName(oid) == nil:
+      return .null
     case "pg_opclass_is_visible":
       return OperatorClass.with(oid: oid).map { _ in .bool(qualifier(ofBuiltIn: oid).isEmpty) } ?? .null
     case "pg_opfamily_is_visible" where !OperatorClass.all.contains(where: { $0.family == oid }): return .null
@@ -105,6 +124,19 @@ extension CatalogNames {
     // Any other is built in.
     default: return .bool(catalog.tables[TableID(oid)].map { $0.auxiliary == nil || isInReach($0) } ?? true)
     }
+  }
+
+  /// `makeaclitem`: grantee, grantor, one privilege, and whether it may be passed on.
+  private func grantItem(_ arguments: [Datum]) throws(SQLError) -> Datum {
+    guard arguments.count == 4, case .oid(let grantee) = arguments[0], case .oid(let grantor) = arguments[1],
+      case .text(let word) = arguments[2]
+    else { return .null }
+    let wanted = word.asciiUppercased == "TEMP" ? "TEMPORARY" : word.asciiUppercased
+    guard let privilege = Privileges.listed.first(where: { $0.1 == wanted })?.privilege else {
+      throw SQLError(.invalidParameterValue, "unrecognized privilege type: \"\(word)\"")
+    }
+    let grant = Grant(privilege, options: arguments.flag(3) ? privilege : [], to: RoleID(grantee), by: RoleID(grantor))
+    return try facts.acl([grant], in: catalog).array().elements[0]
   }
 
   private func found(_ arguments: [Datum], as type: TypeKind) -> Datum {
@@ -171,34 +203,33 @@ extension CatalogNames {
     return sequence.map { .text("\(Deparser.quoted($0.schema)).\(Deparser.quoted($0.name))") } ?? .null
   }
 
-  private func description(_ arguments: [Datum], ofColumn: Bool) -> Datum {
-    guard case .oid(let oid)? = arguments.first else { return .null }
-    if !ofColumn, let comment = listedIndex(oid)?.comment { return .text(comment) }
-    let id = TableID(SQLType(oid: oid).flatMap { $0.kind.element == nil ? $0.ownObject : nil } ?? oid)
-    if let object = catalog.tables[id].map(catalog.presented) {
-      guard ofColumn else { return object.comments[.whole].map { .text($0) } ?? .null }
-      guard arguments.count > 1, case .int4(let number) = arguments[1],
-        object.columns.indices.contains(Int(number) - 1)
-      else { return .null }
-      return object.comments[.column(object.columns[Int(number) - 1].id)].map { .text($0) } ?? .null
+  /// - Parameter relation: the name of the catalog that lists the object.
+  private func description(of oid: UInt32, in relation: Datum?) -> Datum {
+    var listing: UInt32?
+    if case .text(let name)? = relation { listing = SystemRelation.named(name, in: "pg_catalog")?.oid ?? 0 }
+    let own = catalog.tables[TableID(SQLType(oid: oid)?.ownObject ?? oid)]
+    let holders = [own, owner(of: oid)].compactMap(\.self) + catalog.tables.objects(.part(oid))
+    let found = holders.lazy.flatMap(catalog.descriptions).first {
+      $0.oid == oid && $0.column == 0 && $0.relation == listing ?? $0.relation
     }
-    if !ofColumn, let (trigger, table) = self.trigger(oid) {
-      return table.comments[.trigger(trigger.name)].map { .text($0) } ?? .null
+    return found.map { .text($0.text) } ?? .null
+  }
+
+  private func description(of oid: UInt32, column: Datum?) -> Datum {
+    guard let object = catalog.tables[TableID(oid)].map(catalog.presented), case .int4(let number)? = column,
+      object.columns.indices.contains(Int(number) - 1)
+    else { return .null }
+    return object.comments[.column(object.columns[Int(number) - 1].id)].map { .text($0) } ?? .null
+  }
+
+  /// - Throws: 42809 for an aggregate.
+  private func functionDefinition(_ oid: UInt32) throws(SQLError) -> Datum {
+    let (object, builtIn) = (catalog.tables[TableID(oid)], FunctionCatalog.function(FunctionID(oid)))
+    if object?.traits.aggregate != nil || builtIn?.kind == .aggregate {
+      throw SQLError(.wrongObjectType, "\"\(object?.function?.name ?? builtIn?.name ?? "")\" is an aggregate function")
     }
-    if !ofColumn, let key = listedIndex(oid), key.index == nil {
-      return key.table.comments[.primaryKeyIndex].map { .text($0) } ?? .null
-    }
-    if !ofColumn, let table = owner(of: oid),
-      let policy = table.traits.policies.first(where: { table.partIDs[.policy($0.name)] == oid })
-    {
-      return table.comments[.policy(policy.name)].map { .text($0) } ?? .null
-    }
-    if ofColumn { return .null }
-    guard let constraint = listedConstraint(oid) else {
-      let ofDomains = catalog.tables.objects(.part(oid)).filter { $0.domain != nil }.flatMap(\.listedComments)
-      return ofDomains.first { $0.oid == oid }.map { .text($0.text) } ?? .null
-    }
-    return constraint.table.comments[.constraint(constraint.name)].map { .text($0) } ?? .null
+    guard let object, let function = object.function else { return .null }
+    return .text(naming(function.definition(schema: object.schema, source: source(of: object))))
   }
 
   private func signature(_ oid: UInt32, _ what: String) -> Datum {
@@ -207,7 +238,7 @@ extension CatalogNames {
       if what == "pg_get_function_result" { return own.traits.isProcedure ? .null : .text(naming(own.shownResult)) }
       return .text(naming(own.shownArguments(withDefaults: what == "pg_get_function_arguments")))
     }
-    func shown(_ type: TypeKind) -> String { TypeCatalog.format(SQLType(type)) }
+    func shown(_ type: TypeKind) -> String { name(of: type.oid, as: .regtype) ?? "???" }
     if what == "pg_get_function_result" {
       return .text((function.returnsSet ? "SETOF " : "") + shown(function.returnType))
     }

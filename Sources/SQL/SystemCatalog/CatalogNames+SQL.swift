@@ -37,10 +37,15 @@ extension CatalogNames {
     naming(StoredQuery.shown(object, in: bindingContext, isPretty: isPretty, isVisible: isVisible))
   }
 
-  /// As `pg_proc.prosrc` has it.
-  func body(of object: TableDescriptor) -> String {
-    guard let function = object.function, function.dependencies == nil else { return storedSQL(of: object) }
-    return function.body
+  /// As `pg_get_function_sqlbody`; nil for a function whose body is a string.
+  func standardBody(of object: TableDescriptor) -> String? {
+    object.function?.dependencies.map { _ in "BEGIN ATOMIC\n\(storedSQL(of: object))\nEND" }
+  }
+
+  /// What ends a function's definition.
+  func source(of object: TableDescriptor) -> String {
+    let kind = object.function?.traits.isProcedure == true ? "procedure" : "function"
+    return standardBody(of: object) ?? "AS " + SQLText.dollarQuoted(object.listedSource, tag: kind)
   }
 
   func object(markedBy text: ArraySlice<UInt8>) -> TableDescriptor? {

@@ -56,6 +56,7 @@ package final class CatalogNames: ObjectNames.Source {
     case .regtype:
       TypeCatalog.kind(oid: oid).map { naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded()) }
         ?? catalog.declaredType(oid: oid).map { naming($0.mark) } ?? multirangeName(oid)
+        ?? StandardDomain.allCases.first { $0.oid == oid }.map { "information_schema.\($0.rawValue)" }
     case .regnamespace: catalog.schemaName(oid).map(Deparser.quoted)
     case .regrole: facts.name(of: RoleID(oid), in: catalog).map(Deparser.quoted)
     case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
@@ -107,6 +108,11 @@ package final class CatalogNames: ObjectNames.Source {
     switch type {
     case .regclass: return try relationID(named: try QualifiedNameText.parts(of: name, in: facts.database))
     case .regtype:
+      if let parts = try? QualifiedNameText.parts(of: name, in: facts.database), parts.count == 2,
+        parts[0] == "information_schema", let domain = StandardDomain(rawValue: parts[1])
+      {
+        return domain.oid
+      }
       do throws(SQLError) {
         let (type, declared) = try self.type(named: name)
         return declared.map(catalog.oid) ?? type.kind.oid
@@ -116,8 +122,7 @@ package final class CatalogNames: ObjectNames.Source {
       }
     case .regoper, .regoperator: return try operatorID(named: name, hasOperands: type == .regoperator)
     case .regconfig, .regdictionary: return try searchID(named: name, as: type)
-    case .regproc: return try functionID(named: name)
-    case .regprocedure: return try procedureID(named: name)
+    case .regproc, .regprocedure: return try functionID(named: name, hasArguments: type == .regprocedure)
     case .regnamespace:
       let schema = try Self.onlyPart(of: name)
       let oid = RelationCatalog.schemaOID(schema, in: catalog)

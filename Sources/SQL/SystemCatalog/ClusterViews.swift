@@ -55,7 +55,8 @@ enum ClusterViews {
   /// As YugabyteDB writes a key: `(a) HASH, b ASC`.
   private static func keyText(_ table: TableDescriptor) -> String {
     let key = table.primaryKey
-    let names = key.columns.map { table.columns[$0.column].name }
+    // The rows of a partitioned table lie in the order of their partitions first.
+    let names = key.columns.map { $0.column == table.partitionPosition ? "(partition)" : table.columns[$0.column].name }
     let hashed = names.prefix(key.hashColumnCount)
     let rest = key.columns.indices.dropFirst(key.hashColumnCount).map {
       "\(names[$0]) \(key.columns[$0].descending ? "DESC" : "ASC")"

@@ -6,7 +6,7 @@ import Values
 
 /// The relations of `pg_catalog` about indexes, constraints, and what depends on what.
 enum ConstraintCatalog {
-  static let all = [index, constraint, dependencies]
+  static let all = [index, constraint, dependencies, Dependencies.shared]
 
   private static func vector(_ numbers: [Int]) -> Datum {
     .array(ArrayValue(numbers.map { .int2(Int16(clamping: $0)) }, of: .int2, lowerBound: 0))
@@ -36,13 +36,7 @@ enum ConstraintCatalog {
         .bool(state.isReadable && listed.coversPartitions),
         .bool(state.addsEntries), .bool(true),
         vector(numbers),
-        oids(
-          keys.map { key in
-            key.column.map { listed.table.columns[$0] }.flatMap {
-              $0.collation ?? input.catalog.collation(of: $0.domain)
-            } ?? key.type.kind.order?.oid
-              ?? TypeCatalog.entry(key.type.kind).collation
-          }),
+        oids(keys.map { listed.collation(of: $0, in: input.catalog) }),
         oids(
           listed.index?.method?.keys.map(\.operatorClass)
             ?? keys.map { OperatorClass.standard(for: $0.type.kind)?.oid ?? 0 }),
@@ -60,7 +54,7 @@ enum ConstraintCatalog {
   static let constraint = VirtualTable(
     "pg_constraint",
     keys: [
-      "oid": .id, "conrelid": .optionalID, "contypid": .optionalID, "confrelid": .target, "conname": .name,
+      "oid": .id, "conrelid": .optionalID, "contypid": .optionalID, "confrelid": .target, "conname": .constraintName,
       "connamespace": .member,
     ],
     [
@@ -93,6 +87,7 @@ enum ConstraintCatalog {
       ]
       return row + operators(of: listed, in: input.catalog)
     } + OwnCatalog.constraints(of: input.objects(.valueType), in: input.catalog)
+      + TriggerCatalog.constraints(of: input.objects, in: input.catalog)
   }
 
   /// Of the operators, by the functions behind them.
@@ -167,7 +162,7 @@ enum ConstraintCatalog {
         rows.append(row(defaults, id, on: classes, oid, column: number, "a"))
         if let sequence = value.sequence { rows.append(row(defaults, id, on: classes, sequence.rawValue, "n")) }
       }
-      if !object.triggers.isEmpty { rows += TriggerCatalog.dependencies(of: input.catalog.presented(object)) }
+      rows += input.catalog.listedTriggers(of: object).flatMap(TriggerCatalog.dependencies)
       rows += Dependencies(of: object, input).rows
       guard object.isTable || object.partition != nil else { continue }
       for constraint in input.catalog.listedConstraints(of: object) {

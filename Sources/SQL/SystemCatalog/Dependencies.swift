@@ -3,6 +3,7 @@ import Keys
 import Plan
 import Planner
 import Schema
+import SessionState
 import Values
 
 /// The rows of `pg_depend` by which `pg_dump` puts an object behind the types, functions and relations that it needs.
@@ -58,6 +59,48 @@ struct Dependencies {
       add(own, on: whole, "a")
       for function in check.expression.recordedFunctions { add(own, on: function) }
     }
+  }
+
+  /// Which roles own an object, or are named in its privileges or policies. As in PostgreSQL, the first superuser is left out.
+  static let shared = VirtualTable(
+    "pg_shdepend", from: .moment, ["dbid", "classid", "objid", "objsubid", "refclassid", "refobjid", "deptype"]
+  ) { input in
+    var rows: [Row] = []
+    func add(_ database: Datum, _ kind: UInt32, _ oid: UInt32, column: Int = 0, _ roles: [RoleID], _ type: String) {
+      for role in Set(roles).subtracting([.superuser, .everyone]).sorted() {
+        rows.append([
+          database, .oid(kind), .oid(oid), .int4(Int32(column)), .oid(1260), .oid(role.rawValue), .text(type),
+        ])
+      }
+    }
+    func add(_ database: Datum, _ kind: UInt32, _ oid: UInt32, _ object: TableDescriptor) {
+      func others(_ grants: [Grant]) -> [RoleID] {
+        grants.flatMap { [$0.grantee, $0.grantor] }.filter { $0 != object.access.owner }
+      }
+      add(database, kind, oid, [object.access.owner], "o")
+      add(database, kind, oid, others(object.access.grants ?? []), "a")
+      for (place, column) in object.columns.enumerated() {
+        add(database, kind, oid, column: place + 1, others(object.access.columns[column.id] ?? []), "a")
+      }
+      for policy in object.traits.policies {
+        add(database, Class.policy.rawValue, object.partIDs[.policy(policy.name)] ?? 0, policy.roles, "r")
+      }
+    }
+    let (cluster, facts) = (input.dataPlane.cluster.catalog, input.facts)
+    let isInOwn = facts.clusterDatabases.contains(facts.database)
+    for (oid, name) in ServerCatalog.databases(input.dataPlane, facts) {
+      let isOwn = facts.clusterDatabases.contains(name)
+      // The cluster's own database has several names.
+      if isOwn, name != (isInOwn ? facts.database : facts.clusterDatabases.first) { continue }
+      add(.oid(0), 1262, oid, facts.databaseObject(name, in: cluster))
+      let catalog =
+        name == facts.database ? input.catalog : isOwn ? cluster : DatabaseName(name: name).view(of: cluster)
+      for object in catalog.sortedObjects where !object.isShared && !object.isIndex && object.auxiliary?.kind != .cast {
+        let whole: Object = object.isSchema ? (.schema, object.id.rawValue) : entry(of: object)
+        add(.oid(oid), whole.kind.rawValue, whole.oid, object)
+      }
+    }
+    return rows
   }
 
   private static func entry(of object: TableDescriptor) -> Object {

@@ -95,7 +95,7 @@ enum InformationSchema {
             isNotNull: column.isNotNull || domain?.domain?.isNotNull == true,
             isUpdatable: table.isTable || writable.dropFirst(place).first == true, defaults, identity: identity,
             isGenerated: isGenerated, domain: domain,
-            collation: column.collationOID))
+            collation: column.collationOID ?? input.catalog.collation(of: column.domain)))
       }
     }
     for view in input.systemRelations {
@@ -160,7 +160,7 @@ enum InformationSchema {
         }
       case .bit, .varbit: if case .length(let count) = type.modifier { length = .int4(count) }
       case .date: fraction = .int4(0)
-      case .time, .timestamp, .timestampTZ, .interval:
+      case .time, .timeTZ, .timestamp, .timestampTZ, .interval:
         fraction = .int4(6)
         if case .fraction(let digits) = type.modifier { fraction = .int4(digits) }
         if case .fields(_, let digits) = type.modifier, digits >= 0 { fraction = .int4(digits) }

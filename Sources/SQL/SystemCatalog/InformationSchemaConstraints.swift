@@ -143,7 +143,7 @@ enum InformationSchemaConstraints {
       "constraint_name",
     ]
   ) { input in
-    input.visibleConstraints.flatMap { listed in
+    input.visibleConstraints.filter { $0.kind != .exclusion }.flatMap { listed in
       let target = target(listed, in: input.catalog)
       return target.columns.map { column -> Row in
         [
@@ -159,7 +159,7 @@ enum InformationSchemaConstraints {
     "constraint_table_usage", in: schema, keys: RowKey.ofConstraint,
     ["table_catalog", "table_schema", "table_name", "constraint_catalog", "constraint_schema", "constraint_name"]
   ) { input in
-    input.visibleConstraints.filter { $0.kind != .check }.map { listed in
+    input.visibleConstraints.filter { $0.kind != .check && $0.kind != .exclusion }.map { listed in
       let table = target(listed, in: input.catalog).table
       return [
         .text(input.facts.database), .text(table.schema), .text(table.name), .text(input.facts.database),

@@ -12,7 +12,7 @@ enum InformationSchemaObjects {
   private static let schema = "information_schema"
 
   static let all: [VirtualTable] = [
-    routines, domains, composites, usage, privileges, typePrivileges, characters, absent, untracked,
+    routines, domains, composites, usage, privileges, typePrivileges, characters, absent, routineUsage,
   ].flatMap { $0 }
 
   /// About kinds of objects that cannot be made here.
@@ -23,11 +23,44 @@ enum InformationSchemaObjects {
     "transforms", "user_mapping_options", "user_mappings",
   ].map { VirtualTable($0, in: schema, from: .program) }
 
-  /// About dependencies that the catalog does not record: a function's body is bound at each call, and a check has a copy of it.
-  private static let untracked = [
-    "check_constraint_routine_usage", "routine_column_usage", "routine_routine_usage", "routine_sequence_usage",
-    "routine_table_usage",
-  ].map { VirtualTable($0, in: schema, from: .program) }
+  /// As in PostgreSQL, only a body in standard SQL has dependencies.
+  private static let routineUsage: [VirtualTable] = {
+    func usage(
+      _ name: String, _ columns: String, _ rows: @escaping @Sendable (TableDescriptor, [UInt16], Input) -> [Row]
+    ) -> VirtualTable {
+      view(name, "specific_* routine_* " + columns) { object, input in
+        guard let function = object.function else { return [] }
+        return (function.dependencies ?? []).flatMap { used in
+          (input.catalog.tables[used.relation].map { rows($0, used.columns, input) } ?? []).map {
+            [input.specificName(of: object), input.name(of: object, function.name), $0]
+          }
+        }
+      }
+    }
+    return [
+      usage("routine_table_usage", "table_*") { used, _, input in
+        used.isInInformationSchema ? [input.name(of: used)] : []
+      },
+      usage("routine_sequence_usage", "sequence_*") { used, _, input in
+        used.sequence == nil ? [] : [input.name(of: used)]
+      },
+      usage("routine_column_usage", "table_* column_name") { used, columns, input in
+        columns.compactMap(input.catalog.columns(of: used).column(id:)).map { input.name(of: used) + texts($0.name) }
+      },
+      view("routine_routine_usage", "specific_* routine_*") { object, input in
+        (object.function?.dependencies ?? []).compactMap { input.catalog.tables[$0.relation] }.filter {
+          $0.function != nil
+        }
+        .map { [input.specificName(of: object), input.specificName(of: $0)] }
+      },
+      view("check_constraint_routine_usage", "constraint_* specific_*") { object, input in
+        (object.domain?.checks ?? input.catalog.presented(object).checks).flatMap { check in
+          check.expression.recordedFunctions.compactMap { input.catalog.tables[$0] }.filter { $0.function != nil }
+            .map { [input.name(of: object, check.name), input.specificName(of: $0)] }
+        }
+      },
+    ]
+  }()
 
   /// A view with rows for each object.
   /// - Parameter columns: with blanks between them. `x_*` stands for `x_catalog`, `x_schema` and `x_name`.
@@ -56,11 +89,10 @@ enum InformationSchemaObjects {
     ) { object, input in
       guard let function = object.function else { return [] }
       let (isProcedure, isAggregate) = (function.traits.isProcedure, object.traits.aggregate != nil)
-      let body = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts).body(of: object)
       let language = isAggregate ? "INTERNAL" : "\(function.traits.language)".uppercased()
       let kind: String? = isAggregate ? nil : isProcedure ? "PROCEDURE" : "FUNCTION"
       let result: Row = isProcedure ? texts(nil, nil, nil, nil) : Base.typeNames(function.result, input)
-      let source: Row = texts(language == "SQL" ? "SQL" : "EXTERNAL", isAggregate ? "aggregate_dummy" : body, language)
+      let source: Row = texts(language == "SQL" ? "SQL" : "EXTERNAL", object.listedSource, language)
       let traits: Row = [
         Base.yes(function.volatility == .immutable), isProcedure ? .null : Base.yes(function.isStrict),
       ]
@@ -230,7 +262,7 @@ enum InformationSchemaObjects {
   private static let typePrivileges =
     ["udt_privileges", "role_udt_grants"].map { name in
       view(name, "\(grant) udt_*") { object, input in
-        guard object.partIDs[.rowType] != nil else { return [] }
+        guard object.hasRowType else { return [] }
         return input.rows(of: AccessClass.type.standardGrants(owner: object.access.owner), on: object, in: name).map {
           [[$0.row[0], $0.row[1], .text("TYPE USAGE"), $0.row[3]], input.name(of: object)]
         }
@@ -238,7 +270,9 @@ enum InformationSchemaObjects {
     }
     + ["usage_privileges", "role_usage_grants"].map { name in
       view(name, "\(grant) object_* object_type") { object, input in
-        guard object.domain != nil || object.sequence != nil else { return [] }
+        guard object.domain != nil || object.sequence != nil, object.sequenceOwner?.isIdentity != true else {
+          return []
+        }
         return input.rows(of: object.grants, on: object, in: name).filter { $0.privilege == .usage }.map {
           [$0.row, input.name(of: object), texts(object.domain == nil ? "SEQUENCE" : "DOMAIN")]
         }

@@ -100,7 +100,7 @@ extension CatalogSnapshot {
 
 extension ConstraintDeferral {
   /// Behind a constraint's definition.
-  fileprivate var shown: String {
+  var shown: String {
     switch self {
     case .never: ""
     case .onRequest: " DEFERRABLE"

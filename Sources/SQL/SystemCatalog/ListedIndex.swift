@@ -58,6 +58,11 @@ package struct ListedIndex {
     }
   }
 
+  func collation(of key: Key, in catalog: CatalogSnapshot) -> UInt32 {
+    key.column.map { table.columns[$0] }.flatMap { $0.collation ?? catalog.collation(of: $0.domain) }
+      ?? key.type.kind.order?.oid ?? TypeCatalog.entry(key.type.kind).collation
+  }
+
   /// As `pg_get_indexdef`. PostgreSQL has no word for the columns that are hashed: they have YugabyteDB's.
   /// - Parameter tableName: nil for the full one.
   /// - Parameter showsHash: false for a text that PostgreSQL has to read.

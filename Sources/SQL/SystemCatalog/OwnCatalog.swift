@@ -53,7 +53,7 @@ enum OwnCatalog {
 
   /// The row of `pg_proc` of a function, in the order of `ProgramCatalog.functions`.
   static func function(
-    _ object: TableDescriptor, _ function: FunctionDescriptor, body: String, in catalog: CatalogSnapshot
+    _ object: TableDescriptor, _ function: FunctionDescriptor, in catalog: CatalogSnapshot
   ) -> Row {
     let volatility =
       switch function.volatility {
@@ -82,7 +82,7 @@ enum OwnCatalog {
       !hasModes ? .null : list(all.map(oid), of: .oid),
       !hasModes ? .null : list(all.map { .text($0.mode.letter) }, of: .quotedChar),
       all.allSatisfy(\.parameter.name.isEmpty) ? .null : list(all.map { .text($0.parameter.name) }, of: .text),
-      .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(body),
+      .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(object.listedSource),
     ]
     var settings = traits.settings.map { "\($0.name)=\($0.value)" }
     if let path = function.searchPath {
@@ -92,7 +92,8 @@ enum OwnCatalog {
     let rows: Float = traits.hint("rows").flatMap { Float($0) } ?? (function.returnsSet ? 1_000 : 0)
     let own: Row = [
       .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), object.ownerOID,
-      .float4(traits.hint("cost").flatMap { Float($0) } ?? 100), .bool(function.isSecurityDefiner),
+      .float4(traits.hint("cost").flatMap { Float($0) } ?? (object.traits.aggregate == nil ? 100 : 1)),
+      .bool(function.isSecurityDefiner),
       settings.isEmpty ? .null : list(settings.map { .text($0) }, of: .text), .float4(rows),
       .bool(traits.hint("leakproof") == "true"),
     ]
@@ -127,6 +128,14 @@ extension CatalogSnapshot {
     return tables.objects(.part(oid)).first { $0.domain != nil && $0.partIDs[.rowArrayType] == oid }.map {
       DeclaredType($0.id, isArray: true)
     }
+  }
+}
+
+extension TableDescriptor {
+  /// `pg_proc.prosrc`, which is empty for a body in standard SQL.
+  var listedSource: String {
+    guard let function, function.dependencies == nil else { return "" }
+    return traits.aggregate == nil ? function.body : "aggregate_dummy"
   }
 }
 
@@ -166,7 +175,7 @@ extension FunctionDescriptor {
   }
 
   /// As `pg_get_functiondef` shows it.
-  package func definition(schema: String, body: String) -> String {
+  package func definition(schema: String, source: String) -> String {
     var options = ""
     if volatility != .volatile { options += volatility == .immutable ? " IMMUTABLE" : " STABLE" }
     if let parallel = traits.hint("parallel"), parallel != "unsafe" { options += " PARALLEL \(parallel.uppercased())" }
@@ -184,11 +193,10 @@ extension FunctionDescriptor {
         "\(options.isEmpty ? "" : "\n") SET \(Deparser.quoted(setting.name)) TO \(Deparser.literal(setting.value))"
     }
     let kind = traits.isProcedure ? "procedure" : "function"
-    let text = dependencies == nil ? "AS " + SQLText.dollarQuoted(body, tag: kind) : "BEGIN ATOMIC\n\(body)\nEND"
     return """
       CREATE OR REPLACE \(kind.uppercased()) \(Deparser.quoted(schema)).\(Deparser.quoted(name))(\(shownArguments(withDefaults: true)))
       \(traits.isProcedure ? "" : " RETURNS \(shownResult)\n") LANGUAGE \(traits.language)
-      \(options.isEmpty ? "" : options + "\n")\(text)
+      \(options.isEmpty ? "" : options + "\n")\(source)
 
       """
   }

@@ -101,7 +101,7 @@ extension CatalogNames {
     case "row_security_active":
       return .bool(try relation().map(facts.rights(of: roles.current, in: catalog).isLimited) ?? false)
     case "pg_get_replica_identity_index":
-      guard let table = try relation() else { return .null }
+      guard let table = try relation().map(catalog.presented) else { return .null }
       if case .index(let oid) = table.traits.replicaIdentity { return .oid(oid) }
       guard case .text("d") = table.listedReplicaIdentity, table.isTable || table.partition != nil else { return .null }
       return catalog.listedIndexes(of: table).first(where: \.isPrimaryKey).map { .oid($0.oid) } ?? .null

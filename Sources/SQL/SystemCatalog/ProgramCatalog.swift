@@ -9,7 +9,7 @@ enum ProgramCatalog {
   static let all =
     [
       types, labels, functions, operators, casts, aggregates, methods, languages, classes, families,
-    ] + TypeObjectCatalog.all
+    ] + TypeObjectCatalog.all + AccessCatalog.all
 
   private static let schema = Datum.oid(11)
   private static let standardSchema = Datum.oid(13_207)
@@ -28,7 +28,7 @@ enum ProgramCatalog {
       "oid", "typname", "typnamespace", "typtype", "typcategory", "typrelid", "typelem", "typarray", "typalign",
       "typstorage", "typsubscript", "typinput", "typoutput", "typreceive", "typsend", "typlen", "typbyval",
       "typispreferred", "typdelim", "typbasetype", "typcollation", "typowner", "typisdefined", "typtypmod",
-      "typnotnull", "typdefaultbin", "typdefault", "typacl", "typndims",
+      "typnotnull", "typdefaultbin", "typdefault", "typacl", "typndims", "typmodin", "typmodout",
     ]
   ) { input in
     let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null, .null]
@@ -50,7 +50,8 @@ enum ProgramCatalog {
         .int2(entry.length), .bool(entry.isByValue), .bool(entry.isPreferred),
         .text(String(Unicode.Scalar(entry.delimiter))), .oid(entry.baseType), .oid(entry.collation),
       ]
-      return names + functions + rest + end
+      let modifiers: Row = [.null, .int4(0)] + (modifierFunctions[entry.oid] ?? [])
+      return names + functions + rest + end + modifiers
     }
     for object in input.objects {
       // The type's own row is the first; that of its arrays follows.
@@ -88,6 +89,11 @@ enum ProgramCatalog {
       ]
       if object.domain == nil { rows.append(record + rest + end) }
       rows.append(list + rest + end)
+      if object.domain != nil {
+        // The arrays of a domain have its collation, and are aligned to at least four bytes.
+        if case .text("d") = rows[first][8] {} else { rows[first + 1][8] = .text("i") }
+        rows[first + 1][20] = rows[first][20]
+      }
     }
     return rows
   }
@@ -126,7 +132,7 @@ enum ProgramCatalog {
       "oid", "proname", "prolang", "prokind", "proretset", "proisstrict", "provolatile", "proparallel", "provariadic",
       "prorettype", "proargtypes", "pronargs", "proallargtypes", "proargmodes", "proargnames", "pronargdefaults",
       "prosrc", "pronamespace", "proowner", "procost", "prosecdef", "proconfig", "prorows", "proleakproof", "proacl",
-      "proargdefaults",
+      "proargdefaults", "prosqlbody", "prosupport",
     ]
   ) { input in
     // These rows serve every search path.
@@ -134,15 +140,30 @@ enum ProgramCatalog {
     return builtIn + TypeObjectCatalog.functionRows(in: input.catalog)
       + input.objects(.routine).compactMap { object in
         object.function.map { function -> Row in
-          let body = object.traits.aggregate == nil ? names.body(of: object) : "aggregate_dummy"
           let defaults: [String] = function.parameters.compactMap(\.defaultValue)
           let rest: Row = [
             input.acl(object.access.grants), defaults.isEmpty ? .null : .text(defaults.joined(separator: ", ")),
+            InformationSchema.text(names.standardBody(of: object)),
           ]
-          return OwnCatalog.function(object, function, body: body, in: input.catalog) + rest
+          return OwnCatalog.function(object, function, in: input.catalog) + rest
         }
       }
   }
+
+  /// `procost`, `prorows`, `proleakproof` and `prosupport`.
+  private static let costs: [UInt32: Row] = Dictionary(
+    uniqueKeysWithValues: CatalogTable.functionCosts.rows { row -> (UInt32, Row) in
+      (
+        row.number(),
+        [.float4(Float(row.number())), .float4(Float(row.number())), .bool(row.flag()), .oid(row.number())]
+      )
+    })
+
+  /// `typmodin` and `typmodout`.
+  private static let modifierFunctions: [UInt32: Row] = Dictionary(
+    uniqueKeysWithValues: CatalogTable.typeModifiers.rows { row -> (UInt32, Row) in
+      (row.number(), [.oid(row.number()), .oid(row.number())])
+    })
 
   private static let builtIn: [Row] =
     CatalogTable.functions.rows { row -> Row in
@@ -169,9 +190,11 @@ enum ProgramCatalog {
         all.isEmpty ? .null : oids(all), list(modes, of: .quotedChar), list(names, of: .text),
         .int2(Int16(truncatingIfNeeded: defaultCount)), .text(source),
       ]
+      let planning: Row = costs[oid] ?? [.float4(1), .float4(returnsSet ? 1_000 : 0), .bool(false), .oid(0)]
       let rest: Row = [
-        name.hasPrefix("_pg_") ? standardSchema : schema, .owner, .float4(1), .bool(false), .null,
-        .float4(returnsSet ? 1_000 : 0), .bool(false), .null, defaults.isEmpty ? .null : .text(defaults),
+        name.hasPrefix("_pg_") ? standardSchema : schema, .owner, planning[0], .bool(false), .null, planning[1],
+        planning[2],
+        .null, defaults.isEmpty ? .null : .text(defaults), .null, planning[3],
       ]
       return front + types + rest
     }.filter { !$0[0].isOfExtension }
@@ -189,7 +212,7 @@ enum ProgramCatalog {
       let (oid, name, kind) = (row.number(), row.text(), row.character())
       var values: Row = [.oid(oid), .text(name), .text(String(kind)), .bool(row.flag()), .bool(row.flag())]
       for _ in 0..<6 { values.append(.oid(row.number())) }
-      return values + [schema, .owner]
+      return values + [schema, .owner, function(row.text()), function(row.text())]
     }.filter { !$0[0].isOfExtension }
 
   static let casts = VirtualTable(
@@ -239,13 +262,16 @@ enum ProgramCatalog {
   }
 
   static let languages = VirtualTable(
-    "pg_language", from: .program, ["oid", "lanname", "lanowner", "lanpltrusted", "lanispl"]
+    "pg_language", from: .program, ["oid", "lanname", "lanowner", "lanpltrusted", "lanispl", "lanvalidator"]
   ) { _ in
     let known: [(oid: UInt32, name: String)] = [
       (12, "internal"), (13, "c"), (14, "sql"), (RoutineTraits.Language.plpgsql.oid, "plpgsql"),
     ]
     return known.map {
-      [.oid($0.oid), .text($0.name), .owner, .bool($0.name.hasSuffix("sql")), .bool($0.name == "plpgsql")]
+      [
+        .oid($0.oid), .text($0.name), .owner, .bool($0.name.hasSuffix("sql")), .bool($0.name == "plpgsql"),
+        function("fmgr_\($0.name)_validator"),
+      ]
     }
   }
 

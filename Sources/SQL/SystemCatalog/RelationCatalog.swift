@@ -213,6 +213,10 @@ enum RelationCatalog {
           rows[rows.count - 1].append(.array(ArrayValue([value], of: column.type.kind)))
         }
       }
+      if object.sequence != nil {
+        let state: [(String, SQLType)] = [("last_value", .int8), ("log_cnt", .int8), ("is_called", .boolean)]
+        rows += state.enumerated().map { row(object.id.rawValue, $1.0, $1.1, $0 + 1, isNotNull: true) }
+      }
       if object.isTable || object.partition != nil || object.sequence != nil {
         addSystemColumns(of: object.id.rawValue)
       }
@@ -224,7 +228,7 @@ enum RelationCatalog {
           let stem = key.column.map { table.columns[$0].name } ?? (isCall ? function.lowercased() : "expr")
           var (name, number) = (stem, 1)
           while !taken.insert(name).inserted { (name, number) = ("\(stem)\(number)", number + 1) }
-          rows.append(row(index.oid, name, key.type, place + 1))
+          rows.append(row(index.oid, name, key.type, place + 1, collation: index.collation(of: key, in: input.catalog)))
         }
         for (place, position) in index.includes.enumerated() {
           let column = table.columns[position]
@@ -264,20 +268,8 @@ enum RelationCatalog {
   private static let comments = VirtualTable(
     "pg_description", keys: ["objoid": .id], ["objoid", "classoid", "objsubid", "description"]
   ) { input in
-    input.objects.flatMap { object in
-      var listed = input.catalog.presented(object).listedComments
-      // PostgreSQL's has this from the start, and a dump would say that it was taken away.
-      if object.isSchema, object.name == TableDescriptor.publicSchema.name, object.version == 1, listed.isEmpty {
-        listed = [ListedComment(oid: object.id.rawValue, relation: 2615, text: "standard public schema")]
-      }
-      for index in object.isTable || object.partition != nil ? input.catalog.listedIndexes(of: object) : [] {
-        let comment =
-          index.index == nil ? nil : index.comment ?? input.catalog.tables[TableID(index.oid)]?.comments[.whole]
-        if let comment { listed.append(ListedComment(oid: index.oid, relation: 1259, text: comment)) }
-      }
-      return listed.map { comment -> Row in
-        [.oid(comment.oid), .oid(comment.relation), .int4(comment.column), .text(comment.text)]
-      }
+    input.objects.flatMap(input.catalog.descriptions).map {
+      [.oid($0.oid), .oid($0.relation), .int4($0.column), .text($0.text)]
     }
   }
 
@@ -301,6 +293,21 @@ extension Datum {
 }
 
 extension CatalogSnapshot {
+  /// The rows of `pg_description` for an object, its parts and its indexes.
+  func descriptions(of object: TableDescriptor) -> [ListedComment] {
+    var listed = presented(object).listedComments
+    // PostgreSQL's has this from the start, and a dump would say that it was taken away.
+    if object.isSchema, object.name == TableDescriptor.publicSchema.name, object.version == 1, listed.isEmpty {
+      listed = [ListedComment(oid: object.id.rawValue, relation: 2615, text: "standard public schema")]
+    }
+    for index in object.isTable || object.partition != nil ? listedIndexes(of: object) : [] {
+      let comment =
+        index.index == nil ? nil : index.comment ?? tables[TableID(index.oid)]?.comments[.whole]
+      if let comment { listed.append(ListedComment(oid: index.oid, relation: 1259, text: comment)) }
+    }
+    return listed
+  }
+
   /// The rows of `pg_attrdef` for a table or a partition. `number` is the column's.
   func listedDefaults(of object: TableDescriptor) -> [(oid: UInt32, number: Int, value: DefaultValue)] {
     guard object.isTable || object.partition != nil else { return [] }

@@ -18,6 +18,8 @@ enum RowKey {
   case target
   /// The name of the object, of its array type, or of one of its indexes or constraints.
   case name
+  /// The same, or the name of one of its constraint triggers.
+  case constraintName
   /// The name of a schema, where the row is about that schema.
   case schema
   /// The name or the id of the object's schema.
@@ -33,7 +35,7 @@ enum RowKey {
   var reach: VirtualTable.Reach {
     switch self {
     case .id, .optionalID, .target, .schema: .object
-    case .name: .namesakes
+    case .name, .constraintName: .namesakes
     case .member: .schema
     }
   }
@@ -46,6 +48,11 @@ enum RowKey {
     case (.id, .oid(let oid)), (.optionalID, .oid(let oid)): catalog.holders(of: oid).map { [$0] }
     case (.target, .oid(let oid)): catalog.users(of: oid).map { [$0] }
     case (.name, .text(let name)): catalog.namesakes(name)
+    case (.constraintName, .text(let name)):
+      catalog.namesakes(name)
+        + catalog.tables.objects(.hasTriggers).filter { $0.trigger(named: name)?.deferral != nil }.flatMap {
+          [[$0.id], catalog.tables.ids(.partition(of: $0.id))]
+        }
     case (.schema, .text(let name)): [catalog.schema(named: name).map { [$0.id] } ?? []]
     case (.member, .text(let name)): [catalog.tables.ids(.member(of: name))]
     case (.member, .oid(let oid)): catalog.schemaName(oid).map { [catalog.tables.ids(.member(of: $0))] }
@@ -73,7 +80,7 @@ extension VirtualTables.Choice {
       let texts: [String] = values.compactMap { if case .text(let text) = $0 { text } else { nil } }
       switch key {
       case .id: self.ids = Set(ids)
-      case .name: names = Set(texts)
+      case .name, .constraintName: names = Set(texts)
       case .member: schemas = Set(texts + ids.compactMap(catalog.schemaName))
       case .optionalID, .target, .schema: break
       }

@@ -23,7 +23,7 @@ package enum ServerCatalog {
     "pg_database",
     ["datfrozenxid", "datminmxid"] + [
       "oid", "datname", "datdba", "encoding", "datlocprovider", "datallowconn", "datconnlimit", "dattablespace",
-      "datcollate", "datctype", "datacl", "datistemplate", "daticulocale",
+      "datcollate", "datctype", "datacl", "datistemplate", "daticulocale", "datcollversion",
     ]
   ) { input in
     // The cluster's own database has several names. A program that visits all databases is to take it once.
@@ -40,6 +40,7 @@ package enum ServerCatalog {
         .oid(TablespaceDescriptor.clusterID.rawValue), .text(database.locale.collate),
         .text(database.locale.characters), input.acl(record.access.grants), .bool(database.isTemplate),
         icuLocale.map { .text($0) } ?? .null,
+        database.locale.language == nil ? .null : .text(database.locale.collation.version),
       ]
     }
   }
@@ -172,12 +173,11 @@ package enum ServerCatalog {
 /// Relations about what this database does not have, and so without rows.
 enum EmptyCatalog {
   static let all = [
-    "pg_amop", "pg_amproc", "pg_conversion",
     "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table",
     "pg_init_privs", "pg_largeobject", "pg_largeobject_metadata", "pg_parameter_acl",
     "pg_prepared_xacts", "pg_publication",
     "pg_publication_namespace", "pg_publication_rel", "pg_publication_tables", "pg_replication_origin",
-    "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels", "pg_shdepend",
+    "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels",
     "pg_shseclabel", "pg_statistic_ext", "pg_statistic_ext_data", "pg_subscription", "pg_subscription_rel",
     "pg_transform",
     "pg_user_mapping", "pg_user_mappings",

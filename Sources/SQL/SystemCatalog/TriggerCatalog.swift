@@ -14,22 +14,21 @@ enum TriggerCatalog {
     "pg_trigger", keys: ["tgrelid": .id],
     [
       "oid", "tgrelid", "tgname", "tgfoid", "tgtype", "tgenabled", "tgisinternal", "tgdeferrable", "tginitdeferred",
-      "tgnargs", "tgattr", "tgargs", "tgqual", "tgoldtable", "tgnewtable",
+      "tgnargs", "tgattr", "tgargs", "tgqual", "tgoldtable", "tgnewtable", "tgparentid", "tgconstraint",
     ]
   ) { input in
-    input.catalog.withTriggers(input.objects(.hasTriggers)).flatMap { table in
-      table.triggers.map { row(of: $0, on: table) }
-    }
+    input.objects.flatMap(input.catalog.listedTriggers).map(row)
   }
 
-  private static func row(of trigger: TriggerDescriptor, on table: TableDescriptor) -> Row {
+  private static func row(of listed: ListedTrigger) -> Row {
+    let (trigger, table) = (listed.trigger, listed.table)
     var type: Int16 = trigger.timing == .before ? 2 : trigger.timing == .instead ? 64 : 0
     if trigger.isForEachRow { type += 1 }
     for operation in trigger.operations { type += Int16(operation.rawValue) }
     let numbers: [Datum] = trigger.columns.compactMap(table.position(ofColumn:)).map { .int2(Int16(clamping: $0 + 1)) }
     let arguments: [UInt8] = trigger.arguments.flatMap { Array($0.utf8) + [0] }
     let front: Row = [
-      .oid(table.partIDs[.trigger(trigger.name)] ?? 0), .oid(table.id.rawValue), .text(trigger.name),
+      .oid(listed.oid), .oid(table.id.rawValue), .text(trigger.name),
       .oid(trigger.function.rawValue), .int2(type), .text(String(Unicode.Scalar(trigger.enabling.rawValue))),
       .bool(false),
     ]
@@ -38,8 +37,23 @@ enum TriggerCatalog {
       .int2(Int16(clamping: trigger.arguments.count)), .array(ArrayValue(numbers, of: .int2, lowerBound: 0)),
       .bytes(arguments),
     ]
-    return front + middle
-      + [trigger.condition(on: table), trigger.oldTable, trigger.newTable].map(InformationSchema.text)
+    let texts: Row = [trigger.condition(on: table), trigger.oldTable, trigger.newTable].map(InformationSchema.text)
+    return front + middle + texts + [.oid(listed.parent), .oid(listed.constraintOID)]
+  }
+
+  /// The rows of `pg_constraint` about constraint triggers, in the order of `ConstraintCatalog.constraint`.
+  static func constraints(of objects: [TableDescriptor], in catalog: CatalogSnapshot) -> [Row] {
+    objects.flatMap(catalog.listedTriggers).compactMap { listed -> Row? in
+      guard let deferral = listed.trigger.deferral else { return nil }
+      let front: Row = [
+        .oid(listed.constraintOID), .text(listed.trigger.name),
+        .oid(RelationCatalog.schemaOID(listed.table.schema, in: catalog)),
+        .text("t"), .bool(deferral.isDeferrable), .bool(deferral == .initially), .bool(true),
+        .oid(listed.table.id.rawValue),
+      ]
+      let middle: Row = [.oid(0), .oid(0), .text(" "), .text(" "), .text(" "), .bool(true), .null, .null, .null]
+      return front + middle + [.oid(0), .int4(0), .oid(0), .null, .bool(true)]
+    }
   }
 
   private static let standardTriggers = VirtualTable(
@@ -93,35 +107,35 @@ enum TriggerCatalog {
     return rows
   }
 
-  /// The rows of `pg_depend` about the triggers of a relation.
-  static func dependencies(of table: TableDescriptor) -> [Row] {
-    let (classes, functions): (UInt32, UInt32) = (1259, 1255)
-    return table.triggers.flatMap { trigger -> [Row] in
-      func row(_ kind: UInt32, _ id: TableID, column: Int = 0, _ type: String) -> Row {
-        let own = table.partIDs[.trigger(trigger.name)] ?? 0
-        return [.oid(classID), .oid(own), .int4(0), .oid(kind), .oid(id.rawValue), .int4(Int32(column)), .text(type)]
-      }
-      let columns = Set(trigger.columns + trigger.conditionColumns).compactMap(table.position(ofColumn:)).sorted()
-      return [row(classes, table.id, "a")] + trigger.functions.map { row(functions, $0, "n") }
-        + columns.map { row(classes, table.id, column: $0 + 1, "n") }
+  /// The rows of `pg_depend` about a trigger.
+  static func dependencies(of listed: ListedTrigger) -> [Row] {
+    let (classes, functions, constraints): (UInt32, UInt32, UInt32) = (1259, 1255, 2606)
+    let (trigger, table) = (listed.trigger, listed.table)
+    func row(_ kind: UInt32, _ oid: UInt32, column: Int = 0, _ type: String) -> Row {
+      [.oid(classID), .oid(listed.oid), .int4(0), .oid(kind), .oid(oid), .int4(Int32(column)), .text(type)]
     }
+    let columns = Set(trigger.columns + trigger.conditionColumns).compactMap(table.position(ofColumn:)).sorted()
+    var rows = [row(classes, table.id.rawValue, "a")] + trigger.functions.map { row(functions, $0.rawValue, "n") }
+    rows += columns.map { row(classes, table.id.rawValue, column: $0 + 1, "n") }
+    if listed.parent != 0 { rows += [row(classID, listed.parent, "P"), row(classes, table.id.rawValue, "S")] }
+    if listed.constraintOID != 0 {
+      rows.append([
+        .oid(constraints), .oid(listed.constraintOID), .int4(0), .oid(classID), .oid(listed.oid), .int4(0), .text("i"),
+      ])
+    }
+    return rows
   }
 }
 
 extension CatalogNames {
-  /// The trigger that has this id, and its relation.
-  func trigger(_ oid: UInt32) -> (trigger: TriggerDescriptor, table: TableDescriptor)? {
-    for table in catalog.tables.objects(.part(oid)) {
-      if let trigger = table.triggers.first(where: { table.partIDs[.trigger($0.name)] == oid }) {
-        return (trigger, catalog.presented(table))
-      }
-    }
-    return nil
+  func trigger(ofConstraint oid: UInt32) -> TriggerDescriptor? {
+    catalog.listedTrigger(oid).flatMap { $0.constraintOID == oid ? $0.trigger : nil }
   }
 
   /// `pg_get_triggerdef`.
   func triggerDefinition(_ oid: UInt32, isPretty: Bool) -> Datum {
-    guard let (trigger, table) = self.trigger(oid) else { return .null }
+    guard let listed = catalog.listedTrigger(oid), listed.oid == oid else { return .null }
+    let (trigger, table) = (listed.trigger, listed.table)
     let columns = trigger.columns.compactMap(table.column(id:)).map { SQLText.identifier($0.name) }
     let operations = trigger.operations.map {
       $0 == .update && !columns.isEmpty ? "UPDATE OF \(columns.joined(separator: ", "))" : $0.word
@@ -155,13 +169,12 @@ extension TriggerDescriptor {
 }
 
 extension CatalogSnapshot {
-  /// Those of some objects that have triggers; a partition with its columns.
+  /// Those of some objects that have triggers, as users see them.
   fileprivate func withTriggers(_ objects: [TableDescriptor]) -> [TableDescriptor] {
-    objects.filter { !$0.triggers.isEmpty }.map(presented)
-  }
-
-  /// Foreign keys are triggers in PostgreSQL.
-  func hasTriggers(_ table: TableDescriptor) -> Bool {
-    !table.triggers.isEmpty || !table.foreignKeys.isEmpty || !referencing(table.id).isEmpty
+    objects.map(listedTriggers).compactMap { listed in
+      var table = listed.first?.table
+      table?.triggers = listed.map(\.trigger)
+      return table
+    }
   }
 }

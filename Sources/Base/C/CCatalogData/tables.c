@@ -58,3 +58,38 @@ static const unsigned char accents[] = {
 #embed "tables/accents.tsv"
 };
 struct catalog_table catalog_accents(void) { return (struct catalog_table){accents, sizeof accents}; }
+
+static const unsigned char family_operators[] = {
+#embed "tables/family_operators.tsv"
+};
+struct catalog_table catalog_family_operators(void) {
+  return (struct catalog_table){family_operators, sizeof family_operators};
+}
+
+static const unsigned char family_functions[] = {
+#embed "tables/family_functions.tsv"
+};
+struct catalog_table catalog_family_functions(void) {
+  return (struct catalog_table){family_functions, sizeof family_functions};
+}
+
+static const unsigned char conversions[] = {
+#embed "tables/conversions.tsv"
+};
+struct catalog_table catalog_conversions(void) {
+  return (struct catalog_table){conversions, sizeof conversions};
+}
+
+static const unsigned char function_costs[] = {
+#embed "tables/function_costs.tsv"
+};
+struct catalog_table catalog_function_costs(void) {
+  return (struct catalog_table){function_costs, sizeof function_costs};
+}
+
+static const unsigned char type_modifiers[] = {
+#embed "tables/type_modifiers.tsv"
+};
+struct catalog_table catalog_type_modifiers(void) {
+  return (struct catalog_table){type_modifiers, sizeof type_modifiers};
+}

@@ -16,6 +16,9 @@ package final class Collation: Sendable {
     /// Of ICU's rules, when the collation was defined. Empty for the order of bytes.
     package var version: String
 
+    /// What `citext` has in a database with `LC_CTYPE 'C'`: the order of bytes, and only the letters of ASCII have another case.
+    package static let asciiLetters = Definition(oid: PredefinedCollation.defaultOID, locale: "C", version: "ASCII")
+
     package init(oid: UInt32, locale: String? = nil, isDeterministic: Bool = true, version: String = "") {
       self.oid = oid
       self.locale = locale
@@ -45,7 +48,7 @@ package final class Collation: Sendable {
         throw SQLError(.programLimitExceeded, "this node has used too many collations", hint: "Restart it.")
       }
       var collator: Collator?
-      if let locale = definition.locale { collator = try Collator(locale: locale) }
+      if let locale = definition.locale, definition != .asciiLetters { collator = try Collator(locale: locale) }
       let made = Collation(definition, number: number, collator: collator)
       known.list.append(made)
       known.numbers[definition] = number
@@ -64,7 +67,10 @@ package final class Collation: Sendable {
   package static let indeterminate = Definition(oid: 0)
 
   package var oid: UInt32 { definition.oid }
-  package var isByteOrder: Bool { collator == nil }
+  package var isByteOrder: Bool { definition.locale == nil }
+  /// Whether it holds other texts equal than the default collation does.
+  package var changesEquality: Bool { !definition.isDeterministic || knowsOnlyASCII }
+  var knowsOnlyASCII: Bool { collator == nil && !isByteOrder }
   /// As stored SQL and messages name it, until `CatalogNames` puts the name in its place.
   package var mark: String { "\"#\(oid)\"" }
 

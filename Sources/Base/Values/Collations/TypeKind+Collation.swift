@@ -10,7 +10,7 @@ extension TypeKind {
 
   package var isCollatable: Bool {
     switch element ?? self {
-    case .text, .varchar, .char, .name, .unknown: true
+    case .text, .varchar, .char, .name, .unknown, .citext: true
     default: false
     }
   }
@@ -41,8 +41,14 @@ extension TypeKind {
   }
 
   /// Whether texts may be equal that differ in more than their padding.
-  package var equatesOtherBytes: Bool {
-    self == .citext || collationNumber != 0 && collation?.definition.isDeterministic == false
+  package var equatesOtherBytes: Bool { self == .citext || isNondeterministic }
+
+  package var isNondeterministic: Bool { collationNumber != 0 && collation?.definition.isDeterministic == false }
+
+  /// The part of a text that its collation orders.
+  package func significant(_ text: String) -> String {
+    if self == .citext { return collation?.knowsOnlyASCII == true ? text.asciiLowercased : text.caseFolded }
+    return self == .char ? text.withoutTrailingBlanks : text
   }
 
   /// Whether `Datum.groupable(as:)` may change a value.
@@ -53,8 +59,7 @@ extension Datum {
   /// The order of two values of a type that has a collation of ICU.
   static func compare(_ a: Datum, _ b: Datum, as kind: TypeKind, by collation: Collation) -> Int {
     switch (a, b) {
-    case (.text(let x), .text(let y)):
-      kind == .char ? collation.compare(x.withoutTrailingBlanks, y.withoutTrailingBlanks) : collation.compare(x, y)
+    case (.text(let x), .text(let y)): collation.compare(kind.significant(x), kind.significant(y))
     case (.array(let x), .array(let y)): ArrayValue.compare(x, y, as: kind.element)
     default: compare(a, b)
     }
@@ -63,9 +68,9 @@ extension Datum {
   /// A value whose bytes are equal for all texts that the type holds equal.
   func equated(as kind: TypeKind) -> Datum {
     switch self {
-    case .text(let text) where kind == .citext: return .text(text.caseFolded)
+    case .text(let text) where kind == .citext: return .text(kind.significant(text))
     case .text(let text):
-      return kind.collation.map { .bytes($0.sortKey(kind == .char ? text.withoutTrailingBlanks : text)) } ?? self
+      return kind.collation.map { .bytes($0.sortKey(kind.significant(text))) } ?? self
     case .array(let array):
       guard let element = kind.element else { return self }
       return .array(

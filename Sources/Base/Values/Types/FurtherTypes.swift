@@ -11,6 +11,9 @@ extension TypeKind {
   /// Held as `Point` says.
   @inlinable public static var point: Self { Self(600, .bytes) }
 
+  /// Both are held as `SnapshotValue` says.
+  @inlinable public static var snapshot: Self { Self(5038, .bytes) }
+  @inlinable public static var txidSnapshot: Self { Self(2970, .bytes) }
   @inlinable public static var citext: Self { Self(15_500, .text) }
   @inlinable public static var hstore: Self { Self(15_600, .bytes) }
   /// These three are held as the bytes of their texts.
@@ -28,7 +31,7 @@ extension TypeKind {
   package var isOfExtension: Bool { (15_000..<16_384).contains(oid) }
 
   /// Whether PostgreSQL has neither `=` nor an order for its values, or for its elements.
-  package var isIncomparable: Bool { [.json, .point].contains(element ?? self) }
+  package var isIncomparable: Bool { [.json, .point, .snapshot, .txidSnapshot].contains(element ?? self) }
 
   package var isBitString: Bool { self == .bit || self == .varbit }
 }
@@ -45,6 +48,7 @@ enum HeldBytes {
     case .lsn: try parseLogPosition(text).held
     case .xid8: try parseTransaction(text).held
     case .tid: try parseTuple(text)
+    case .snapshot, .txidSnapshot: try parseSnapshot(text)
     default: nil
     }
   }
@@ -57,6 +61,7 @@ enum HeldBytes {
     case .lsn:
       let halves = [UInt64(held: held) >> 32, UInt64(held: held) & 0xffff_ffff]
       return Array(halves.map { String($0, radix: 16, uppercase: true) }.joined(separator: "/").utf8)
+    case .snapshot, .txidSnapshot: return Array((SnapshotValue(held: held)?.text ?? "").utf8)
     case .xid8: return Array(String(UInt64(held: held)).utf8)
     case .tid: return Array("(\(UInt64(held: held) >> 16),\(UInt64(held: held) & 0xffff))".utf8)
     default: return nil
@@ -73,6 +78,9 @@ enum HeldBytes {
     case .ltree, .lquery, .ltxtquery:
       guard bytes.first == 1 else { throw malformed }
       return try parse(try TextFormat.utf8Text(bytes.dropFirst()), as: kind)
+    case .snapshot, .txidSnapshot:
+      guard let snapshot = SnapshotValue(held: bytes) else { throw malformed }
+      return snapshot.held
     case .lsn, .xid8, .tid, .point:
       guard bytes.count == (kind == .tid ? 6 : kind == .point ? 16 : 8) else { throw malformed }
       return bytes
@@ -105,6 +113,11 @@ enum HeldBytes {
       let block = UInt32(parts[0]) ?? Int32(parts[0]).map(UInt32.init(bitPattern:)), let offset = UInt16(parts[1])
     else { throw .invalidSyntax("tid", text) }
     return Array((UInt64(block) << 16 | UInt64(offset)).held.suffix(6))
+  }
+
+  private static func parseSnapshot(_ text: String) throws(SQLError) -> [UInt8] {
+    guard let snapshot = SnapshotValue(text: text) else { throw .invalidSyntax("pg_snapshot", text) }
+    return snapshot.held
   }
 
   private static func parseTransaction(_ text: String) throws(SQLError) -> UInt64 {

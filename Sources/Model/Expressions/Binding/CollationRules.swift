@@ -49,13 +49,14 @@ extension ResolvedCall {
     var (chosen, isSensitive) = (id, false)
     if case .comparison(let operation, _)? = builtIn.implementation, argumentTypes[0].kind.isCollatable {
       try FunctionCatalog.requireCollation(of: derived)
-      // Deterministic collations agree on which texts are equal.
       let isEquality = operation == .equal || operation == .notEqual
-      isSensitive = !isEquality || arguments.contains(where: \.kind.equatesOtherBytes)
+      isSensitive = !isEquality || arguments.contains { $0.kind.collation?.changesEquality == true }
       if isSensitive, derived.order != nil { chosen = .collated(operation) }
-    } else if derived.order != nil, let place = BuiltinFunction.caseChanges.firstIndex(of: builtIn.name) {
+    } else if derived.order != nil, let place = BuiltinFunction.caseChanges.firstIndex(of: builtIn.name),
+      derived.collation?.definition != .asciiLetters
+    {
       (chosen, isSensitive) = (.caseChange(place), true)
-    } else if derived.equatesOtherBytes, builtIn.searchesByBytes {
+    } else if derived.isNondeterministic, builtIn.searchesByBytes {
       throw SQLError(.featureNotSupported, "nondeterministic collations are not supported for \(builtIn.searchName)")
     }
     return ResolvedCall(

@@ -62,6 +62,12 @@ package final class BuiltinFunction: Sendable {
     cost = Self.cost(signature, implementation)
   }
 
+  func variant(_ id: FunctionID, _ implementation: Implementation) -> BuiltinFunction {
+    var own = signature
+    own.id = id
+    return BuiltinFunction(own, implementation)
+  }
+
   package var id: FunctionID { signature.id }
   package var name: String { signature.name }
   package var kind: Kind { signature.kind }

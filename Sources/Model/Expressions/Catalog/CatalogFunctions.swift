@@ -5,7 +5,7 @@ extension BuiltinFunction {
   static let namesOfCatalog: Set<String> = [
     "current_setting", "row_security_active", "to_regprocedure", "to_regoper", "to_regoperator", "to_regcollation",
     "pg_relation_is_updatable", "pg_column_is_updatable", "pg_get_replica_identity_index",
-    "acldefault", "col_description", "format_type", "has_any_column_privilege", "has_column_privilege",
+    "acldefault", "makeaclitem", "col_description", "format_type", "has_any_column_privilege", "has_column_privilege",
     "has_database_privilege", "has_schema_privilege", "has_sequence_privilege", "has_table_privilege",
     "has_function_privilege", "has_language_privilege", "has_tablespace_privilege", "has_type_privilege",
     "current_user", "session_user", "to_regrole",

@@ -24,19 +24,16 @@ extension FunctionID {
     return FunctionID(870 + UInt32(place))
   }
 
-  /// The function that does the same where only ASCII has letters, as with `LC_CTYPE 'C'`.
-  package var forASCII: FunctionID {
-    if (870...872).contains(rawValue) { return .asciiCaseChange(Int(rawValue) - 870) }
-    guard case .matching? = FunctionCatalog.function(self)?.implementation,
-      let name = FunctionCatalog.operatorName(of: self), let place = BuiltinOperator.asciiMatches.firstIndex(of: name)
-    else { return self }
-    return .asciiMatch(place)
+  /// For a change of case, the one that knows only the letters of ASCII; nil for any other function.
+  package var asASCIICaseChange: FunctionID? {
+    let plain = withoutLanguage.rawValue
+    return (870...872).contains(plain) ? .asciiCaseChange(Int(plain) - 870) : nil
   }
 
   /// - Parameter place: in `BuiltinFunction.caseChanges`.
   package static func asciiCaseChange(_ place: Int) -> FunctionID { FunctionID(9150 + UInt32(place)) }
-  /// - Parameter place: in `BuiltinOperator.asciiMatches`.
-  package static func asciiMatch(_ place: Int) -> FunctionID { FunctionID(9154 + UInt32(place)) }
+  /// A `jsonb` that compares by its bytes as the first argument does by the collation of the second, an empty text.
+  package static let collatedJSON = FunctionID(9153)
 }
 
 extension BuiltinOperator {
@@ -46,16 +43,6 @@ extension BuiltinOperator {
       oid: FunctionID.collated(operation).rawValue, name: operation.rawValue, left: .any, right: .any,
       function: .collated(operation), result: .boolean, commutator: FunctionID.collated(operation.commuted).rawValue,
       negator: FunctionID.collated(operation.negated).rawValue)
-  }
-
-  /// The pattern operators that depend on what letters are. Each stands beside its negation.
-  package static let asciiMatches = ["~~*", "!~~*", "~", "!~", "~*", "!~*"]
-
-  /// No call finds these by name either.
-  static let forASCII = asciiMatches.enumerated().map { place, name in
-    BuiltinOperator(
-      oid: FunctionID.asciiMatch(place).rawValue, name: name, left: .any, right: .any, function: .asciiMatch(place),
-      result: .boolean, commutator: 0, negator: FunctionID.asciiMatch(place ^ 1).rawValue)
   }
 }
 
@@ -76,12 +63,10 @@ extension BuiltinFunction {
           isStrict: true, volatility: .immutable)
       }
     }
-    let matches = BuiltinOperator.asciiMatches.indices.map { place in
-      FunctionSignature(
-        id: .asciiMatch(place), name: "ascii_match", kind: .function, argumentTypes: [.text, .text], variadicType: nil,
-        returnType: .boolean, isStrict: true, volatility: .immutable)
-    }
-    return comparisons + changes + matches
+    let json = FunctionSignature(
+      id: .collatedJSON, name: "collated_json", kind: .function, argumentTypes: [.jsonb, .text], variadicType: nil,
+      returnType: .jsonb, isStrict: true, volatility: .immutable)
+    return comparisons + changes + [json]
   }()
 
   private static let byteSearches: Set<String> = [

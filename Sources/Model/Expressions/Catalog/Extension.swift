@@ -72,7 +72,8 @@ package struct Extension: Sendable {
 
   /// The one that a type, a function or an operator belongs to.
   package static func owning(_ oid: UInt32) -> Extension? {
-    (15_000..<16_384).contains(oid) ? all.first { $0.oids.contains(oid) } : nil
+    let oid = FunctionID(oid).withoutLetters.rawValue
+    return (15_000..<16_384).contains(oid) ? all.first { $0.oids.contains(oid) } : nil
   }
 
   /// The one that has a function of this name, perhaps beside those of `pg_catalog`.

@@ -73,7 +73,7 @@ package enum FunctionCatalog {
 
     init() {
       var library = linkedFunctions()
-      operators = BuiltinOperator.readAll() + BuiltinOperator.collated + BuiltinOperator.forASCII + library.operators
+      operators = BuiltinOperator.readAll() + BuiltinOperator.collated + library.operators
       for definition in operators {
         if definition.right != .any { operatorsByName[definition.name, default: []].append(definition) }
         operatorsByID[definition.oid] = definition
@@ -81,6 +81,16 @@ package enum FunctionCatalog {
       }
       library.defineComparisons(operators)
       readFunctions(library)
+      addVariants()
+    }
+
+    /// No name leads to these.
+    private mutating func addVariants() {
+      for (function, definition) in functions.flatMap({ $0.variants(of: operatorsByFunction[$0.id]) }) {
+        functionsByID[function.id] = function
+        guard let definition else { continue }
+        (operatorsByID[definition.oid], operatorsByFunction[function.id]) = (definition, definition)
+      }
     }
 
     /// Gives each function of the catalog its routine, where there is one.

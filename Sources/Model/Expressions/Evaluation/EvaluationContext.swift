@@ -15,6 +15,8 @@ package final class EvaluationContext: Sendable {
   package let clock: @Sendable () -> Int64
   /// Asked before each call that may take long.
   package let isCanceled: (@Sendable () -> Bool)?
+  /// Set for the call of a variant of a function.
+  package let letters: Letters
   /// The same for the session of the last expression that brought its own.
   private let other = Mutex<EvaluationContext?>(nil)
 
@@ -33,8 +35,9 @@ package final class EvaluationContext: Sendable {
 
   private init(
     _ session: SessionContext, parameters: [Datum], random: @escaping @Sendable () -> UInt64,
-    clock: @escaping @Sendable () -> Int64, isCanceled: (@Sendable () -> Bool)?
+    clock: @escaping @Sendable () -> Int64, isCanceled: (@Sendable () -> Bool)?, letters: Letters = .unicode
   ) {
+    self.letters = letters
     self.session = session
     self.parameters = parameters
     self.random = random
@@ -50,6 +53,11 @@ package final class EvaluationContext: Sendable {
   /// The same with other parameters.
   package func with(parameters: [Datum]) -> EvaluationContext {
     EvaluationContext(session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled)
+  }
+
+  func knowing(_ letters: Letters) -> EvaluationContext {
+    EvaluationContext(
+      session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled, letters: letters)
   }
 
   /// - Throws: 57014 where the statement is to stop.

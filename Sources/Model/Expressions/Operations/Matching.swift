@@ -21,12 +21,16 @@ package struct Matching: Sendable {
   let kind: Kind
   let ignoresCase: Bool
   let isNegated: Bool
-  /// Reads a pattern, and throws 2201B for a bad one.
-  let matcher: @Sendable (String) throws(SQLError) -> Matcher
+  var letters = Letters.unicode
+  private let read: @Sendable (String, Letters) throws(SQLError) -> Matcher
 
   package init(
-    kind: Kind, ignoresCase: Bool, isNegated: Bool, matcher: @escaping @Sendable (String) throws(SQLError) -> Matcher
+    kind: Kind, ignoresCase: Bool, isNegated: Bool,
+    read: @escaping @Sendable (String, Letters) throws(SQLError) -> Matcher
   ) {
-    (self.kind, self.ignoresCase, self.isNegated, self.matcher) = (kind, ignoresCase, isNegated, matcher)
+    (self.kind, self.ignoresCase, self.isNegated, self.read) = (kind, ignoresCase, isNegated, read)
   }
+
+  /// - Throws: 2201B for a bad pattern.
+  func matcher(_ pattern: String) throws(SQLError) -> Matcher { try read(pattern, letters) }
 }

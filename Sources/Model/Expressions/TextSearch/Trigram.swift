@@ -37,9 +37,13 @@ package struct Trigram: Hashable, Sendable {
     return words
   }
 
-  private static func words(of text: String) -> [[Trigram]] { words(of: text.unicodeScalars.lazy.map { Optional($0) }) }
+  private static func words(of text: String, _ letters: Letters) -> [[Trigram]] {
+    words(of: text.unicodeScalars.lazy.map { Optional(letters.knows($0) ? $0 : " ") })
+  }
 
-  package static func all(of text: String) -> Set<Trigram> { Set(words(of: text).joined()) }
+  package static func all(of text: String, _ letters: Letters = .unicode) -> Set<Trigram> {
+    Set(words(of: text, letters).joined())
+  }
 
   /// Those that each text has which matches a pattern of LIKE.
   package static func needed(byLike pattern: String) -> Set<Trigram> {
@@ -76,8 +80,8 @@ package struct Trigram: Hashable, Sendable {
     shared == 0 ? 0 : Float(shared) / Float(first + second - shared)
   }
 
-  package static func similarity(_ a: String, _ b: String) -> Float {
-    let (first, second) = (all(of: a), all(of: b))
+  package static func similarity(_ a: String, _ b: String, _ letters: Letters = .unicode) -> Float {
+    let (first, second) = (all(of: a, letters), all(of: b, letters))
     return ratio(shared: first.intersection(second).count, first.count, second.count)
   }
 
@@ -88,7 +92,7 @@ package struct Trigram: Hashable, Sendable {
     throws(SQLError)
     -> Float
   {
-    let (wanted, words) = (all(of: a), words(of: b))
+    let (wanted, words) = (all(of: a, context.letters), words(of: b, context.letters))
     // The units that an extent is made of.
     let units = isStrict ? words : words.joined().map { [$0] }
     var (best, start): (Float, Int?) = (0, isStrict ? 0 : nil)

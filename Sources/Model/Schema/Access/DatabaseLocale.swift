@@ -18,17 +18,43 @@ package struct DatabaseLocale: Hashable, Sendable {
     PredefinedCollation(oid: PredefinedCollation.defaultOID, name: "default", locale: language).definition
   }
 
-  private var knowsOnlyASCII: Bool { characters == "C" || characters == "POSIX" }
+  package var knowsOnlyASCII: Bool { characters == "C" || characters == "POSIX" }
+
+  /// What a value of a type has without `COLLATE`; nil where it needs none.
+  package func collation(of kind: TypeKind) -> Collation.Definition? {
+    guard language != nil || knowsOnlyASCII, kind.isCollatable else { return nil }
+    guard language != nil else { return (kind.element ?? kind) == .citext ? .asciiLetters : nil }
+    return (kind.element ?? kind) == .name ? .init(oid: PredefinedCollation.byteOrderOID) : collation
+  }
 
   /// The function that does the work of another one in this locale.
   package func function(_ id: FunctionID, over arguments: @autoclosure () -> [SQLType]) -> FunctionID {
-    guard !isOfICU, language != nil || knowsOnlyASCII else { return id }
-    let collation = (try? FunctionCatalog.collation(among: arguments()))?.collation
-    if let collation, collation.oid != PredefinedCollation.defaultOID {
-      if !collation.isByteOrder || collation.oid == PredefinedCollation.unicodeBytesOID { return id }
+    if let forASCII = id.asASCIICaseChange {
+      // Indexes of earlier releases have `lower` of a column with `COLLATE "C"`, and statements have to find them.
+      guard self != DatabaseLocale() else { return id }
+      let types = arguments()
+      if letters(among: types) == .ascii { return forASCII }
+      // The C library changes the case of each character alone: `ß` does not become `SS`.
+      return isOfICU || ownCollation(among: types) != nil ? id : id.withoutLanguage
     }
-    // The C library changes the case of each character alone: `ß` does not become `SS`.
-    let plain = id.withoutLanguage
-    return knowsOnlyASCII ? plain.forASCII : plain
+    guard id.knowing(.ascii) != id else { return id }
+    return switch FunctionCatalog.function(id)?.letterSource {
+    case .database: id.knowing(knowsOnlyASCII ? .ascii : .unicode)
+    case .collation, nil: id.knowing(letters(among: arguments()))
+    }
+  }
+
+  private func ownCollation(among types: [SQLType]) -> Collation? {
+    let collation = (try? FunctionCatalog.collation(among: types))?.collation
+    return collation?.oid == PredefinedCollation.defaultOID ? nil : collation
+  }
+
+  private func letters(among types: [SQLType]) -> Letters {
+    guard let own = ownCollation(among: types) else {
+      if types.contains(where: { $0.kind == .name && !$0.kind.hasCollation }) { return .ascii }
+      return isOfICU ? .icu : knowsOnlyASCII ? .ascii : .unicode
+    }
+    if own.isByteOrder { return own.oid == PredefinedCollation.unicodeBytesOID ? .unicode : .ascii }
+    return PredefinedCollation.with(oid: own.oid)?.name.hasSuffix("-x-icu") == false ? .unicode : .icu
   }
 }

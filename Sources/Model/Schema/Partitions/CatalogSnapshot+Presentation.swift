@@ -37,7 +37,14 @@ extension CatalogSnapshot {
       else { continue }
       shown.columns[position].isNotNull = true
     }
-    for held in parts(ofPartition: object) where held.part.state != .missing { shown.add(held, of: table) }
+    let parts = parts(ofPartition: object)
+    for held in parts where held.part.state != .missing { shown.add(held, of: table) }
+    // Before `ClusterVersion.stablePartitionParts`, the id of an index was its place among the parts.
+    if case .index(let oid) = shown.traits.replicaIdentity, oid >> 30 == 1, oid % 1_024 / 2 < HeldPart.countedSlots,
+      let held = parts.dropFirst(Int(oid % 1_024 / 2)).first
+    {
+      shown.traits.replicaIdentity = .index(held.indexOID)
+    }
     return shown
   }
 }

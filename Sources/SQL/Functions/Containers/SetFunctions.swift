@@ -65,12 +65,12 @@ extension FunctionLibrary {
     rows("text_to_table", "text_to_table_null") { (values, _, _) throws(SQLError) in
       FunctionRows(column: try splitText(values) ?? [])
     }
-    rows("regexp_split_to_table_no_flags", "regexp_split_to_table") { (values, _, _) throws(SQLError) in
-      FunctionRows(column: try splitByPattern(values, function: "regexp_split_to_table"))
+    rows("regexp_split_to_table_no_flags", "regexp_split_to_table") { (values, _, context) throws(SQLError) in
+      FunctionRows(column: try splitByPattern(values, function: "regexp_split_to_table", context.letters))
     }
-    rows("regexp_matches_no_flags", "regexp_matches") { (values, _, _) throws(SQLError) in
+    rows("regexp_matches_no_flags", "regexp_matches") { (values, _, context) throws(SQLError) in
       let flags = values.count > 2 ? try values[2].string() : ""
-      var options = Pattern.Options()
+      var options = Pattern.Options(letters: context.letters)
       try options.read(flags)
       let pattern = try Pattern(try values.argument(1).string(), options: options)
       let text = try values.argument(0).string().scalars

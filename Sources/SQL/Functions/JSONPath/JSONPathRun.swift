@@ -189,6 +189,7 @@ final class JSONPathRun {
     let key = Array("\(flags)/\(text)".utf8)
     if let known = patterns[key] { return known }
     var options = Pattern.Options(ignoresCase: flags.contains("i"), syntax: flags.contains("q") ? .literal : .advanced)
+    options.letters = context.letters
     if options.syntax == .advanced {
       (options.newlineStopsAny, options.newlineIsAnchor) = (!flags.contains("s"), flags.contains("m"))
     }

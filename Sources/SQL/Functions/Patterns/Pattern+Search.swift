@@ -188,7 +188,7 @@ struct PatternSearch {
 
   func isSame(_ a: Unicode.Scalar, _ b: Unicode.Scalar) -> Bool {
     a == b
-      || pattern.options.ignoresCase && pattern.options.knows(a) && pattern.options.knows(b)
+      || pattern.options.ignoresCase && pattern.options.letters.knows(a) && pattern.options.letters.knows(b)
         && foldDown(a) == foldDown(b)
   }
 
@@ -213,7 +213,7 @@ struct PatternSearch {
   }
 
   private func holds(_ assertion: PatternNode.Assertion, at position: Int) -> Bool {
-    func isOfWord(_ scalar: Unicode.Scalar) -> Bool { pattern.options.knows(scalar) && ScalarSet.holds(.word, scalar) }
+    func isOfWord(_ scalar: Unicode.Scalar) -> Bool { ScalarSet.holds(.word, scalar, pattern.options.letters) }
     var before: Bool { position > 0 && isOfWord(text[position - 1]) }
     var after: Bool { position < text.count && isOfWord(text[position]) }
     switch assertion {

@@ -23,8 +23,7 @@ struct Pattern: Sendable {
     enum Syntax: Sendable { case advanced, extended, basic, literal }
 
     var ignoresCase = false
-    /// `LC_CTYPE 'C'`: a character beyond ASCII has no other case, and is in no class.
-    var knowsOnlyASCII = false
+    var letters = Letters.unicode
     /// Whether `.` and negated sets leave newlines out, and `^` and `$` match at them.
     var newlineStopsAny = false
     var newlineIsAnchor = false
@@ -32,13 +31,11 @@ struct Pattern: Sendable {
     var isExpanded = false
     var syntax = Syntax.advanced
 
-    func knows(_ scalar: Unicode.Scalar) -> Bool { !knowsOnlyASCII || scalar.isASCII }
-
     /// Reads the flags of a function; `g` is for the caller.
     /// - Throws: 22023 for an unknown letter.
-    mutating func read(_ letters: String) throws(SQLError) {
+    mutating func read(_ flags: String) throws(SQLError) {
       // As a flag, PostgreSQL takes `e` for `b`.
-      for letter in letters.unicodeScalars where letter != "g" && !set(letter == "e" ? "b" : letter) {
+      for letter in flags.unicodeScalars where letter != "g" && !set(letter == "e" ? "b" : letter) {
         throw SQLError(.invalidParameterValue, "invalid regular expression option: \"\(letter)\"")
       }
     }
@@ -71,7 +68,7 @@ struct Pattern: Sendable {
   let options: Options
 
   /// - Throws: 2201B for bad syntax or a pattern that is too big.
-  init(_ text: String, options: Options = Options()) throws(SQLError) {
+  init(_ text: String, options: Options) throws(SQLError) {
     var parser = PatternParser(text.scalars, options: options)
     var compiler = PatternCompiler()
     root = try compiler.emit(try parser.parse())

@@ -33,16 +33,39 @@ struct ScalarSet: Sendable {
   var isNegated = false
 
   func contains(_ scalar: Unicode.Scalar, options: Pattern.Options) -> Bool {
-    guard options.knows(scalar) else {
-      return (ranges.contains { $0.contains(scalar.value) } || classes.contains { $0.isNegated }) != isNegated
+    let letters = options.letters
+    var found = holds(scalar, letters)
+    if !found && options.ignoresCase && letters.knows(scalar) {
+      found = holds(foldUp(scalar), letters) || holds(foldDown(scalar), letters)
     }
-    var found = holds(scalar)
-    if !found && options.ignoresCase { found = holds(foldUp(scalar)) || holds(foldDown(scalar)) }
     return found != isNegated
   }
 
-  private func holds(_ scalar: Unicode.Scalar) -> Bool {
-    ranges.contains { $0.contains(scalar.value) } || classes.contains { ScalarSet.holds($0, scalar) != $1 }
+  private func holds(_ scalar: Unicode.Scalar, _ letters: Letters) -> Bool {
+    ranges.contains { $0.contains(scalar.value) } || classes.contains { ScalarSet.holds($0, scalar, letters) != $1 }
+  }
+
+  static func holds(_ set: Class, _ scalar: Unicode.Scalar, _ letters: Letters) -> Bool {
+    letters == .icu ? holdsInICU(set, scalar) : letters.knows(scalar) && holds(set, scalar)
+  }
+
+  private static func holdsInICU(_ set: Class, _ scalar: Unicode.Scalar) -> Bool {
+    let own: [Class] =
+      switch scalar.properties.generalCategory {
+      case .uppercaseLetter: [.upper, .alpha, .alnum, .word, .graph, .print]
+      case .lowercaseLetter: [.lower, .alpha, .alnum, .word, .graph, .print]
+      case .titlecaseLetter, .modifierLetter, .otherLetter: [.alpha, .alnum, .word, .graph, .print]
+      case .decimalNumber: [.digit, .alnum, .word, .graph, .print]
+      case .connectorPunctuation, .dashPunctuation, .openPunctuation, .closePunctuation, .initialPunctuation,
+        .finalPunctuation, .otherPunctuation:
+        scalar == "_" ? [.punct, .word, .graph, .print] : [.punct, .graph, .print]
+      case .spaceSeparator, .lineSeparator, .paragraphSeparator: [.space, .print]
+      case .control: scalar.properties.isWhitespace || (0x1c...0x1f).contains(scalar.value) ? [.space] : []
+      case .format, .surrogate, .unassigned: []
+      case .privateUse: [.graph]
+      default: [.graph, .print]
+      }
+    return [.ascii, .blank, .cntrl, .xdigit].contains(set) ? holds(set, scalar) : own.contains(set)
   }
 
   /// As the C library has it in the locale `C.UTF-8`: digits are those of ASCII, and others count as letters; blanks that
@@ -59,14 +82,14 @@ struct ScalarSet: Sendable {
     case .ascii: return scalar.isASCII
     case .blank: return scalar == " " || scalar == "\t"
     case .cntrl: return properties.generalCategory == .control
-    case .graph: return scalar.value > 0x20 && properties.generalCategory != .control && !properties.isWhitespace
+    case .graph: return scalar.value > 0x20 && properties.generalCategory != .control && !holds(.space, scalar)
     case .print: return scalar.value >= 0x20 && properties.generalCategory != .control
     case .xdigit: return scalar.isASCII && properties.isASCIIHexDigit
     case .word: return properties.isAlphabetic || properties.numericType == .decimal || scalar == "_"
     case .punct:
       return scalar.isASCII
         ? scalar.value > 0x20 && scalar.value < 0x7f && !holds(.alnum, scalar)
-        : !holds(.alnum, scalar) && !properties.isWhitespace && properties.generalCategory != .control
+        : !holds(.alnum, scalar) && !holds(.space, scalar) && properties.generalCategory != .control
     }
   }
 }

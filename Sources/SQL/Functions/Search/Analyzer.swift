@@ -27,7 +27,7 @@ final class Analyzer {
       let plain = Array(withoutAccents(text).utf8)
       return plain.elementsEqual(word) ? nil : plain
     }
-    let folded = Array(lowercase(text).utf8)
+    let folded = Array(lowercase(text, context.letters).utf8)
     if SearchDictionary.stopLists[dictionary.stopWords]?.contains(folded) == true { return [] }
     if dictionary.template == .simple { return dictionary.accepts ? folded : nil }
     if word.count > Self.stemmedBytesMax { return folded }
@@ -54,7 +54,7 @@ final class Analyzer {
   /// Passes each token on with its lexeme, which is empty where it has none.
   func read(_ text: String, _ take: (TokenKind, _ token: ArraySlice<UInt8>, _ lexeme: [UInt8]) -> Void) throws(SQLError)
   {
-    var tokens = Tokenizer(text)
+    var tokens = Tokenizer(text, context.letters)
     while let token = tokens.next() {
       try context.checkCancellation()
       guard token.range.count <= TextVector.wordBytesMax else { continue }

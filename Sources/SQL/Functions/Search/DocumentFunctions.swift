@@ -99,7 +99,7 @@ extension FunctionLibrary {
         Routine(name: "ts_parse_" + suffix),
         .rows { (arguments, _, context) throws(SQLError) in
           try requireDefaultParser(try arguments.argument(0))
-          var (tokens, rows): (Tokenizer, [Row]) = (Tokenizer(try arguments.argument(1).string()), [])
+          var (tokens, rows): (Tokenizer, [Row]) = (Tokenizer(try arguments.argument(1).string(), context.letters), [])
           while let token = tokens.next() {
             try context.checkCancellation()
             rows.append([.int4(Int32(token.kind.rawValue)), Datum(utf8: tokens.bytes[token.range])])
@@ -115,7 +115,9 @@ extension FunctionLibrary {
           var arguments = arguments
           let analyzer =
             arguments.count > 1 ? Analyzer(try SearchConfiguration(named: &arguments), context) : try Analyzer(context)
-          var (tokens, rows): (Tokenizer, [Row]) = (Tokenizer(try (arguments.last ?? .null).string()), [])
+          var (tokens, rows): (Tokenizer, [Row]) = (
+            Tokenizer(try (arguments.last ?? .null).string(), context.letters), []
+          )
           while let token = tokens.next() {
             try context.checkCancellation()
             rows.append(try analyzer.explanation(of: tokens.bytes[token.range], kind: token.kind))

@@ -22,7 +22,7 @@ enum SearchExtensions {
   fileprivate static let measures: [Measure] = [
     Measure(
       name: "similarity", firstID: 15_000, operators: ["%", "<->"], threshold: { $0.similarity },
-      compute: { a, b, _ in Trigram.similarity(a, b) }),
+      compute: { a, b, context in Trigram.similarity(a, b, context.letters) }),
     Measure(
       name: "word_similarity", firstID: 15_010, operators: ["<%", "<<->", "%>", "<->>"],
       threshold: { $0.wordSimilarity },
@@ -88,8 +88,10 @@ extension FunctionLibrary {
         }
       }
     }
-    unary(15_030) { (a) throws(SQLError) in
-      let trigrams = Trigram.all(of: try a.string()).map(\.bytes).sorted { $0.lexicographicallyPrecedes($1) }
+    general(15_030) { (arguments, context) throws(SQLError) in
+      let trigrams = Trigram.all(of: try arguments.argument(0).string(), context.letters).map(\.bytes).sorted {
+        $0.lexicographicallyPrecedes($1)
+      }
       return .array(ArrayValue(trigrams.map { Datum(utf8: $0[...]) }, of: .text))
     }
     general(15_031) { _, context in .float4(Float(context.settings.search.similarity)) }

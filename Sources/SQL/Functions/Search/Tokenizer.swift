@@ -18,11 +18,12 @@ struct Tokenizer {
   /// Inside of `<script>` or `<style>`.
   private var skipsText = false
 
-  init(_ text: String) {
+  init(_ text: String, _ letters: Letters) {
     bytes = Array(text.utf8)
     classes.reserveCapacity(bytes.count)
     for scalar in text.unicodeScalars {
-      let kind = CharacterClass.of(scalar)
+      // In the locale `C`, PostgreSQL takes all that is beyond ASCII for letters.
+      let kind = letters.knows(scalar) ? CharacterClass.of(scalar) : .letter
       for _ in 0..<UTF8.width(scalar) { classes.append(kind) }
     }
   }

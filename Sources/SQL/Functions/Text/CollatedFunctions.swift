@@ -21,28 +21,20 @@ extension FunctionLibrary {
           return .text(text)
         })
     }
+    define(
+      .collatedJSON,
+      .typed { (values, types, _) throws(SQLError) in
+        guard let collation = types.last?.kind.collation else { throw Datum.mismatch("text with a collation") }
+        return .jsonb(try JSONValue.parse(try values.argument(0).jsonText()).collated(by: collation).description)
+      })
     defineFunctionsForASCII()
   }
 
-  /// Changes of case and pattern operators under `LC_CTYPE 'C'`.
+  /// Changes of case under `LC_CTYPE 'C'`.
   private mutating func defineFunctionsForASCII() {
     let changes: [@Sendable (String) -> String] = [{ $0.asciiLowercased }, { $0.asciiUppercased }, { asciiTitle($0) }]
     for (place, change) in changes.enumerated() {
       define(.asciiCaseChange(place), .unary { (text) throws(SQLError) in .text(change(try text.string())) })
-    }
-    for (place, name) in BuiltinOperator.asciiMatches.enumerated() {
-      let (isLike, ignoresCase) = (name.hasSuffix("~~*"), name.hasSuffix("*"))
-      let matching = Matching(
-        kind: isLike ? .like : .regularExpression, ignoresCase: ignoresCase, isNegated: name.hasPrefix("!")
-      ) { (text) throws(SQLError) -> Matching.Matcher in
-        if isLike {
-          let pattern = LikePattern(Array(text.asciiLowercased.utf8))
-          return .other { (text) throws(SQLError) in try pattern.matches(text.asciiLowercased) }
-        }
-        let pattern = try Pattern(text, options: Pattern.Options(ignoresCase: ignoresCase, knowsOnlyASCII: true))
-        return .other { (text) throws(SQLError) in try pattern.matches(text.scalars) }
-      }
-      define(.asciiMatch(place), .matching(matching))
     }
   }
 }
@@ -54,4 +46,20 @@ private func asciiTitle(_ text: String) -> String {
     isInside = scalar.isASCII && ScalarSet.holds(.alnum, scalar)
   }
   return title
+}
+
+extension JSONValue {
+  /// With texts whose bytes are in the order of the collation in the place of its strings and names. Members keep their places.
+  fileprivate func collated(by collation: Collation) -> JSONValue {
+    func key(_ text: String) -> String {
+      String(scalars: (collation.sortKey(text) + [0] + text.utf8).map { Unicode.Scalar(0x100 + UInt16($0)) ?? " " })
+    }
+    switch self {
+    case .null, .bool, .number: return self
+    case .string(let text): return .string(key(text))
+    case .array(let elements): return .array(elements.map { $0.collated(by: collation) })
+    case .object(let members):
+      return .object(members.map { Member(name: key($0.name), value: $0.value.collated(by: collation)) })
+    }
+  }
 }

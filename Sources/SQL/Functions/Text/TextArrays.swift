@@ -18,13 +18,13 @@ extension FunctionLibrary {
     general("text_to_array", "text_to_array_null") { (arguments, _) throws(SQLError) in
       try splitText(arguments).map { .array(ArrayValue($0, of: .text)) } ?? .null
     }
-    general("regexp_match_no_flags", "regexp_match") { (arguments, _) throws(SQLError) in
-      let pattern = try searchPattern(arguments, flags: 2, function: "regexp_match")
+    general("regexp_match_no_flags", "regexp_match") { (arguments, context) throws(SQLError) in
+      let pattern = try searchPattern(arguments, flags: 2, function: "regexp_match", context.letters)
       let text = try arguments.argument(0).string().scalars
       return try pattern.firstMatch(in: text).map { .array(captures($0, pattern, text)) } ?? .null
     }
-    general("regexp_split_to_array_no_flags", "regexp_split_to_array") { (arguments, _) throws(SQLError) in
-      .array(ArrayValue(try splitByPattern(arguments, function: "regexp_split_to_array"), of: .text))
+    general("regexp_split_to_array_no_flags", "regexp_split_to_array") { (arguments, context) throws(SQLError) in
+      .array(ArrayValue(try splitByPattern(arguments, function: "regexp_split_to_array", context.letters), of: .text))
     }
   }
 }
@@ -59,8 +59,8 @@ func captures(_ match: PatternMatch, _ pattern: Pattern, _ text: Scalars) -> Arr
 }
 
 /// The texts between the matches; empty matches at the ends, and right behind another match, do not count.
-func splitByPattern(_ arguments: [Datum], function: String) throws(SQLError) -> [Datum] {
-  let pattern = try searchPattern(arguments, flags: 2, function: function)
+func splitByPattern(_ arguments: [Datum], function: String, _ letters: Letters) throws(SQLError) -> [Datum] {
+  let pattern = try searchPattern(arguments, flags: 2, function: function, letters)
   let text = try arguments.argument(0).string().scalars
   var (parts, start) = ([Datum](), 0)
   try forEachMatch(of: pattern, in: text, from: 0) { match in

@@ -45,12 +45,14 @@ func substringRange(count: Int, from start: Int, length: Int?) throws(SQLError) 
 
 // Case is mapped one code point to one, as the C library does it.
 
-func lowercase(_ text: String) -> String {
-  text.utf8.allSatisfy { $0 < 0x80 } ? text.lowercased() : String(scalars: text.unicodeScalars.map(foldDown))
+func lowercase(_ text: String, _ letters: Letters = .unicode) -> String {
+  if letters == .ascii { return text.asciiLowercased }
+  return text.utf8.allSatisfy { $0 < 0x80 } ? text.lowercased() : String(scalars: text.unicodeScalars.map(foldDown))
 }
 
-func uppercase(_ text: String) -> String {
-  text.utf8.allSatisfy { $0 < 0x80 } ? text.uppercased() : String(scalars: text.unicodeScalars.map(foldUp))
+func uppercase(_ text: String, _ letters: Letters = .unicode) -> String {
+  if letters == .ascii { return text.asciiUppercased }
+  return text.utf8.allSatisfy { $0 < 0x80 } ? text.uppercased() : String(scalars: text.unicodeScalars.map(foldUp))
 }
 
 private func replace(_ text: Scalars, _ from: Scalars, with to: Scalars) throws(SQLError) -> String {

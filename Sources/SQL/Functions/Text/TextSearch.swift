@@ -8,7 +8,7 @@ extension FunctionLibrary {
       for ignoresCase in [false, true] {
         for isNegated in [false, true] {
           let matching = Matching(kind: kind, ignoresCase: ignoresCase, isNegated: isNegated) {
-            (pattern) throws(SQLError) in try matcher(pattern, kind, ignoresCase: ignoresCase)
+            (pattern, letters) throws(SQLError) in try matcher(pattern, kind, ignoresCase: ignoresCase, letters)
           }
           let ending = kind == .like ? (isNegated ? "nlike" : "like") : (isNegated ? "regexne" : "regexeq")
           for type in ["text", "name"] {
@@ -35,33 +35,34 @@ extension FunctionLibrary {
   }
 
   private mutating func defineRegularExpressionFunctions() {
-    binary("textregexsubstr") { (a, b) throws(SQLError) -> Datum in
-      try substring(of: try a.string(), matching: try b.string())
+    general("textregexsubstr") { (arguments, context) throws(SQLError) -> Datum in
+      try substring(
+        of: try arguments.argument(0).string(), matching: try arguments.argument(1).string(), context.letters)
     }
     // `substring(text SIMILAR pattern ESCAPE escape)`.
-    general(2074) { (arguments, _) throws(SQLError) -> Datum in
+    general(2074) { (arguments, context) throws(SQLError) -> Datum in
       let pattern = try similarPattern(try arguments.argument(1).string(), escape: try arguments.argument(2).string())
-      return try substring(of: try arguments[0].string(), matching: pattern)
+      return try substring(of: try arguments[0].string(), matching: pattern, context.letters)
     }
-    general("textregexreplace_noopt", "textregexreplace") { (arguments, _) throws(SQLError) -> Datum in
+    general("textregexreplace_noopt", "textregexreplace") { (arguments, context) throws(SQLError) -> Datum in
       let flags = arguments.count > 3 ? try arguments[3].string() : ""
-      return .text(try replaceMatches(arguments, flags: flags, which: flags.isGlobalFlag ? 0 : 1))
+      return .text(try replaceMatches(arguments, flags: flags, which: flags.isGlobalFlag ? 0 : 1, context.letters))
     }
     general(
       "textregexreplace_extended_no_n", "textregexreplace_extended_no_flags", "textregexreplace_extended"
-    ) { (arguments, _) throws(SQLError) -> Datum in
+    ) { (arguments, context) throws(SQLError) -> Datum in
       let start = try arguments.count(3, "start", from: 1)
       let which = arguments.count > 4 ? try arguments.count(4, "n", from: 0) : 1
       let flags = arguments.count > 5 ? try arguments[5].string() : ""
-      return .text(try replaceMatches(arguments, flags: flags, from: start - 1, which: which))
+      return .text(try replaceMatches(arguments, flags: flags, from: start - 1, which: which, context.letters))
     }
-    general("regexp_like_no_flags", "regexp_like") { (arguments, _) throws(SQLError) -> Datum in
-      let pattern = try searchPattern(arguments, flags: 2, function: "regexp_like")
+    general("regexp_like_no_flags", "regexp_like") { (arguments, context) throws(SQLError) -> Datum in
+      let pattern = try searchPattern(arguments, flags: 2, function: "regexp_like", context.letters)
       return .bool(try pattern.matches(try arguments.argument(0).string().scalars))
     }
     general("regexp_count_no_start", "regexp_count_no_flags", "regexp_count") {
-      (arguments, _) throws(SQLError) -> Datum in
-      let pattern = try searchPattern(arguments, flags: 3, function: "regexp_count")
+      (arguments, context) throws(SQLError) -> Datum in
+      let pattern = try searchPattern(arguments, flags: 3, function: "regexp_count", context.letters)
       let text = try arguments.argument(0).string().scalars
       let start = arguments.count > 2 ? try arguments[2].int4() : 1
       if start <= 0 { throw SQLError(.invalidParameterValue, "invalid value for parameter \"start\": \(start)") }
@@ -72,8 +73,8 @@ extension FunctionLibrary {
     general(
       "regexp_substr_no_start", "regexp_substr_no_n", "regexp_substr_no_flags", "regexp_substr_no_subexpr",
       "regexp_substr"
-    ) { (arguments, _) throws(SQLError) -> Datum in
-      let range = try wantedMatch(arguments, flags: 4, group: 5, function: "regexp_substr")
+    ) { (arguments, context) throws(SQLError) -> Datum in
+      let range = try wantedMatch(arguments, flags: 4, group: 5, function: "regexp_substr", context.letters)
       return try range.map { (range) throws(SQLError) in
         .text(String(scalars: try arguments[0].string().scalars[range]))
       } ?? .null
@@ -81,10 +82,10 @@ extension FunctionLibrary {
     general(
       "regexp_instr_no_start", "regexp_instr_no_n", "regexp_instr_no_endoption", "regexp_instr_no_flags",
       "regexp_instr_no_subexpr", "regexp_instr"
-    ) { (arguments, _) throws(SQLError) -> Datum in
+    ) { (arguments, context) throws(SQLError) -> Datum in
       let end = arguments.count > 4 ? try arguments[4].int4() : 0
       guard end == 0 || end == 1 else { throw .invalidParameter("endoption", end) }
-      guard let range = try wantedMatch(arguments, flags: 5, group: 6, function: "regexp_instr") else {
+      guard let range = try wantedMatch(arguments, flags: 5, group: 6, function: "regexp_instr", context.letters) else {
         return .int4(0)
       }
       return .int4(Int32(clamping: (end == 0 ? range.lowerBound : range.upperBound) + 1))
@@ -93,8 +94,8 @@ extension FunctionLibrary {
 }
 
 /// What the first group matches, or the whole pattern if it has none.
-private func substring(of text: String, matching pattern: String) throws(SQLError) -> Datum {
-  let (pattern, text) = (try Pattern(pattern), text.scalars)
+private func substring(of text: String, matching pattern: String, _ letters: Letters) throws(SQLError) -> Datum {
+  let (pattern, text) = (try Pattern(pattern, options: Pattern.Options(letters: letters)), text.scalars)
   let range = try pattern.firstMatch(in: text)?.group(min(pattern.captureCount, 1))
   return range.map { .text(String(scalars: text[$0])) } ?? .null
 }
@@ -121,12 +122,12 @@ extension [Datum] {
 
 /// What `regexp_substr` and `regexp_instr` look for: text, pattern, start, number of the match, then flags and group at their places.
 private func wantedMatch(
-  _ arguments: [Datum], flags: Int, group: Int, function: String
+  _ arguments: [Datum], flags: Int, group: Int, function: String, _ letters: Letters
 ) throws(SQLError) -> Range<Int>? {
   let start = arguments.count > 2 ? try arguments.count(2, "start", from: 1) : 1
   var left = arguments.count > 3 ? try arguments.count(3, "n", from: 1) : 1
   let number = arguments.count > group ? try arguments.count(group, "subexpr", from: 0) : 0
-  let pattern = try searchPattern(arguments, flags: flags, function: function)
+  let pattern = try searchPattern(arguments, flags: flags, function: function, letters)
   let text = try arguments.argument(0).string().scalars
   var (position, steps) = (start - 1, 0)
   while position <= text.count, let match = try pattern.firstMatch(in: text, from: position, steps: &steps) {
@@ -138,8 +139,10 @@ private func wantedMatch(
   return nil
 }
 
-func searchPattern(_ arguments: [Datum], flags index: Int, function: String) throws(SQLError) -> Pattern {
-  var options = Pattern.Options()
+func searchPattern(_ arguments: [Datum], flags index: Int, function: String, _ letters: Letters) throws(SQLError)
+  -> Pattern
+{
+  var options = Pattern.Options(letters: letters)
   if arguments.count > index {
     let flags = try arguments[index].string()
     if flags.isGlobalFlag {
@@ -165,9 +168,9 @@ func forEachMatch(
 /// `regexp_replace`: `\1` to `\9` and `\&` in the replacement stand for what matched.
 /// - Parameter which: the number of the match, or 0 for all.
 private func replaceMatches(
-  _ arguments: [Datum], flags: String, from start: Int = 0, which: Int
+  _ arguments: [Datum], flags: String, from start: Int = 0, which: Int, _ letters: Letters
 ) throws(SQLError) -> String {
-  var options = Pattern.Options()
+  var options = Pattern.Options(letters: letters)
   try options.read(flags)
   let pattern = try Pattern(try arguments.argument(1).string(), options: options)
   let text = try arguments.argument(0).string().scalars
@@ -230,14 +233,16 @@ private func likePattern(_ pattern: String, escape: String) throws(SQLError) -> 
 }
 
 /// - Throws: 2201B for a bad pattern.
-private func matcher(_ text: String, _ kind: Matching.Kind, ignoresCase: Bool) throws(SQLError) -> Matching.Matcher {
+private func matcher(_ text: String, _ kind: Matching.Kind, ignoresCase: Bool, _ letters: Letters) throws(SQLError)
+  -> Matching.Matcher
+{
   switch kind {
   case .like:
     guard ignoresCase else { return .like(LikePattern(Array(text.utf8))) }
-    let pattern = LikePattern(Array(lowercase(text).utf8))
-    return .other { (text) throws(SQLError) in try pattern.matches(lowercase(text)) }
+    let pattern = LikePattern(Array(lowercase(text, letters).utf8))
+    return .other { (text) throws(SQLError) in try pattern.matches(lowercase(text, letters)) }
   case .regularExpression:
-    let pattern = try Pattern(text, options: Pattern.Options(ignoresCase: ignoresCase))
+    let pattern = try Pattern(text, options: Pattern.Options(ignoresCase: ignoresCase, letters: letters))
     return .other { (text) throws(SQLError) in try pattern.matches(text.scalars) }
   }
 }

@@ -33,16 +33,24 @@ extension BindingContext {
 
   /// The collation that a value of a type has without `COLLATE`; nil in a database that orders texts by their bytes.
   func defaultCollation(of kind: TypeKind) throws(SQLError) -> Collation? {
-    guard facts.locale.language != nil, kind.isCollatable else { return nil }
-    let isName = (kind.element ?? kind) == .name
-    return try Collation.of(isName ? .init(oid: PredefinedCollation.byteOrderOID) : facts.locale.collation)
+    guard let definition = facts.locale.collation(of: kind) else { return nil }
+    return try Collation.of(definition)
   }
 
   func withDefaultCollation(_ value: Expression) throws(SQLError) -> Expression {
-    guard facts.locale.language != nil, !value.type.kind.hasCollation,
-      let collation = try defaultCollation(of: value.type.kind)
-    else { return value }
+    guard !value.type.kind.hasCollation, let collation = try defaultCollation(of: value.type.kind) else { return value }
     return value.collated(byDefault: collation)
+  }
+
+  /// The function that does the work of another one in the database's locale, and for the collations of its arguments.
+  func localized(_ id: FunctionID, over arguments: @autoclosure () -> [SQLType]) -> FunctionID {
+    catalog.clusterVersion < ClusterVersion.databaseLocales ? id : facts.locale.function(id, over: arguments())
+  }
+
+  /// What a value of `jsonb` is ordered by in a database with a language; nil for any other value and database.
+  func orderedJSON(_ value: Expression) throws(SQLError) -> Expression? {
+    guard value.type.kind == .jsonb, let collation = try defaultCollation(of: .text) else { return nil }
+    return .call(.collatedJSON, [value, .constant(.text(""), SQLType(TypeKind.text.collated(by: collation)))], .jsonb)
   }
 
   /// A type as a column or a domain has it with `COLLATE`.
@@ -59,7 +67,9 @@ extension BindingContext {
     }
     let collation = try Collation.of(try collation(named: names, at: location))
     try type.require(collation, at: location)
-    let kind = type.kind.collated(by: collation.isByteOrder ? nil : collation)
+    let foldsASCII = facts.locale.collation(of: type.kind) == .asciiLetters
+    let kind = type.kind.collated(
+      by: foldsASCII ? try Collation.of(.asciiLetters) : collation.isByteOrder ? nil : collation)
     return (SQLType(kind, type.modifier), collation.oid == PredefinedCollation.defaultOID ? nil : collation.oid)
   }
 }
@@ -81,7 +91,7 @@ extension CatalogSnapshot {
 extension SQLType {
   /// - Throws: 42804 for a type without collations, 0A000 for one that takes only the order of bytes here.
   fileprivate func require(_ collation: Collation, at location: Int?) throws(SQLError) {
-    if kind.isCollatable { return }
+    if kind.isCollatable, (kind.element ?? kind) != .citext { return }
     let shown = TypeCatalog.format(unmodified)
     guard TypeCatalog.entry(kind).collation != 0 else {
       throw SQLError(.datatypeMismatch, "collations are not supported by type \(shown)", at: location)

@@ -85,6 +85,9 @@ extension BindingContext {
   }
 
   func authorize(reading column: ScopeColumn) {
+    if column.needsSubquery {
+      refuse(.unsupported("reading the column \"\(column.name)\" of a view that is written to, which has a subquery,"))
+    }
     guard column.isForbidden else { return }
     let object = catalog.tables[TableID(column.tableOID)]
     refuse(object.map { .permissionDenied(for: $0) } ?? SQLError(.insufficientPrivilege, "permission denied for table"))

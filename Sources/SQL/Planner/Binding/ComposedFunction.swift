@@ -17,6 +17,9 @@ enum ComposedFunction {
     "timeofday": "to_char(clock_timestamp(), 'Dy Mon DD HH24:MI:SS.US YYYY TZ')",
     "getpgusername": "current_user",
     "pg_current_xact_id": "txid_current()::text::xid8",
+    "pg_current_xact_id_if_assigned": "txid_current_if_assigned()::text::xid8",
+    // A transaction that is DEFERRABLE waits for no other.
+    "pg_safe_snapshot_blocking_pids": "CASE WHEN $1 IS NOT NULL THEN '{}'::int[] END",
     "pg_jit_available": "false",
     "_pg_truetypid": "CASE ($2).typtype WHEN 'd' THEN ($2).typbasetype ELSE ($1).atttypid END",
     "_pg_truetypmod": "CASE ($2).typtype WHEN 'd' THEN ($2).typtypmod ELSE ($1).atttypmod END",
@@ -58,6 +61,9 @@ enum ComposedFunction {
     "pg_current_wal_lsn": logPosition,
     "pg_current_wal_insert_lsn": logPosition,
     "pg_current_wal_flush_lsn": logPosition,
+    // The formats are those of PostgreSQL 15, as the server's version is.
+    "pg_control_system": "1300, 202209061, apus_system_identifier(), date_trunc('second', pg_postmaster_start_time())",
+    "pg_control_recovery": "'0/0'::pg_lsn, 0, '0/0'::pg_lsn, '0/0'::pg_lsn, false",
     "pg_show_all_settings": "* FROM pg_catalog.pg_settings",
     "pg_lock_status": "* FROM pg_catalog.pg_locks",
     "pg_cursor": "* FROM pg_catalog.pg_cursors",
@@ -72,11 +78,11 @@ enum ComposedFunction {
     """,
     "pg_filenode_relation":
       "oid::regclass FROM pg_catalog.pg_class WHERE relfilenode = $2 AND $2 <> 0 AND $1 IS NOT NULL",
-    // There are no statistics objects, the log goes to standard error, and the order of bytes has no version.
+    // There are no statistics objects, and the log goes to standard error.
     "pg_get_statisticsobjdef": "NULL::text",
     "pg_get_statisticsobjdef_expressions": "NULL::text[]",
     "pg_current_logfile": "NULL::text",
-    "pg_database_collation_actual_version": "NULL::text",
+    "pg_database_collation_actual_version": "datcollversion FROM pg_catalog.pg_database WHERE oid = $1",
     "pg_indexam_has_property": """
     CASE lower($2) WHEN 'can_order' THEN amname = 'btree' WHEN 'can_unique' THEN amname = 'btree'
     WHEN 'can_multi_col' THEN amname NOT IN ('hash', 'spgist') WHEN 'can_exclude' THEN amname NOT IN ('gin', 'brin')

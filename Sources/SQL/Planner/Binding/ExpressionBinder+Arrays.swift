@@ -72,7 +72,7 @@ extension ExpressionBinder {
     try context.shapes.requireComparable([value.type, elements.type])
     let right = resolved.argumentTypes[1]
     return .quantified(
-      context.facts.locale.function(function, over: [value.type, element]),
+      context.localized(function, over: [value.type, element]),
       try coerce(value, to: resolved.argumentTypes[0], .implicit, at: operand.location),
       try coerce(elements, to: SQLType(try arrayType(of: right, at: location)), .implicit, at: array.location),
       isAll: isAll)

@@ -215,7 +215,9 @@ extension ExpressionBinder {
           at: item.expression.location)
       }
       order.append(
-        AggregateOrder(key: key, descending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
+        AggregateOrder(
+          key: try context.orderedJSON(key) ?? key, descending: isDescending,
+          nullsFirst: item.nullsFirst ?? isDescending))
     }
     return AggregateCall(
       function: resolved.aggregate, arguments: resolved.operands(coerced), isDistinct: call.isDistinct, filter: filter,

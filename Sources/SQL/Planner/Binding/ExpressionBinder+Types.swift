@@ -87,8 +87,11 @@ extension BindingContext {
   }
 
   func requireKnownToAllNodes(_ type: SQLType) throws(SQLError) {
-    guard catalog.clusterVersion < ClusterVersion.points, (type.kind.element ?? type.kind) == .point else { return }
-    try catalog.requireUpgrade(for: "values of type point", to: ClusterVersion.points)
+    guard catalog.clusterVersion < ClusterVersion.points,
+      [.point, .snapshot, .txidSnapshot].contains(type.kind.element ?? type.kind)
+    else { return }
+    try catalog.requireUpgrade(
+      for: "values of type \(TypeCatalog.name(type.kind.element ?? type.kind))", to: ClusterVersion.points)
   }
 
   package func rowType(of relation: TableDescriptor) -> SQLType {

@@ -33,7 +33,8 @@ extension ExpressionBinder {
       let (key, isDescending) = try item.key(try bind(item.expression))
       bound.order.append(
         WindowCall.Order(
-          value: key, isDescending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
+          value: try context.orderedJSON(key) ?? key, isDescending: isDescending,
+          nullsFirst: item.nullsFirst ?? isDescending))
     }
     for key in bound.partition + bound.order.map(\.value) { try key.type.requireOrder(at: window.location) }
     bound.countsRows = window.frame.countsRows

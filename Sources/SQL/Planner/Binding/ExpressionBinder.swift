@@ -384,7 +384,13 @@ package struct ExpressionBinder {
     let made = call.expression(coerced)
     guard case .call(let id, let operands, let type) = made else { return made }
     try context.requireKnownToAllNodes(type)
-    return .call(context.facts.locale.function(id, over: arguments.map(\.type)), operands, type.shaped(like: coerced))
+    if let left = operands.first, let ordered = try context.orderedJSON(left),
+      ["<", "<=", ">", ">="].contains(FunctionCatalog.operatorName(of: id)),
+      let other = try context.orderedJSON(operands[1])
+    {
+      return .call(id, [ordered, other], type)
+    }
+    return .call(context.localized(id, over: arguments.map(\.type)), operands, type.shaped(like: coerced))
   }
 
   mutating func unsettled(_ operands: [ExpressionSyntax]) throws(SQLError) -> [Expression] {

@@ -59,9 +59,9 @@ package final class RowShapes: Sendable {
 }
 
 extension SQLType {
-  /// - Throws: 42883 for points, which have neither `=` nor an order.
+  /// - Throws: 42883 for points and snapshots, which have neither `=` nor an order.
   func requireOrder(at location: Int?) throws(SQLError) {
-    guard (kind.element ?? kind) == .point else { return }
+    guard kind.isIncomparable, (kind.element ?? kind) != .json else { return }
     throw SQLError(
       .undefinedFunction, "could not identify an ordering operator for type \(TypeCatalog.format(self))", at: location)
   }

@@ -349,13 +349,18 @@ extension StatementBinder {
         output.append(key)
       }
       try FunctionCatalog.requireCollation(of: output[position].type.kind)
-      if case let type = output[position].type, type.kind == .json || (type.kind.element ?? type.kind) == .point {
+      if case let type = output[position].type, type.kind.isIncomparable, type.kind.element != .json {
         throw SQLError(
           .undefinedFunction, "could not identify an ordering operator for type \(TypeCatalog.format(type))",
           hint: "Use an explicit ordering operator or modify the query.", at: item.expression.location)
       }
-      keys.append(
-        SortKey(column: position, descending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
+      var column = position
+      // The key computes its value again.
+      if !output[position].isVolatile, let ordered = try context.orderedJSON(output[position]) {
+        column = output.firstIndex { $0.isSame(as: ordered) } ?? output.count
+        if column == output.count { output.append(ordered) }
+      }
+      keys.append(SortKey(column: column, descending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
     }
     return keys
   }

@@ -103,7 +103,7 @@ extension StatementBinder {
     var output = types.enumerated().map { Expression.column($0.offset, $0.element) }
     var binder = self.binder(scopes, clause: "ORDER BY")
     let sort = try bindOrder(syntax.orderBy, items: items, output: &output, binder: &binder, isDistinct: false)
-    guard output.count == width else {
+    guard output.dropFirst(width).allSatisfy({ if case .call(.collatedJSON, _, _) = $0 { true } else { false } }) else {
       throw SQLError(
         .featureNotSupported, "invalid UNION/INTERSECT/EXCEPT ORDER BY clause",
         detail: "Only result column names can be used, not expressions or functions.",

@@ -150,12 +150,14 @@ extension StatementBinder {
     var own = WrittenView(view: view, source: source, context: inner, columns: [], sourceNames: [])
     let items = try StatementBinder(context: inner, parameters: parameters).expandStars(query.items, scopes)
     for (column, item) in zip(view.columns, items) {
-      let value = try binder.bind(item.value)
-      own.sourceNames.append(scopes.column(of: item.value)?.catalogName)
+      let needsSubquery = item.value.hasSubquery || scopes.column(of: item.value)?.needsSubquery == true
+      let value = needsSubquery ? .constant(.null, column.type) : try binder.bind(item.value)
+      own.sourceNames.append(needsSubquery ? nil : scopes.column(of: item.value)?.catalogName)
       own.columns.append(
         ScopeColumn(
           name: column.name, type: value.type, tableOID: view.id.rawValue,
           attributeNumber: Int16(own.columns.count + 1), value: value))
+      own.columns[own.columns.count - 1].needsSubquery = needsSubquery
     }
     parameters = binder.parameters
     own.filter = query.filter.map { StoredCondition(syntax: $0, scope: scopes.list[0], context: inner) }

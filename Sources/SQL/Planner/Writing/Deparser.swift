@@ -51,6 +51,7 @@ package struct Deparser {
     case .greatest(let operands, _): return "GREATEST(\(list(operands)))"
     case .least(let operands, _): return "LEAST(\(list(operands)))"
     case .inSession(_, let operand): return text(operand)
+    case .call(.collatedJSON, let operands, _): return text(operands[0])
     case .quantified(let id, let operand, let array, let isAll):
       return "(\(text(operand)) \(operatorName(id) ?? "=") \(isAll ? "ALL" : "ANY") (\(text(array))))"
     case .inList(let operand, let elements):
@@ -134,7 +135,7 @@ package struct Deparser {
   }
 
   private func operatorName(_ id: FunctionID) -> String? {
-    Self.operatorNames[id].map { marksOperators ? Self.marked($0, of: id) : $0 }
+    Self.operatorNames[id.withoutLetters].map { marksOperators ? Self.marked($0, of: id.withoutLetters) : $0 }
   }
 
   private func comparison(_ name: String, of operand: Expression) -> String {

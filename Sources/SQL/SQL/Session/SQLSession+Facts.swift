@@ -21,6 +21,7 @@ extension SQLSession {
     case .clientAddress: return address(activity.status.clientAddress)
     case .clientPort: return activity.status.clientPort.map { .int4(Int32($0)) } ?? .null
     case .schema: return bindingContext().currentSchema
+    case .cluster: return .int8(Int64(limits.clusterNumber >> 1))
     case .processID: return .int4(facts.processID)
     case .serverAddress: return address(server.map { String($0.host) })
     case .serverPort: return server.flatMap { Int32($0.port) }.map { .int4($0) } ?? .null
@@ -32,7 +33,11 @@ extension SQLSession {
       case nil: return .null
       }
     // The time at which the transaction began, by a clock that gives no time twice.
-    case .transaction: return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.rawValue)) } ?? .null
+    case .transaction:
+      defer { transaction?.hasShownID = true }
+      return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.rawValue)) } ?? .null
+    case .assignedTransaction:
+      return transaction?.mayHaveWritten == true || transaction?.hasShownID == true ? value(of: .transaction) : .null
     case .encoding: return .text(settings.clientEncoding.name)
     case .triggerDepth: return .int4(Int32(clamping: routines.triggerDepth))
     case .channels:

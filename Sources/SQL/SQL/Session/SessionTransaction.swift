@@ -69,6 +69,8 @@ final class SessionTransaction {
   /// Temporary tables that it made `ON COMMIT DROP`.
   var droppedAtCommit: [TableID] = []
   var mayHaveWritten = false
+  /// Whether a statement has asked for its id.
+  var hasShownID = false
   var lockedNames = LockedNames()
   /// The innermost last.
   var savepoints: [Savepoint] = []

@@ -20,9 +20,13 @@ struct Comparison {
   let ours: PostgresConnection
   let reference: PostgresConnection
 
-  init(node: Int = 0) throws {
-    ours = try PostgresConnection(try SharedCluster.running().targets[node])
-    reference = try ReferenceServer.connect()
+  init(node: Int = 0, database: String? = nil) throws {
+    var targets = (ours: try SharedCluster.running().targets[node], reference: try ReferenceServer.running())
+    if let database {
+      (targets.ours.parameters["dbname"], targets.reference.parameters["dbname"]) = (database, database)
+    }
+    ours = try PostgresConnection(targets.ours)
+    reference = try PostgresConnection(targets.reference, timeoutSeconds: 20)
   }
 
   /// For what both have to do alike, and without an error.

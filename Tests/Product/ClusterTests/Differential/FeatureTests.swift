@@ -26,13 +26,27 @@ extension ClusterTests {
         "sequences", "constraints", "roles", "lookups", "rewritten_queries", "cached_plans",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
-        "composed_functions", "system_information", "rest_servers",
+        "composed_functions", "system_information", "listed_objects", "rest_servers",
         "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
         "trigger_order", "programs",
       ])
-    func script(_ name: String) throws {
+    func script(_ name: String) throws { try play(name, on: try Trial(schema: "feature_\(name)")) }
+
+    @Test(
+      "get PostgreSQL's answers in a database with a locale",
+      arguments: [
+        "LOCALE 'C'", "LOCALE 'C.UTF-8'", "LOCALE_PROVIDER icu ICU_LOCALE 'en-US' LOCALE 'C.UTF-8'",
+        "LOCALE_PROVIDER icu ICU_LOCALE 'sv' LOCALE 'C'",
+      ])
+    func locale(_ options: String) throws {
+      let servers = try Comparison()
+      try servers.prepare(["CREATE DATABASE localized TEMPLATE template0 \(options)"])
+      defer { try? servers.prepare(["DROP DATABASE localized"]) }
+      try play("locales", on: try Trial(schema: "localized", database: "localized"))
+    }
+
+    private func play(_ name: String, on trial: Trial) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
-      let trial = try Trial(schema: "feature_\(name)")
       defer { trial.end() }
       try trial.begin(with: ["SET statement_timeout = '180s'"])
       for line in try String(contentsOf: file, encoding: .utf8).split(separator: "\n") where !line.hasPrefix("--") {

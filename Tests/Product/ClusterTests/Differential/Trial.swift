@@ -15,8 +15,8 @@ struct Trial {
   let servers: Comparison
   private let schema: String
 
-  init(schema: String) throws {
-    servers = try Comparison()
+  init(schema: String, database: String? = nil) throws {
+    servers = try Comparison(database: database)
     self.schema = schema
     try execute(["SET search_path = \(schema)", "SET client_min_messages = error", "SET TimeZone = 'UTC'"])
   }

@@ -16,3 +16,8 @@ struct catalog_table catalog_operator_classes(void);
 struct catalog_table catalog_keywords(void);
 struct catalog_table catalog_stop_words(void);
 struct catalog_table catalog_accents(void);
+struct catalog_table catalog_family_operators(void);
+struct catalog_table catalog_family_functions(void);
+struct catalog_table catalog_conversions(void);
+struct catalog_table catalog_function_costs(void);
+struct catalog_table catalog_type_modifiers(void);

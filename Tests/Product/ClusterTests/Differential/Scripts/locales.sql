@@ -1,0 +1,46 @@
+-- Runs in databases of several locales.
+CREATE EXTENSION citext; CREATE EXTENSION pg_trgm
+CREATE TABLE words (id int PRIMARY KEY, word text, caseless citext, document jsonb, lexemes tsvector GENERATED ALWAYS AS (to_tsvector('simple', word)) STORED)
+INSERT INTO words SELECT id, word, word, jsonb_build_array(word) FROM unnest(ARRAY['É', 'é', 'f', 'B', 'a', '_', '1', 'éaé', 'Éa «b» c—d', '٣', U&'\00a0', '$', 'A']) WITH ORDINALITY given (word, id)
+-- Patterns go by the collation.
+SELECT id, word ~* 'é', word !~ '\w', word ~ '\d', word ~ '\s', word ~ '[[:punct:]]', word ~ '\ma\M', word ~* '[é]', word ILIKE 'é%', word SIMILAR TO '[[:alpha:]]+', word ~* ANY ('{é,x}') FROM words
+SELECT id, regexp_like(word, 'é', 'i'), regexp_replace(word, '\w', 'x', 'g'), substring(word FROM '\w+'), regexp_split_to_array(word, '\W'), regexp_match(word, '[[:upper:]]'), regexp_count(word, '\w'), regexp_instr(word, '\w'), regexp_substr(word, '\w+') FROM words
+SELECT id, regexp_matches(word, '\w', 'g'), regexp_split_to_table(word, '\W') FROM words
+SELECT * FROM regexp_matches('éa', '\w', 'g')
+SELECT id FROM words WHERE NOT word ~* 'é' AND regexp_like(word, '\w')
+SELECT 'É' ~* 'é' COLLATE "C", regexp_like('É' COLLATE "C", 'é', 'i'), 'É'::name ~* 'é', '$' ~ '[[:punct:]]' COLLATE "en-x-icu", 'É' ~* 'é' COLLATE "C.utf8"
+SELECT id, document @? '$[0] ? (@ like_regex "é" flag "i")', jsonb_path_match(document, '$[0] < "B"'), jsonb_path_query_array(document, '$[*] ? (@ like_regex "\\w")') FROM words
+-- citext.
+SELECT typinput, typsend, 'citext_eq'::regproc, pg_get_function_arguments('citext_eq'::regproc) FROM pg_type WHERE oid = 'citext'::regtype
+SELECT id, caseless = 'é', caseless < 'f', caseless IN ('é', 'b'), caseless = ANY ('{é,b}'), caseless ~ 'é', caseless LIKE 'é%', strpos(caseless, 'é'::citext), replace(caseless, 'é'::citext, 'x'::citext), regexp_match(caseless, 'é'::citext), lower(caseless), caseless::text = word FROM words
+SELECT id FROM words ORDER BY caseless, id -- ordered
+SELECT count(DISTINCT caseless), lower(min(caseless)), lower(max(caseless)) FROM words WHERE id NOT IN (10, 11)
+SELECT min(id), count(*) FROM words GROUP BY caseless
+SELECT a.id, b.id FROM words a JOIN words b USING (caseless)
+SELECT count(*) FROM (SELECT 'É'::citext UNION SELECT 'é'::citext UNION SELECT caseless FROM words) all_words
+CREATE INDEX ON words (caseless)
+SELECT id, caseless FROM words WHERE caseless = 'é'
+SELECT id, caseless FROM words WHERE caseless > 'b' ORDER BY caseless, id -- ordered
+CREATE TABLE names (name citext PRIMARY KEY, others citext[]); CREATE TABLE uses (name citext REFERENCES names)
+INSERT INTO names VALUES ('É', '{É}'), ('Ann', '{A}')
+INSERT INTO names VALUES ('é'), ('ANN') ON CONFLICT (name) DO NOTHING
+INSERT INTO uses VALUES ('aNN')
+SELECT name, 'é' = ANY (others) FROM names ORDER BY name -- ordered
+SELECT names.name FROM names JOIN uses USING (name) WHERE name = 'ann'
+-- The strings of jsonb have the database's order.
+SELECT id FROM words ORDER BY document -- ordered
+SELECT DISTINCT document FROM words ORDER BY 1 DESC -- ordered
+SELECT DISTINCT ON (document) document, id FROM words ORDER BY document, id -- ordered
+SELECT document, count(*) FROM words GROUP BY document ORDER BY document -- ordered
+SELECT document FROM words UNION SELECT '["c"]' ORDER BY 1 -- ordered
+SELECT id, rank() OVER (ORDER BY document), document < '["B"]', document BETWEEN '["a"]' AND '["f"]', jsonb_build_object(word, 1) >= '{"B": 1}' FROM words
+SELECT array_agg(id ORDER BY document), jsonb_agg(DISTINCT document ORDER BY document) FROM words
+-- Text search and trigrams go by LC_CTYPE.
+SELECT id, lexemes, word @@ 'éa', plainto_tsquery('english', word), websearch_to_tsquery('simple', word), to_tsvector('simple', document), ts_headline('simple', word, 'b'), ts_lexize('simple', word) FROM words
+SELECT alias, token FROM ts_debug('simple', 'Éa «b» c—d')
+SELECT id, cardinality(show_trgm(word)), similarity(word, 'a'), word <-> 'éa', word_similarity('a', word) FROM words
+CREATE INDEX ON words USING gin (word gin_trgm_ops)
+SELECT id FROM words WHERE word % 'a'
+SELECT id FROM words WHERE word ILIKE '%éaé%'
+ALTER TABLE words ADD CONSTRAINT plain CHECK (regexp_count(word, '\w') < 9 AND word !~* 'x' AND document < '{}')
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'plain'
