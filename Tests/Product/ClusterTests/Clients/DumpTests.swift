@@ -76,6 +76,87 @@ extension ClusterTests {
       #expect(done.text.split(separator: "\n") == ["\(name)"])
     }
 
+    @Test("of pg_dumpall and with --create move roles and databases")
+    func rolesAndDatabases() throws {
+      var cluster = try SharedCluster.scratch("dumps")
+      cluster.nodes = 1
+      defer { _ = try? cluster.destroy() }
+      try cluster.start()
+      let apus = "host=127.0.0.1 port=\(cluster.sqlPort) user=apus dbname=apus"
+      let done = try Program.run("\(Self.files)/all-databases", [try servers().postgres, apus])
+      #expect(done.status == 0, "\(done.text)")
+    }
+
+    @Test("leave out tablespaces, sharding and split points as their options and roles say")
+    func options() throws {
+      let (postgres, apus) = try servers()
+      let script = #"""
+        set -e
+        sql() { psql -X -q -v ON_ERROR_STOP=1 "$@" >/dev/null; }
+        trap 'sql "$1" -c "DROP DATABASE placed"; sql "$2" -c "DROP DATABASE placed" -c "DROP TABLESPACE dumped" -c "DROP ROLE dumper"' EXIT
+        sql "$1" -c 'CREATE DATABASE placed'
+        sql "$2" -c 'CREATE DATABASE placed' -c "CREATE TABLESPACE dumped WITH (survive = 'zone')" -c 'CREATE ROLE dumper IN ROLE pg_read_all_data'
+        sql "$2 dbname=placed" -c 'CREATE TABLE ranges (k int PRIMARY KEY) TABLESPACE dumped SPLIT AT VALUES ((4711))'
+        for option in --no-owner --no-comments --role=dumper --no-tablespaces; do
+          pg_dump -s $option "$2 dbname=placed" | grep -o '4711\|default_tablespace = dumped' | sort -u | paste -s
+        done
+        pg_dump --no-tablespaces "$2 dbname=placed" | sql "$1 dbname=placed"
+        """#
+      let done = try Program.run("/bin/bash", ["-c", script, "options", postgres, apus])
+      let tablespace = "default_tablespace = dumped"
+      #expect(
+        done.status == 0 && done.text == "4711\t\(tablespace)\n\(tablespace)\n\(tablespace)\n4711\n", "\(done.text)")
+    }
+
+    @Test(
+      "with what Apus lacks are refused by name",
+      arguments: [
+        "CREATE TABLE heir () INHERITS (pg_class)", "CREATE RULE r AS ON INSERT TO t DO NOTHING",
+        "CREATE FOREIGN TABLE t () SERVER s", "SELECT lo_create(1)", "CREATE TABLE t (x xml)",
+        "CREATE TABLE t (x polygon)",
+        "CREATE EXTENSION vector", "CREATE PUBLICATION p",
+      ])
+    func refused(statement: String) throws {
+      let session = try PostgresConnection(try SharedCluster.running().targets[0])
+      #expect(Self.state(of: statement, in: session) == "0A000")
+    }
+
+    private static func state(of statement: String, in session: PostgresConnection) -> String? {
+      do throws(PostgresError) {
+        try session.execute(statement)
+        return nil
+      } catch { return error.sqlState }
+    }
+
+    @Test("of Citus load, and need its extension for nothing else")
+    func citus() throws {
+      let session = try PostgresConnection(try SharedCluster.running().targets[0])
+      defer { _ = try? session.execute("RESET ROLE; DROP SCHEMA tenants CASCADE; DROP ROLE tenant") }
+      try session.execute(
+        """
+        CREATE SCHEMA tenants; SET search_path = tenants; CREATE EXTENSION citus; CREATE ROLE tenant;
+        CREATE TABLE a (k int); CREATE TABLE b (k int); CREATE TABLE c (k int); CREATE TABLE d (k int);
+        GRANT ALL ON SCHEMA tenants TO tenant; GRANT ALL ON a TO tenant
+        """)
+      for call in ["create_distributed_table('a', 'k')", "create_reference_table('a')"] {
+        #expect(Self.state(of: "SET ROLE tenant; SELECT \(call)", in: session) == "42501")
+      }
+      for lacking in ["SELECT citus_version()", "TABLE citus_tables"] {
+        #expect(Self.state(of: lacking, in: session)?.hasPrefix("42") == true)
+      }
+      for statement in [
+        "SELECT create_distributed_table('a', 'k')", "SET citus.shard_count = 5",
+        "SELECT create_distributed_table('b', 'k')",
+        "DROP EXTENSION citus", "SELECT create_distributed_table('c', 'k', shard_count => 2)",
+        "SELECT create_reference_table('d')",
+      ] { try session.execute(statement) }
+      let tablets =
+        "SELECT tablets FROM sys.tables WHERE schema_name = 'tenants' AND sharding = 'hash' ORDER BY table_name"
+      #expect(try session.execute(tablets).rows == [["3"], ["5"], ["2"]])
+      let tablespace = "SELECT tablespace FROM pg_tables WHERE schemaname = 'tenants' AND tablename = 'd'"
+      #expect(try session.execute(tablespace).rows == [["pg_reference"]])
+    }
+
     @Test("read at one snapshot on all nodes")
     func snapshots() throws {
       let sessions = try SharedCluster.running().targets.map { try PostgresConnection($0) }
@@ -90,6 +171,18 @@ extension ClusterTests {
         #expect(try session.execute("TABLE exported").rows == [["1"]])
         try session.execute("COMMIT")
       }
+      // It can be taken after its transaction, for reading only.
+      try importer.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '\(snapshot)'")
+      #expect(try importer.execute("TABLE exported").rows == [["1"]])
+      #expect(Self.state(of: "UPDATE exported SET n = 3", in: importer) == "25006")
+      for (level, name, state) in [
+        ("READ COMMITTED", snapshot, "0A000"), ("SERIALIZABLE; SELECT 1", snapshot, "25001"),
+        ("SERIALIZABLE", "x", "22023"),
+      ] {
+        let statements = "ROLLBACK; BEGIN ISOLATION LEVEL \(level); SET TRANSACTION SNAPSHOT '\(name)'"
+        #expect(Self.state(of: statements, in: importer) == state)
+      }
+      try importer.execute("ROLLBACK")
     }
   }
 }

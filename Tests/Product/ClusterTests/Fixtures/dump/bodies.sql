@@ -10,3 +10,5 @@ CREATE FUNCTION barred() RETURNS SETOF citext LANGUAGE sql STABLE AS 'SELECT ema
 CREATE VIEW a_report AS SELECT replace(email, 'a', 'x') AS shown, is_known(1) FROM barred() email;
 ALTER TABLE users ENABLE ROW LEVEL SECURITY;
 CREATE POLICY known ON users AS RESTRICTIVE USING (is_known(id) AND email NOT IN (SELECT email FROM banned));
+CREATE FUNCTION z_count() RETURNS bigint BEGIN ATOMIC SELECT count(*) AS count FROM z_barred; END;
+CREATE FUNCTION a_total() RETURNS bigint BEGIN ATOMIC DELETE FROM banned; SELECT z_count() AS z_count; END;
