@@ -23,6 +23,8 @@ package enum ClusterVersion {
   package static let writePrograms: UInt32 = 12
   /// From here on expressions may call functions of PostgreSQL 16 to 18.
   package static let laterFunctions: UInt32 = 12
+  /// From here on a prepare may be binding, and one message may have steps for several tablets.
+  package static let bindingPrepares: UInt32 = 12
   /// From here on a query at a leader may read all tablets that its node leads.
   package static let nodeReads: UInt32 = 12
   /// From here on a mutation may be blind.

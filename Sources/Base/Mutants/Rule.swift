@@ -26,6 +26,18 @@ package enum Rule: String, CaseIterable, Sendable {
   case refusesStaleChanges
   /// A leader refuses the requests of a transaction until its gateway knows where a split has taken parts of it (I-SPLIT).
   case gatewaysLearnOfSplits
+  /// A participant that tells the anchor that it has not prepared never will (I-BOUND).
+  case inquiriesEndOpenTransactions
+  /// A participant that has resolved a binding prepare keeps the decision until all have resolved (I-BOUND).
+  case participantsKeepDecisions
+  /// An anchor with a binding prepare says "aborted" only when its log has dropped it (I-BOUND).
+  case boundAnchorsStayPending
+  /// Recovery commits at the latest prepare time, as the gateway does (I-BOUND).
+  case recoveryTakesLatestTime
+  /// No prepare is binding once a split has added a participant (I-BOUND).
+  case splitsEndBinding
+  /// A binding prepare that comes again gets its first answer, also after its resolution (I-ONCE).
+  case bindingPreparesRunOnce
 
   // MARK: Answers are right
 

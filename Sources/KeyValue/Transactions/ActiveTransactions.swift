@@ -10,7 +10,7 @@ final class ActiveTransactions: Sendable {
     /// Commit times by transaction, where a test wants to know them.
     var commitTimes: [TransactionID: HybridTime] = [:]
     var keepsCommitTimes = false
-    /// Decisions that all participants have, by anchor: to be forgotten there.
+    /// Decisions that all participants have, by the tablets that keep them.
     var forgettable: [TabletID: [TransactionID]] = [:]
     var isForgetting = false
     /// Where probes came by lately: from which start at which target. A second way there finds nothing new.
@@ -81,15 +81,15 @@ final class ActiveTransactions: Sendable {
   // MARK: Decisions
 
   /// A decision has reached everybody. Returns whether somebody has to carry `takeForgettable` out soon.
-  func forget(_ id: TransactionID, at anchor: TabletID) -> Bool {
+  func forget(_ id: TransactionID, at keepers: [TabletID]) -> Bool {
     state.withLock { state in
-      state.forgettable[anchor, default: []].append(id)
+      for keeper in keepers { state.forgettable[keeper, default: []].append(id) }
       defer { state.isForgetting = true }
       return !state.isForgetting
     }
   }
 
-  func takeForgettable() -> [(anchor: TabletID, transactions: [TransactionID])] {
+  func takeForgettable() -> [(keeper: TabletID, transactions: [TransactionID])] {
     state.withLock { state in
       let taken = state.forgettable
       state.forgettable = [:]

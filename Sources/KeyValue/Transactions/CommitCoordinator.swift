@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 
 /// The commit protocol of one transaction, as a value: events in, effects out ("The end" on the module's page).
 ///
@@ -52,12 +53,13 @@ package struct CommitCoordinator: Sendable {
     case release([TabletID])
     /// Asks whether these tablets still have the locks of a transaction that has written nothing.
     case confirm([TabletID])
-    case prepare([TabletID], anchor: TabletID)
+    /// Binding prepares commit the transaction, once all of them are logged.
+    case prepare([TabletID], anchor: TabletID, isBinding: Bool = false)
     /// Asks every tablet that was read whether its rows are unchanged.
     case validate(through: HybridTime)
     case decide(anchor: TabletID, others: [TabletID], Timing)
     /// Brings the decision to the tablets that have prepared, in the background.
-    case resolve([TabletID], anchor: TabletID, at: HybridTime)
+    case resolve([TabletID], at: HybridTime, keptBy: [TabletID])
   }
 
   package enum Event: Hashable, Sendable {
@@ -71,6 +73,8 @@ package struct CommitCoordinator: Sendable {
     case split([Participant], reads: [TabletID])
     /// The transaction has not committed, and never will.
     case failed
+    /// No binding prepare has failed, and the fate of some is not known.
+    case preparesUnknown
     case outcomeUnknown
   }
 
@@ -79,20 +83,33 @@ package struct CommitCoordinator: Sendable {
   private let anchor: TabletID?
   private let hasReads: Bool
   private var preparesAnchor: Bool
+  /// Whether the prepares decide. Otherwise the anchor does, a round later.
+  private var isBinding: Bool
+  /// The tablets that keep the decision until all have resolved.
+  private var keepers: [TabletID]
 
   /// - Parameters:
   ///   - participants: sorted by tablet.
   ///   - reads: the tablets that a serializable transaction has read.
   ///   - changesSchema: whether the catalog's tablet has to be the anchor.
   ///   - inlineBytesMax: what the anchor may write in the entry of the decision.
-  package init(_ participants: [Participant], reads: [TabletID], changesSchema: Bool, inlineBytesMax: Int) {
+  ///   - mayBind: whether all nodes know binding prepares.
+  package init(
+    _ participants: [Participant], reads: [TabletID], changesSchema: Bool, inlineBytesMax: Int, mayBind: Bool
+  ) {
     let anchor = participants.lazy
       .filter { $0.isNeeded && (changesSchema ? $0.tablet == .catalog : $0.pendingBytes > 0) }
       .max { $0.rank < $1.rank }
     self.participants = participants
     self.anchor = anchor?.tablet
     hasReads = !reads.isEmpty
-    preparesAnchor = anchor?.pendingBytes ?? 0 > inlineBytesMax
+    let needed = participants.filter(\.isNeeded)
+    // Reads are validated, and the catalog's documents made, for a commit time that is known before the decision.
+    isBinding =
+      mayBind && needed.count > 1 && reads.isEmpty
+      && needed.allSatisfy { $0.tablet != .catalog && $0.pendingBytes <= inlineBytesMax }
+    keepers = isBinding ? needed.map(\.tablet) : anchor.map { [$0.tablet] } ?? []
+    preparesAnchor = isBinding || anchor?.pendingBytes ?? 0 > inlineBytesMax
     if !validatesAlone(reads) { preparesAnchor = true }
   }
 
@@ -104,6 +121,7 @@ package struct CommitCoordinator: Sendable {
   package mutating func handle(_ event: Event) -> [Effect] {
     guard let anchor else { return release(participants) }
     switch event {
+    case .prepared(let time) where isBinding: return handle(.committed(at: time))
     case .prepared(let time) where hasReads: return [.validate(through: time)]
     case .prepared(let time), .validated(let time):
       return [.decide(anchor: anchor, others: others, preparesAnchor ? .at(time) : .after(time))]
@@ -113,17 +131,22 @@ package struct CommitCoordinator: Sendable {
     case .split(let all, let reads):
       // The anchor stays: tablets that have prepared name it.
       participants = all
+      // The anchor's prepare may list the old participants. With binding prepares in these, it would commit without the new one.
+      if Rule.splitsEndBinding.holds { isBinding = false }
       if !validatesAlone(reads) { preparesAnchor = true }
       return [firstStep(anchor)]
-    case .committed(let time): return staged.isEmpty ? [] : [.resolve(staged, anchor: anchor, at: time)]
+    case .committed(let time): return staged.isEmpty ? [] : [.resolve(staged, at: time, keptBy: keepers)]
     case .confirmed, .failed: return release(participants)
+    // The anchor drops its part unless it has committed, and the others follow it. So they do not wait for a silent tablet.
+    case .preparesUnknown: return [.release([anchor])]
     // A release could drop a part of what is committed. The participants ask the anchor.
     case .outcomeUnknown: return []
     }
   }
 
   private func firstStep(_ anchor: TabletID) -> Effect {
-    staged.isEmpty ? .decide(anchor: anchor, others: [], .alone) : .prepare(staged, anchor: anchor)
+    staged.isEmpty
+      ? .decide(anchor: anchor, others: [], .alone) : .prepare(staged, anchor: anchor, isBinding: isBinding)
   }
 
   /// Whether the anchor can validate the reads, if there are any, in the step that commits.

@@ -47,6 +47,7 @@ extension Gateway {
       maxBytes: router.settings.batchBytesMax, transaction: transaction)
     guard let answer = host.readOnCallingThread(request) else { return nil }
     read.meter?.countRoundTrip()
+    RoundTripMeter.current?.countAnswered()
     answer.count(in: read.meter)
     return answer
   }

@@ -139,6 +139,14 @@ extension Gateway {
         default: return nil
         }
       },
+      inquire: { transaction, participant in
+        switch await self.step(.inquire, of: transaction, in: participant) {
+        case .done(.prepareState(let state)): return state
+        // A prepare or a decision would have kept it from being taken away.
+        case .unknownTablet where self.services.wasRemoved(participant): return .never
+        default: return .unknown
+        }
+      },
       resolve: { await self.resolve($0) },
       report: { self.report($0) },
       change: { change in

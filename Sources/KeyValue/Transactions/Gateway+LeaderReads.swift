@@ -24,7 +24,9 @@ extension Gateway {
     guard !mayLosePartition(request.read),
       !router.runtime.faults.perturb("lose an answer of a tablet")
     else { return .waits }
-    return outcome(of: router.tablets.runAtOnce(request), request.read, for: transaction)
+    let answer = router.tablets.runAtOnce(request)
+    if case .done = answer { RoundTripMeter.current?.countAnswered() }
+    return outcome(of: answer, request.read, for: transaction)
   }
 
   func run(

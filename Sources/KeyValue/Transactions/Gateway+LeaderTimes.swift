@@ -52,6 +52,8 @@ extension Gateway {
     guard shares.count > 1 else {
       return if let share = shares.first { await time(answeringAll: share, in: catalog) } else { nil }
     }
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
     return await withTaskGroup(of: HybridTime?.self) { group in
       for share in shares { group.addTask { await self.time(answeringAll: share, in: catalog) } }
       var latest = HybridTime.zero

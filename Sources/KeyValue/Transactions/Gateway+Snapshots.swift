@@ -74,7 +74,9 @@ extension Gateway {
   /// Asks nodes for an answer; its frame moves this node's clock behind theirs.
   /// - Returns: how many have answered. Once they are `needed`, the others are not waited for.
   private func hear(from nodes: [NodeID], atLeast needed: Int, within nanoseconds: UInt64) async -> Int {
-    await withCheckedContinuation { continuation in
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
+    return await withCheckedContinuation { continuation in
       let round = ClockRound(of: nodes.count, needed: needed, continuation)
       for node in nodes {
         router.loop.spawn {

@@ -22,41 +22,36 @@ extension Gateway {
 
   // MARK: Decisions
 
-  /// Brings a commit to those who have staged something, and has the anchor forget it when all of them have it.
-  func spread(_ decision: Decision, anchor: TabletID) {
-    router.loop.spawn {
-      guard (try? await self.router.pass(.resolve)) != nil else { return }
-      guard await self.resolve(decision), (try? await self.router.pass(.forget)) != nil else { return }
-      if self.transactions.forget(decision.transaction, at: anchor) {
-        self.router.loop.schedule(after: Self.forgetDelay) { self.forget() }
+  /// Brings a commit to the tablets that have staged something. When all have it, those that keep the decision forget it.
+  func spread(_ decision: Decision, keptBy keepers: [TabletID]) {
+    // No statement waits for it.
+    _ = RoundTripMeter.$current.withValue(nil) {
+      router.loop.spawn {
+        guard (try? await self.router.pass(.resolve)) != nil else { return }
+        guard await self.resolve(decision), (try? await self.router.pass(.forget)) != nil else { return }
+        if self.transactions.forget(decision.transaction, at: keepers) {
+          self.router.loop.schedule(after: Self.forgetDelay) { self.forget() }
+        }
       }
     }
   }
 
-  private static var forgetDelay: UInt64 { 100_000_000 }
+  private static var forgetDelay: UInt64 { 250_000_000 }
 
   /// Whether all participants have resolved the transaction.
   func resolve(_ decision: Decision) async -> Bool {
-    await withTaskGroup(of: Bool.self) { group in
-      for tablet in decision.participants {
-        group.addTask {
-          let answer = await self.step(
-            .resolve(commitTime: decision.commitTime), of: decision.transaction, in: tablet)
-          // A dropped tablet has nothing left to resolve.
-          if case .unknownTablet = answer { return self.services.wasRemoved(tablet) }
-          if case .done = answer { return true } else { return false }
-        }
-      }
-      var all = true
-      for await result in group { all = all && result }
-      return all
+    let resolution = TransactionStep.resolve(commitTime: decision.commitTime)
+    let answers = await steps(decision.participants.map { (resolution, decision.transaction, $0) })
+    return zip(decision.participants, answers).allSatisfy { tablet, answer in
+      // A dropped tablet has nothing left to resolve.
+      if case .unknownTablet = answer { return services.wasRemoved(tablet) }
+      if case .done = answer { return true } else { return false }
     }
   }
 
   private func forget() {
-    for (anchor, ids) in transactions.takeForgettable() {
-      router.loop.spawn { _ = await self.step(.forget(ids), of: ids[0], in: anchor) }
-    }
+    let all = transactions.takeForgettable()
+    router.loop.spawn { _ = await self.steps(all.map { (.forget($0.transactions), $0.transactions[0], $0.keeper) }) }
   }
 
   private func members(of tablet: TabletID) -> [NodeID]? {
@@ -67,10 +62,21 @@ extension Gateway {
   func step(
     _ step: TransactionStep, of transaction: TransactionID, in tablet: TabletID, patience: UInt64 = 5_000_000_000
   ) async -> TabletAnswer<TransactionAnswer>? {
-    guard let members = members(of: tablet) else { return .unknownTablet }
-    let request = TransactionRequest(tablet: tablet, transaction: transaction, epoch: 0, step: step)
-    return try? await router.step(
-      request, members: members, deadline: Deadline(nanoseconds: router.now &+ patience))
+    await steps([(step, transaction, tablet)], patience: patience)[0]
+  }
+
+  private func steps(
+    _ all: [(step: TransactionStep, transaction: TransactionID, tablet: TabletID)], patience: UInt64 = 5_000_000_000
+  ) async -> [TabletAnswer<TransactionAnswer>?] {
+    let addressed = all.map { step, transaction, tablet in
+      members(of: tablet).map {
+        AddressedStep(
+          request: TransactionRequest(tablet: tablet, transaction: transaction, epoch: 0, step: step), members: $0)
+      }
+    }
+    let deadline = Deadline(nanoseconds: router.now &+ patience)
+    var results = await router.steps(addressed.compactMap { $0 }, deadline: deadline)[...]
+    return addressed.map { $0 == nil ? .unknownTablet : try? results.removeFirst().get() }
   }
 
   /// Whether no transaction needs a tablet of a dropped table any more.

@@ -78,7 +78,9 @@ extension GatewayTransaction {
     readSet.follow(gateway.catalog)
     var coordinator = CommitCoordinator(
       participants.map(summary), reads: readSet.tablets, changesSchema: changesSchema,
-      inlineBytesMax: router.settings.inlineCommitBytesMax)
+      inlineBytesMax: router.settings.inlineCommitBytesMax,
+      mayBind: gateway.catalog.clusterVersion >= ClusterVersion.bindingPrepares
+        && !router.runtime.faults.perturb("commit in two rounds"))
     func named(_ tablets: [TabletID]) -> [Participant] { participants.filter { tablets.contains($0.tablet.id) } }
     func split() -> CommitCoordinator.Event {
       router.runtime.faults.probe("a commit meets a split")
@@ -94,10 +96,15 @@ extension GatewayTransaction {
         case .confirm(let tablets):
           try await confirm(named(tablets))
           effects = coordinator.handle(.confirmed)
-        case .prepare(let tablets, let anchor):
+        case .prepare(let tablets, let anchor, let isBinding):
           try await router.pass(.prepare)
-          let time = try await prepare(named(tablets), anchor: anchor, deadline: deadline)
-          effects = coordinator.handle(time.map { .prepared(latest: $0) } ?? split())
+          let answers = try await sendPrepares(to: named(tablets), anchor: anchor, isBinding, deadline: deadline)
+          do throws(SQLError) {
+            effects = coordinator.handle(try latestTime(of: answers).map { .prepared(latest: $0) } ?? split())
+          } catch {
+            outcome = .failure(error)
+            effects = coordinator.handle(error.state == .statementCompletionUnknown ? .preparesUnknown : .failed)
+          }
         case .validate(let time):
           while try await !validate(readSet, through: time, deadline: deadline) { readSet = try await moved(readSet) }
           effects = coordinator.handle(.validated(through: time))
@@ -115,8 +122,9 @@ extension GatewayTransaction {
             readSet = try await moved(readSet)
             effects = coordinator.handle(split())
           }
-        case .resolve(let tablets, let anchor, let time):
-          gateway.spread(Decision(transaction: id, commitTime: time, participants: tablets), anchor: anchor)
+        case .resolve(let tablets, let time, let keepers):
+          gateway.transactions.committed(id, at: time)
+          gateway.spread(Decision(transaction: id, commitTime: time, participants: tablets), keptBy: keepers)
         }
       } catch {
         outcome = .failure(error)
@@ -138,24 +146,42 @@ extension GatewayTransaction {
   }
 
   /// Stages everything in these tablets, at the same time.
-  /// - Returns: the latest prepare time; nil where a split has added participants.
-  func prepare(
-    _ participants: [Participant], anchor: TabletID, deadline: Deadline?
-  ) async throws(SQLError) -> HybridTime? {
-    var (latest, isSplit) = (HybridTime.zero, false)
-    let answers = await all(participants.count) { index throws(SQLError) in
-      let participant = participants[index]
-      let step = TransactionStep.prepare(anchor: anchor, lastKept: participant.lastKept)
-      return try await self.send(step, to: participant, deadline: deadline)
+  func sendPrepares(
+    to participants: [Participant], anchor: TabletID, _ isBinding: Bool, deadline: Deadline?
+  ) async throws(SQLError) -> [StepResult] {
+    let ticket = isBinding ? router.ids.next() : nil
+    defer { if let ticket { router.ids.finished(ticket.id) } }
+    let binding = ticket.map {
+      PrepareBinding(id: $0.id, floor: $0.loggedFloor, participants: participants.map(\.tablet.id))
     }
+    func prepare(_ some: [Participant]) async -> [StepResult] {
+      await send(to: some, deadline: deadline) { .prepare(anchor: anchor, lastKept: $0.lastKept, binding: binding) }
+    }
+    guard isBinding, router.runtime.faults.perturb("hold back the last binding prepare") else {
+      return await prepare(participants)
+    }
+    let first = await prepare(participants.dropLast())
+    try await router.pass(.decide)
+    return first + (await prepare(participants.suffix(1)))
+  }
+
+  /// The latest prepare time; nil where a split has added participants.
+  /// - Throws: 40003 only where no prepare has certainly failed.
+  func latestTime(of answers: [StepResult]) throws(SQLError) -> HybridTime? {
+    var (latest, isSplit, unknown) = (HybridTime.zero, false, SQLError?.none)
     for answer in answers {
+      if case .failure(let error) = answer, error.state == .statementCompletionUnknown {
+        unknown = error
+        continue
+      }
       switch try Self.value(of: try answer.get()) {
       case .time(let time): latest = max(latest, time)
       case .split: isSplit = true
-      case .unprepared, .done, .status, .settled, .surrendered, .use:
+      case .unprepared, .done, .status, .prepareState, .settled, .surrendered, .use:
         throw SQLError(.internalError, "a prepare answered without a time")
       }
     }
+    if let unknown { throw unknown }
     gateway.clock.raise(to: latest)
     return isSplit ? nil : latest
   }
@@ -203,16 +229,13 @@ extension GatewayTransaction {
   {
     guard let snapshot = state.withLock({ $0.snapshot }) else { return true }
     let catalog = gateway.catalog
-    var requests: [(Participant, TransactionStep)] = []
+    var requests: [AddressedStep] = []
     for (id, read) in readSet.selections.sorted(by: { $0.key < $1.key }) {
       guard let tablet = catalog.tablets[id] else { throw .transactionLost }
       let step = TransactionStep.validate(read, after: snapshot, through: time)
-      requests.append((Participant(tablet: tablet), step))
+      requests.append(Participant(tablet: tablet).addressed(step, of: self.id))
     }
-    let answers = await all(requests.count) { [requests] index throws(SQLError) in
-      try await self.router.step(requests[index].1, of: self.id, in: requests[index].0, deadline: deadline)
-    }
-    for answer in answers {
+    for answer in await router.steps(requests, deadline: deadline) {
       if case .success(.moved) = answer { return false }
       _ = try Self.value(of: try answer.get())
     }
@@ -261,37 +284,14 @@ extension GatewayTransaction {
       let outcome = try await gateway.ask(.commit(id, epoch: anchor.epoch ?? 0, step), deadline: deadline)
       return .committed(outcome.commitTime, version: outcome.version)
     }
-    let answer = try await send(.commit(step), to: anchor, deadline: deadline)
+    let answer = try await send(to: [anchor], deadline: deadline) { [step] _ in .commit(step) }[0].get()
     if case .moved = answer, step.readSet != nil { return .readsMoved }
     switch try Self.value(of: answer) {
     case .time(let time): return .committed(time, version: nil)
     case .split: return .split
     case .unprepared where step.time == nil: return .unprepared
-    case .unprepared, .done, .status, .settled, .surrendered, .use:
+    case .unprepared, .done, .status, .prepareState, .settled, .surrendered, .use:
       throw SQLError(.internalError, "a commit answered without a time")
-    }
-  }
-
-  private typealias StepResult = Result<TabletAnswer<TransactionAnswer>, SQLError>
-
-  /// Asks `count` times at the same time.
-  private func all(
-    _ count: Int, _ ask: @escaping @Sendable (Int) async throws(SQLError) -> TabletAnswer<TransactionAnswer>
-  ) async -> [StepResult] {
-    @Sendable func result(_ index: Int) async -> StepResult {
-      do throws(SQLError) {
-        return .success(try await ask(index))
-      } catch {
-        return .failure(error)
-      }
-    }
-    // Most transactions have two tablets, and one of them decides: no task of its own for the other.
-    if count == 1 { return [await result(0)] }
-    return await withTaskGroup(of: (Int, StepResult).self) { group in
-      for index in 0..<count { group.addTask { (index, await result(index)) } }
-      var all: [(Int, StepResult)] = []
-      for await answer in group { all.append(answer) }
-      return all.sorted { $0.0 < $1.0 }.map(\.1)
     }
   }
 

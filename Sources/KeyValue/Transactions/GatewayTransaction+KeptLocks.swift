@@ -9,7 +9,9 @@ import Values
 extension GatewayTransaction {
   package func keepLocks(deadline: Deadline?) async throws(SQLError) {
     state.withLock { $0.keepsLocks = true }
-    while try await prepare(participants, anchor: .ofGateway, deadline: deadline) == nil {}
+    while try latestTime(of: try await sendPrepares(to: participants, anchor: .ofGateway, false, deadline: deadline))
+      == nil
+    {}
   }
 
   package var hasLostLocks: Bool { state.withLock { $0.hasLostLocks } }

@@ -34,43 +34,40 @@ extension GatewayTransaction {
     }
   }
 
-  /// Sends a step to one participant. Where the answer is `split`, the new tablets are participants from then on.
+  /// Sends a step to each of these participants, at the same time. Where an answer is `split`, the new tablets are participants
+  /// from then on.
   func send(
-    _ step: TransactionStep, to participant: Participant, deadline: Deadline?
-  ) async throws(SQLError) -> TabletAnswer<TransactionAnswer> {
+    to participants: [Participant], deadline: Deadline?, _ step: (Participant) -> TransactionStep
+  ) async -> [StepResult] {
     let giveUp = min(deadline?.nanoseconds ?? .max, router.now + router.settings.retryNanoseconds)
-    while gateway.catalog.isYetToName(participant.tablet), router.now < giveUp {
+    while participants.contains(where: { gateway.catalog.isYetToName($0.tablet) }), router.now < giveUp {
       guard await router.loop.sleep(nanoseconds: 2_000_000) else { break }
     }
-    let answer = try await router.step(step, of: id, in: participant, deadline: deadline)
-    if case .done(.split(let children)) = answer {
-      guard state.withLock({ $0.divide(participant.tablet.id, among: children) }) else { throw .transactionLost }
+    let results = await router.steps(participants.map { $0.addressed(step($0), of: id) }, deadline: deadline)
+    return zip(participants, results).map { participant, result in
+      guard case .success(.done(.split(let children))) = result else { return result }
+      return state.withLock { $0.divide(participant.tablet.id, among: children) } ? result : .failure(.transactionLost)
     }
-    return answer
   }
 
   /// Sends a step that takes something back to these participants, and to the tablets that splits gave parts of them to.
   /// - Returns: whether all of them have carried it out.
   func sendEverywhere(_ step: TransactionStep, to participants: [Participant]) async -> Bool {
-    await withTaskGroup(of: Bool.self) { group in
-      for participant in participants {
-        group.addTask {
-          switch try? await self.send(step, to: participant, deadline: self.soon) {
-          case .done(.split):
-            let parts = self.state.withLock { $0.parts(of: participant.tablet.id, since: participant.splits.last) }
-            return await self.sendEverywhere(step, to: parts)
-          case .done: return true
-          // One that never answered a request may know nothing of the transaction, and need not. But it has to say so.
-          case .failed: return participant.epoch == nil
-          case .notLeader, .notReady, .noRoom, .unknownTablet, .schemaMismatch, .moved, .outcomeUnknown, nil:
-            return false
-          }
+    var (left, all) = (participants, true)
+    while !left.isEmpty {
+      let asked = exchange(&left, with: [])
+      for (participant, result) in zip(asked, await send(to: asked, deadline: soon) { _ in step }) {
+        switch try? result.get() {
+        case .done(.split):
+          left += state.withLock { $0.parts(of: participant.tablet.id, since: participant.splits.last) }
+        case .done: break
+        // One that never answered a request may know nothing of the transaction, and need not. But it has to say so.
+        case .failed: all = all && participant.epoch == nil
+        case .notLeader, .notReady, .noRoom, .unknownTablet, .schemaMismatch, .moved, .outcomeUnknown, nil: all = false
         }
       }
-      var all = true
-      for await result in group { all = all && result }
-      return all
     }
+    return all
   }
 
   /// The tablets that get its heartbeats: the participants, and those that splits may have given parts of it to.
@@ -128,6 +125,12 @@ extension GatewayTransaction.State {
 }
 
 extension GatewayTransaction.Participant {
+  func addressed(_ step: TransactionStep, of transaction: TransactionID) -> AddressedStep {
+    var request = TransactionRequest(tablet: tablet.id, transaction: transaction, epoch: epoch ?? 0, step: step)
+    request.knownSplit = splits.last
+    return AddressedStep(request: request, members: tablet.members)
+  }
+
   fileprivate mutating func inherit(from whole: Self) {
     (epoch, lastKept, pendingBytes) = (whole.epoch, whole.lastKept, whole.pendingBytes)
     (locksRows, contenderCount) = (whole.locksRows, whole.contenderCount)

@@ -8,7 +8,7 @@ extension GatewayTransaction {
   /// Rows to be changed by their keys that are sent at a time.
   private static var changedKeysMax: Int { 5_000 }
 
-  /// One statement that locks or writes, on all its tablets at the same time.
+  /// One statement that locks or writes, on all its tablets at the same time. The parts of a batch run in order.
   /// - Parameters:
   ///   - searches: whether tablets have to look for its rows.
   ///   - isNewest: it sees what is committed now, whatever the transaction's snapshot is.
@@ -30,7 +30,8 @@ extension GatewayTransaction {
     }
     let statement = state.withLock { state in
       state.statement += 1
-      for part in parts {
+      // A batch has noted its relations.
+      for part in parts where !part.payload.isBatch {
         let writes = if case .rows = part.payload { true } else { false }
         state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(table.id, writes: writes)
       }
@@ -65,8 +66,11 @@ extension GatewayTransaction {
     of parts: [(tablet: TabletDescriptor, payload: MutateRequest.Payload)], in table: TableDescriptor
   ) -> [KeySelection] {
     parts.map { tablet, payload in
-      payload.selection
-        ?? .ranges(catalog.ranges(of: table, in: tablet.id))
+      var relation = table
+      if case .entries(let changes) = payload, let first = catalog.tables[changes[0].mutation.table] {
+        relation = first
+      }
+      return payload.selection ?? .ranges(catalog.ranges(of: relation, in: tablet.id))
     }
   }
 
@@ -74,28 +78,15 @@ extension GatewayTransaction {
     of parts: [(tablet: TabletDescriptor, payload: MutateRequest.Payload)], statement: UInt32, readTime: HybridTime?,
     isolation: IsolationLevel, early: EarlyChanges? = nil, deadline: Deadline?
   ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
-    // Most statements are for one tablet: no task of its own for that.
-    if parts.count == 1 {
-      return [
-        await answer(
-          of: parts[0], isWhole: true, statement: statement, readTime: readTime, isolation: isolation, early: early,
-          deadline: deadline)
-      ]
+    if parts[0].payload.isBatch {
+      return await answers(inOrder: parts, statement: statement, readTime: readTime, deadline: deadline)
     }
-    return await withTaskGroup(of: (Int, Result<TabletAnswer<MutateAnswer>, SQLError>).self) { group in
-      for (index, part) in parts.enumerated() {
-        group.addTask {
-          (
-            index,
-            await self.answer(
-              of: part, isWhole: false, statement: statement, readTime: readTime, isolation: isolation, early: early,
-              deadline: deadline)
-          )
-        }
-      }
-      var all: [(Int, Result<TabletAnswer<MutateAnswer>, SQLError>)] = []
-      for await answer in group { all.append(answer) }
-      return all.sorted { $0.0 < $1.0 }.map(\.1)
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
+    return await parts.mapConcurrently {
+      await self.answer(
+        of: $0, isWhole: parts.count == 1, statement: statement, readTime: readTime, isolation: isolation, early: early,
+        deadline: deadline)
     }
   }
 
@@ -166,36 +157,45 @@ extension GatewayTransaction {
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
     do throws(SQLError) {
       try await confirmReshapedParticipants()
-      var context = state.withLock { state in
-        let participant = state.participants[tablet.id]
-        var context = TransactionContext(
-          id: id, isolation: isolation, readTime: readTime, statement: statement,
-          oldestRunning: min(state.running.min() ?? statement, statement), lastKept: participant?.lastKept ?? 0,
-          epoch: participant?.epoch, lockTimeoutMilliseconds: state.lockTimeoutMilliseconds)
-        context.knownSplit = participant?.splits.last
-        return context
-      }
+      var context = context(of: statement, in: tablet.id, readTime: readTime, isolation: isolation)
       context.isWhole = isWhole
       let answer = try await router.mutate(tablet, payload, whole: whole, transaction: context, deadline: deadline) {
         state.withLock { $0.waits }.contains { router.now < $0.reported + 2_000_000_000 }
       }
-      if case .done(let done) = answer {
-        // Requests that overlap at the beginning name no epoch. If the tablet's leader was lost in between, the next one has
-        // taken the transaction for a new one, and what the others wrote is gone.
-        let isKnown = state.withLock { [context] in $0.note(done, to: context, in: tablet.id) }
-        guard isKnown else {
-          router.runtime.faults.probe("a transaction has two epochs in one tablet")
-          return .failure(.transactionLost)
-        }
-      }
+      if case .done(let done) = answer, !note(done, to: context, in: tablet.id) { return .failure(.transactionLost) }
       return .success(answer)
     } catch {
       return .failure(error)
     }
   }
+
+  func context(of statement: UInt32, in tablet: TabletID, readTime: HybridTime?, isolation: IsolationLevel)
+    -> TransactionContext
+  {
+    state.withLock { state in
+      let participant = state.participants[tablet]
+      var context = TransactionContext(
+        id: id, isolation: isolation, readTime: readTime, statement: statement,
+        oldestRunning: min(state.running.min() ?? statement, statement), lastKept: participant?.lastKept ?? 0,
+        epoch: participant?.epoch, lockTimeoutMilliseconds: state.lockTimeoutMilliseconds)
+      context.knownSplit = participant?.splits.last
+      return context
+    }
+  }
+
+  /// Requests that overlap at the beginning name no epoch. If the tablet's leader was lost in between, the next one has taken the
+  /// transaction for a new one, and what the others wrote is gone.
+  /// - Returns: false in that case.
+  func note(_ done: MutateAnswer, to context: TransactionContext, in tablet: TabletID) -> Bool {
+    let isKnown = state.withLock { $0.note(done, to: context, in: tablet) }
+    if !isKnown { router.runtime.faults.probe("a transaction has two epochs in one tablet") }
+    return isKnown
+  }
 }
 
 extension MutateRequest.Payload {
+  fileprivate var isBatch: Bool { if case .entries = self { true } else { false } }
+
   var selection: KeySelection? {
     switch self {
     case .lock(let read, _): read.selection

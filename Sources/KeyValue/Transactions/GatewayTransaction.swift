@@ -317,56 +317,16 @@ package final class GatewayTransaction: Transaction {
     }
   }
 
-  package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
-    guard mutations.count > 1, let (tablet, tables) = try soleTablet(of: mutations) else {
-      for mutation in mutations { _ = try await mutateAlone(mutation, deadline: deadline) }
-      return
-    }
-    try requireActive()
-    try requireAtHome([tablet], of: tables[0])
-    for table in tables { try await gateway.awaitWritable(table.id, for: self, deadline: deadline) }
-    state.withLock { state in
-      for table in tables {
-        state.note(writing: table)
-        state.participants[tablet.id, default: Participant(tablet: tablet)].touch(table.id, writes: true)
-      }
-    }
-    let changes = zip(mutations, tables).map {
-      MutateRequest.EntryChange(id: router.ids.next(in: id).id, mutation: gateway.sendable($0, of: $1))
-    }
-    defer { for change in changes { router.ids.finished(change.id) } }
-    _ = try await statement(on: [(tablet, .entries(changes))], searches: false, table: tables[0], deadline: deadline)
-  }
-
-  /// The tablet of all the relations, where there is one and the mutations are small enough for a request.
-  private func soleTablet(
-    of mutations: [TableMutation]
-  ) throws(SQLError) -> (tablet: TabletDescriptor, relations: [TableDescriptor])? {
-    let catalog = catalog
-    var relations: [TableDescriptor] = []
-    var sole: TabletDescriptor?
-    var rowCount = 0
-    for mutation in mutations {
-      let relation = try table(of: mutation)
-      let parts = catalog.parts(of: relation)
-      guard parts.count == 1, sole == nil || sole?.id == parts[0].tablet.id else { return nil }
-      sole = parts[0].tablet
-      relations.append(relation)
-      switch mutation.mutation {
-      case .insert(let rows, _): rowCount += rows.count
-      case .delete(.points(let keys), _): rowCount += keys.count
-      case .delete, .update: return nil
-      }
-    }
-    return rowCount <= Self.insertedRowsMax ? sole.map { ($0, relations) } : nil
-  }
-
   private func change(
     _ selection: KeySelection, _ mutation: TableMutation, _ table: TableDescriptor, _ tablets: TabletShares,
     _ early: EarlyChanges?, deadline: Deadline?, _ make: (KeySelection) -> Mutation
   ) async throws(SQLError) -> MutationResult {
-    let shares = tablets.shares(of: selection)
-    let searches = if case .ranges = selection { true } else { false }
+    var shares = tablets.shares(of: selection)
+    var searches = if case .ranges = selection { true } else { false }
+    // Several tablets agree on which of the keys have a row only at a snapshot. So they search, as in ranges.
+    if !searches, shares.count > 1, options.isolation == .readCommitted, mutation.followsRows, !mutation.hasFoundKeys {
+      (shares, searches) = (shares.map { ($0.tablet, $0.selection.asDocumentRanges) }, true)
+    }
     if searches { note(reading: shares, of: table) }
     let answers = try await statement(
       on: shares.map { share in
@@ -378,7 +338,16 @@ package final class GatewayTransaction: Transaction {
   }
 
   /// Rows of an insert that are sent at a time: a leader evaluates them in one turn.
-  private static var insertedRowsMax: Int { 4_000 }
+  static var insertedRowsMax: Int { 4_000 }
+}
+
+extension KeySelection {
+  /// The same rows, with a range for each key.
+  fileprivate var asDocumentRanges: KeySelection {
+    guard case .points(let keys) = self else { return self }
+    return .ranges(
+      keys.map { KeyRange(lower: $0, upper: KeyRange.successor(ofPrefix: $0) ?? KeyRange.everything.upper) })
+  }
 }
 
 /// Rows that are all there.

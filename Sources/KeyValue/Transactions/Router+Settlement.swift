@@ -14,12 +14,14 @@ extension Router {
 
   /// Has a request carried out. Where the answer of an attempt was lost, any word but "done" is believed only when the tablet
   /// has settled the request: an earlier attempt may have run, or may be on its way.
-  /// - Parameter id: by which the tablet's retry table knows the request.
+  /// - Parameters:
+  ///   - id: by which the tablet's retry table knows the request.
+  ///   - mayHaveRun: whether the caller has made an attempt whose fate is not known.
   func execute<Value: Sendable>(
     _ id: RequestID, in tablet: TabletID, members: [NodeID], deadline: Deadline?, isLong: Bool = false,
-    _ attempt: @escaping @Sendable (NodeID, UInt64) async -> Attempt<Value>
+    mayHaveRun: Bool = false, _ attempt: @escaping @Sendable (NodeID, UInt64) async -> Attempt<Value>
   ) async throws(SQLError) -> TabletAnswer<Value> {
-    var mayHaveRun = false
+    var mayHaveRun = mayHaveRun
     let result: Result<TabletAnswer<Value>, SQLError>
     do throws(SQLError) {
       result = .success(

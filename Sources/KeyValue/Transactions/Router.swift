@@ -68,6 +68,8 @@ package final class Router: Sendable {
     _ tablet: TabletID, members: [NodeID], deadline: Deadline?, needsRoom: Bool, isLong: Bool,
     waitsForLock: () -> Bool = { false }, mayHaveRun: inout Bool, _ attempt: (NodeID, UInt64) async -> Attempt<Value>
   ) async throws(SQLError) -> TabletAnswer<Value> {
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
     let patience = isLong ? settings.longAttemptNanoseconds : settings.attemptNanoseconds
     let began = now
     var giveUp = min(deadline?.nanoseconds ?? .max, began + settings.retryNanoseconds)
@@ -138,6 +140,32 @@ package final class Router: Sendable {
     let members = catalog.current.tablets[tablet]?.members ?? known
     guard let index = members.firstIndex(of: node) else { return members.first }
     return members[(index + 1) % members.count]
+  }
+
+  /// One attempt with a message for several tablets that another node is taken to lead.
+  func attempt<Value: Sendable>(
+    _ service: NodeService, _ payload: [UInt8], at leader: NodeID, leading tablets: [TabletID], deadline: Deadline?,
+    _ decode: ([UInt8]) throws -> Value
+  ) async -> Attempt<Value> {
+    let time = now
+    let end = min(deadline?.nanoseconds ?? .max, time + settings.attemptNanoseconds)
+    guard time < end, !Task.isCancelled, payload.count <= transport.payloadBytesMax else {
+      return .lost(mayHaveRun: false, reason: "nothing was sent")
+    }
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
+    let result = await remote(leader, leading: tablets[0], service, payload, timeout: end - time) {
+      .done(try decode($0))
+    }
+    if case .lost = result {
+      // The next attempts must not all wait for the same silent node again.
+      for tablet in tablets {
+        let next = member(after: leader, of: tablet, [])
+        leaders.withLock { if $0[tablet] == leader { $0[tablet] = next } }
+      }
+    }
+    let isLost = runtime.faults.perturb("lose an answer of a tablet")
+    return isLost ? .lost(mayHaveRun: true, reason: "the answer was lost on purpose") : result
   }
 
   private static func timedOut(byStatement: Bool, _ reason: String) -> SQLError {
@@ -241,8 +269,9 @@ package final class Router: Sendable {
   }
 
   /// A step of a transaction as a whole.
+  /// - Parameter mayHaveRun: whether an earlier attempt has had no certain outcome.
   func step(
-    _ request: TransactionRequest, members: [NodeID], deadline: Deadline?
+    _ request: TransactionRequest, members: [NodeID], deadline: Deadline?, mayHaveRun: Bool = false
   ) async throws(SQLError) -> TabletAnswer<TransactionAnswer> {
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<TransactionAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: request.tablet).step(request)) }
@@ -250,24 +279,17 @@ package final class Router: Sendable {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readTransactionAnswer() }
       }
     }
+    func once(_ id: RequestID) async throws(SQLError) -> TabletAnswer<TransactionAnswer> {
+      try await execute(id, in: request.tablet, members: members, deadline: deadline, mayHaveRun: mayHaveRun, attempt)
+    }
     let needsRoom: Bool
     switch request.step {
-    case .commit(let commit):
-      return try await execute(commit.id, in: request.tablet, members: members, deadline: deadline, attempt)
+    case .commit(let commit): return try await once(commit.id)
+    case .prepare(_, _, let binding?): return try await once(binding.id)
     case .prepare, .settle: needsRoom = true
-    case .validate, .rollBack, .abort, .resolve, .forget, .drain, .surrender, .use, .status: needsRoom = false
+    case .validate, .rollBack, .abort, .resolve, .forget, .drain, .surrender, .use, .status, .inquire: needsRoom = false
     }
     return try await ask(request.tablet, members: members, deadline: deadline, needsRoom: needsRoom, attempt)
-  }
-
-  func step(
-    _ step: TransactionStep, of transaction: TransactionID, in participant: GatewayTransaction.Participant,
-    deadline: Deadline?
-  ) async throws(SQLError) -> TabletAnswer<TransactionAnswer> {
-    var request = TransactionRequest(
-      tablet: participant.tablet.id, transaction: transaction, epoch: participant.epoch ?? 0, step: step)
-    request.knownSplit = participant.splits.last
-    return try await self.step(request, members: participant.tablet.members, deadline: deadline)
   }
 
   /// The members of a tablet's group, after a change of them if one is asked for.
@@ -306,6 +328,8 @@ package final class Router: Sendable {
 
   /// One attempt at one replica.
   func readPast(_ request: ReadRequest, at replica: NodeID) async -> Attempt<ReadAnswer> {
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
     if replica == node { return .answer(await tablets.host(of: request.tablet).readPast(request)) }
     return await remote(replica, .readPast, request.encoded(), timeout: settings.attemptNanoseconds) {
       try TabletAnswer(decoding: $0) { reader throws(CodingError) in try ReadAnswer(from: &reader) }

@@ -224,6 +224,8 @@ actor TableReader: RowBatches {
   }
 
   private func nextAnswers() async -> (shares: [Int], answers: Answers) {
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
     guard let ahead else {
       let open = openShares
       return (open, await asking(open)())

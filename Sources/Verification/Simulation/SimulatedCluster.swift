@@ -136,7 +136,7 @@ package final class SimulatedCluster {
     configuration.tablets.transactionExpiryNanoseconds = random.between(1_200, 4_000) * 1_000_000
     configuration.tablets.recoveryNanoseconds = random.between(20, 1_500) * 1_000_000
     configuration.tablets.decisionNanoseconds = random.between(100, 3_000) * 1_000_000
-    configuration.router.inlineCommitBytesMax = [0, 100, 1 << 20][Int(random.below(3))]
+    configuration.router.inlineCommitBytesMax = [0, 100, 1 << 20, 1 << 20][Int(random.below(4))]
     configuration.router.batchRowsMax = [2, 3, 4096][Int(random.below(3))]
   }
 

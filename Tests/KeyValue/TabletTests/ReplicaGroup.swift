@@ -26,7 +26,7 @@ final class ReplicaGroup {
   private var answers: [RequestToken: ReplicaAnswer] = [:]
   private var number: UInt64 = 0
 
-  private static let tablet = TabletID(1_000)
+  static let tablet = TabletID(1_000)
   private static let table = TableDescriptor(
     id: TableID(16_384), schema: "public", name: "t", version: 1,
     columns: [
@@ -249,6 +249,12 @@ final class ReplicaGroup {
     case .failed(let error): error.state.code
     default: String("\(answer)".prefix { $0 != "(" })
     }
+  }
+
+  /// The answer to a step once all messages have arrived; nil unless it is done.
+  func value(of request: RequestToken) -> TransactionAnswer? {
+    deliver()
+    return if case .step(.done(let value))? = answers[request] { value } else { nil }
   }
 
   /// The answer once all messages have arrived.

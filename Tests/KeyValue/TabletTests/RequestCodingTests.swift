@@ -14,7 +14,10 @@ struct RequestCodingTests {
   private static let ranges = KeySelection.ranges([KeyRange(lower: [1], upper: [2, 3])])
 
   private static let steps: [TransactionStep] = [
-    .prepare(anchor: TabletID(300), lastKept: 7),
+    .prepare(anchor: TabletID(300), lastKept: 7), .inquire,
+    .prepare(
+      anchor: TabletID(300), lastKept: 7,
+      binding: PrepareBinding(id: RequestID(client: 1, sequence: 2), floor: 1, participants: [TabletID(300)])),
     .commit(CommitStep(id: RequestID(client: 1, sequence: 2), floor: 1, lastKept: 3, participants: [], after: .zero)),
     .commit(
       CommitStep(

@@ -18,9 +18,10 @@ struct CommitCoordinatorTests {
   /// The effects at the beginning, and after each event.
   private func transcript(
     _ participants: [CommitCoordinator.Participant], reads: [TabletID] = [], changesSchema: Bool = false,
-    _ events: CommitCoordinator.Event...
+    mayBind: Bool = false, _ events: CommitCoordinator.Event...
   ) -> [[CommitCoordinator.Effect]] {
-    var coordinator = CommitCoordinator(participants, reads: reads, changesSchema: changesSchema, inlineBytesMax: 100)
+    var coordinator = CommitCoordinator(
+      participants, reads: reads, changesSchema: changesSchema, inlineBytesMax: 100, mayBind: mayBind)
     return [coordinator.begin()] + events.map { coordinator.handle($0) }
   }
 
@@ -38,12 +39,42 @@ struct CommitCoordinatorTests {
     #expect(effects == [[.release([b]), .decide(anchor: a, others: [], .alone)], []])
   }
 
-  @Test("prepares the others, decides after their times, and resolves them")
+  @Test("commits in one round, with binding prepares")
+  func binding() {
+    #expect(
+      transcript(two, mayBind: true, .prepared(latest: late)) == [
+        [.prepare([a, b], anchor: b, isBinding: true)], [.resolve([a, b], at: late, keptBy: [a, b])],
+      ])
+    #expect(transcript(two, mayBind: true, .preparesUnknown).last == [.release([b])])
+  }
+
+  @Test("binds nothing that is serializable, large, of the catalog, or in one tablet")
+  func notBinding() {
+    #expect(transcript(two, reads: [a], mayBind: true) == [[.prepare([a, b], anchor: b)]])
+    #expect(
+      transcript(two + [.init(tablet: c, pendingBytes: 101)], mayBind: true) == [[.prepare([a, b, c], anchor: c)]])
+    #expect(
+      transcript([.init(tablet: .catalog)] + two, changesSchema: true, mayBind: true) == [
+        [.prepare([a, b], anchor: .catalog)]
+      ])
+    #expect(transcript([two[0]], mayBind: true) == [[.decide(anchor: a, others: [], .alone)]])
+  }
+
+  @Test("leaves the decision to the anchor once a split has refused a binding prepare")
+  func splitOfBinding() {
+    let three = two + [.init(tablet: c, pendingBytes: 1)]
+    #expect(
+      transcript(two, mayBind: true, .split(three, reads: []), .prepared(latest: late)).dropFirst() == [
+        [.prepare([a, b, c], anchor: b)], [.decide(anchor: b, others: [a, c], .at(late))],
+      ])
+  }
+
+  @Test("otherwise prepares the others, decides after their times, and resolves them")
   func twoTablets() {
     #expect(
       transcript(two, .prepared(latest: early), .committed(at: late)) == [
         [.prepare([a], anchor: b)], [.decide(anchor: b, others: [a], .after(early))],
-        [.resolve([a], anchor: b, at: late)],
+        [.resolve([a], at: late, keptBy: [b])],
       ])
   }
 
@@ -61,7 +92,7 @@ struct CommitCoordinatorTests {
     #expect(
       transcript(two, reads: [c], .prepared(latest: late), .validated(through: late), .committed(at: late)) == [
         [.prepare([a, b], anchor: b)], [.validate(through: late)], [.decide(anchor: b, others: [a], .at(late))],
-        [.resolve([a, b], anchor: b, at: late)],
+        [.resolve([a, b], at: late, keptBy: [b])],
       ])
   }
 

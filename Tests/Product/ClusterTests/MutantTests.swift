@@ -36,6 +36,10 @@ struct MutantTests {
     case .voidsFailedHandOvers: .test("ReplicaStoryTests/failedHandOver")
     case .refusesStaleChanges: .simulation("alter")
     case .gatewaysLearnOfSplits: .test("SplitTransactionTests/commits")
+    case .inquiriesEndOpenTransactions, .participantsKeepDecisions, .boundAnchorsStayPending, .recoveryTakesLatestTime,
+      .bindingPreparesRunOnce:
+      .test("BindingPrepareTests")
+    case .splitsEndBinding: .test("CommitCoordinatorTests/splitOfBinding")
     case .readsAwaitDecisions: .simulation("bank")
     case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")
     case .snapshotsAskOthers: .test("SnapshotTests")

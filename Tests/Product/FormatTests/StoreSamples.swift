@@ -35,6 +35,14 @@ extension Sample {
         dropped: [3...7], isLast: true))
   }
 
+  private static var bound: LoggedEffect {
+    .stage(
+      StagedPiece(
+        transaction: Example.transaction, anchor: TabletID(1_004), documents: Example.documents, locks: [],
+        isLast: true,
+        participants: [TabletID(1_004), TabletID(1_006)]))
+  }
+
   private static var spilled: LoggedEffect {
     let id = TransactionID(start: Example.time, client: 0x5566, gateway: NodeID(2))
     return .spill(
@@ -70,6 +78,7 @@ extension Sample {
         TakenRows(versions: [StoredVersion(key: [1, 2], value: [3])], isLast: true, historyCutoff: Example.time)),
       "hand over": .handOver([0]), "ingest": .ingest(run),
       "write after a delete": .write([DocumentWrite(documentKey: [4], packedRow: [5], fate: .deleted)]),
+      "binding prepare": bound,
     ]
     return effects.map { name, effect in
       Sample(name, bytes: LogCommand(writes: [logged(effect)]).encoded()) { try LogCommand(decoding: $0).encoded() }
@@ -83,7 +92,12 @@ extension Sample {
     let meta = TabletMeta(
       position: position, time: Example.later, configuration: configuration, retries: retries, ledger: ledger,
       cuts: [TabletCut(key: [7], child: TabletID(1_007))], historyCutoff: Example.time, handedOver: [0])
-    return [Sample("with transactions", bytes: meta.encoded()) { try TabletMeta(decoding: $0).encoded() }]
+    var binding = meta
+    binding.ledger = TransactionLedger()
+    _ = binding.ledger.apply(logged(bound))
+    return [("with transactions", meta), ("with a binding prepare", binding)].map { name, meta in
+      Sample(name, bytes: meta.encoded()) { try TabletMeta(decoding: $0).encoded() }
+    }
   }
 
   static func links() -> [Sample] {

@@ -117,11 +117,17 @@ extension Sample {
       "abort": .abort, "resolve": .resolve(commitTime: Example.later), "forget": .forget([id]),
       "settle": .settle(request),
       "drain": .drain, "surrender": .surrender(to: TabletID(1_008), after: [1]), "use": .use, "status": .status,
+      "binding prepare": .prepare(
+        anchor: TabletID(1_006), lastKept: 7,
+        binding: PrepareBinding(id: request, floor: 8, participants: [tablet, TabletID(1_006)])), "inquire": .inquire,
     ]
-    let stepRequests = steps.map { name, step in
+    var stepRequests = steps.map { name, step in
       let request = TransactionRequest(tablet: tablet, transaction: id, epoch: 4, step: step)
       return Sample("\(name) step", bytes: request.encoded()) { try TransactionRequest(decoding: $0).encoded() }
     }
+    let joined = MessageBatch.joined(stepRequests.prefix(2).map(\.bytes))
+    stepRequests.append(
+      Sample("steps of one node", bytes: joined) { MessageBatch.joined(try MessageBatch.parts(of: $0)) })
     var ofPartition = SQLError(.checkViolation, "m")
     ofPartition.partition = 3
     let answers: KeyValuePairs<String, TabletAnswer<TransactionAnswer>> = [
@@ -131,6 +137,9 @@ extension Sample {
       "not leader": .notLeader(hint: NodeID(2)), "not ready": .notReady, "no room": .noRoom, "moved": .moved,
       "unknown tablet": .unknownTablet, "schema mismatch": .schemaMismatch(version: 3),
       "outcome unknown": .outcomeUnknown, "split": .done(.split([TabletID(1_007)])),
+      "bound": .done(.prepareState(.bound(Example.time))), "never bound": .done(.prepareState(.never)),
+      "bound and committed": .done(.prepareState(.committed(Example.time))),
+      "perhaps bound": .done(.prepareState(.unknown)),
     ]
     let stepAnswers = answers.map { name, answer in
       Sample("\(name) answer", bytes: answer.encoded { $0.write($1) }) { bytes in

@@ -15,7 +15,7 @@ struct ResolutionCostTests {
     let counters = { cluster.members.flatMap { cluster.registry.core(of: $0)?.tablets.hosts ?? [] }.map(\.counters) }
     try cluster.run(on: 1) { core in
       _ = try await core.run("CREATE TABLE spread (id int PRIMARY KEY) SPLIT INTO 3 TABLETS", timeout: "60s")
-      // Each has rows in all three tablets: two prepare, one decides, two resolve.
+      // Each has rows in all three tablets: each prepares and resolves.
       for first in stride(from: 0, to: 1_200, by: 12) {
         _ = try await core.run("INSERT INTO spread SELECT generate_series(\(first), \(first + 11))", timeout: "60s")
       }

@@ -41,7 +41,7 @@ struct SimulationTests {
     "commit answered from the retry table", "prepare answered from the ledger", "a deadlock is broken",
     "a commit came to a leader that does not know the transaction",
     "retry of a transaction's statement answered from memory", "a new leader inherits a transaction",
-    "a count from a cursor is increased",
+    "a count from a cursor is increased", "an anchor finds that all have prepared",
   ]
 
   @Test("of five nodes keep them too", arguments: ([1_001, 1_002, 1_003, 1_004] as [UInt64]).usualShare)

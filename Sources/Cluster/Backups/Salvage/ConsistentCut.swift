@@ -4,7 +4,7 @@ import Tablet
 /// Finds a time up to which the surviving replicas have every transaction whole or not at all.
 ///
 /// Each replica has a beginning of its tablet's log. So a transaction of one tablet is whole. One of several tablets is, if its anchor
-/// has the decision and each participant has prepared.
+/// has the decision and each participant has prepared, or if each has a binding prepare.
 struct ConsistentCut {
   private let replicas: [TabletID: SalvagedReplica]
   /// The greatest that the catalog knows. A missing tablet above it was made later; one below is dropped, or reported as lost.
@@ -32,11 +32,20 @@ struct ConsistentCut {
       }
       if !isWhole { end = min(end, decision.commitTime.previous) }
     }
-    let decided = Set(committed.keys)
-    for resolution in replicas.values.flatMap(\.resolutions) where !decided.contains(resolution.transaction) {
+    // After a split, only the anchor's decision lists all participants. The prepares that tell of this are not binding.
+    let decided = replicas.mapValues { Set($0.decisions.map(\.transaction)) }
+    let known = Set(committed.keys)
+    for resolution in replicas.values.flatMap(\.resolutions)
+    where decided[resolution.anchor]?.contains(resolution.transaction) != true {
       committed[resolution.transaction] = resolution.commitTime
       let isForgotten = replicas[resolution.anchor].map { $0.flushedTime >= resolution.commitTime }
       if !(isForgotten ?? (resolution.anchor <= newestTablet)) { end = min(end, resolution.commitTime.previous) }
+    }
+    for (id, staged) in replicas.values.flatMap(\.ledger.staged) where staged.boundTime != nil && committed[id] == nil {
+      let states = staged.participants.map { replicas[$0]?.ledger.staged[id]?.boundTime.map(PrepareState.bound) }
+      if case .committed(let time) = TransactionStatus(recovering: states.map { $0 ?? .unknown }) {
+        committed[id] = time
+      }
     }
     for replica in replicas.values {
       for id in replica.sharedCommits.spans.keys {
@@ -47,13 +56,28 @@ struct ConsistentCut {
       for (id, staged) in replica.ledger.staged {
         guard let prepared = staged.prepareTime, !staged.documents.isEmpty || staged.spill != nil else { continue }
         if let time = committed[id] {
+          if staged.boundTime == nil, known.contains(id), staged.anchor.flatMap({ decided[$0] })?.contains(id) == false
+          {
+            end = min(end, time.previous)
+          }
           try replica.commit(id, at: time)
-        } else if staged.anchor.flatMap({ replicas[$0] }).map({ $0.flushedTime > prepared }) ?? true {
-          // Its decision may have been made, and be forgotten or lost.
+        } else if mayBeForgotten(id, staged, preparedAt: prepared) {
           end = min(end, prepared.previous)
         }
       }
     }
     return end
+  }
+
+  /// Whether a decision may have been made, and be forgotten or lost.
+  private func mayBeForgotten(_ id: TransactionID, _ staged: TransactionLedger.Staged, preparedAt time: HybridTime)
+    -> Bool
+  {
+    guard let anchor = staged.anchor else { return true }
+    let keepers = staged.boundTime == nil ? [anchor] : staged.participants
+    return keepers.contains { keeper in
+      guard let replica = replicas[keeper] else { return true }
+      return replica.flushedTime > time && replica.ledger.staged[id]?.boundTime == nil
+    }
   }
 }

@@ -39,6 +39,8 @@ final class OpenTransaction {
   private var onlyLocked = LockedKeys()
   /// What is still to be staged, first piece first; nil before `prepare`.
   var pieces: [StagedPiece]?
+  /// Of the request that has begun its prepare.
+  var binding: PrepareBinding?
   /// Monotonic nanoseconds.
   var lastHeard: UInt64
   /// Statements up to this one were undone while requests of them may still be on their way.

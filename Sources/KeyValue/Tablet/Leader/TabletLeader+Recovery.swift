@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Schema
 
 /// What a leader does about transactions whose coordinator is silent.
@@ -6,6 +7,8 @@ extension TabletLeader {
   enum Recovery: Sendable {
     /// What is staged here: was it committed?
     case ask(TransactionID, anchor: TabletID)
+    /// This anchor has a binding prepare: have the others?
+    case inquire(TransactionID, own: HybridTime, others: [TabletID])
     /// The participants of a decision may not know of it.
     case spread(Decision)
   }
@@ -41,7 +44,9 @@ extension TabletLeader {
     }
     var tasks: [Recovery] = []
     for (id, staged) in tablet.ledger.staged.sorted(by: { $0.key < $1.key }) {
-      guard isLate(id, by: patience, at: time), resolving[id] == nil else { continue }
+      // Reads may wait for it in other tablets, and its client may have the answer.
+      let isUrgent = staged.boundTime != nil && transactions[id]?.epoch == 0
+      guard isLate(id, by: isUrgent ? 0 : patience, at: time), resolving[id] == nil else { continue }
       if let decision = tablet.ledger.decisions[id] {
         resolve(id, decision.commitTime, token: nil)
       } else if staged.prepareTime == nil {
@@ -54,16 +59,49 @@ extension TabletLeader {
         // The gateway reports that it is alive, as long as it knows the leader.
         continue
       } else if staged.anchor == self.id {
-        if transactions[id]?.epoch ?? 0 == 0 { resolve(id, nil, token: nil) }
+        guard transactions[id]?.epoch ?? 0 == 0 else { continue }
+        if let time = staged.boundTime {
+          let others = staged.participants.filter { $0 != self.id }
+          if recovering.insert(id).inserted { tasks.append(.inquire(id, own: time, others: others)) }
+        } else {
+          resolve(id, nil, token: nil)
+        }
       } else if let anchor = staged.anchor, recovering.insert(id).inserted {
         tasks.append(.ask(id, anchor: anchor))
       }
     }
-    for (id, decision) in tablet.ledger.decisions.sorted(by: { $0.key < $1.key }) {
-      guard isLate(id, by: environment.settings.decisionNanoseconds, at: time) else { continue }
-      if recovering.insert(id).inserted { tasks.append(.spread(decision)) }
+    let late = tablet.ledger.decisions.values.filter {
+      isLate($0.transaction, by: environment.settings.decisionNanoseconds, at: time)
+    }
+    for decision in late.sorted(by: { $0.transaction < $1.transaction })
+    where recovering.insert(decision.transaction).inserted {
+      tasks.append(.spread(decision))
     }
     return tasks
+  }
+
+  /// What an anchor tells a participant.
+  func status(of id: TransactionID) -> TransactionStatus {
+    if let decision = tablet.ledger.decisions[id] { return .committed(decision.commitTime) }
+    // All others may have prepared, too, and the client may have its answer.
+    if tablet.ledger.staged[id]?.boundTime != nil, Rule.boundAnchorsStayPending.holds { return .pending }
+    // With epoch 0 a former leader's: nobody has the epoch that a commit would have to name.
+    if let known = transactions[id], known.epoch != 0 { return .pending }
+    return .aborted
+  }
+
+  /// What a participant tells the anchor. No binding prepare can begin afterwards.
+  func endPrepare(of id: TransactionID) -> PrepareState {
+    if let decision = tablet.ledger.decisions[id] { return .committed(decision.commitTime) }
+    if let time = tablet.ledger.staged[id]?.boundTime { return .bound(time) }
+    switch transactions[id]?.state {
+    case .staging where transactions[id]?.epoch != 0: return .unknown
+    case .open where Rule.inquiriesEndOpenTransactions.holds:
+      probe("an inquiry ends an open transaction")
+      letGo(of: id)
+    default: break
+    }
+    return .never
   }
 
   private func isHeard(_ id: TransactionID) -> Bool {

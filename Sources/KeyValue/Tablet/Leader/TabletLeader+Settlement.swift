@@ -41,7 +41,11 @@ extension TabletLeader {
       complete(operation, .failed(.withdrawn))
     }
     let isCommitting = transactions.values.contains { transaction in
-      if case .committing(let step) = transaction.state { step.id == id } else { false }
+      switch transaction.state {
+      case .committing(let step): step.id == id
+      case .staging: transaction.binding?.id == id
+      case .open, .prepared: false
+      }
     }
     if isCommitting { return turns.answer(token, .step(.notReady)) }
     let step = StepOperation(noTransaction, .settle, .write([]), time: environment.clock.now(), id: id)

@@ -142,7 +142,7 @@ extension TabletLeader {
   func prepareSpilled(_ transaction: OpenTransaction, anchor: TabletID, token: RequestToken) {
     let piece = StagedPiece(
       transaction: transaction.id, anchor: anchor, documents: [], locks: transaction.locksToStage(locks),
-      dropped: transaction.dropped, isLast: true)
+      dropped: transaction.dropped, isLast: true, participants: transaction.binding?.participants ?? [])
     transaction.pieces = [piece]
     let last = stageStep(piece, of: transaction)
     last.join(token)

@@ -17,8 +17,8 @@ extension TabletLeader {
       return turns.answer(token, .step(.done(.split(unknown))))
     }
     switch request.step {
-    case .prepare(let anchor, let lastKept):
-      prepare(request.transaction, known, anchor: anchor, lastKept: lastKept, token: token)
+    case .prepare(let anchor, let lastKept, let binding):
+      prepare(request.transaction, known, anchor: anchor, lastKept: lastKept, binding, token: token)
     case .commit(let commit): self.commit(request.transaction, known, commit, token: token)
     case .validate(let selections, let after, let through):
       turns.answer(token, .step(validate(request.transaction, selections, after: after, through: through)))
@@ -51,6 +51,7 @@ extension TabletLeader {
       forget(transactions.filter { tablet.ledger.decisions[$0] != nil })
       turns.answer(token, .step(.done(.done)))
     case .status: turns.answer(token, .step(.done(.status(status(of: request.transaction)))))
+    case .inquire: turns.answer(token, .step(.done(.prepareState(endPrepare(of: request.transaction)))))
     }
   }
 
@@ -60,7 +61,7 @@ extension TabletLeader {
     switch request.step {
     case .prepare, .commit: known
     case .rollBack, .abort: transactions[request.transaction]
-    case .validate, .resolve, .forget, .settle, .drain, .surrender, .use, .status: nil
+    case .validate, .resolve, .forget, .settle, .drain, .surrender, .use, .status, .inquire: nil
     }
   }
 
@@ -91,10 +92,15 @@ extension TabletLeader {
   // MARK: Prepare
 
   private func prepare(
-    _ id: TransactionID, _ known: OpenTransaction?, anchor: TabletID, lastKept: UInt32,
+    _ id: TransactionID, _ known: OpenTransaction?, anchor: TabletID, lastKept: UInt32, _ binding: PrepareBinding?,
     token: RequestToken
   ) {
+    if let binding, Rule.bindingPreparesRunOnce.holds, let earlier = earlierAnswer(to: binding.id) {
+      return turns.answer(token, .step(earlier))
+    }
     if let prepared = tablet.ledger.staged[id]?.prepareTime {
+      // The prepare in the log is another one, so this request has no part in a commit.
+      if binding != nil { return turns.answer(token, .step(.failed(.transactionLost))) }
       probe("prepare answered from the ledger")
       return turns.answer(token, .step(.done(.time(prepared))))
     }
@@ -107,13 +113,18 @@ extension TabletLeader {
     guard known.running.isEmpty else {
       return turns.answer(token, .step(.failed(SQLError(.internalError, "prepare while a statement runs"))))
     }
-    if tablet.refusesWrites { return turns.answer(token, .step(.failed(.diskFull))) }
+    if tablet.refusesWrites {
+      // The client is told "no", so the same request must not succeed where it comes a second time.
+      if binding != nil { letGo(of: id) }
+      return turns.answer(token, .step(.failed(.diskFull)))
+    }
     guard known.lockedKeyBytes <= environment.settings.stagedLockBytesMax else {
       let error = SQLError(
         .programLimitExceeded, "the keys of the rows that the transaction has locked are too long together",
         hint: "Lock fewer rows in one transaction.")
       return turns.answer(token, .step(.failed(error)))
     }
+    if known.pieces == nil { known.binding = binding }
     if known.hasSpilled { return prepareSpilled(known, anchor: anchor, token: token) }
     if known.pieces == nil { known.pieces = piecesToStage(of: known, anchor: anchor) }
     stageNext(of: known, waiters: nil)
@@ -138,7 +149,7 @@ extension TabletLeader {
       piece.documents.append(document)
       bytes += document.byteCount
     }
-    piece.isLast = true
+    (piece.isLast, piece.participants) = (true, transaction.binding?.participants ?? [])
     return pieces + [piece]
   }
 
@@ -152,7 +163,10 @@ extension TabletLeader {
   }
 
   func stageStep(_ piece: StagedPiece, of transaction: OpenTransaction) -> StepOperation {
-    StepOperation(transaction.id, .stage, .stage(piece), time: environment.clock.now())
+    let binding = piece.isLast ? transaction.binding : nil
+    return StepOperation(
+      transaction.id, .stage, .stage(piece), time: environment.clock.now(), id: binding?.id ?? LoggedWrite.nobody,
+      floor: binding?.floor ?? 0)
   }
 
   func queue(_ step: StepOperation) {
@@ -162,16 +176,20 @@ extension TabletLeader {
 
   // MARK: Commit
 
-  private func commit(_ id: TransactionID, _ known: OpenTransaction?, _ commit: CommitStep, token: RequestToken) {
-    switch lookUp(commit.id) {
+  /// The answer to a commit or a binding prepare that the log knows; nil for a new one.
+  private func earlierAnswer(to request: RequestID) -> TabletAnswer<TransactionAnswer>? {
+    switch lookUp(request) {
     case .done(let result):
       probe("commit answered from the retry table")
-      guard let time = CommitResult.time(decoding: result) else { return turns.answer(token, .step(.outcomeUnknown)) }
-      return turns.answer(token, .step(.done(.time(time))))
-    case .forgotten: return turns.answer(token, .step(.outcomeUnknown))
-    case .refused: return turns.answer(token, .step(.failed(.transactionLost)))
-    case .new: break
+      return CommitResult.time(decoding: result).map { .done(.time($0)) } ?? .outcomeUnknown
+    case .forgotten: return .outcomeUnknown
+    case .refused: return .failed(.transactionLost)
+    case .new: return nil
     }
+  }
+
+  private func commit(_ id: TransactionID, _ known: OpenTransaction?, _ commit: CommitStep, token: RequestToken) {
+    if let earlier = earlierAnswer(to: commit.id) { return turns.answer(token, .step(earlier)) }
     guard let known, tablet.keepsRows(of: known) else {
       probe("a commit came to a leader that does not know the transaction")
       return turns.answer(token, .step(.failed(.transactionLost)))
@@ -228,6 +246,8 @@ extension TabletLeader {
   /// Commits or drops what is staged, and answers when it is done.
   func resolve(_ id: TransactionID, _ commitTime: HybridTime?, token: RequestToken?) {
     guard let staged = tablet.ledger.staged[id] else { return turns.answer(token, .step(.done(.done))) }
+    // A gateway that knows no outcome asks the anchor to abort. Recovery may have committed a part by then.
+    let commitTime = commitTime ?? tablet.ledger.decisions[id]?.commitTime
     // No further piece may be staged behind the entry that drops the others.
     if commitTime == nil { transactions[id]?.disown() }
     if let running = resolving[id] {
@@ -247,7 +267,7 @@ extension TabletLeader {
     return locks.waiterCount(on: staged.documents.map(\.documentKey) + staged.locks.map(\.key)) > 0
   }
 
-  /// Nobody waits for a resolution: it can go with what is proposed next, which spares the log an entry of its own.
+  /// Nobody waits for the step: it can go with what is proposed next, which spares the log an entry of its own.
   private func postpone(_ step: StepOperation) {
     if postponed.isEmpty { turns.markLater(tablet) }
     postponed.append(step)
@@ -292,14 +312,7 @@ extension TabletLeader {
   /// Decisions that nobody will ask for again.
   func forget(_ transactions: [TransactionID]) {
     guard let first = transactions.first else { return }
-    queue(StepOperation(first, .forget, .forget(transactions), time: environment.clock.now()))
-  }
-
-  private func status(of id: TransactionID) -> TransactionStatus {
-    if let decision = tablet.ledger.decisions[id] { return .committed(decision.commitTime) }
-    // With epoch 0 a former leader's: nobody has the epoch that a commit would have to name.
-    if let known = transactions[id], known.epoch != 0 { return .pending }
-    return .aborted
+    postpone(StepOperation(first, .forget, .forget(transactions), time: environment.clock.now()))
   }
 
   // MARK: Through the log

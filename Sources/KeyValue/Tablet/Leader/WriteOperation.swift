@@ -219,6 +219,7 @@ final class StepOperation {
     switch kind {
     case .commit(let time): CommitResult.encoded(time: time)
     case .settle: RetryTable.refusal
+    case .stage where id != LoggedWrite.nobody: CommitResult.encoded(time: time)
     case .stage, .spill, .resolve, .forget, .split, .merge: CommitResult.encoded(time: nil)
     }
   }

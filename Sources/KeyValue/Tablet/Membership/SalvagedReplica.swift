@@ -20,7 +20,7 @@ package final class SalvagedReplica {
   /// Of those transactions.
   package let sharedCommits: SharedCommits
   package private(set) var ledger = TransactionLedger()
-  /// Those that it has made, also the ones that it has forgotten since.
+  /// Those that it has made or kept, also the ones that it has forgotten since.
   package private(set) var decisions: [Decision] = []
   package private(set) var resolutions: [Resolution] = []
   /// The tablets whose rows may be gone from the store.
@@ -28,7 +28,7 @@ package final class SalvagedReplica {
   /// Whether it has only some rows of the tablets that it was to take over.
   package private(set) var isTakingOver = false
 
-  /// A transaction of several tablets that has committed here.
+  /// A transaction of several tablets that has committed here, after a prepare that was not binding.
   package struct Resolution {
     package var transaction: TransactionID
     package var anchor: TabletID
@@ -79,7 +79,11 @@ package final class SalvagedReplica {
     switch record.effect {
     case .decide(let decision, _): decisions.append(decision)
     case .resolve(let id, let commitTime?, _), .resolveSpilled(let id, let commitTime?, _):
-      guard let anchor = ledger.staged[id]?.anchor else { break }
+      guard let staged = ledger.staged[id], let anchor = staged.anchor else { break }
+      guard staged.boundTime == nil else {
+        decisions.append(Decision(transaction: id, commitTime: commitTime, participants: staged.participants))
+        break
+      }
       resolutions.append(Resolution(transaction: id, anchor: anchor, commitTime: commitTime, time: time))
     case .ingest(let run): batch.put(run, at: time)
     case .takeOver(let rows):

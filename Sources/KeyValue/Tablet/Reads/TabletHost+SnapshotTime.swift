@@ -89,7 +89,7 @@ extension TabletHost {
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     if let refusal = replica.refusal(HybridTime?.self) { return refusal }
     guard request.waits else { return .done(nil) }
-    // A prepared transaction may be acknowledged already, with a commit time that only its anchor knows. Transactions that
+    // A prepared transaction may be acknowledged already, with a commit time from another tablet's clock. Transactions that
     // prepare from now on are concurrent with the statement, so a stream of them cannot starve it.
     let now = environment.clock.now()
     let answer = await readTime { replica.beginRead(at: now, of: .ranges(request.ranges), for: nil, token: $0) }

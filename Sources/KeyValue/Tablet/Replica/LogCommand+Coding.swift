@@ -10,13 +10,13 @@ extension ByteWriter {
       write(UInt8(1))
       write(documents)
     case .stage(let piece):
-      write(UInt8(2))
+      write(UInt8(piece.participants.isEmpty ? 2 : 16))
       write(piece.transaction)
       writeVarint(piece.anchor.rawValue)
       write(piece.documents)
       write(piece.locks)
       write(piece.dropped)
-      write(piece.isLast)
+      if piece.participants.isEmpty { write(piece.isLast) } else { write(piece.participants) }
     case .decide(let decision, let documents):
       write(UInt8(3))
       write(decision)
@@ -120,6 +120,12 @@ extension ByteReader {
       return .takeOver(
         TakenRows(versions: try readStoredVersions(), isLast: try readBool(), historyCutoff: try readTime()))
     case 15: return .ingest(try SortedRun(from: &self))
+    case 16:
+      return .stage(
+        StagedPiece(
+          transaction: try readTransactionID(), anchor: TabletID(try readVarint()),
+          documents: try readDocumentWrites(), locks: try readStagedLocks(), dropped: try readStatementRanges(),
+          isLast: true, participants: try readTablets()))
     default: throw .malformed(what: "kind of a logged effect")
     }
   }

@@ -172,10 +172,13 @@ package struct StagedPiece: Sendable {
   /// Statements whose intents do not count, where the transaction has spilled some; with the last piece.
   package var dropped: [ClosedRange<UInt32>] = []
   package var isLast: Bool
+  /// All participants, with the last piece of a binding prepare. From cluster version 12 on.
+  package var participants: [TabletID]
   package init(
     transaction: TransactionID, anchor: TabletID, documents: [DocumentWrite], locks: [StagedLock],
-    dropped: [ClosedRange<UInt32>] = [], isLast: Bool
+    dropped: [ClosedRange<UInt32>] = [], isLast: Bool, participants: [TabletID] = []
   ) {
+    self.participants = participants
     self.dropped = dropped
     self.transaction = transaction
     self.anchor = anchor
@@ -185,11 +188,12 @@ package struct StagedPiece: Sendable {
   }
 }
 
-/// The commit of a transaction of several tablets. It is written in its anchor, and there is none for one that aborts.
+/// The commit of a transaction of several tablets. Its anchor keeps it, and so does each tablet that has resolved a binding
+/// prepare. There is none for a transaction that aborts.
 package struct Decision: Hashable, Sendable {
   package var transaction: TransactionID
   package var commitTime: HybridTime
-  /// The other tablets that have staged something, sorted.
+  /// The tablets that have staged something, sorted.
   package var participants: [TabletID]
   package init(transaction: TransactionID, commitTime: HybridTime, participants: [TabletID]) {
     self.transaction = transaction

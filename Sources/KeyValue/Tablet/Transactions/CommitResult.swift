@@ -1,7 +1,7 @@
 import Coding
 import Keys
 
-/// What the retry table keeps of a commit: its time.
+/// What the retry table keeps of a commit or a binding prepare: its time.
 enum CommitResult {
   static func encoded(time: HybridTime?) -> [UInt8] {
     guard let time else { return [] }

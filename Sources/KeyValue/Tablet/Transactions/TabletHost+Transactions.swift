@@ -71,11 +71,24 @@ extension TabletHost {
       case .ask(let transaction, let anchor):
         let status = await services.status(transaction, anchor)
         await self.recovered(transaction, in: tablet, status)
+      case .inquire(let transaction, let own, let others):
+        let states = await others.mapConcurrently { await services.inquire(transaction, $0) }
+        await self.inquired(transaction, in: tablet, TransactionStatus(recovering: [.bound(own)] + states))
       case .spread(let decision):
         let isDone = await services.resolve(decision)
         await self.spread(decision, in: tablet, isDone: isDone)
       }
     }
+  }
+
+  /// The outcome counts once it is in the anchor's log: the others learn it from there.
+  private func inquired(_ transaction: TransactionID, in tablet: TabletID, _ status: TransactionStatus) {
+    switch status {
+    case .committed: replicas[tablet]?.probe("an anchor finds that all have prepared")
+    case .aborted: replicas[tablet]?.probe("an anchor finds that one never prepares")
+    case .pending: break
+    }
+    recovered(transaction, in: tablet, status == .pending ? nil : status)
   }
 
   private func recovered(_ transaction: TransactionID, in tablet: TabletID, _ status: TransactionStatus?) {

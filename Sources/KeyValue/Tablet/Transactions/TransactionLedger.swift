@@ -1,13 +1,14 @@
 import Coding
 import Keys
 import MVCC
+import Mutants
 import Schema
 
 /// What a tablet's log says of transactions that are not over: a pure function of the log, the same on every replica.
 ///
 /// States of a transaction in a participant: nothing → (spilling →) staging → prepared → (resolved) nothing. In its
 /// anchor: nothing → decided → (forgotten) nothing. A decision is only ever "commit"; that there is none, and that nobody can make one any
-/// more, means "abort" (see the module's page).
+/// more, means "abort" (see the module's page). The resolution of a binding prepare leaves a decision in any tablet.
 package struct TransactionLedger: Sendable {
   package struct Staged: Sendable {
     /// Nil where it has only spilled.
@@ -22,6 +23,11 @@ package struct TransactionLedger: Sendable {
     /// What it has in the store's intents, as far as it is not resolved: then all that it writes is there. Nil where all
     /// that it has staged is here.
     package var spill: SpilledWrites?
+    /// All participants, where its prepare is binding.
+    package var participants: [TabletID] = []
+
+    /// The time of its binding prepare.
+    package var boundTime: HybridTime? { participants.isEmpty ? nil : prepareTime }
   }
 
   package private(set) var staged: [TransactionID: Staged] = [:]
@@ -68,11 +74,11 @@ package struct TransactionLedger: Sendable {
       // part of that, must be in the order of the log. Otherwise it is the commit time itself.
       return Outcome(documents: documents, time: write.time)
     case .resolve(let transaction, let commitTime, let count):
-      noteAnchor(of: transaction, at: commitTime)
+      noteCommit(of: transaction, at: commitTime)
       return resolve(transaction, commitTime: commitTime, count: count)
     case .spill(let transaction, let intents): return spill(transaction, intents, at: write.time)
     case .resolveSpilled(let transaction, let commitTime, let part):
-      noteAnchor(of: transaction, at: commitTime)
+      noteCommit(of: transaction, at: commitTime)
       return resolve(transaction, commitTime: commitTime, part)
     case .forget(let transactions):
       for decision in transactions.compactMap({ decisions.removeValue(forKey: $0) }) {
@@ -116,7 +122,7 @@ package struct TransactionLedger: Sendable {
       ?? Staged(documents: [], locks: [], since: time)
     precondition(staged.prepareTime == nil, "\(piece.transaction) stages more after it was prepared")
     precondition(staged.spill == nil || piece.documents.isEmpty, "\(piece.transaction) spills and stages documents")
-    staged.anchor = piece.anchor
+    (staged.anchor, staged.participants) = (piece.anchor, piece.participants)
     staged.spill?.dropped = piece.dropped
     staged.documents.append(contentsOf: piece.documents)
     staged.locks.append(contentsOf: piece.locks)
@@ -144,9 +150,13 @@ package struct TransactionLedger: Sendable {
     KeyRange.successor(ofPrefix: documentKey) ?? [UInt8](repeating: 0xff, count: documentKey.count + 1)
   }
 
-  private mutating func noteAnchor(of transaction: TransactionID, at commitTime: HybridTime?) {
-    if let commitTime, let anchor = staged[transaction]?.anchor {
-      sharedCommits.add(commitTime...commitTime, with: anchor)
+  private mutating func noteCommit(of transaction: TransactionID, at commitTime: HybridTime?) {
+    guard let commitTime, let staged = staged[transaction], let anchor = staged.anchor else { return }
+    sharedCommits.add(commitTime...commitTime, with: anchor)
+    // Otherwise the anchor could take this tablet for one that has never prepared.
+    if staged.boundTime != nil, decisions[transaction] == nil, Rule.participantsKeepDecisions.holds {
+      decisions[transaction] = Decision(
+        transaction: transaction, commitTime: commitTime, participants: staged.participants)
     }
   }
 
@@ -213,7 +223,10 @@ package struct TransactionLedger: Sendable {
     writer.writeCount(staged.count)
     for (transaction, staged) in staged.sorted(by: { $0.key < $1.key }) {
       writer.write(transaction)
-      writer.writeOptional(staged.anchor) { $0.writeVarint($1.rawValue) }
+      // 0 without an anchor, 1 with one, 2 with participants as well.
+      writer.write(UInt8(staged.anchor == nil ? 0 : staged.participants.isEmpty ? 1 : 2))
+      if let anchor = staged.anchor { writer.writeVarint(anchor.rawValue) }
+      if !staged.participants.isEmpty { writer.write(staged.participants) }
       writer.writeOptional(staged.prepareTime) { $0.writeFixed($1.rawValue) }
       writer.write(Array(staged.documents))
       writer.write(staged.locks)
@@ -232,10 +245,14 @@ package struct TransactionLedger: Sendable {
     }
     for _ in 0..<(try reader.readCount(minimumSize: 26)) {
       let transaction = try reader.readTransactionID()
+      let form = try reader.readByte()
+      guard form <= 2 else { throw .malformed(what: "form of a staged transaction") }
+      let anchor = form == 0 ? nil : TabletID(try reader.readVarint())
+      let participants = form == 2 ? try reader.readTablets() : []
       var one = Staged(
-        anchor: try reader.readOptional { reader throws(CodingError) in TabletID(try reader.readVarint()) },
-        prepareTime: try reader.readOptionalTime(), documents: try reader.readDocumentWrites()[...],
-        locks: try reader.readStagedLocks(), since: HybridTime(rawValue: try reader.readFixed()))
+        anchor: anchor, prepareTime: try reader.readOptionalTime(), documents: try reader.readDocumentWrites()[...],
+        locks: try reader.readStagedLocks(), since: HybridTime(rawValue: try reader.readFixed()),
+        participants: participants)
       let mark = one.since
       one.spill = try reader.readOptional { reader throws(CodingError) in
         let dropped = try reader.readStatementRanges()

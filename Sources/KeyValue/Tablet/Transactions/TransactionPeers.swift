@@ -8,6 +8,8 @@ package final class TransactionPeers: Sendable {
   package struct Services: Sendable {
     /// Asks a transaction's anchor; nil if it does not answer now.
     var status: @Sendable (TransactionID, _ anchor: TabletID) async -> TransactionStatus?
+    /// Asks a participant for its binding prepare.
+    var inquire: @Sendable (TransactionID, _ participant: TabletID) async -> PrepareState
     /// Brings a decision to its participants; whether all of them have it.
     var resolve: @Sendable (Decision) async -> Bool
     /// Tells the gateways of transactions that wait.
@@ -19,11 +21,13 @@ package final class TransactionPeers: Sendable {
 
     package init(
       status: @escaping @Sendable (TransactionID, _ anchor: TabletID) async -> TransactionStatus?,
+      inquire: @escaping @Sendable (TransactionID, _ participant: TabletID) async -> PrepareState,
       resolve: @escaping @Sendable (Decision) async -> Bool, report: @escaping @Sendable ([WaitReport]) -> Void,
       change: @escaping @Sendable (CatalogChange) async -> Bool,
       ask: @escaping @Sendable (TabletID, TransactionStep) async -> TransactionAnswer?
     ) {
       self.ask = ask
+      self.inquire = inquire
       self.status = status
       self.resolve = resolve
       self.report = report

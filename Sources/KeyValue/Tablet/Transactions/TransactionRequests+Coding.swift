@@ -39,10 +39,16 @@ extension ByteWriter {
 
   mutating func write(_ step: TransactionStep) {
     switch step {
-    case .prepare(let anchor, let lastKept):
-      write(UInt8(1))
+    case .prepare(let anchor, let lastKept, let binding):
+      write(UInt8(binding == nil ? 1 : 13))
       writeVarint(anchor.rawValue)
       writeVarint(UInt64(lastKept))
+      guard let binding else { return }
+      writeFixed(binding.id.client)
+      writeVarint(binding.id.sequence)
+      writeVarint(binding.floor)
+      write(binding.participants)
+    case .inquire: write(UInt8(14))
     case .commit(let commit):
       write(UInt8(2))
       write(commit)
@@ -117,6 +123,14 @@ extension ByteWriter {
     case .split(let tablets):
       write(UInt8(11))
       write(tablets)
+    case .prepareState(.bound(let time)):
+      write(UInt8(12))
+      writeFixed(time.rawValue)
+    case .prepareState(.committed(let time)):
+      write(UInt8(13))
+      writeFixed(time.rawValue)
+    case .prepareState(.never): write(UInt8(14))
+    case .prepareState(.unknown): write(UInt8(15))
     }
   }
 
@@ -193,6 +207,13 @@ extension ByteReader {
     case 10: return .drain
     case 11: return .surrender(to: TabletID(try readVarint()), after: try readBytes())
     case 12: return .use
+    case 13:
+      return .prepare(
+        anchor: TabletID(try readVarint()), lastKept: try readNarrow(),
+        binding: PrepareBinding(
+          id: RequestID(client: try readFixed(), sequence: try readVarint()), floor: try readVarint(),
+          participants: try readTablets()))
+    case 14: return .inquire
     default: throw .malformed(what: "step of a transaction")
     }
   }
@@ -229,6 +250,10 @@ extension ByteReader {
           historyCutoff: try readTime()))
     case 10: .use(TabletUse(bytes: try readVarint(), quietLooks: try readVarint()))
     case 11: .split(try readTablets())
+    case 12: .prepareState(.bound(try readTime()))
+    case 13: .prepareState(.committed(try readTime()))
+    case 14: .prepareState(.never)
+    case 15: .prepareState(.unknown)
     default: throw .malformed(what: "answer to a step of a transaction")
     }
   }

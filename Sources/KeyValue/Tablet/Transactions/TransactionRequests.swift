@@ -116,7 +116,7 @@ package struct TransactionRequest: Sendable {
 package enum TransactionStep: Sendable {
   /// Stages locks and the writes of the statements up to `lastKept`, so that they survive the leader. Answers the prepare
   /// time.
-  case prepare(anchor: TabletID, lastKept: UInt32)
+  case prepare(anchor: TabletID, lastKept: UInt32, binding: PrepareBinding? = nil)
   /// Commits: what is written here, and the transaction as a whole if there are `participants`. Answers the commit time.
   case commit(CommitStep)
   /// Whether nobody else changed these rows after `after` and up to `through`. Nobody will, once it is answered.
@@ -141,6 +141,23 @@ package enum TransactionStep: Sendable {
   case use
   /// Asked of the anchor by who has something staged and does not hear of the transaction.
   case status
+  /// The anchor asks a participant for its binding prepare. One that has not begun it lets go of the transaction.
+  case inquire
+}
+
+/// What makes a prepare binding: the transaction is committed once all participants have logged such a one (I-BOUND).
+package struct PrepareBinding: Hashable, Sendable {
+  /// The prepare may be what commits, so it runs once (I-ONCE).
+  package var id: RequestID
+  package var floor: UInt64
+  /// Sorted, with the anchor.
+  package var participants: [TabletID]
+
+  package init(id: RequestID, floor: UInt64, participants: [TabletID]) {
+    self.id = id
+    self.floor = floor
+    self.participants = participants
+  }
 }
 
 package struct CommitStep: Sendable {
@@ -188,6 +205,7 @@ package enum TransactionAnswer: Hashable, Sendable {
   /// The prepare time or the commit time.
   case time(HybridTime)
   case status(TransactionStatus)
+  case prepareState(PrepareState)
   /// Whether the request has run; otherwise it never will.
   case settled(hasRun: Bool)
   case surrendered(SurrenderedRows)
@@ -202,7 +220,7 @@ package enum TransactionAnswer: Hashable, Sendable {
 /// What the anchor of a transaction knows of it.
 package enum TransactionStatus: Hashable, Sendable {
   case committed(HybridTime)
-  /// Its gateway may still commit it.
+  /// It may still commit.
   case pending
   /// It was not committed, and nobody can commit it any more.
   case aborted

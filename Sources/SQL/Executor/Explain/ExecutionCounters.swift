@@ -28,6 +28,10 @@ package final class ExecutionCounters: Sendable {
 
   /// All reads of the statement.
   package let reads = ReadMeter()
+  /// All of its waits, with those of its writes and functions.
+  package let roundTrips = RoundTripMeter()
+  /// Whether a leader has run a whole write. It counts no steps of that.
+  let hasWholeWrite = Atomic(false)
   package let spills = SpillMeter()
   private let writes = Atomic(0)
   private let steps = Mutex<[String: Step]>([:])

@@ -98,7 +98,7 @@ extension ExplainNode {
   /// Takes over what the steps gave.
   package mutating func fill(from counters: ExecutionCounters) {
     if let step {
-      actual = counters[step] ?? ExecutionCounters.Step()
+      actual = counters[step] ?? (counters.hasWholeWrite.load(ordering: .relaxed) ? nil : ExecutionCounters.Step())
       details += counters.meter(of: step).figures.details
       if let count = actual?.rowsRead { details.append(.init(name: "Storage Rows Read", value: .number(count))) }
     }
@@ -107,12 +107,12 @@ extension ExplainNode {
 }
 
 extension ReadMeter.Figures {
-  /// Sums over all runs; nothing where no tablet was read.
+  /// Sums over all runs; nothing where no tablet was asked.
   package var details: [ExplainNode.Detail] {
-    if requests == 0 { return [] }
+    let trips = ExplainNode.Detail(name: "Storage Round Trips", value: .number(roundTrips))
+    if requests == 0 { return roundTrips == 0 ? [] : [trips] }
     return [
-      .init(name: "Storage Nodes", value: .list(nodes.map(\.rawValue).sorted().map { "\($0)" })),
-      .init(name: "Storage Round Trips", value: .number(roundTrips)),
+      .init(name: "Storage Nodes", value: .list(nodes.map(\.rawValue).sorted().map { "\($0)" })), trips,
       .init(name: "Storage Read Requests", value: .number(requests)),
       .init(name: "Storage Rows Read", value: .number(rowsRead)),
       .init(name: "Storage Rows Returned", value: .number(rowsReturned)),

@@ -30,16 +30,17 @@ extension SQLSession {
       counted.counters = counters
       counted.limits.spillSpace?.meter = counters.spills
       let start = clock.monotonicNanoseconds()
-      let rows: Int
-      if let attempt,
-        let figures = try await query?.rows(
-          attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
-      {
-        rows = Int(figures.first?.first?.integer ?? 0)
-        counters.add(figures.dropFirst(), returning: rows)
-      } else {
+      let rows = try await counters.countingRoundTrips { () throws(SQLError) -> Int in
+        if let attempt,
+          let figures = try await query?.rows(
+            attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
+        {
+          let rows = Int(figures.first?.first?.integer ?? 0)
+          counters.add(figures.dropFirst(), returning: rows)
+          return rows
+        }
         attempt = nil
-        rows = try await count(plan.statement, query, counted, sink: sink)
+        return try await count(plan.statement, query, counted, sink: sink)
       }
       let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
       root = try await describe(counted, attempt)
@@ -47,7 +48,8 @@ extension SQLSession {
       root.actual = ExecutionCounters.Step(
         rows: rows, runs: 1, first: root.actual?.first ?? 0, total: UInt64(max(0, elapsed * 1_000)))
       if plan.showsBuffers { root.details += counters.spills.buffers(isText: plan.format == .text) }
-      summary += counters.totals + [.init(name: "Execution Time", value: .milliseconds(elapsed))]
+      let commit = plan.statement.changesRows ? try await commitIfAlone(counters) : []
+      summary += counters.totals + commit + [.init(name: "Execution Time", value: .milliseconds(elapsed))]
     } else {
       root = try await describe(executor, attempt)
     }
@@ -62,6 +64,18 @@ extension SQLSession {
     case .xml: return [[.text(document.xml)]]
     case .text: return (writer.text(root) + summary.map(\.line)).map { [.text($0)] }
     }
+  }
+
+  /// Commits a statement that is all of its transaction.
+  /// - Returns: what that has cost, with deferred constraints. A leader that runs a whole statement has committed it already.
+  private func commitIfAlone(_ counters: ExecutionCounters) async throws(SQLError) -> [ExplainNode.Detail] {
+    guard routines.frames.isEmpty, runsAlone, transaction?.data != nil else { return [] }
+    let (start, before) = (clock.monotonicNanoseconds(), counters.roundTrips.count)
+    try await counters.countingRoundTrips { () throws(SQLError) in try await commitStep() }
+    return [
+      .init(name: "Commit Round Trips", value: .number(counters.roundTrips.count - before)),
+      .init(name: "Commit Time", value: .milliseconds(Double(clock.monotonicNanoseconds() &- start) / 1e6)),
+    ]
   }
 
   private func count(_ plan: StatementPlan, _ query: PreparedQuery?, _ executor: Executor, sink: any ResultSink)
@@ -83,10 +97,20 @@ extension SQLSession {
 }
 
 extension ExecutionCounters {
+  fileprivate func countingRoundTrips<Value: Sendable>(
+    _ work: () async throws(SQLError) -> Value
+  ) async throws(SQLError) -> Value {
+    try await RoundTripMeter.$current.withValue(roundTrips) { () -> Result<Value, SQLError> in
+      do throws(SQLError) { return .success(try await work()) } catch { return .failure(error) }
+    }.get()
+  }
+
   /// The figures of the whole statement.
   fileprivate var totals: [ExplainNode.Detail] {
     let others = [("Storage Write Requests", writeCount), ("Spilled Bytes", spills.written.load(ordering: .relaxed))]
-    return reads.figures.details + others.filter { $0.1 > 0 }.map { .init(name: $0.0, value: .number($0.1)) }
+    var figures = reads.figures
+    figures.roundTrips = roundTrips.count
+    return figures.details + others.filter { $0.1 > 0 }.map { .init(name: $0.0, value: .number($0.1)) }
   }
 }
 

@@ -32,6 +32,8 @@ package struct CommittedLogs {
     fileprivate var halfDropped: Set<TransactionID> = []
     /// When transactions were prepared here, also those that are over.
     fileprivate var prepared: [TransactionID: HybridTime] = [:]
+    /// The participants that binding prepares have listed.
+    fileprivate var bound: [TransactionID: [TabletID]] = [:]
     fileprivate var decisions: [TransactionID: Decision] = [:]
     /// Where the writes are: the first write's time of each entry that has any, by index.
     fileprivate var writeTimes: [(index: UInt64, time: HybridTime)] = []
@@ -98,6 +100,7 @@ package struct CommittedLogs {
     child.keepIntents(in: cut.given)
     let known = logs[cut.child] ?? Log()
     (child.ahead, child.served, child.decisions) = (known.ahead, known.served, [:])
+    child.bound = [:]
     logs[cut.child] = child
     return cut.child
   }
@@ -140,6 +143,7 @@ package struct CommittedLogs {
         return "transaction \(piece.transaction) is prepared after some of its intents were dropped"
       }
       if piece.isLast { log.prepared[piece.transaction] = write.time }
+      if !piece.participants.isEmpty { log.bound[piece.transaction] = piece.participants }
     case .decide(let decision, let documents):
       // The catalog's documents lie in the order of its log, also where their transaction has an earlier commit time.
       log.commit(documents[...], at: write.time)
@@ -200,7 +204,12 @@ package struct CommittedLogs {
     guard let log = logs[tablet] else { return nil }
     if let left = log.spilled.keys.min() { return "intents of transaction \(left) are still in \(tablet)" }
     if let left = log.staged.keys.min() { return "transaction \(left) is still staged in \(tablet)" }
-    for (id, decision) in log.decisions.sorted(by: { $0.key < $1.key }) {
+    var decisions = log.decisions
+    for (id, participants) in log.bound where decisions[id] == nil {
+      guard case .committed(let time) = verdicts[id] else { continue }
+      decisions[id] = Decision(transaction: id, commitTime: time, participants: participants)
+    }
+    for (id, decision) in decisions.sorted(by: { $0.key < $1.key }) {
       for participant in decision.participants {
         guard let other = logs[participant], other.ahead.isEmpty else { continue }
         if mayLackEnd(participant), other.prepared[id] == nil, other.lastTime < decision.commitTime { continue }

@@ -57,10 +57,10 @@ package struct DeclinedWrite: Sendable {
 }
 
 extension Executor {
-  /// The rule that runs a whole statement at the leader of its tablet. EXPLAIN ANALYZE counts the steps instead.
+  /// The rule that runs a whole statement at the leader of its tablet.
   /// - Returns: nil, with nothing done, where the statement takes several steps.
   package func runAtLeader(_ write: WholeWrite, on table: TableDescriptor) async throws(SQLError) -> MutationResult? {
-    guard counters == nil, settings.optimizes, version(of: table.id, planned: table.version) == table.version,
+    guard settings.optimizes, version(of: table.id, planned: table.version) == table.version,
       let request = write.request(in: catalog, isAlone: transaction == nil)
     else { return nil }
     limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
@@ -68,8 +68,15 @@ extension Executor {
     let isUnordered = table.indexes.contains(where: \.isUnique) && write.rows.count > 1
     let mark = isUnordered ? transaction?.mark() : nil
     do throws(SQLError) {
-      if let transaction { return try await transaction.run(request, deadline: deadline) }
-      return try await dataPlane.run(request, deadline: deadline)
+      let result =
+        if let transaction { try await transaction.run(request, deadline: deadline) } else {
+          try await dataPlane.run(request, deadline: deadline)
+        }
+      if result != nil, let counters {
+        counters.countWrite()
+        counters.hasWholeWrite.store(true, ordering: .relaxed)
+      }
+      return result
     } catch {
       guard isUnordered, ["22", "23"].contains(error.state.code.prefix(2)) else { throw error }
       if let mark { try await transaction?.rollback(to: mark) }

@@ -1,0 +1,167 @@
+import Keys
+import Schema
+import Tablet
+import Values
+
+/// A batch of mutations that run in order, as a row and its index entries do. Neighbours in one tablet are one request, and
+/// neighbouring requests for the tablets that one node leads are one message.
+extension GatewayTransaction {
+  private struct Placed {
+    var mutation: TableMutation
+    var relation: TableDescriptor
+    var tablet: TabletDescriptor
+  }
+
+  package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+    var left = mutations[...]
+    while !left.isEmpty {
+      let placed = left.count > 1 ? try placedPrefix(of: left) : []
+      if placed.count > 1 {
+        try await write(placed, deadline: deadline)
+        left.removeFirst(placed.count)
+      } else {
+        _ = try await mutateAlone(left.removeFirst(), deadline: deadline)
+      }
+    }
+  }
+
+  /// The first mutations, as far as each lies in one tablet and all are small enough for a message.
+  private func placedPrefix(of mutations: ArraySlice<TableMutation>) throws(SQLError) -> [Placed] {
+    let catalog = catalog
+    var (placed, rowCount): ([Placed], Int) = ([], 0)
+    for mutation in mutations {
+      let relation = try table(of: mutation)
+      guard let count = mutation.mutation.namedRowCount, rowCount + count <= Self.insertedRowsMax,
+        let tablet = try TabletShares(of: relation, in: catalog).soleTablet(of: mutation.mutation, in: relation)
+      else { break }
+      rowCount += count
+      placed.append(Placed(mutation: mutation, relation: relation, tablet: tablet))
+    }
+    return placed
+  }
+
+  private func write(_ placed: [Placed], deadline: Deadline?) async throws(SQLError) {
+    try requireActive()
+    for one in placed {
+      try requireAtHome([one.tablet], of: one.relation)
+      try await gateway.awaitWritable(one.relation.id, for: self, deadline: deadline)
+    }
+    state.withLock { state in
+      for one in placed {
+        state.note(writing: one.relation)
+        state.participants[one.tablet.id, default: Participant(tablet: one.tablet)].touch(one.relation.id, writes: true)
+      }
+    }
+    let ids = placed.map { _ in router.ids.next(in: id).id }
+    defer { for id in ids { router.ids.finished(id) } }
+    var parts: [(tablet: TabletDescriptor, changes: [MutateRequest.EntryChange])] = []
+    for (one, id) in zip(placed, ids) {
+      if parts.last?.tablet.id != one.tablet.id { parts.append((one.tablet, [])) }
+      parts[parts.count - 1].changes.append(.init(id: id, mutation: gateway.sendable(one.mutation, of: one.relation)))
+    }
+    _ = try await statement(
+      on: parts.map { ($0.tablet, .entries($0.changes)) }, searches: false, table: placed[0].relation,
+      deadline: deadline)
+  }
+
+  /// The answers to the parts of a batch, up to the first that is not done.
+  func answers(
+    inOrder parts: [Part], statement: UInt32, readTime: HybridTime?, deadline: Deadline?
+  ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
+    var results: [Result<TabletAnswer<MutateAnswer>, SQLError>] = []
+    while results.count < parts.count {
+      let next = parts[results.count...]
+      let chained = await attemptChain(of: next, statement: statement, readTime: readTime, deadline: deadline)
+      results += chained
+      if chained.isEmpty, let part = next.first {
+        if let interruption = state.withLock({ $0.interruption }) { return results + [.failure(interruption)] }
+        results.append(
+          await answer(
+            of: part, isWhole: true, statement: statement, readTime: readTime, isolation: options.isolation,
+            deadline: deadline))
+      }
+      guard case .success(.done)? = results.last else { break }
+    }
+    return results
+  }
+
+  /// Sends the first parts in one message, where another node leads the tablets of several.
+  /// - Returns: their final answers. The next part may have run, too. Its tablet then knows its changes by their ids.
+  private func attemptChain(
+    of parts: ArraySlice<Part>, statement: UInt32, readTime: HybridTime?, deadline: Deadline?
+  ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
+    guard parts.count > 1, let leader = parts.first.flatMap({ router.knownLeader(of: $0.tablet.id) }),
+      leader != router.node, gateway.catalog.clusterVersion >= ClusterVersion.bindingPrepares,
+      case let chain = parts.prefix(while: { router.knownLeader(of: $0.tablet.id) == leader }), chain.count > 1,
+      reshapedParticipants.isEmpty, state.withLock({ $0.interruption == nil })
+    else { return [] }
+    let ticket = router.ids.next(in: id)
+    defer { router.ids.finished(ticket.id) }
+    let contexts = chain.map {
+      context(of: statement, in: $0.tablet.id, readTime: readTime, isolation: options.isolation)
+    }
+    let requests = zip(chain, contexts).map { part, context in
+      MutateRequest(
+        tablet: part.tablet.id, id: ticket.id, floor: ticket.floor, payload: part.payload, transaction: context)
+    }
+    let answers = await router.attemptChain(requests, at: leader, deadline: deadline)
+    var results: [Result<TabletAnswer<MutateAnswer>, SQLError>] = []
+    for (answer, (part, context)) in zip(answers, zip(chain, contexts)) {
+      switch answer {
+      case .done(let done):
+        guard note(done, to: context, in: part.tablet.id) else { return results + [.failure(.transactionLost)] }
+        results.append(.success(answer))
+      case .failed, .schemaMismatch: return results + [.success(answer)]
+      case .moved, .notLeader, .notReady, .noRoom, .unknownTablet, .outcomeUnknown: return results
+      }
+    }
+    return results
+  }
+}
+
+extension Router {
+  /// One attempt at requests that a node runs in order, until one is not done.
+  /// - Returns: no answer where the message or its answer was lost.
+  fileprivate func attemptChain(
+    _ requests: [MutateRequest], at leader: NodeID, deadline: Deadline?
+  ) async -> [TabletAnswer<MutateAnswer>] {
+    let answers = await attempt(
+      .mutateChain, MessageBatch.encoded(requests), at: leader, leading: requests.map(\.tablet), deadline: deadline
+    ) { try MessageBatch.mutateAnswers(decoding: $0) }
+    guard case .answer(.done(let answers)) = answers else { return [] }
+    runtime.faults.probe("writes for several tablets share a message")
+    return answers
+  }
+}
+
+extension Mutation {
+  /// Nil where the tablets have to look for its rows, or to change what they find.
+  fileprivate var namedRowCount: Int? {
+    switch self {
+    case .insert(let rows, _): rows.count
+    case .delete(.points(let keys), _): keys.count
+    case .delete, .update: nil
+    }
+  }
+}
+
+extension TabletShares {
+  /// The tablet that has all rows of a mutation, if there is one.
+  fileprivate func soleTablet(of mutation: Mutation, in relation: TableDescriptor) throws(SQLError) -> TabletDescriptor?
+  {
+    if parts.count < 2 { return parts.first?.tablet }
+    switch mutation {
+    case .insert(let rows, _):
+      var sole: Int?
+      for row in rows {
+        let part = index(of: try relation.documentKey(for: row))
+        guard sole ?? part == part else { return nil }
+        sole = part
+      }
+      return sole.map { parts[$0].tablet }
+    case .delete(let selection, _), .update(let selection, _, _):
+      let shares = shares(of: selection)
+      return shares.count == 1 && shares[0].selection == selection ? shares[0].tablet : nil
+    }
+  }
+}
