@@ -485,7 +485,7 @@ ORDER BY 1;
 ----
 Name:name|Owner:name|Access privileges:text|Description:text
 public|pg_database_owner|pg_database_owner=UC/pg_database_owner
-=U/pg_database_owner|∅
+=U/pg_database_owner|standard public schema
 shop|tester|∅|∅
 sys|tester|∅|∅
 SELECT 3
