@@ -52,8 +52,14 @@ struct SimulateCommand: ParsableCommand {
   @Flag(name: .long, help: "One line of JSON for each seed, one seed after the other.")
   var json = false
 
+  @Flag(name: .long, help: "Run no faults: count the messages of a tenant's transaction on 3 to 100 nodes, as JSON.")
+  var countMessages = false
+
   func validate() throws {
-    guard nodes == 3 || nodes == 5 else { throw ValidationError("--nodes \(nodes): 3 or 5 is expected") }
+    if countMessages, !(3...100).contains(nodes) { throw ValidationError("--nodes \(nodes): 3 to 100 is expected") }
+    guard nodes == 3 || nodes == 5 || countMessages else {
+      throw ValidationError("--nodes \(nodes): 3 or 5 is expected")
+    }
     guard seeds != 0 else { throw ValidationError("--seeds 0: at least one is needed") }
     guard (1...1_000).contains(scale) else { throw ValidationError("--scale \(scale): 1 to 1000 is expected") }
     guard (1...1_000).contains(jobs) else { throw ValidationError("--jobs \(jobs): 1 to 1000 is expected") }
@@ -75,6 +81,10 @@ struct SimulateCommand: ParsableCommand {
   }
 
   func run() throws {
+    if countMessages {
+      let report = try ScaleRun.run(nodes: nodes, transactionsPerNode: max(10, 300 / nodes) * scale)
+      return say(String(decoding: try JSONEncoder().encode(report), as: UTF8.self))
+    }
     let workloads = WorkloadKind(rawValue: workload).map { [$0] } ?? WorkloadKind.allCases
     var campaign = Campaign(workloads: workloads, nodes: nodes, scale: scale)
     (campaign.families, campaign.backsUp, campaign.checksProgress) = (try families(), backups, checksProgress)

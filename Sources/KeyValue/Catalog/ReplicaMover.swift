@@ -133,7 +133,10 @@ package actor ReplicaMover {
     let advice = adviceCount
     pace.observe(catalog.current.tablets, at: clock.monotonicNanoseconds())
     var outcomes = [await tendCatalog(situation)]
-    let restless = catalog.current.tablets.keys.sorted().filter { choice(for: $0, states) != nil }
+    // Few tablets move at a time, so those of one range come one after the other.
+    let groups = catalog.current.colocationGroups
+    let ranked = catalog.current.tablets.keys.map { (groups[$0]?.range.guide ?? $0, $0) }.sorted(by: <)
+    let restless = ranked.map(\.1).filter { choice(for: $0, states) != nil }
     let members = await members(of: restless)
     for id in restless { outcomes.append(await tend(id, members[id], states)) }
     atRest = outcomes.allSatisfy { $0 == .rest } && advice == adviceCount ? situation : nil

@@ -25,6 +25,7 @@ final class AcceptedLink: @unchecked Sendable {
     self.number = number
     self.core = core
     stream = FrameStream(connection, loop: core.loop, clock: core.runtime.clock)
+    stream.onSend = core.countFrame
   }
 
   var identity: NodeIdentity? { if case .ready(let identity, _) = phase { identity } else { nil } }

@@ -25,6 +25,8 @@ final class FrameStream: @unchecked Sendable {
   private var onEnd: (String) -> Void = { _ in }
   /// Called when everything has left and the connection takes more.
   var onDrained: () -> Void = {}
+  /// Called for each frame that is sent.
+  var onSend: () -> Void = {}
   /// Why this side closed.
   private var closeReason: String?
 
@@ -94,6 +96,7 @@ final class FrameStream: @unchecked Sendable {
   private func write(_ frame: Frame) {
     guard isOpen else { return }
     frame.write(to: &outgoing)
+    onSend()
     if !isFlushScheduled {
       isFlushScheduled = true
       loop.execute { [self] in flush() }

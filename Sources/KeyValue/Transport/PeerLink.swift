@@ -89,6 +89,7 @@ final class PeerLink: @unchecked Sendable {
       return
     }
     let stream = FrameStream(connection, loop: core.loop, clock: core.runtime.clock)
+    stream.onSend = core.countFrame
     let timeout = core.loop.schedule(after: core.settings.connectTimeoutNanoseconds) {
       stream.close(because: "no handshake in time")
     }

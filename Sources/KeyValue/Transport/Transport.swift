@@ -228,6 +228,9 @@ package final class Transport: @unchecked Sendable {
 
   package func peerStatus() -> [NodeID: PeerStatus] { core.statuses }
 
+  /// Requests, answers, posts and pings that this node has sent to others.
+  package var sentFrameCount: UInt64 { core.sentFrameCount }
+
   /// Calls `observer` on the transport's loop whenever the connection to a peer comes or goes.
   package func onPeerChange(_ observer: @escaping @Sendable (NodeID, PeerChange) -> Void) {
     core.observe(observer)

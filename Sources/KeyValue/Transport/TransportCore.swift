@@ -27,8 +27,12 @@ final class TransportCore: @unchecked Sendable {
   private let observers = Mutex<[@Sendable (NodeID, PeerChange) -> Void]>([])
   private let meters = Mutex<[NodeID: PeerMeter]>([:])
   private let fenced = Atomic(false)
+  private let sentFrames = Atomic<UInt64>(0)
   private var limiter = LogLimiter()
   var introduced: (AcceptedLink, NodeIdentity) -> Void = { _, _ in }
+
+  var sentFrameCount: UInt64 { sentFrames.load(ordering: .relaxed) }
+  func countFrame() { sentFrames.wrappingAdd(1, ordering: .relaxed) }
 
   init(
     identity: NodeIdentity, runtime: Runtime, loop: any Loop, clock: HybridClock, settings: TransportSettings,

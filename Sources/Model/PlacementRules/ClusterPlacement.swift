@@ -30,6 +30,19 @@ package struct ClusterPlacement: Sendable {
       return choice
     }
   }
+
+  /// It foresees no moves that even out the ranges of colocation groups.
+  private func choice(for tablet: PlacedTablet) -> VoterChoice? {
+    guard var choice = choice(for: tablet.tablespace) else { return nil }
+    if tablet.keepsLeader { choice.favored = tablet.replicas.leader.map { [$0] } ?? [] }
+    guard let id = tablet.guide else { return choice }
+    choice.evensOutReplicas = false
+    if id != tablet.id, let guide = tablets.first(where: { $0.id == id && $0.tablespace == tablet.tablespace }) {
+      let replicas = guide.replicas
+      choice.favored = (replicas.leader.map { [$0] } ?? []) + replicas.voters.sorted()
+    }
+    return choice
+  }
 }
 
 package struct PlacedTablet: Hashable, Sendable {
@@ -38,6 +51,10 @@ package struct PlacedTablet: Hashable, Sendable {
   package var replicas: TabletReplicas
   /// What a new replica copies.
   package var byteCount: UInt64
+  /// In a colocation group: the tablet whose nodes it follows, which may be itself.
+  package var guide: TabletID?
+  /// Whether its leader's replica does not move for balance.
+  package var keepsLeader = false
 
   package init(id: TabletID, tablespace: String, replicas: TabletReplicas, byteCount: UInt64) {
     self.id = id
@@ -70,7 +87,7 @@ extension ClusterPlacement {
         obstacles[id] = nil
         // A move takes four steps for each replica at most.
         for _ in 0..<100 {
-          guard let decision = choice(for: tablets[position].tablespace)?.decide(tablets[position].replicas) else {
+          guard let decision = choice(for: tablets[position])?.decide(tablets[position].replicas) else {
             break
           }
           if case .impossible(let obstacle) = decision { obstacles[id] = obstacle }
@@ -95,10 +112,10 @@ extension ClusterPlacement {
       replicas.voters = Set(voters)
       for voter in voters { replicas.learners[voter] = nil }
       if let leader = replicas.leader, !voters.contains(leader) {
-        replicas.leader = choice(for: tablets[position].tablespace)?.leadersByPreference(voters).first
+        replicas.leader = choice(for: tablets[position])?.leadersByPreference(voters).first
       }
     case .transferLeadership(let node):
-      replicas.leader = choice(for: tablets[position].tablespace)?.heir(for: node, of: replicas)
+      replicas.leader = choice(for: tablets[position])?.heir(for: node, of: replicas)
     case .addReader(let node): replicas.readers[node] = true
     case .removeReader(let node): replicas.readers[node] = nil
     }

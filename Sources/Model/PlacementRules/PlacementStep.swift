@@ -43,6 +43,12 @@ extension VoterChoice {
       return learners.first.map { .step(.removeLearner($0)) } ?? .impossible(obstacle(replacing: replicas))
     }
     if let surplus = learners.first(where: { !wanted.contains($0) }) { return .step(.removeLearner(surplus)) }
+    // Its company is led from there already, and a copy may take long.
+    if let first = favored.first, replicas.voters.contains(first),
+      betterLeader(than: replicas.leader, among: wanted) == first
+    {
+      return .step(.transferLeadership(first))
+    }
     if let missing = wanted.first(where: { !replicas.isMember($0) }) { return .step(.addLearner(missing)) }
     if let copying = learners.first(where: { replicas.learners[$0] == false }) { return .waiting(for: copying) }
     if replicas.voters != Set(wanted) {

@@ -122,6 +122,7 @@ struct MetricsPage {
     page.counter(
       "apus_log_lines_dropped_total", "Lines of the node's log that could not be written.", Double(droppedLogLines))
 
+    page.counter("apus_peer_messages_total", "Messages sent to other nodes.", Double(node.transport.sentFrameCount))
     let peers = node.transport.peerStatus().sorted { $0.key < $1.key }
     page.begin("apus_peer_connected", "Whether another node is connected.", "gauge")
     for (peer, status) in peers {

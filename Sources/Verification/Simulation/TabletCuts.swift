@@ -34,6 +34,11 @@ extension SimulatedCluster {
     let relations = catalog.tables.values.sorted { $0.id < $1.id }
     guard !relations.isEmpty else { return nil }
     let relation = relations[Int(random.below(UInt64(relations.count)))]
+    if catalog.parts(of: relation).first.flatMap({ catalog.colocationGroups[$0.tablet.id] }) != nil, !random.oneIn(3) {
+      // The whole group follows such a split.
+      let key = HashBound.key(Int(random.below(8)) * HashBound.count / 8, in: relation.storage)
+      return catalog.tablet(of: key).map { ($0.id, key) }
+    }
     let number = Int64(random.below(24))
     let values = relation.primaryKey.columns.map { column -> Datum in
       switch relation.columns[column.column].type.kind {

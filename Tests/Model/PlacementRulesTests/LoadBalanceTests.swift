@@ -76,4 +76,60 @@ struct LoadBalanceTests {
       json: #"{"num_replicas": 5, "placement_blocks": [\#(blocks.joined(separator: ","))]}"#)
     #expect(overloaded.nextStep == nil)
   }
+
+  // MARK: Joint use
+
+  /// - Parameter statements: the tablets that each kind of statement uses.
+  private static func balance(_ tablets: [(leader: NodeID, percent: Int)], using statements: [[Int]]) -> LoadBalance {
+    var balance = balance(tablets)
+    for user in 0..<1_000 * statements.count {
+      for tablet in statements[user % statements.count] {
+        balance.tablets[tablet].load.users.add(UInt64(user))
+        balance.tablets[tablet].load.requestsPerSecond += 1
+      }
+    }
+    return balance
+  }
+
+  private static func tablets(_ numbers: UInt64...) -> [TabletID] { numbers.map { TabletID($0) } }
+
+  @Test(
+    "An overloaded node parts its tablets along the line of least joint use, and not where every statement would cross")
+  func parts() {
+    let led = Array(repeating: (leader: NodeID(1), percent: 22), count: 4)
+    #expect(
+      Self.balance(led, using: [[0, 2], [1, 3]]).nextStep == .transferLeadership(of: Self.tablets(0, 2), to: NodeID(2)))
+    var joined = Self.balance(led, using: [[0, 1, 2, 3]])
+    for position in led.indices { joined.tablets[position].load.splitKey = nil }
+    #expect(joined.nextStep == nil)
+  }
+
+  @Test("Half of the many small tablets that are used alone leave in one step, but not within one machine")
+  func spreads() {
+    var balance = Self.balance(Array(repeating: (NodeID(1), 0), count: 100), using: (0..<100).map { [$0] })
+    balance.nodes[NodeID(1)]?.load.busyPercent = 90
+    for position in balance.tablets.indices { balance.tablets[position].load.isOverloaded = true }
+    guard case .transferLeadership(let moved, _) = balance.nextStep else { return #expect(Bool(false)) }
+    #expect(moved.count == 50)
+    for id in Self.ids { balance.nodes[id]?.load.machine = "" }
+    #expect(balance.nextStep == nil)
+  }
+
+  @Test("Tablets that are used together gather at their busiest node, if it has room")
+  func gathers() {
+    func step(_ percent: Int, using statements: [[Int]]) -> LoadBalance.Step? {
+      Self.balance([(NodeID(1), percent), (NodeID(2), percent), (NodeID(3), percent)], using: statements).nextStep
+    }
+    #expect(step(20, using: [[0, 1], [1], [2]]) == .gather(Self.tablets(0), at: NodeID(2)))
+    #expect(step(40, using: [[0, 1], [1], [2]]) == nil)
+    #expect(step(20, using: [[0], [1], [2]]) == nil)
+  }
+
+  @Test("Shared tablets follow their clients together, but for those that other clients hold")
+  func follows() {
+    var balance = Self.balance(Array(repeating: (NodeID(1), 5), count: 4), using: [[0, 1], [2]])
+    for position in balance.tablets.indices { balance.tablets[position].kind = .shared(TableID(1)) }
+    for (position, node) in [(0, 2), (1, 2), (2, 1)] { balance.tablets[position].load.mainOrigin = Self.ids[node - 1] }
+    #expect(balance.nextStep == .transferLeadership(of: Self.tablets(0, 1, 3), to: NodeID(2)))
+  }
 }

@@ -52,6 +52,7 @@ extension Sample {
       "extension": object(.installedExtension("hstore")), "partition with an order": object(.partition(ordered)),
       "table with a trigger": withTrigger, "table with a policy": withPolicy(view),
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
+      "table in a colocation group": colocated,
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
       "table that sets some columns of a key": withColumnsSetOnDelete,
       "table with storages of partitions": withPartitionStorages,
@@ -133,6 +134,12 @@ extension Sample {
     index.method = IndexMethod(name: .gist, keys: [key], options: ["fillfactor=50"])
     var table = Example.table([.int4])
     table.indexes = [index]
+    return table
+  }
+
+  private static var colocated: TableDescriptor {
+    var table = Example.table([.int4, .int8])
+    (table.keyLayout.distributionColumn, table.keyLayout.colocation) = (0, Colocation(number: 16_384, defaultCount: 3))
     return table
   }
 

@@ -9,26 +9,32 @@ import Testing
 
 @Suite("Balance")
 struct BalanceTests {
-  /// Each node has a machine with two cores, and a request costs its tablet's leader all the time until the next one.
   private final class Processors: Sendable {
     let computed = Mutex<[Int: UInt64]>([:])
   }
 
-  @Test("An overloaded tablet is split once, and two machines lead its halves from then on; not while balancing is off")
-  func splitsByLoad() throws {
-    let (cluster, processors) = (SimulatedCluster(seed: 1), Processors())
-    cluster.tuneTablets = { ($0.tickNanoseconds, $0.workTicks) = (20_000_000, 25) }
-    cluster.processorTimes = { [unowned world = cluster.world] node in
-      let computed = processors.computed.withLock { $0[node] ?? 0 }
-      return ProcessorTimes(
-        machine: "\(node)", threadNanoseconds: computed, idleNanoseconds: 2 * world.nowNanoseconds - computed)
+  /// Each machine has two cores, and a request costs its tablet's leader all the time until the next one.
+  private struct LoadedCluster {
+    private let cluster = SimulatedCluster(seed: 1)
+    private let processors = Processors()
+
+    init(sharesMachine: Bool = false) throws {
+      cluster.tuneTablets = { ($0.tickNanoseconds, $0.workTicks) = (20_000_000, 25) }
+      cluster.processorTimes = { [unowned world = cluster.world, processors] node in
+        let computed = processors.computed.withLock { $0[node] ?? 0 }
+        return ProcessorTimes(
+          machine: sharesMachine ? "" : "\(node)", threadNanoseconds: computed,
+          idleNanoseconds: 2 * world.nowNanoseconds - computed)
+      }
+      try cluster.startAll()
+      try ClusterWatch(cluster).settle()
+      let table = "CREATE TABLE t (k bigint PRIMARY KEY, v bigint); INSERT INTO t SELECT generate_series(0, 99), 0"
+      _ = try leaders(after: table, seconds: 0)
     }
-    let watch = ClusterWatch(cluster)
-    try cluster.startAll()
-    try watch.settle()
+
     /// The leaders of the table's tablets after a statement, and some seconds of reads.
     func leaders(after sql: String, seconds: UInt64) throws -> [NodeID] {
-      try cluster.run(on: 1) { core in
+      try cluster.run(on: 1) { [processors] core in
         _ = try await core.run(sql, timeout: "60s")
         let (table, clock) = (try PairTable("t", at: core), core.runtime.clock)
         let end = clock.monotonicNanoseconds() + seconds * 1_000_000_000
@@ -42,12 +48,23 @@ struct BalanceTests {
         return core.catalog.current.parts(of: table.table).map { $0.tablet.members[0] }
       }
     }
-    let table = "CREATE TABLE t (k bigint PRIMARY KEY, v bigint); INSERT INTO t SELECT generate_series(0, 99), 0"
-    _ = try leaders(after: table, seconds: 0)
-    #expect(try leaders(after: "SELECT apus_set_balance(false)", seconds: 3).count == 1)
-    let spread = try leaders(after: "SELECT apus_set_balance(true)", seconds: 3)
+  }
+
+  @Test("An overloaded tablet is split once, and two machines lead its halves from then on; not while balancing is off")
+  func splitsByLoad() throws {
+    let cluster = try LoadedCluster()
+    #expect(try cluster.leaders(after: "SELECT apus_set_balance(false)", seconds: 3).count == 1)
+    let spread = try cluster.leaders(after: "SELECT apus_set_balance(true)", seconds: 6)
     #expect(spread.count == 2 && Set(spread).count == 2)
-    #expect(try leaders(after: "SELECT 1", seconds: 5) == spread)
+    #expect(try cluster.leaders(after: "SELECT 1", seconds: 4) == spread)
+  }
+
+  @Test(
+    "A grown table that is read by key spreads under load, unless all nodes share a machine", arguments: [false, true])
+  func spreadsGrownTable(sharesMachine: Bool) throws {
+    let leaders = try LoadedCluster(sharesMachine: sharesMachine)
+      .leaders(after: "ALTER TABLE t SPLIT AT VALUES ((25), (50), (75))", seconds: 4)
+    #expect(leaders.count == 4 && Set(leaders).count == (sharesMachine ? 1 : 2))
   }
 
   @Test("A new node gets replicas only while balancing is on")

@@ -72,8 +72,17 @@ INSERT INTO replies (tenant, ticket, body) SELECT tenant, id, md5(subject || g) 
 {_RULES}"""
 
 
+def _draws(scale: int) -> str:
+    counts = {"tenant": TENANTS * scale, "ticket": TICKETS, "agent": AGENTS}
+    return "".join(f"\\set {name} random(1, {count})\n" for name, count in counts.items())
+
+
 def scripts(scale: int) -> dict[str, str]:
     """One pgbench script for each statement."""
-    counts = {"tenant": TENANTS * scale, "ticket": TICKETS, "agent": AGENTS}
-    draws = "".join(f"\\set {name} random(1, {count})\n" for name, count in counts.items())
-    return {name: f"{draws}{text};\n" for name, text in STATEMENTS.items()}
+    return {name: f"{_draws(scale)}{text};\n" for name, text in STATEMENTS.items()}
+
+
+def transaction(scale: int) -> str:
+    """A pgbench script in which one tenant reads a page, and then writes."""
+    page = STATEMENTS["tenant's newest"]
+    return _draws(scale) + STATEMENTS["logged update"].replace("BEGIN;", f"BEGIN;\n{page};") + ";\n"

@@ -182,6 +182,13 @@ package struct TabletDirectory: Sendable {
   package func status() async -> [ReplicaStatus] {
     var all: [ReplicaStatus] = []
     for host in hosts { all.append(contentsOf: await host.status()) }
+    for host in hosts {
+      let users = await host.lastUsers
+      for position in all.indices {
+        guard let sample = users[all[position].tablet] else { continue }
+        all[position].load.users = UserSample(hashes: all[position].load.users.hashes + sample.hashes)
+      }
+    }
     return all.sorted { $0.tablet < $1.tablet }
   }
 }

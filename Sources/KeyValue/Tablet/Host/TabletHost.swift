@@ -264,7 +264,7 @@ package actor TabletHost {
         appliedIndex: replica.raft.appliedIndex.raw, matchIndexes: replica.raft.role == .leader ? matches : [:],
         sizeBytes: UInt64((replica.store?.approximateSize ?? 0) + (replica.store?.memtableBytes ?? 0)),
         copy: fetches[replica.id]?.progress(now: environment.runtime.clock.monotonicNanoseconds()),
-        load: load.report(of: replica.id))
+        load: load.tablets[replica.id] ?? TabletLoad())
     }
   }
 

@@ -13,17 +13,13 @@ struct HostLoad {
   var users: (period: UInt64, current: [TabletID: UserSample], last: [TabletID: UserSample]) = (0, [:], [:])
   /// Numbers the requests that are statements of their own.
   var loneRequests: UInt64 = 0
-
-  /// What the last windows say of a tablet.
-  func report(of tablet: TabletID) -> TabletLoad {
-    var report = tablets[tablet] ?? TabletLoad()
-    report.users = users.last[tablet] ?? UserSample()
-    return report
-  }
 }
 
 extension TabletHost {
   package var loopLoad: NodeLoad { load.meter.load }
+
+  /// Of the last period. A query on this loop may have read tablets of other ones.
+  var lastUsers: [TabletID: UserSample] { load.users.last }
 
   /// A request costs its event loop about this much at most. What a loop computes beyond that is the work of its sessions, which
   /// would not move with a leader.

@@ -22,7 +22,7 @@ extension StatusDocument {
         let readers = tablet.replicas.filter(\.reader)
         let joining = tablet.replicas.filter { $0.joining && !$0.reader }
         let voters = tablet.replicas.filter { !$0.joining && !$0.reader }
-        return PlacedTablet(
+        var placed = PlacedTablet(
           id: TabletID(tablet.id), tablespace: tablet.tablespace,
           replicas: TabletReplicas(
             voters: Set(voters.map { NodeID($0.node) }),
@@ -31,6 +31,8 @@ extension StatusDocument {
               readers.map { (NodeID($0.node), !$0.joining) }, uniquingKeysWith: { first, _ in first }),
             leader: voters.first.map { NodeID($0.node) }),
           byteCount: tablet.bytes)
+        (placed.guide, placed.keepsLeader) = (tablet.guide.map { TabletID($0) }, tablet.keepsLeader ?? false)
+        return placed
       })
     placement.isBalancing = balancing
     return placement

@@ -8,6 +8,11 @@ extension Definer {
   /// `update_distributed_table_colocation`. It only names the group: the catalog's leader splits and moves the tablets while they serve.
   func colocate(_ found: TableDescriptor, _ syntax: ColocationSyntax, _ changes: SchemaChanges) async throws(SQLError) {
     try catalog.requireUpgrade(for: "colocation groups", to: ClusterVersion.colocation)
+    // Writers most often take the older table first, so this order seldom deadlocks with them.
+    if case .table(let id) = syntax, let other = catalog.tables[TableID(id)] {
+      try rights.requireOwnership(of: other)
+      if other.id < found.id, other.keyLayout.colocation == nil { try await changes.lock(other.id) }
+    }
     let table = try await changes.lock(found.id)
     guard let column = table.keyLayout.distributionColumn else {
       throw SQLError(.invalidParameterValue, "relation \(table.name) is not distributed")
@@ -16,7 +21,6 @@ extension Definer {
     guard let choice = GroupChoice(syntax, for: table, column: column, tabletCount: count, in: changes.catalog) else {
       throw unlike(table, syntax, state: .invalidParameterValue)
     }
-    if let member = choice.member, case .table = syntax { try rights.requireOwnership(of: member) }
     try await admitMember(of: choice, changes)
     try await enter(table.id, into: choice.colocation, changes)
   }

@@ -54,6 +54,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case load
   case trigger
   case keyValue = "kv"
+  case tenant
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -62,7 +63,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
       .alter, .keyValue:
       true
-    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger: false
+    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant: false
     }
   }
 
@@ -93,6 +94,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .load: LoadWorkload(scale: scale)
     case .keyValue: KeyValueWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
+    case .tenant: TenantWorkload(scale: scale)
     }
   }
 }

@@ -1,0 +1,152 @@
+# Cluster version 12.
+CREATE TABLE tenants (id int PRIMARY KEY, name text UNIQUE); CREATE TABLE tickets (id int, tenant int REFERENCES tenants, code int, changed_at int, PRIMARY KEY (id, tenant), UNIQUE (tenant, code)); CREATE TABLE apart (tenant int); CREATE TABLE wide (tenant bigint); CREATE TABLE other (tenant int);
+----
+CREATE TABLE
+CREATE TABLE
+CREATE TABLE
+CREATE TABLE
+CREATE TABLE
+
+INSERT INTO tenants VALUES (1, 'a'), (2, 'b'); INSERT INTO tickets SELECT g, g % 2 + 1, g, -g FROM generate_series(1, 6) g;
+----
+INSERT 0 2
+INSERT 0 6
+
+# Tables with the same type and number of tablets form a group, with their indexes that begin with the column.
+SET citus.shard_count = 2; SELECT create_distributed_table('apart', 'tenant', colocate_with => 'none'), create_distributed_table('tenants', 'id'), create_distributed_table('tickets', 'tenant'), create_distributed_table('other', 'tenant', shard_count => 1);
+----
+SET
+create_distributed_table:void|create_distributed_table:void|create_distributed_table:void|create_distributed_table:void
+|||
+SELECT 1
+
+SELECT create_distributed_table('wide', 'tenant', colocate_with => 'tenants');
+----
+WARNING: 01000: cannot colocate tables tenants and wide
+DETAIL: Their distribution columns have different types, or they lie in different tablespaces.
+create_distributed_table:void
+(nothing)
+SELECT 1
+
+CREATE INDEX newest ON tickets (tenant DESC, changed_at); CREATE INDEX ON tickets (changed_at); CREATE INDEX ordered ON tickets (tenant, id, code) SPLIT AT VALUES ((2)); COMMENT ON INDEX ordered IS 'Kept';
+----
+CREATE INDEX
+CREATE INDEX
+CREATE INDEX
+COMMENT
+
+CREATE VIEW groups AS SELECT group_id::regclass, first_hash, last_hash, string_agg(table_name, ' ' ORDER BY table_name) AS relations, count(DISTINCT leader) AS leaders FROM sys.colocation GROUP BY 1, 2, 3 ORDER BY 1, 2; TABLE groups;
+----
+CREATE VIEW
+group_id:regclass|first_hash:integer|last_hash:integer|relations:text|leaders:bigint
+tenants|0|32767|newest tenants tickets tickets_tenant_code_key|1
+tenants|32768|65535|newest tenants tickets tickets_tenant_code_key|1
+apart|0|32767|apart|1
+apart|32768|65535|apart|1
+wide|0|32767|wide|1
+wide|32768|65535|wide|1
+other|0|65535|other|1
+SELECT 7
+
+EXPLAIN (COSTS OFF) SELECT changed_at FROM tickets WHERE tenant = 2 ORDER BY changed_at DESC LIMIT 25;
+----
+QUERY PLAN:text
+Limit
+  Runs At: leader of tablet 1013
+  ->  Index Only Scan Backward using newest on tickets
+        Index Cond: (tenant = 2)
+        Tablets: 1 of 2
+EXPLAIN
+
+SELECT changed_at FROM tickets WHERE tenant = 2 ORDER BY changed_at DESC LIMIT 2; SELECT tenant, changed_at FROM tickets WHERE tenant > 0 ORDER BY tenant DESC, changed_at LIMIT 4;
+----
+changed_at:integer
+-1
+-3
+SELECT 2
+tenant:integer|changed_at:integer
+2|-5
+2|-3
+2|-1
+1|-6
+SELECT 4
+
+INSERT INTO tickets VALUES (9, 2, 1, 0);
+----
+ERROR: 23505: duplicate key value violates unique constraint "tickets_tenant_code_key"
+DETAIL: Key (tenant, code)=(2, 1) already exists.
+
+REINDEX TABLE tickets; SELECT indexdef, obj_description(indexname::regclass) FROM pg_indexes WHERE tablename = 'tickets' ORDER BY indexname;
+----
+REINDEX
+indexdef:text|obj_description:text
+CREATE INDEX newest ON public.tickets USING btree (tenant DESC, changed_at)|∅
+CREATE INDEX ordered ON public.tickets USING btree (tenant, id, code)|Kept
+CREATE INDEX tickets_changed_at_idx ON public.tickets USING btree (changed_at)|∅
+CREATE UNIQUE INDEX tickets_pkey ON public.tickets USING btree (id, tenant)|∅
+CREATE UNIQUE INDEX tickets_tenant_code_key ON public.tickets USING btree (tenant, code)|∅
+SELECT 5
+
+SELECT alter_distributed_table('apart', colocate_with => 'tickets'); TRUNCATE tickets; TABLE groups;
+----
+alter_distributed_table:void
+(nothing)
+SELECT 1
+TRUNCATE TABLE
+group_id:regclass|first_hash:integer|last_hash:integer|relations:text|leaders:bigint
+tenants|0|32767|apart newest ordered tenants tickets tickets_tenant_code_key|1
+tenants|32768|65535|apart newest ordered tenants tickets tickets_tenant_code_key|1
+wide|0|32767|wide|1
+wide|32768|65535|wide|1
+other|0|65535|other|1
+SELECT 5
+
+# A dump names the groups.
+SET application_name = pg_dump; SELECT description FROM pg_description WHERE objoid = 'tickets'::regclass; RESET application_name;
+----
+PARAMETER: application_name = pg_dump
+SET
+description:text
+-- Apus sharding
+SELECT create_distributed_table('tickets', 'tenant', shard_count => 2, colocation => '16384', default_for => 2);
+SELECT 1
+PARAMETER: application_name = 
+RESET
+
+CREATE TABLE r1 (n int); CREATE TABLE r2 (n int); COMMENT ON TABLE r1 IS E'-- Apus sharding\nSELECT create_distributed_table(''r1'', ''n'', shard_count => 2, colocation => ''7'', default_for => 0);'; COMMENT ON TABLE r2 IS E'-- Apus sharding\nSELECT create_distributed_table(''r2'', ''n'', shard_count => 2, colocation => ''7'', default_for => 0);'; SELECT * FROM groups WHERE relations LIKE 'r%';
+----
+CREATE TABLE
+CREATE TABLE
+COMMENT
+COMMENT
+group_id:regclass|first_hash:integer|last_hash:integer|relations:text|leaders:bigint
+7|0|32767|r1 r2|1
+7|32768|65535|r1 r2|1
+SELECT 2
+
+# What is refused.
+SELECT update_distributed_table_colocation('wide', colocate_with => 'tenants');
+----
+ERROR: 22023: cannot colocate tables tenants and wide
+DETAIL: Their distribution columns have different types, or they lie in different tablespaces.
+
+CREATE TABLE plain (n int); SELECT update_distributed_table_colocation('plain', colocate_with => 'tenants');
+----
+CREATE TABLE
+ERROR: 22023: relation plain is not distributed
+
+SELECT alter_distributed_table('apart', shard_count => 8);
+----
+ERROR: 0A000: alter_distributed_table with shard_count is not supported
+HINT: It takes colocate_with. ALTER TABLE … SPLIT INTO gives a colocation group more tablets.
+
+ALTER TABLE apart SPLIT INTO 1 TABLETS;
+----
+ERROR: 0A000: fewer tablets for one table of a colocation group is not supported
+HINT: update_distributed_table_colocation(…, colocate_with => 'none') takes it out of the group.
+
+SELECT apus_merge_tablet(min(tablet_id)) FROM sys.colocation WHERE table_name = 'apart';
+----
+ERROR: 55000: the tablets are split where those of their colocation group are
+DETAIL: All tables and indexes of a group have the same bounds.
+

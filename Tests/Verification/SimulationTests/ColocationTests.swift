@@ -1,0 +1,153 @@
+import Keys
+import Node
+import Runtime
+import Schema
+import Simulation
+import Tablet
+import Testing
+import Values
+
+@Suite("Tablets that are used together")
+struct ColocationTests {
+  private struct Scene {
+    let cluster: SimulatedCluster
+    let watch: ClusterWatch
+
+    init(size: Int, _ statements: String...) throws {
+      cluster = SimulatedCluster(seed: 1, size: size)
+      cluster.tuneTablets = {
+        ($0.preferenceTicks, $0.workTicks, $0.preferencePauseNanoseconds) = (2, 10, 2_000_000_000)
+      }
+      watch = ClusterWatch(cluster)
+      try cluster.startAll()
+      try watch.settle()
+      for sql in statements { try run(sql) }
+    }
+
+    var catalog: CatalogSnapshot { cluster.registry.core(of: cluster.registry.running[0])?.catalog.current ?? .empty }
+    var group: ColocationGroup { get throws { try #require(catalog.colocationGroups.all.first) } }
+
+    @discardableResult
+    func run(_ sql: String) throws -> [Row] {
+      try cluster.run(on: cluster.registry.running[0]) { try await $0.run(sql, timeout: "60s") }
+    }
+
+    /// The node that leads each range of the group.
+    func leadersOfRanges() throws -> [Int] {
+      let leaders = try cluster.servingNodes()
+      return try group.ranges.map { leaders[$0.guide] ?? 0 }
+    }
+
+    /// The nodes that lead the tablets of all relations; 0 for none.
+    func leaders() throws -> Set<Int> {
+      let leaders = try cluster.servingNodes()
+      return Set(catalog.tables.values.flatMap(catalog.parts).map { leaders[$0.tablet.id] ?? 0 })
+    }
+
+    func wait(_ location: SourceLocation = #_sourceLocation, until isDone: () throws -> Bool) throws {
+      for _ in 0..<120 where try !isDone() { cluster.world.advance(nanoseconds: 250_000_000) }
+      let leaders = try cluster.servingNodes()
+      try #require(try isDone(), "\(leaders)", sourceLocation: location)
+    }
+  }
+
+  private static let tenants = """
+    CREATE TABLE a (tenant int, id int, v int, PRIMARY KEY (tenant, id), UNIQUE (tenant, v));
+    CREATE TABLE b (tenant int, id int, v int, PRIMARY KEY (id, tenant));
+    INSERT INTO a SELECT g % 10, g, g FROM generate_series(1, 20) g;
+    SELECT create_distributed_table('a', 'tenant'), create_distributed_table('b', 'tenant');
+    CREATE INDEX ON b (tenant DESC, v)
+    """
+
+  @Test("A group begins together, and stays so through a split, TRUNCATE and a rewrite")
+  func definitions() throws {
+    let scene = try Scene(size: 5, Self.tenants)
+    try scene.watch.settle()
+    #expect(try scene.group.relations.count == 4 && scene.cluster.colocationProblem() == nil)
+    #expect(try Set(scene.leadersOfRanges()).count == 3)
+    for sql in ["ALTER TABLE b SPLIT INTO 5 TABLETS", "TRUNCATE b", "ALTER TABLE a ALTER id TYPE bigint"] {
+      try scene.run(sql)
+      try scene.watch.awaitColocation()
+      #expect(try scene.group.ranges.map(\.tablets.count) == [4, 4, 4, 4, 4], "\(sql)")
+    }
+    try scene.wait { try Set(scene.leadersOfRanges()).count >= 4 }
+  }
+
+  @Test("A group comes together while a node is down, after its restart, on a new node, and after a drain")
+  func nodes() throws {
+    let scene = try Scene(size: 3, Self.tenants, "ALTER TABLE a SPLIT INTO 4 TABLETS")
+    try scene.watch.awaitColocation()
+    scene.cluster.crash(2)
+    try scene.watch.awaitColocation(limitNanoseconds: 15_000_000_000)
+    try scene.cluster.start(2)
+    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 2, 3] && scene.cluster.colocationProblem() == nil }
+    _ = scene.cluster.join()
+    try scene.cluster.awaitChanges()
+    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 2, 3, 4] && scene.cluster.colocationProblem() == nil }
+    scene.cluster.drain(2, true)
+    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 3, 4] && scene.cluster.colocationProblem() == nil }
+  }
+
+  @Test("A table with other bounds and nodes joins a group, and REINDEX brings its unique index")
+  func joins() throws {
+    let scene = try Scene(
+      size: 5, Self.tenants,
+      """
+      CREATE TABLE c (tenant int, id int, v int, PRIMARY KEY (tenant, id)); INSERT INTO c TABLE a;
+      SELECT create_distributed_table('c', 'tenant', shard_count => 2, colocate_with => 'none');
+      CREATE UNIQUE INDEX c_v ON c (tenant, v) SPLIT AT VALUES ((5));
+      CREATE TABLE d (tenant int, v int, FOREIGN KEY (tenant, v) REFERENCES c (tenant, v))
+      """)
+    #expect(scene.catalog.colocationGroups.all.count == 2)
+    try scene.run("SELECT update_distributed_table_colocation('c', colocate_with => 'a')")
+    try scene.run("REINDEX TABLE c")
+    try scene.watch.awaitColocation()
+    #expect(try scene.group.ranges.map(\.tablets.count) == [6, 6, 6, 6])
+    try scene.run("INSERT INTO d VALUES (1, 11)")
+    #expect(throws: SQLError.self) { try scene.run("INSERT INTO d VALUES (1, 12)") }
+    #expect(throws: SQLError.self) { try scene.run("INSERT INTO c VALUES (1, 99, 11)") }
+  }
+
+  private static let grown = "ALTER TABLE t SPLIT AT VALUES ((10), (20), (30), (40), (50))"
+
+  @Test("One node leads what splits have made: also while that node is down, after its restart, and after its drain")
+  func splits() throws {
+    let scene = try Scene(size: 3, "CREATE TABLE t (k int PRIMARY KEY)", Self.grown)
+    func awaitOneLeader(besides node: Int) throws {
+      try scene.wait { try scene.leaders().count == 1 && scene.leaders().isDisjoint(with: [0, node]) }
+    }
+    try awaitOneLeader(besides: 0)
+    let first = try #require(try scene.leaders().first)
+    scene.cluster.crash(first)
+    try awaitOneLeader(besides: first)
+    try scene.cluster.start(first)
+    try scene.wait { try scene.leaders() == [first] }
+    for _ in 0..<2 { _ = scene.cluster.join() }
+    try scene.cluster.awaitChanges()
+    try scene.wait { Set(scene.catalog.tablets.values.flatMap(\.members)).count == 5 }
+    try scene.watch.settle()
+    #expect(try scene.leaders() == [first])
+    scene.cluster.drain(first, true)
+    try awaitOneLeader(besides: first)
+  }
+
+  @Test("Leaders come together where transactions use their tablets together, and not where each uses one")
+  func jointUse() throws {
+    let scene = try Scene(
+      size: 3, "CREATE TABLE t (k int PRIMARY KEY, v int) SPLIT AT VALUES ((10), (20))",
+      "INSERT INTO t VALUES (0, 0), (10, 0), (20, 0)")
+    /// All nodes send the same statements for some windows, so no leader follows its clients.
+    func leaders(under statements: [String]) throws -> Int {
+      let end = scene.cluster.world.nowNanoseconds + 7_000_000_000
+      while scene.cluster.world.nowNanoseconds < end {
+        for node in scene.cluster.members {
+          for sql in statements { _ = try scene.cluster.run(on: node) { try await $0.run(sql, timeout: "60s") } }
+        }
+        scene.cluster.world.advance(nanoseconds: 30_000_000)
+      }
+      return try scene.leaders().count
+    }
+    #expect(try leaders(under: [0, 10, 20].map { "SELECT v FROM t WHERE k = \($0)" }) == 3)
+    #expect(try leaders(under: ["SELECT v FROM t"]) == 1)
+  }
+}
