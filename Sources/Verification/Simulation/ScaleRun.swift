@@ -24,6 +24,8 @@ package struct ScaleRun {
 
   private static let tenantsPerNode = 20
   private static let second: UInt64 = 1_000_000_000
+  /// Once in this time each node asks all others for their history holds.
+  private static let period = 15 * second
 
   private let cluster: SimulatedCluster
 
@@ -35,7 +37,11 @@ package struct ScaleRun {
   }
 
   private func load() throws {
-    cluster.tuneTablets = { $0 = TabletSettings() }
+    cluster.tuneTablets = { tablets in
+      tablets = TabletSettings()
+      // Heartbeats go on while the idle messages are counted.
+      tablets.restTicks *= 10
+    }
     for node in cluster.members { cluster.launch(node) }
     let isReady = {
       cluster.members.allSatisfy { cluster.registry.core(of: $0)?.catalog.current.nodes.count == cluster.size }
@@ -68,7 +74,7 @@ package struct ScaleRun {
 
   private func measure(_ count: Int) throws -> Report {
     // The first transactions find the leaders, and send their plans.
-    _ = try messages { try work(count) }
+    try work(count)
     let busy = try messages { try work(count) }
     let idle = try messages { cluster.world.advance(nanoseconds: busy.nanoseconds) }
     let (all, background) = (busy.counts.reduce(0, +), idle.counts.reduce(0, +))
@@ -80,13 +86,13 @@ package struct ScaleRun {
       greatestShare: (busy.counts.max() ?? 0) * size / all)
   }
 
-  /// What each node sends meanwhile, in whole seconds: pings and leases have that period.
+  /// What each node sends meanwhile, in whole periods.
   private func messages(during body: () throws -> Void) throws -> (counts: [Double], nanoseconds: UInt64) {
     func counts() -> [UInt64] { cluster.members.map { cluster.registry.core(of: $0)?.transport.sentFrameCount ?? 0 } }
     let (before, start) = (counts(), cluster.world.nowNanoseconds)
     try body()
-    let begun = (cluster.world.nowNanoseconds - start) % Self.second
-    if begun > 0 { cluster.world.advance(nanoseconds: Self.second - begun) }
+    let begun = (cluster.world.nowNanoseconds - start) % Self.period
+    if begun > 0 { cluster.world.advance(nanoseconds: Self.period - begun) }
     return (zip(counts(), before).map { Double($0 - $1) }, cluster.world.nowNanoseconds - start)
   }
 

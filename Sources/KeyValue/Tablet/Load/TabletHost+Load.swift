@@ -66,13 +66,23 @@ extension TabletHost {
 
   /// Notes a request for the measure of joint use.
   /// - Parameter user: the start of its transaction, or the snapshot of its statement; nil where it has neither.
-  func noteUse(of tablet: TabletID, by user: HybridTime?) {
+  func noteUse(of tablets: some Sequence<TabletID>, by user: HybridTime?) {
     load.loneRequests &+= 1
-    load.users.current[tablet, default: UserSample()].add(user?.rawValue ?? tablet.rawValue << 40 &+ load.loneRequests)
+    var name = user?.rawValue
+    for tablet in tablets {
+      // With the first tablet, as every loop counts from zero.
+      let own = name ?? tablet.rawValue << 40 &+ load.loneRequests
+      load.users.current[tablet, default: UserSample()].add(own)
+      name = own
+    }
   }
 
   func sample(_ request: ReadRequest) {
-    noteUse(of: request.tablet, by: request.transaction?.id.start ?? request.time)
+    noteUse(of: CollectionOfOne(request.tablet), by: request.transaction?.id.start ?? request.time)
+    sampleKeys(of: request)
+  }
+
+  func sampleKeys(of request: ReadRequest) {
     guard load.meter.overloadedWindows > 0 else { return }
     let transaction = request.transaction?.id
     load.samples[request.tablet, default: KeySample()].add(transaction, isFirst: transaction == nil, tick: ticks) {
@@ -81,7 +91,7 @@ extension TabletHost {
   }
 
   func sample(_ payload: MutateRequest.Payload, in tablet: TabletID, _ context: TransactionContext?) {
-    noteUse(of: tablet, by: context?.id.start)
+    noteUse(of: CollectionOfOne(tablet), by: context?.id.start)
     guard load.meter.overloadedWindows > 0 else { return }
     let catalog = environment.catalog
     load.samples[tablet, default: KeySample()].add(context?.id, isFirst: context?.epoch == nil, tick: ticks) {

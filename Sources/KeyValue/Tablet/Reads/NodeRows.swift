@@ -91,6 +91,9 @@ final class NodeRows: LeaderRows {
     }
   }
 
+  /// On all loops.
+  var tabletsRead: some Sequence<TabletID> { tablets.lazy.map(\.request.tablet) }
+
   /// With one read of each.
   var replicasRead: [(TabletReplica, ReadRequest)] {
     tablets.compactMap { if case .replica(let replica) = $0.store { (replica, $0.request) } else { nil } }

@@ -45,8 +45,9 @@ extension TabletHost {
     if case .done = outcome.answer {
       for (replica, part) in rows.replicasRead {
         replica.origins.count(origin ?? environment.node)
-        sample(part)
+        sampleKeys(of: part)
       }
+      noteUse(of: rows.tabletsRead, by: request.transaction?.id.start ?? request.time)
     }
     return outcome
   }
