@@ -129,7 +129,7 @@ enum ConstraintCatalog {
         .oid(relation), .oid(object), .int4(0), .oid(other), .oid(referenced), .int4(Int32(column)), .text(type),
       ]
     }
-    // The views of `sys` count as parts of an extension: pg_dump leaves out what belongs to one.
+    // The views of `sys` and `pg_stat_statements` count as parts of an extension: pg_dump and pgModeler leave those out.
     let (schemas, extensions): (UInt32, UInt32) = (2615, 3079)
     func builtIn(_ relation: UInt32, _ object: UInt32) -> Row {
       row(relation, object, on: extensions, ProgramCatalog.languageExtension, "e")
@@ -138,7 +138,9 @@ enum ConstraintCatalog {
     let objects = input.objects
     rows += TypeObjectCatalog.dependencies(of: objects, in: input.catalog)
     rows.append(builtIn(2612, RoutineTraits.Language.plpgsql.oid))
-    rows += input.views.tables.filter { $0.schema == "sys" }.map { builtIn(classes, $0.oid) }
+    rows += input.views.tables.filter { $0.schema == "sys" || $0.name == "pg_stat_statements" }.map {
+      builtIn(classes, $0.oid)
+    }
     for object in objects {
       let oid = object.id.rawValue
       if let owner = object.sequenceOwner {

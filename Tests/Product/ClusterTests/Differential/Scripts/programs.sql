@@ -37,3 +37,4 @@ SELECT collname FROM pg_type t JOIN pg_collation c ON c.oid = typcollation WHERE
 SELECT collname FROM pg_partitioned_table JOIN pg_collation c ON c.oid = partcollation[0] WHERE partrelid = 'parted'::regclass
 SELECT EXISTS (SELECT FROM pg_opclass WHERE opcname = 'gist_ltree_ops') = EXISTS (SELECT FROM pg_extension WHERE extname = 'ltree')
 SELECT EXISTS (SELECT FROM pg_opfamily WHERE opfname = 'gist_enum_ops') = EXISTS (SELECT FROM pg_extension WHERE extname = 'btree_gist')
+SELECT count(*) FROM pg_class c WHERE relname = 'pg_stat_statements' AND NOT EXISTS (SELECT FROM pg_depend WHERE objid = c.oid AND deptype = 'e')
