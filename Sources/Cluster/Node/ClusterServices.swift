@@ -159,7 +159,7 @@ final class ClusterServices: Sendable {
         // Ids count up: one that this catalog could know and does not is gone for ever. Others may know already one that is
         // being cut out of another.
         let catalog = self.catalog.current
-        return tablet.rawValue <= self.replica.counters.tablet && catalog.tablets[tablet] == nil && tablet != .catalog
+        return tablet.rawValue <= catalog.drawn.tablet && catalog.tablets[tablet] == nil && tablet != .catalog
           && !catalog.tablets.values.contains { $0.split?.child == tablet }
       })
   }

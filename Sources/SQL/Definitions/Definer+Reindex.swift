@@ -27,9 +27,9 @@ extension Definer {
     let scattered = context.catalog.tables.objects(.colocated).filter { !$0.isOfOtherDatabase }.flatMap { table in
       context.catalog.scatteredIndexes(of: table).map { (table: table, index: $0) }
     }.filter { table, index in
-      guard let relation else { return false }
-      return context.object(relation)?.id == table.id
-        || relation.name == index.name && context.schemas(of: relation).contains(table.schema)
+      // PostgreSQL allows the statement in a transaction that only reads.
+      guard !executor.settings.isReadOnly, let named = relation.flatMap(context.object)?.id else { return false }
+      return named == table.id || named == index.relation
     }
     for (table, index) in scattered {
       let name = DerivedName.of(index.name, [], "ccnew") { isRelation($0, in: table.schema) }

@@ -24,12 +24,12 @@ extension Definer {
     if count >= parts.count {
       return try await splits.cut(table, at: evenCuts(of: table, in: parts, tabletCount: count, changes))
     }
-    try requireNoCompany(toMerge: table)
+    let alone = try await leavingGroup(table, changes)
     // Only small tablets can be merged. The rows are copied into new ones, while others read them and wait with writing.
     let keys = try await evenCuts(of: table, in: [table.wholeRange], tabletCount: count, changes)
     let bounds = keys.map { Array($0.dropFirst(table.storage.keyPrefix.count)) }
     try await move(
-      table, to: table.tablespace, table.isHashSharded ? .hash(tabletCount: count) : .range(splits: bounds), changes)
+      alone, to: table.tablespace, table.isHashSharded ? .hash(tabletCount: count) : .range(splits: bounds), changes)
   }
 
   private var splits: TabletSplits {

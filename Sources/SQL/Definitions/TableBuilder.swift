@@ -179,7 +179,9 @@ struct TableBuilder {
         IndexKey(
           expression: moved($0.expression), sql: $0.sql, isDescending: $0.isDescending, nullsFirst: $0.nullsFirst)
       }
-      let hashCount = context.catalog.tables[index.relation]?.primaryKey.hashColumnCount ?? 0
+      // The copy is in no colocation group, for which alone such an index is hashed.
+      let relation = context.catalog.tables[index.relation].flatMap { source.isColocated(with: $0) ? nil : $0 }
+      let hashCount = relation?.primaryKey.hashColumnCount ?? 0
       let names = keys.map { key in key.column.map { made[$0].name } ?? "expr" }
       var copied = NewIndex(
         name: context.freeRelationName(

@@ -45,7 +45,7 @@ final class SubqueryBatchStage: BatchCursor {
         batches.append(batch)
       }
       if batches.isEmpty { return nil }
-      rowsWanted = min(Self.rowsMax, max(count, 1_000) * 8)
+      rowsWanted = min(Self.rowsMax, 4 * count)
       ready = try await computed(Batch.concatenating(batches, types: types))[...]
     }
   }

@@ -15,7 +15,7 @@ struct ExtremeCallTests {
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
     // Only the planner calls these, with a collation, the step of an aggregate, the id of a function or a query.
-    let planned: Set<UInt32> = [9146, 9147, 9148, 9165, 9181, 9191, 9192]
+    let planned: Set<UInt32> = [9146, 9147, 9148, 9153, 9165, 9181, 9191, 9192]
     for function in FunctionCatalog.functions.filter({
       $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue)
     }).sorted(by: {

@@ -78,7 +78,8 @@ struct LeaderQueryTests {
   func severalTablets(loops: Int) throws {
     let cluster = try begin(seed: 1, size: 1, loops: loops)
     let session = try OpenSession(on: 1, of: cluster)
-    try session.run("ALTER TABLE a SPLIT AT VALUES ((10)); ALTER TABLE b SPLIT AT VALUES ((20))")
+    try session.run("ALTER TABLE a SPLIT AT VALUES ((10))")
+    try session.run("ALTER TABLE b SPLIT AT VALUES ((20))")
     let sql = "SELECT sum(a.v + b.v) FROM a JOIN b ON b.owner = a.k WHERE a.k IN (2, 19)"
     for round in 1...20 {
       // The tablets of `a` are idle, so their safe times lag.

@@ -9,9 +9,6 @@ package struct HeldPart: Sendable {
   /// In `pg_class` and in `pg_constraint`.
   package var indexOID: UInt32
   package var constraintOID: UInt32
-
-  /// Only the primary key has one of these first pairs of ids. So a stored id among them is known to have been counted.
-  static let countedSlots: UInt32 = 32
 }
 
 extension CatalogSnapshot {
@@ -61,33 +58,16 @@ extension CatalogSnapshot {
     return all + table.foreignKeys.map { Source(name: $0.name, role: .foreignKey, scope: $0.scope) }
   }
 
-  /// For each source, which pair of a partition's 1,024 ids it gets. That follows from the source's own id, so it stays when another
-  /// source goes, unless the two wanted the same pair. Nil for an earlier cluster version, which counts the parts of each partition.
-  private func slots(of sources: [Source], in table: TableDescriptor) -> [UInt32]? {
-    guard clusterVersion >= ClusterVersion.stablePartitionParts else { return nil }
-    let ids = sources.map { $0.role.isIndex ? $0.indexOID : table.partIDs[.constraint($0.name)] ?? 0 }
-    let count = 512 - HeldPart.countedSlots
-    var (slots, taken) = ([UInt32](repeating: 0, count: ids.count), Set<UInt32>())
-    for place in ids.indices.sorted(by: { ids[$0] < ids[$1] }) where ids[place] != 0 || place > 0 {
-      var slot = (ids[place] &- table.id.rawValue) % count
-      while taken.count < count, !taken.insert(slot).inserted { slot = (slot + 1) % count }
-      slots[place] = HeldPart.countedSlots + slot
-    }
-    return slots
-  }
-
   private func derivedParts(of table: TableDescriptor) -> [TableID: [HeldPart]] {
     let sources = sources(in: table)
-    let slots = slots(of: sources, in: table)
     let stored = Dictionary(grouping: table.partitionParts, by: \.partition)
     var taken = TextSet(table.partitionParts.filter { $0.role.isIndex && $0.state != .missing }.map(\.name))
     var all: [TableID: [HeldPart]] = [:]
     for object in partitions(of: table) {
       guard let number = object.partition?.number else { continue }
       // No ids are allocated for what a partition has from above: they follow from its own.
-      let first: UInt32 = 1 << 30 | (object.id.rawValue % (1 << 20)) << 10
-      for (place, source) in sources.enumerated() where source.scope?.numbers.contains(number) ?? true {
-        let oid = first + 2 * (slots?[place] ?? UInt32(all[object.id]?.count ?? 0))
+      var oid: UInt32 = 1 << 30 | (object.id.rawValue % (1 << 20)) << 10
+      for source in sources where source.scope?.numbers.contains(number) ?? true {
         let isOwn = source.scope?.isOwned(by: object) ?? false
         var part = PartitionPart(
           partition: object.id, source: source.name, name: source.name, role: source.role,
@@ -110,6 +90,7 @@ extension CatalogSnapshot {
         all[object.id, default: []].append(
           HeldPart(
             part: part, isOwn: isOwn, indexOID: isOwn ? source.indexOID : oid, constraintOID: constraint ?? oid + 1))
+        oid += 2
       }
     }
     return all

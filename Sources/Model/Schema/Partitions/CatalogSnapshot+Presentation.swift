@@ -37,14 +37,7 @@ extension CatalogSnapshot {
       else { continue }
       shown.columns[position].isNotNull = true
     }
-    let parts = parts(ofPartition: object)
-    for held in parts where held.part.state != .missing { shown.add(held, of: table) }
-    // Before `ClusterVersion.stablePartitionParts`, the id of an index was its place among the parts.
-    if case .index(let oid) = shown.traits.replicaIdentity, oid >> 30 == 1, oid % 1_024 / 2 < HeldPart.countedSlots,
-      let held = parts.dropFirst(Int(oid % 1_024 / 2)).first
-    {
-      shown.traits.replicaIdentity = .index(held.indexOID)
-    }
+    for held in parts(ofPartition: object) where held.part.state != .missing { shown.add(held, of: table) }
     return shown
   }
 }

@@ -38,6 +38,12 @@ extension Definer {
       try await notice(unlike(table, syntax, state: "01000"), .warning)
       return GroupChoice(.alone, for: table, column: column, tabletCount: tabletCount, in: changes.catalog)
     }
+    // Only its owner may put an older table into a group.
+    if let member = choice.member, member.keyLayout.colocation == nil, (try? rights.requireOwnership(of: member)) == nil
+    {
+      try await notice(SQLError("01000", "table \"\(member.name)\" is in no colocation group"), .warning)
+      return GroupChoice(.alone, for: table, column: column, tabletCount: tabletCount, in: changes.catalog)
+    }
     try await admitMember(of: choice, changes)
     return choice
   }
@@ -72,13 +78,14 @@ extension Definer {
       detail: "Their distribution columns have different types, or they lie in different tablespaces.")
   }
 
-  /// - Throws: 0A000 where the other tables of its group would have a table split again at once.
-  func requireNoCompany(toMerge table: TableDescriptor) throws(SQLError) {
-    guard let key = table.colocationKey,
-      catalog.tables.objects(.colocated).contains(where: { $0.id != table.id && $0.colocationKey == key })
-    else { return }
-    throw .unsupported(
-      "fewer tablets for one table of a colocation group",
-      hint: "update_distributed_table_colocation(…, colocate_with => 'none') takes it out of the group.")
+  /// A table that is to have fewer tablets, outside of its group: the other tables would have it split again at once.
+  func leavingGroup(_ table: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) -> TableDescriptor {
+    guard let key = table.colocationKey, let column = table.keyLayout.distributionColumn,
+      catalog.tables.objects(.colocated).contains(where: { $0.id != table.id && $0.colocationKey == key }),
+      let choice = GroupChoice(.alone, for: table, column: column, tabletCount: nil, in: changes.catalog)
+    else { return table }
+    try await changes.redefine(table.id) { $0.keyLayout.colocation = choice.colocation }
+    try await notice(SQLError("00000", "table \"\(table.name)\" leaves its colocation group"), .notice)
+    return try changes.table(table.id)
   }
 }

@@ -140,13 +140,17 @@ SELECT alter_distributed_table('apart', shard_count => 8);
 ERROR: 0A000: alter_distributed_table with shard_count is not supported
 HINT: It takes colocate_with. ALTER TABLE … SPLIT INTO gives a colocation group more tablets.
 
-ALTER TABLE apart SPLIT INTO 1 TABLETS;
-----
-ERROR: 0A000: fewer tablets for one table of a colocation group is not supported
-HINT: update_distributed_table_colocation(…, colocate_with => 'none') takes it out of the group.
-
 SELECT apus_merge_tablet(min(tablet_id)) FROM sys.colocation WHERE table_name = 'apart';
 ----
 ERROR: 55000: the tablets are split where those of their colocation group are
 DETAIL: All tables and indexes of a group have the same bounds.
 
+# A table that gets fewer tablets leaves its group.
+ALTER TABLE apart SPLIT INTO 1 TABLETS;
+----
+ALTER TABLE
+
+SELECT count(DISTINCT tablet_id) FROM sys.colocation WHERE table_name = 'apart';
+----
+1
+SELECT 1

@@ -33,6 +33,7 @@ extension MemoryDataPlane {
     guard let rows = try? read.plan.rows(over: tablet, read.context) else { return .failed }
     note("run at the leader")
     read.meter?.countRoundTrip()
+    RoundTripMeter.current?.countAnswered()
     read.meter?.countAnswer(of: NodeID(1), rowsRead: tablet.rowsRead, rowsReturned: 0)
     return .rows(rows)
   }

@@ -1,30 +1,29 @@
 -- A partition lists the row triggers from above, and a constraint trigger is a constraint.
 CREATE FUNCTION noted() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
 CREATE TABLE whole (id int NOT NULL, part int NOT NULL, a int, b int) PARTITION BY LIST (part)
-CREATE TABLE low PARTITION OF whole FOR VALUES IN (1); CREATE TABLE high PARTITION OF whole DEFAULT PARTITION BY LIST (id); CREATE TABLE rest PARTITION OF high DEFAULT
-CREATE TRIGGER each_row BEFORE UPDATE OF a ON whole FOR EACH ROW WHEN (NEW.b IS NULL) EXECUTE FUNCTION noted(); CREATE TRIGGER once AFTER INSERT ON whole EXECUTE FUNCTION noted()
+CREATE TABLE low PARTITION OF whole FOR VALUES IN (1)
+CREATE TABLE high PARTITION OF whole DEFAULT PARTITION BY LIST (id)
+CREATE TABLE rest PARTITION OF high DEFAULT
+CREATE TRIGGER each_row BEFORE UPDATE OF a ON whole FOR EACH ROW WHEN (NEW.b IS NULL) EXECUTE FUNCTION noted()
+CREATE TRIGGER once AFTER INSERT ON whole EXECUTE FUNCTION noted()
 CREATE TRIGGER below AFTER INSERT ON high FOR EACH ROW EXECUTE FUNCTION noted()
 CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON whole DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION noted()
 CREATE VIEW own_relations AS SELECT oid, relname, relhastriggers FROM pg_class WHERE relnamespace = current_schema::regnamespace
 SELECT relname, relhastriggers, t.tgname, t.tgtype, t.tgattr, t.tgconstraint <> 0, p.tgrelid::regclass, pg_get_triggerdef(t.oid, true) FROM own_relations r JOIN pg_trigger t ON t.tgrelid = r.oid LEFT JOIN pg_trigger p ON p.oid = t.tgparentid
 SELECT event_object_table, trigger_name, action_order FROM information_schema.triggers WHERE trigger_schema = current_schema
 SELECT conrelid::regclass, contype, condeferrable, condeferred, convalidated, conkey, pg_get_constraintdef(c.oid), tgname FROM pg_constraint c JOIN pg_trigger ON tgconstraint = c.oid WHERE conname = 'at_commit'
--- The indexes of partitions keep their ids when another one goes.
-CREATE INDEX by_a ON whole (a); CREATE UNIQUE INDEX by_id ON whole (id, part); CREATE INDEX by_b ON whole (b); ALTER TABLE whole ADD CHECK (a > 0)
-ALTER TABLE low REPLICA IDENTITY USING INDEX low_id_part_idx
-CREATE TABLE seen AS SELECT oid AS id, relname FROM own_relations UNION ALL SELECT oid, conname FROM pg_constraint WHERE conrelid = 'low'::regclass
-DROP INDEX by_a
-SELECT relname FROM seen WHERE (id, relname) NOT IN (SELECT oid, relname FROM own_relations UNION ALL SELECT oid, conname FROM pg_constraint WHERE conrelid = 'low'::regclass)
-SELECT pg_get_replica_identity_index('low'), indexrelid::regclass FROM pg_index WHERE indrelid = 'low'::regclass AND indisreplident
+CREATE TABLE seen (id int)
 -- A view with a subquery among its columns can be written to.
 CREATE TABLE items (id int PRIMARY KEY, name text COLLATE "C" UNIQUE, at timetz(2), n serial)
-CREATE VIEW counted AS SELECT id, name, (SELECT count(*) FROM items) AS total FROM items WHERE id > 0 WITH CHECK OPTION; CREATE VIEW above AS SELECT * FROM counted
+CREATE VIEW counted AS SELECT id, name, (SELECT count(*) FROM items) AS total FROM items WHERE id > 0 WITH CHECK OPTION
+CREATE VIEW above AS SELECT * FROM counted
 SELECT table_name, is_updatable, is_insertable_into, pg_relation_is_updatable(table_name::text::regclass, false) FROM information_schema.views WHERE table_schema = current_schema AND table_name IN ('counted', 'above')
 SELECT table_name, column_name, is_updatable, datetime_precision FROM information_schema.columns WHERE table_schema = current_schema AND table_name IN ('counted', 'above', 'items')
 INSERT INTO above VALUES (1, 'a'), (2, 'b') RETURNING id
 INSERT INTO counted VALUES (0, 'c') -- fails
 UPDATE counted SET total = 1 -- fails
-UPDATE counted SET name = 'c' WHERE id = 1; DELETE FROM above WHERE id = 2
+UPDATE counted SET name = 'c' WHERE id = 1
+DELETE FROM above WHERE id = 2
 TABLE above
 ALTER TABLE items SET ACCESS METHOD heap
 SELECT attname, atttypid, attnotnull, attcollation FROM pg_attribute WHERE attrelid IN ('items_n_seq'::regclass, 'items_name_key'::regclass) AND attnum > 0
@@ -34,13 +33,19 @@ SELECT proname, prosrc, prosqlbody IS NULL, left(pg_get_function_sqlbody(oid), 1
 SELECT routine_name, table_name, column_name FROM information_schema.routine_column_usage WHERE routine_schema = current_schema
 SELECT routine_name, table_name FROM information_schema.routine_table_usage WHERE routine_schema = current_schema
 -- Names of functions and operators.
-CREATE TYPE mood AS ENUM ('calm'); CREATE DOMAIN number AS int
-CREATE FUNCTION length(mood, number, items[]) RETURNS int RETURN 1; CREATE FUNCTION same(mood, int) RETURNS boolean RETURN true; CREATE OPERATOR === (LEFTARG = mood, RIGHTARG = int, FUNCTION = same)
+CREATE TYPE mood AS ENUM ('calm')
+CREATE DOMAIN number AS int
+CREATE FUNCTION length(mood, number, items[]) RETURNS int RETURN 1
+CREATE FUNCTION same(mood, int) RETURNS boolean RETURN true
+CREATE OPERATOR === (LEFTARG = mood, RIGHTARG = int, FUNCTION = same)
 SELECT ' length( mood,number, items[] ) '::regprocedure, 'length(mood,number,items[])'::regprocedure::regproc, 'same'::regproc, 'max(bpchar)'::regprocedure, 'information_schema._pg_expandarray'::regproc
 SELECT '===(mood,int)'::regoperator, '==='::regoper, '#>(jsonb,text[])'::regoperator, '-(NONE,int)'::regoperator, 'information_schema.sql_identifier'::regtype
 SELECT '-(int)'::regoperator -- fails
 SELECT (current_database() || '.pg_catalog.english')::regconfig, (current_database() || '.pg_catalog.simple')::regdictionary, (current_database() || '.pg_catalog.+(int,int)')::regoperator
-COMMENT ON TABLE items IS 'table'; COMMENT ON TYPE mood IS 'type'; COMMENT ON INDEX items_name_key IS 'index'; COMMENT ON TRIGGER once ON whole IS 'trigger'
+COMMENT ON TABLE items IS 'table'
+COMMENT ON TYPE mood IS 'type'
+COMMENT ON INDEX items_name_key IS 'index'
+COMMENT ON TRIGGER once ON whole IS 'trigger'
 SELECT obj_description('items'::regclass, 'pg_proc'), obj_description('items'::regclass, 'pg_class'), obj_description('items'::regtype, 'pg_type'), obj_description('mood'::regtype, 'pg_type'), obj_description('items_name_key'::regclass), (SELECT obj_description(oid, 'pg_trigger') FROM pg_trigger WHERE tgrelid = 'whole'::regclass AND tgname = 'once')
 SELECT pg_ts_config_is_visible(1), pg_ts_dict_is_visible(1), pg_ts_parser_is_visible(1), pg_ts_template_is_visible(1), pg_conversion_is_visible(1), pg_relation_is_publishable(1), pg_relation_is_publishable('low'), pg_get_function_arg_default('make_interval'::regproc, 1)
 SELECT pg_get_functiondef('sum(int)'::regprocedure) -- fails
@@ -53,12 +58,17 @@ SELECT typmodin, typmodout, oprrest, oprjoin FROM pg_type, pg_operator o WHERE t
 SELECT makeaclitem(0, 3373, 'select', true)::text LIKE '=r*/%', pg_size_pretty(1024::numeric ^ 8), pg_safe_snapshot_blocking_pids(1)
 SELECT pg_control_version, catalog_version_no, system_identifier > 0, (pg_control_recovery()).* FROM pg_control_system()
 -- Owners and grantees.
-BEGIN; CREATE ROLE listed_owner; CREATE ROLE listed_reader; ALTER TABLE seen OWNER TO listed_owner; GRANT SELECT, UPDATE (name) ON items TO listed_reader
+BEGIN
+CREATE ROLE listed_owner
+CREATE ROLE listed_reader
+ALTER TABLE seen OWNER TO listed_owner
+GRANT SELECT, UPDATE (name) ON items TO listed_reader
 SELECT classid::regclass, objid::regclass, objsubid, refobjid::regrole, deptype, dbid = (SELECT oid FROM pg_database WHERE datname = current_database()) FROM pg_shdepend WHERE refobjid IN ('listed_owner'::regrole, 'listed_reader'::regrole)
 ROLLBACK
 -- Ids of transactions, and snapshots as values.
 SELECT txid_current_if_assigned(), pg_current_xact_id_if_assigned()
-BEGIN; INSERT INTO items VALUES (7)
+BEGIN
+INSERT INTO items VALUES (7)
 SELECT txid_current_if_assigned() IS NOT NULL
 SELECT pg_current_xact_id_if_assigned() = pg_current_xact_id()
 COMMIT

@@ -1,5 +1,6 @@
 -- Runs in databases of several locales.
-CREATE EXTENSION citext; CREATE EXTENSION pg_trgm
+CREATE EXTENSION citext
+CREATE EXTENSION pg_trgm
 CREATE TABLE words (id int PRIMARY KEY, word text, caseless citext, document jsonb, lexemes tsvector GENERATED ALWAYS AS (to_tsvector('simple', word)) STORED)
 INSERT INTO words SELECT id, word, word, jsonb_build_array(word) FROM unnest(ARRAY['É', 'é', 'f', 'B', 'a', '_', '1', 'éaé', 'Éa «b» c—d', '٣', U&'\00a0', '$', 'A']) WITH ORDINALITY given (word, id)
 -- Patterns go by the collation.
@@ -21,7 +22,8 @@ SELECT count(*) FROM (SELECT 'É'::citext UNION SELECT 'é'::citext UNION SELECT
 CREATE INDEX ON words (caseless)
 SELECT id, caseless FROM words WHERE caseless = 'é'
 SELECT id, caseless FROM words WHERE caseless > 'b' ORDER BY caseless, id -- ordered
-CREATE TABLE names (name citext PRIMARY KEY, others citext[]); CREATE TABLE uses (name citext REFERENCES names)
+CREATE TABLE names (name citext PRIMARY KEY, others citext[])
+CREATE TABLE uses (name citext REFERENCES names)
 INSERT INTO names VALUES ('É', '{É}'), ('Ann', '{A}')
 INSERT INTO names VALUES ('é'), ('ANN') ON CONFLICT (name) DO NOTHING
 INSERT INTO uses VALUES ('aNN')

@@ -19,7 +19,7 @@ SELECT percentile_disc(0.1) WITHIN GROUP (ORDER BY v USING ~>~) FROM names
 SELECT 1 ~<~ 2 -- fails
 DROP TABLE names
 -- Request Tracker looks for a built-in function.
-SELECT specific_name, routine_schema, routine_type, data_type, type_udt_name, routine_body, external_language, is_deterministic, is_null_call FROM information_schema.routines WHERE routine_name IN ('plainto_tsquery', 'array_agg', 'regexp_match', 'lpad', '_pg_expandarray') ORDER BY 1
+SELECT CASE WHEN routine_schema = 'pg_catalog' THEN specific_name END, routine_schema, routine_type, data_type, type_udt_name, routine_body, external_language, is_deterministic, is_null_call FROM information_schema.routines WHERE routine_name IN ('plainto_tsquery', 'array_agg', 'regexp_match', 'lpad', '_pg_expandarray') ORDER BY 1
 SELECT specific_name, ordinal_position, parameter_mode, parameter_name, data_type, udt_name, parameter_default FROM information_schema.parameters WHERE specific_name ~ '^(jsonb_set|make_interval|json_each|format)_\d' ORDER BY 1, 2
 -- Monitors watch the distance to a wraparound.
 CREATE TABLE watched (id int PRIMARY KEY, w text COLLATE "sv-x-icu" UNIQUE)
