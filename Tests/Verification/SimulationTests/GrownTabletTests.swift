@@ -85,6 +85,19 @@ struct GrownTabletTests {
     #expect("\(found)" == "\([[Datum.int4(222)]])", "SEED=\(seed)")
   }
 
+  @Test("are cut in a distributed table, too")
+  func distributed() throws {
+    let (cluster, _) = try Self.grown(seed: 1, rows: 0)
+    _ = try Self.run("SELECT create_distributed_table('t', 'k', shard_count => 1)", cluster)
+    _ = try Self.run("INSERT INTO t SELECT i, i FROM generate_series(1, 300) i", cluster)
+    for step in 0... {
+      try #require(step < 300, "it is not cut")
+      if try !Self.run("SELECT FROM sys.tables WHERE table_name = 't' AND tablets > 1", cluster).isEmpty { break }
+      cluster.world.advance(nanoseconds: 100_000_000)
+    }
+    #expect(try Self.isWhole(cluster, rows: 300))
+  }
+
   /// All nodes lose power at some moment of a cut: nothing that was there may be missing, and the cut goes on.
   @Test("survive a power cut at every step of that", arguments: 0..<16)
   func crashes(step: Int) throws {

@@ -38,6 +38,22 @@ struct HistoryHoldTests {
     }
   }
 
+  @Test("end with the transaction that has exported a snapshot, which others can take within the window")
+  func exported() throws {
+    let (cluster, writer) = try Self.cluster()
+    let reader = try OpenSession(on: 1, of: cluster)
+    try reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ")
+    let snapshot = try reader.run("SELECT pg_export_snapshot()")
+    let taking = "ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '\(snapshot)'"
+    try reader.run("COMMIT")
+    try writer.run("UPDATE a SET v = v + 1")
+    try reader.run(taking)
+    #expect(try reader.run("SELECT count(*) FROM a WHERE v = 0") == "20")
+    try reader.run("COMMIT")
+    try Self.overwrite(seconds: 20, cluster, writer)
+    #expect(Self.isTooOld("\(taking); SELECT count(*) FROM a", in: reader))
+  }
+
   @Test("keep a snapshot's rows through restarts, a split, a merge and drops, and no longer than it is open")
   func snapshot() throws {
     let (cluster, writer) = try Self.cluster()

@@ -100,6 +100,7 @@ extension ClusterTests {
         for option in --no-owner --no-comments --role=dumper --no-tablespaces; do
           pg_dump -s $option "$2 dbname=placed" | grep -o '4711\|default_tablespace = dumped' | sort -u | paste -s
         done
+        if pg_dump "$2 dbname=placed" | sql "$1 dbname=placed" 2>/dev/null; then echo 'PostgreSQL has the tablespace'; fi
         pg_dump --no-tablespaces "$2 dbname=placed" | sql "$1 dbname=placed"
         """#
       let done = try Program.run("/bin/bash", ["-c", script, "options", postgres, apus])
@@ -111,14 +112,19 @@ extension ClusterTests {
     @Test(
       "with what Apus lacks are refused by name",
       arguments: [
-        "CREATE TABLE heir () INHERITS (pg_class)", "CREATE RULE r AS ON INSERT TO t DO NOTHING",
-        "CREATE FOREIGN TABLE t () SERVER s", "SELECT lo_create(1)", "CREATE TABLE t (x xml)",
-        "CREATE TABLE t (x polygon)",
-        "CREATE EXTENSION vector", "CREATE PUBLICATION p",
+        ("CREATE TABLE heir () INHERITS (pg_class)", "INHERITS"),
+        ("CREATE RULE r AS ON INSERT TO t DO NOTHING", "RULE"),
+        ("CREATE FOREIGN TABLE t () SERVER s", "FOREIGN TABLE"), ("SELECT lo_create(1)", "lo_create"),
+        ("CREATE TABLE t (x xml)", "xml"), ("CREATE TABLE t (x polygon)", "polygon"),
+        ("CREATE EXTENSION vector", "vector"),
+        ("CREATE PUBLICATION p", "PUBLICATION"), ("CREATE EXTENSION pgagent", "pgagent"),
+        ("CREATE DATABASE bytes TEMPLATE template0 ENCODING 'SQL_ASCII'", "sql_ascii"),
+        ("CREATE EVENT TRIGGER e ON sql_drop EXECUTE FUNCTION f()", "EVENT TRIGGER"),
       ])
-    func refused(statement: String) throws {
+    func refused(statement: String, name: String) throws {
       let session = try PostgresConnection(try SharedCluster.running().targets[0])
-      #expect(Self.state(of: statement, in: session) == "0A000")
+      let error = #expect(throws: PostgresError.self) { try session.execute(statement) }
+      #expect(error?.sqlState == "0A000" && error?.message.contains(name) == true)
     }
 
     private static func state(of statement: String, in session: PostgresConnection) -> String? {
@@ -155,6 +161,8 @@ extension ClusterTests {
       #expect(try session.execute(tablets).rows == [["3"], ["5"], ["2"]])
       let tablespace = "SELECT tablespace FROM pg_tables WHERE schemaname = 'tenants' AND tablename = 'd'"
       #expect(try session.execute(tablespace).rows == [["pg_reference"]])
+      let voters = "SELECT spcoptions[1] FROM pg_tablespace WHERE spcname = 'pg_reference'"
+      #expect(try session.execute(voters).rows == [[#"replica_placement={"num_replicas": 3}"#]])
     }
 
     @Test("read at one snapshot on all nodes")

@@ -124,6 +124,77 @@ group_id:regclass|first_hash:integer|last_hash:integer|relations:text|leaders:bi
 7|32768|65535|r1 r2|1
 SELECT 2
 
+# REINDEX takes only the object that it names, and nothing where the transaction only reads.
+CREATE SCHEMA second; CREATE TABLE second.r1 (n int, m int); CREATE INDEX r2_n ON r2 (n) SPLIT AT VALUES ((1)); CREATE INDEX r1_n ON r1 (n) SPLIT AT VALUES ((1)); CREATE INDEX r1_again ON r1 (n) SPLIT AT VALUES ((1)); CREATE INDEX r1_n ON second.r1 (n);
+----
+CREATE SCHEMA
+CREATE TABLE
+CREATE INDEX
+CREATE INDEX
+CREATE INDEX
+CREATE INDEX
+
+SET client_min_messages = warning; SET search_path = second, public; REINDEX INDEX r1_n; REINDEX TABLE r1; RESET search_path;
+----
+SET
+SET
+REINDEX
+REINDEX
+RESET
+
+BEGIN READ ONLY; REINDEX TABLE r2; COMMIT; RESET client_min_messages;
+----
+BEGIN
+REINDEX
+COMMIT
+RESET
+
+REINDEX INDEX r1_again;
+----
+REINDEX
+
+SELECT DISTINCT relations FROM groups WHERE relations LIKE '%r1%';
+----
+relations:text
+r1 r1_again r2
+SELECT 1
+
+# The copy of a table is in no group, so its indexes keep the order of their keys.
+CREATE TABLE copied (LIKE tickets INCLUDING ALL); SELECT table_name, sharding FROM sys.tables WHERE table_name LIKE 'copied_%' ORDER BY 1; SELECT count(*) FROM sys.colocation WHERE table_name LIKE 'copied%';
+----
+CREATE TABLE
+table_name:text|sharding:text
+copied_changed_at_idx|range
+copied_tenant_changed_at_idx|range
+copied_tenant_code_key|range
+copied_tenant_id_code_idx|range
+SELECT 4
+count:bigint
+0
+SELECT 1
+
+# By default a table also joins a group that has grown to its number of tablets.
+CREATE TABLE g1 (k uuid); CREATE TABLE g2 (k uuid); CREATE TABLE g3 (k uuid); SELECT create_distributed_table('g1', 'k', shard_count => 1);
+----
+CREATE TABLE
+CREATE TABLE
+CREATE TABLE
+create_distributed_table:void
+(nothing)
+SELECT 1
+
+ALTER TABLE g1 SPLIT INTO 2 TABLETS;
+----
+ALTER TABLE
+
+DO $$ BEGIN PERFORM create_distributed_table('g2', 'k', shard_count => 1); PERFORM create_distributed_table('g3', 'k', shard_count => 2); END $$; SELECT relations FROM groups WHERE relations LIKE 'g%';
+----
+DO
+relations:text
+g1 g2 g3
+g1 g2 g3
+SELECT 2
+
 # What is refused.
 SELECT update_distributed_table_colocation('wide', colocate_with => 'tenants');
 ----
@@ -148,9 +219,11 @@ DETAIL: All tables and indexes of a group have the same bounds.
 # A table that gets fewer tablets leaves its group.
 ALTER TABLE apart SPLIT INTO 1 TABLETS;
 ----
+NOTICE: 00000: table "apart" leaves its colocation group
 ALTER TABLE
 
 SELECT count(DISTINCT tablet_id) FROM sys.colocation WHERE table_name = 'apart';
 ----
+count:bigint
 1
 SELECT 1
