@@ -31,6 +31,8 @@ package enum ClusterVersion {
   package static let blindWrites: UInt32 = 12
   /// A lock request can ask which version of each row it has found, and a version says that it follows a deleted row.
   package static let rowVersions: UInt32 = 12
+  /// From here on a partitioned table may record the places of its indexes and constraints (`PartPlace`).
+  package static let partPlaces: UInt32 = 12
   /// From here on an advisory lock belongs to a database.
   package static let advisoryLocksOfDatabases: UInt32 = 12
   /// From here on tables form colocation groups, and nodes report which tablets are used together.

@@ -128,7 +128,7 @@ package actor ClientConnection {
     if let key { services.cancelKeys.release(key) }
     let session = session
     self.session = nil
-    await session?.terminate()
+    await session?.terminate(machine.ending)
     _ = services.chargeInput(-chargedBytes)
     inputMemory.hold(0)
     services.admit { [peer = socket.peer, isAuthenticated, isRefused = refusal != nil] in

@@ -69,6 +69,8 @@ package struct ConnectionMachine: Sendable {
   }
 
   package private(set) var phase: Phase = .startup(refused: [])
+  /// What it means if the connection ends now.
+  package private(set) var ending = SessionEnding.abandoned
 
   private let offersTLS: Bool
 
@@ -149,7 +151,7 @@ extension ConnectionMachine {
   /// The client may not come in, or no session could be made, or the connection must end for another reason.
   package mutating func ended(_ error: SQLError, effects: inout [Effect]) {
     guard phase != .closed else { return }
-    phase = .closed
+    (phase, ending) = (.closed, error.state.code == "57P01" ? .killed : .fatal)
     effects += [.send(.error(error, .fatal)), .flush, .close]
   }
 
@@ -187,7 +189,7 @@ extension ConnectionMachine {
     case .sync: effects.append(.sync)
     case .flush: effects.append(.flush)
     case .terminate:
-      phase = .closed
+      (phase, ending) = (.closed, .orderly)
       effects.append(.close)
     case .copyData, .copyDone, .copyFail:
       // The rest of a COPY that failed while its rows were under way.
@@ -208,7 +210,7 @@ extension ConnectionMachine {
     switch message {
     case .sync, .unreadable(.sync, _): effects.append(.sync)
     case .terminate:
-      phase = .closed
+      (phase, ending) = (.closed, .orderly)
       effects.append(.close)
     case .password: violated(.unexpected(.password), effects: &effects)
     case .query, .request, .flush, .copyData, .copyDone, .copyFail, .functionCall, .unreadable: break

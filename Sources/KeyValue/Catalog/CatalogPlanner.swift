@@ -42,10 +42,13 @@ package struct CatalogPlanner: Sendable {
     }
 
     /// Gives ids to the parts of its objects that have none.
-    fileprivate mutating func numberParts(_ counters: inout CatalogCounters) {
+    fileprivate mutating func numberParts(_ counters: inout CatalogCounters, in catalog: CatalogSnapshot) {
       for index in puts.indices {
         guard case .table(var table) = puts[index] else { continue }
         table.numberParts(after: &counters.table)
+        if catalog.clusterVersion >= ClusterVersion.partPlaces, let earlier = catalog.tables[table.id] {
+          table.keepPartPlaces(of: earlier)
+        }
         puts[index] = .table(table)
       }
     }
@@ -101,7 +104,7 @@ package struct CatalogPlanner: Sendable {
     if plan.isEmpty { return plan }
     var (plan, counters) = (plan, counters)
     renewCounters(in: &plan, counters: &counters)
-    plan.numberParts(&counters)
+    plan.numberParts(&counters, in: catalog)
     if counters != self.counters { plan.puts.append(.counters(counters)) }
     plan.puts.append(.version(catalog.version + 1))
     return plan

@@ -181,7 +181,8 @@ package final class GatewayTransaction: Transaction {
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
     try requireAtHome(shares.lazy.map(\.tablet), of: table)
-    note(reading: shares, of: table)
+    // A read beyond the snapshot serves a definition, and tells the client nothing that a newer row could outdate.
+    if time == nil { note(reading: shares, of: table) }
     return TableReader(
       gateway: gateway, table: table, read: read, shares: shares, deadline: deadline, transaction: self, time: time)
   }

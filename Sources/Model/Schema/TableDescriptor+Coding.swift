@@ -42,6 +42,8 @@ extension ByteWriter {
     if table.storedAccess != nil { flags |= 2 }
     if !table.triggers.isEmpty { flags |= 4 }
     if !table.traits.isStandard { flags |= 8 }
+    // A second byte of flags follows all the rest.
+    if !table.partPlaces.isEmpty { flags |= 16 }
     if table.hasLayout { flags |= 32 }
     if table.keyLayout.colocation != nil { flags |= 64 }
     if table.hasPartitionStorages { flags |= 128 }
@@ -55,6 +57,10 @@ extension ByteWriter {
       writeCount(colocation.defaultCount)
     }
     if flags & 128 != 0 { write(table.partitionStorages) }
+    if flags & 16 != 0 {
+      write(UInt8(1))
+      writeArray(table.partPlaces) { $0.write($1) }
+    }
   }
 
   package mutating func write(_ storage: StorageID) {
@@ -148,7 +154,6 @@ extension ByteReader {
     table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
     table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
     let flags = try readByte()
-    guard flags & ~(1 | 2 | 4 | 8 | 32 | 64 | 128) == 0 else { throw .malformed(what: "flags of a table") }
     table.skipsForeignKeys = flags & 1 != 0
     if flags & 2 != 0 { table.storedAccess = try readObjectAccess() }
     if flags & 4 != 0 { table.triggers = try readArray { reader throws(CodingError) in try reader.readTrigger() } }
@@ -158,6 +163,10 @@ extension ByteReader {
       table.keyLayout.colocation = Colocation(number: try readNarrow(), defaultCount: try readNarrow())
     }
     if flags & 128 != 0 { table.partitionStorages = try readPartitionStorages() }
+    if flags & 16 != 0 {
+      guard try readByte() == 1 else { throw .malformed(what: "flags of a table") }
+      table.partPlaces = try readArray { reader throws(CodingError) in try reader.readPartPlace() }
+    }
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
       throw .malformed(what: "primary key")

@@ -20,7 +20,7 @@ extension TableDescriptor {
       table.foreignKeys.removeAll { !keys.contains($0.name) }
       table.checks.removeAll { !checks.contains($0.name) }
       (table.version, table.isFrozen, table.triggers, table.partitionParts) = (0, false, [], [])
-      (table.partIDs, table.comments, table.storedAccess) = ([:], [:], nil)
+      (table.partIDs, table.partPlaces, table.comments, table.storedAccess) = ([:], [], [:], nil)
       var writer = ByteWriter()
       writer.write(table)
       return writer.bytes

@@ -135,6 +135,14 @@ package struct TableDescriptor: Sendable {
       yield &details.partitionParts
     }
   }
+  /// Of a partitioned table. Empty while its indexes and constraints have the places that their order gives them.
+  package var partPlaces: [PartPlace] {
+    get { details.partPlaces }
+    _modify {
+      own()
+      yield &details.partPlaces
+    }
+  }
   /// Of a partitioned table or its index: the partitions that do not lie in `storage`.
   package var partitionStorages: PartitionStorages {
     get { details.partitionStorages }
@@ -222,6 +230,7 @@ package struct TableDescriptor: Sendable {
     var kind = ObjectKind.table
     var partitioning: Partitioning?
     var partitionParts: [PartitionPart] = []
+    var partPlaces: [PartPlace] = []
     var partitionStorages = PartitionStorages()
     var keyLayout = KeyLayout()
     var partIDs: [ObjectPart: UInt32] = [:]
@@ -243,7 +252,7 @@ package struct TableDescriptor: Sendable {
       (copy.readableFrom, copy.tablespace, copy.kind) = (readableFrom, tablespace, kind)
       (copy.partitionParts, copy.partitionStorages, copy.keyLayout) = (partitionParts, partitionStorages, keyLayout)
       (copy.partitioning, copy.partIDs, copy.comments) = (partitioning, partIDs, comments)
-      copy.access = access
+      (copy.access, copy.partPlaces) = (access, partPlaces)
       return copy
     }
   }

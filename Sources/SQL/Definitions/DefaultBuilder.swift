@@ -9,7 +9,7 @@ import Values
 struct DefaultBuilder {
   let context: BindingContext
 
-  /// - Returns: nil for NULL, which is no default unless it overrides that of a domain.
+  /// - Returns: nil for NULL, which is no default unless it needs a cast or overrides that of a domain.
   func value(_ syntax: ExpressionSyntax, for column: ColumnDescriptor) throws(SQLError) -> DefaultValue? {
     if let sequence = try sequence(named: syntax) {
       guard FunctionCatalog.canCoerce(.int8, to: column.type.kind, .assignment) else {
@@ -44,7 +44,7 @@ struct DefaultBuilder {
         at: syntax.location)
     }
     if case .constant(let datum, _) = bound, datum.isNull, column.domain == nil, context.calledFunctions?.all == [] {
-      return nil
+      return Self.castNull(of: given.type, to: column.type)
     }
     if case .valueFunction(let name, let precision, _) = syntax {
       let plain = name.hasSuffix("_N") ? String(name.dropLast(2)) : name
@@ -53,6 +53,14 @@ struct DefaultBuilder {
     let value = try binder.unrounded(given, assignedAs: bound)
     let shown = given.type.kind == .unknown && !value.isSame(as: bound) ? value.beforeAssignment : bound
     return .expression(binder.stored(value), sql: Self.sql(syntax, given, assigned: shown, columns: [], binder))
+  }
+
+  /// PostgreSQL lists a NULL as a default where it casts it to another type or to a length. An interval's fields need no cast.
+  private static func castNull(of given: SQLType, to type: SQLType) -> DefaultValue? {
+    let shown = given.kind == .unknown ? type.unmodified : given
+    let hasLength = [shown, type].contains { $0 != $0.unmodified && $0.kind != .interval }
+    guard hasLength || shown.kind != type.kind else { return nil }
+    return .expression(.constant(.null, type), sql: "NULL::\(TypeCatalog.format(shown))")
   }
 
   /// As PostgreSQL shows it: without what the column's type adds.

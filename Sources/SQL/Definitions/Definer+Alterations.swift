@@ -79,6 +79,7 @@ extension Definer {
   func drop(
     _ index: IndexDescriptor, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    try await keepNumberedIndexNames(in: table.id, changes)
     try await separateIndexes(from: index, of: table.id, changes)
     try await remove(index, of: table, cascade: cascade, changes)
     try await forgetParts(of: index.name, isIndex: true, in: table.id, changes)

@@ -198,6 +198,7 @@ package struct Executor: Sendable {
     guard !(pipeline.filter?.isNeverTrue ?? false), let selection = try selection(of: keys, in: table) else {
       return nil
     }
+    count(Scan(table, keys, isOrdered: direction != nil))
     var pipeline = pipeline
     if !isLocking { pipeline.filter = try keys.rest(of: pipeline.filter, in: table, evaluation) }
     return tableRead(table, selection, pipeline, direction: direction)

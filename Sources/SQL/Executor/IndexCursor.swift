@@ -3,6 +3,7 @@ import Keys
 import Plan
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// Rows of a table by way of an index: entries come in batches, and for each batch the rows that they lead to are read at
@@ -205,6 +206,7 @@ extension Executor {
     for way in [.index(path)] + path.others {
       if case .index(let inverted) = way, let condition = inverted.termCondition {
         try requireReadable(inverted.index)
+        count(Scan(inverted.relation.id))
         let query = TermSearch(in: inverted.index, evaluation).query(for: condition)
         guard let found = try await TermLookup(path: inverted, executor: self).documentKeys(query) else { return nil }
         keys += found
@@ -246,6 +248,7 @@ extension Executor {
   private func entryRead(
     _ path: IndexPath, _ selection: KeySelection, limit: Int?, direction: ScanDirection?
   ) -> TableRead {
+    count(Scan(path.relation.id))
     let layout = path.index.layout(of: path.table)
     let projection = layout.primaryKeyPositions.map { Expression.column($0, layout.columns[$0].type) }
     return tableRead(

@@ -3,6 +3,7 @@ import Keys
 import Plan
 import Planner
 import Schema
+import SessionState
 import Synchronization
 import Values
 
@@ -10,6 +11,7 @@ import Values
 package final class LeaderProgram: LeaderPlan {
   package let tree: QueryTree
   package let relations: [RelationUse]
+  package let scans: [Scan]
   private let open: Opener
   private let firstScan: LeaderScan.Compiled?
   /// What expressions read for each row beside the row.
@@ -36,6 +38,7 @@ package final class LeaderProgram: LeaderPlan {
     }
     constantBytes = bytes
     self.tree = tree
+    scans = tree.root.scans.flatMap(\.counted)
     open = try compiler.compile(tree.root)
     (firstScan, rowParameters) = (compiler.scans.first, compiler.rowParameters.filter { $0 < tree.parameterCount })
     relations = compiler.scans.flatMap { [$0.use] + $0.searches.filter { $0.toRow != nil }.map(\.use) }

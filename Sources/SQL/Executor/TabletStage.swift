@@ -3,6 +3,7 @@ import Expressions
 import Plan
 import Planner
 import Schema
+import SessionState
 import Values
 
 /// Rows of a table as batches of the wide row. Most tablets send them column by column.
@@ -64,6 +65,7 @@ extension Executor {
       filter: filter, output: .rows(projection: projection.map { $0.foldConstants(evaluation) }, limit: nil))
     var read = tableRead(table, selection, pipeline, direction: nil)
     read.wantsColumns = true
+    count(Scan(table, keys, isOrdered: false))
     return try await self.read(read)
   }
 }

@@ -86,7 +86,7 @@ extension FunctionLibrary {
     unary("pg_size_pretty") { (a) throws(SQLError) in .text(sizeText(try a.integer())) }
     unary("pg_size_pretty_numeric") { (a) throws(SQLError) in
       let size = try a.numeric()
-      guard size.isFinite else { return .text("\(size) \(size.isNaN ? "bytes" : "PB")") }
+      guard size.isFinite else { return .text("\(size) PB") }
       if (try? size.truncated().toInt64()) == nil {
         return .text("\(try size.divided(by: Numeric(Int64(1) << 50)).rounded()) PB")
       }

@@ -27,6 +27,17 @@ package struct RowChanges: Sendable {
   }
 }
 
+/// Why a session is over.
+package enum SessionEnding: Sendable {
+  /// The client said so.
+  case orderly
+  /// The connection was lost.
+  case abandoned
+  case fatal
+  /// By an operator.
+  case killed
+}
+
 /// What sessions have done since their node started, for `pg_stat_database`.
 package struct SessionCounts: Sendable {
   package var sessions = 0
@@ -34,6 +45,13 @@ package struct SessionCounts: Sendable {
   package var commits = 0
   package var rollbacks = 0
   package var deadlocks = 0
+  /// Sessions by their `SessionEnding`.
+  package var abandoned = 0
+  package var fatal = 0
+  package var killed = 0
+  /// What statements have spilled.
+  package var temporaryFiles = 0
+  package var temporaryBytes = 0
   /// Spent in statements.
   package var activeNanoseconds: UInt64 = 0
   package var openMicroseconds: UInt64 = 0
@@ -56,6 +74,11 @@ package struct SessionCounts: Sendable {
     sum.commits += other.commits
     sum.rollbacks += other.rollbacks
     sum.deadlocks += other.deadlocks
+    sum.abandoned += other.abandoned
+    sum.fatal += other.fatal
+    sum.killed += other.killed
+    sum.temporaryFiles += other.temporaryFiles
+    sum.temporaryBytes += other.temporaryBytes
     sum.activeNanoseconds &+= other.activeNanoseconds
     sum.openMicroseconds &+= other.openMicroseconds
     sum.idleInTransactionMicroseconds &+= other.idleInTransactionMicroseconds

@@ -136,6 +136,7 @@ package final class SessionRegistry: Sendable {
   private let ended = Mutex<[String: SessionCounts]>([:])
   /// Rows that they have changed since tables were analyzed.
   package let rowsChanged = ChangedRows()
+  package let scans = ScanCounts()
   /// The statements that they have run.
   package let statements = StatementStatistics()
   private let lifted = Atomic<UInt64>(0)
@@ -169,10 +170,16 @@ package final class SessionRegistry: Sendable {
     }
   }
 
-  package func remove(_ processID: Int32) {
+  package func remove(_ processID: Int32, _ ending: SessionEnding) {
     guard let activity = entries.withLock({ $0.removeValue(forKey: processID) })?.activity else { return }
     var counts = activity.counts
     counts.open = 0
+    switch ending {
+    case .orderly: break
+    case .abandoned: counts.abandoned = 1
+    case .fatal: counts.fatal = 1
+    case .killed: counts.killed = 1
+    }
     ended.withLock { $0[activity.database, default: SessionCounts()] += counts }
   }
 

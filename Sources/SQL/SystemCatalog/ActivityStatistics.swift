@@ -25,7 +25,8 @@ enum ActivityStatistics {
     [
       "datid", "datname", "numbackends", "xact_commit", "xact_rollback", "tup_inserted", "tup_updated", "tup_deleted",
       "conflicts", "sessions", "stats_reset", "deadlocks", "active_time", "blks_read", "blks_hit", "blk_read_time",
-      "blk_write_time", "session_time", "idle_in_transaction_time",
+      "blk_write_time", "session_time", "idle_in_transaction_time", "temp_files", "temp_bytes", "sessions_abandoned",
+      "sessions_fatal", "sessions_killed",
     ]
   ) { input in
     let counts = input.registry.counts
@@ -38,7 +39,7 @@ enum ActivityStatistics {
         .float8(Double(own.activeNanoseconds / 1_000) / 1e3),
         count(0), count(0), .float8(0), .float8(0), .float8(Double(own.openMicroseconds) / 1e3),
         .float8(Double(own.idleInTransactionMicroseconds) / 1e3),
-      ]
+      ] + [own.temporaryFiles, own.temporaryBytes, own.abandoned, own.fatal, own.killed].map(count)
     }
   }
 
@@ -111,29 +112,37 @@ enum ActivityStatistics {
         [
           "relid", "schemaname", "relname", "n_tup_ins", "n_tup_upd", "n_tup_del", "n_live_tup", "n_mod_since_analyze",
           "n_ins_since_vacuum", "n_tup_hot_upd", "n_dead_tup", "vacuum_count", "autovacuum_count", "analyze_count",
-          "last_analyze",
-          "autoanalyze_count", "last_autoanalyze",
+          "last_analyze", "autoanalyze_count", "last_autoanalyze", "seq_scan", "idx_scan",
         ]
       ) { input in
         guard hasRows else { return [] }
         let changes = input.registry.rowsChanged
-        return input.tables.map { table -> Row in
-          let (requested, automatic) = changes.analyses(of: table.id)
+        return input.tablesAndPartitions.map { table -> Row in
+          // A partition is analyzed with its table, which also counts its changes and scans.
+          let (requested, automatic) = changes.analyses(of: table.partition?.table ?? table.id)
+          let upkeep: Row = [
+            count(0), count(0), count(0), count(0), count(requested.count), ActivityView.time(requested.last),
+            count(automatic.count), ActivityView.time(automatic.last),
+          ]
+          let names: Row = [.oid(table.id.rawValue), .text(table.schema), .text(table.name)]
+          guard table.partition == nil else {
+            let live = input.catalog.rowCount(ofPartition: table).map { Datum.int8(Int64($0)) }
+            return names + [.null, .null, .null, live ?? .null, .null, .null] + upkeep + [.null, .null]
+          }
           let (total, recent) = changes.counts(of: table.id)
           let live: Int = max(0, total.inserted - total.deleted)
           let rowCount = input.catalog.statistics(of: table).map { Datum.int8(Int64($0.rowCount)) }
-          return [
-            .oid(table.id.rawValue), .text(table.schema), .text(table.name), count(total.inserted),
-            count(total.updated), count(total.deleted), rowCount ?? count(live), count(recent),
-            count(total.inserted), count(0), count(0), count(0), count(0), count(requested.count),
-            ActivityView.time(requested.last), count(automatic.count), ActivityView.time(automatic.last),
+          let rows: Row = [
+            count(total.inserted), count(total.updated), count(total.deleted), rowCount ?? count(live), count(recent),
+            count(total.inserted),
           ]
+          return names + rows + upkeep + scans(of: table, input.registry.scans)
         }
       }
     }
     + forEachKind(["pg_statio_*_tables"]) { name, hasRows in
       VirtualTable(name, keys: keys, ["relid", "schemaname", "relname"] + blocks("heap_") + blocks("idx_")) { input in
-        !hasRows ? [] : input.tables.map { blockRow(of: $0, zeros: 4) }
+        !hasRows ? [] : input.tablesAndPartitions.map { blockRow(of: $0, zeros: 4) }
       }
     }
     + forEachKind(["pg_statio_*_sequences"]) { name, hasRows in
@@ -145,15 +154,35 @@ enum ActivityStatistics {
 
   private static let indexes = forEachKind(["pg_stat_*_indexes", "pg_statio_*_indexes"]) { name, hasRows in
     let filled = ["relid", "indexrelid", "schemaname", "relname", "indexrelname"]
-    return VirtualTable(name, keys: keys, filled + (name.hasPrefix("pg_statio") ? blocks("idx_") : [])) { input in
-      !hasRows
-        ? []
-        : input.listedIndexes.map { index in
-          [
-            .oid(index.table.id.rawValue), .oid(index.oid), .text(index.table.schema), .text(index.table.name),
-            .text(index.name), count(0), count(0),
-          ]
-        }
+    let isOfBlocks = name.hasPrefix("pg_statio")
+    return VirtualTable(name, from: .moment, keys: keys, filled + (isOfBlocks ? blocks("idx_") : ["idx_scan"])) {
+      input in
+      (hasRows ? input.listedIndexes : []).map { index -> Row in
+        [
+          .oid(index.table.id.rawValue), .oid(index.oid), .text(index.table.schema), .text(index.table.name),
+          .text(index.name),
+        ] + (isOfBlocks ? [count(0), count(0)] : [scans(of: index, input)])
+      }
     }
+  }
+
+  /// `seq_scan` and `idx_scan`. As in PostgreSQL, the latter is NULL for a table without indexes.
+  private static func scans(of table: TableDescriptor, _ counts: ScanCounts) -> Row {
+    let keyed = (table.hasUserKey ? [table.id] : []) + table.indexes.map(\.relation)
+    return [
+      count(counts[Scan(table.id, isSequential: true)]),
+      keyed.isEmpty ? .null : count(keyed.reduce(0) { $0 + counts[Scan($1)] }),
+    ]
+  }
+
+  /// NULL for an index that a partition has from above, whose scans count for the table's.
+  private static func scans(of listed: ListedIndex, _ input: VirtualTables.Input) -> Datum {
+    let relation = listed.index?.relation ?? listed.table.id
+    guard input.catalog.tables[relation]?.isStored == true else { return .null }
+    let scans = input.registry.scans[Scan(relation)]
+    // Leaders search such an index for rows that refer to a deleted one, and do not report that.
+    let first = listed.index?.keys.first?.column
+    let mayServeKey = listed.table.foreignKeys.contains { key in first.map(key.columns.contains) ?? false }
+    return scans == 0 && mayServeKey ? .null : count(scans)
   }
 }

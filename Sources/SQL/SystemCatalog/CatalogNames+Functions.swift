@@ -15,10 +15,10 @@ extension CatalogNames {
     if case .oid(let given) = first { oid = given }
     if let value = try valueOfTraits(function, arguments) { return value }
     switch function {
-    case "to_regprocedure": return found(arguments, as: .regprocedure)
-    case "to_regoper": return found(arguments, as: .regoper)
-    case "to_regoperator": return found(arguments, as: .regoperator)
-    case "to_regcollation": return found(arguments, as: .regcollation)
+    case "to_regprocedure": return try found(arguments, as: .regprocedure)
+    case "to_regoper": return try found(arguments, as: .regoper)
+    case "to_regoperator": return try found(arguments, as: .regoperator)
+    case "to_regcollation": return try found(arguments, as: .regcollation)
     case "format_type": return formatType(arguments)
     case "field_types": return fieldTypes(of: oid)
     case "pg_get_expr": return expression(arguments)
@@ -54,11 +54,11 @@ extension CatalogNames {
     case "session_user": return .text(facts.shownName(of: roles.session, in: catalog))
     case "makeaclitem": return try grantItem(arguments)
     case "acldefault": return try standardGrants(arguments)
-    case "to_regrole": return found(arguments, as: .regrole)
-    case "to_regclass": return found(arguments, as: .regclass)
-    case "to_regnamespace": return found(arguments, as: .regnamespace)
-    case "to_regproc": return found(arguments, as: .regproc)
-    case "to_regtype": return found(arguments, as: .regtype)
+    case "to_regrole": return try found(arguments, as: .regrole)
+    case "to_regclass": return try found(arguments, as: .regclass)
+    case "to_regnamespace": return try found(arguments, as: .regnamespace)
+    case "to_regproc": return try found(arguments, as: .regproc)
+    case "to_regtype": return try found(arguments, as: .regtype)
     case "pg_input_is_valid": return try isValidInput(arguments)
     case "pg_get_ruledef": return ruleDefinition(oid, isPretty: arguments.flag(1))
     case "pg_collation_actual_version": return try actualVersion(ofCollation: oid)
@@ -139,8 +139,30 @@ extension CatalogNames {
     return try facts.acl([grant], in: catalog).array().elements[0]
   }
 
-  private func found(_ arguments: [Datum], as type: TypeKind) -> Datum {
-    guard case .text(let name)? = arguments.first, let oid = try? objectID(of: name, as: type) else { return .null }
+  /// `to_regclass` and its kin: NULL where a name stands for no object, or for several.
+  /// - Throws: for a text that is no name, for an unknown type among the arguments, and for a schema that the role may not use.
+  private func found(_ arguments: [Datum], as type: TypeKind) throws(SQLError) -> Datum {
+    guard case .text(let text)? = arguments.first else { return .null }
+    let absent: [SQLState] =
+      switch type {
+      case .regclass: [.undefinedTable]
+      case .regproc, .regprocedure, .regoper, .regoperator: [.undefinedFunction, .ambiguousFunction]
+      // Programs ask in this way for the types of extensions, also for those that are refused here.
+      case .regtype: [.undefinedObject, SQLState(code: "3F000"), .featureNotSupported]
+      default: [.undefinedObject, SQLState(code: "3F000")]
+      }
+    let name = String(text.prefix { $0 != "(" })
+    let isQualified =
+      SQLText.names(in: name, separator: ".")?.count ?? 0 > 1 && type != .regrole && type != .regnamespace
+    let schema = isQualified ? try QualifiedNameText.parts(of: name, in: facts.database).first : nil
+    let oid: UInt32
+    do throws(SQLError) { oid = try objectID(of: text, as: type) } catch {
+      guard absent.contains(error.state) else { throw error }
+      return .null
+    }
+    if let schema, facts.rights(of: roles.current, in: catalog).usable([schema], in: catalog).isEmpty {
+      throw SQLError(.insufficientPrivilege, "permission denied for schema \(schema)")
+    }
     return .oid(oid)
   }
 

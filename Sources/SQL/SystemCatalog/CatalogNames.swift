@@ -150,10 +150,15 @@ package final class CatalogNames: ObjectNames.Source {
     }
   }
 
+  /// The schema that a name stands for: `pg_temp` is the session's own.
+  func schema(named name: String) -> String {
+    name == TemporarySchema.alias ? bindingContext.temporarySchema ?? name : name
+  }
+
   private func relationID(named parts: [String]) throws(SQLError) -> UInt32 {
     let name = parts.last ?? ""
     let searched = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
-    for schema in parts.count > 1 ? [parts[parts.count - 2]] : searched {
+    for schema in parts.count > 1 ? [schema(named: parts[parts.count - 2])] : searched {
       if let view = views.table(schema: schema, name: name) { return view.oid }
       if let table = catalog.relation(schema: schema, name: name), table.isRelation { return table.id.rawValue }
       let qualified = CatalogSnapshot.QualifiedName(schema: schema, name: name)

@@ -45,7 +45,7 @@ extension CatalogNames {
   private func reached(_ all: [Overload], in schema: String?) -> [Overload] {
     let path = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
     var seen: Set<[UInt32]> = []
-    return (schema.map { [$0] } ?? path).flatMap { place in all.filter { $0.schema == place } }
+    return (schema.map { [self.schema(named: $0)] } ?? path).flatMap { place in all.filter { $0.schema == place } }
       .filter { seen.insert($0.types).inserted }
   }
 
@@ -79,6 +79,7 @@ extension CatalogNames {
   /// - Throws: 42883 where there is none, 42725 where there are several.
   func functionID(named text: String, hasArguments: Bool) throws(SQLError) -> UInt32 {
     let wanted = hasArguments ? try signature(text) : (name: text, types: [])
+    if wanted.types.contains(0) { throw SQLError(.syntaxError, "invalid type name \"none\"") }
     let parts = try QualifiedNameText.parts(of: wanted.name, in: facts.database)
     let found = reached(functions(named: parts.last ?? ""), in: parts.dropLast().last).filter {
       !hasArguments || $0.types == wanted.types
@@ -120,7 +121,11 @@ extension CatalogNames {
     var types: [UInt32] = []
     for (before, behind) in zip(marks, marks.dropFirst()) {
       let part = String(decoding: bytes[before + 1..<behind].trimmingSpaces(), as: UTF8.self)
-      if !part.isEmpty { types.append(part.uppercased() == "NONE" ? 0 : try objectID(of: part, as: .regtype)) }
+      if part.isEmpty, behind == marks.last {
+        guard before == open else { throw SQLError(.invalidTextRepresentation, "expected a type name") }
+      } else {
+        types.append(part.uppercased() == "NONE" ? 0 : try objectID(of: part, as: .regtype))
+      }
     }
     return (String(decoding: bytes[..<open], as: UTF8.self), types)
   }

@@ -36,6 +36,7 @@ package struct OperatorClass: Sendable {
       made(15_599, .hash, "citext_ops", .citext), made(15_698, .gin, "gin_hstore_ops", .hstore),
       made(15_699, .gist, "gist_hstore_ops", .hstore), made(15_899, .gist, "gist_ltree_ops", .ltree),
       made(15_971, .bloom, "int4_ops", .int4), made(15_972, .bloom, "text_ops", .text),
+      made(15_598, .btree, "citext_ops", .citext),
     ]
     for (place, type) in scalars.enumerated() {
       let name = type == .anyEnum ? "enum" : TypeCatalog.entry(type).internalName

@@ -102,7 +102,7 @@ extension CatalogNames {
       return .bool(try relation().map(facts.rights(of: roles.current, in: catalog).isLimited) ?? false)
     case "pg_get_replica_identity_index":
       guard let table = try relation().map(catalog.presented) else { return .null }
-      if case .index(let oid) = table.traits.replicaIdentity { return .oid(oid) }
+      if case .index(let oid) = table.traits.replicaIdentity { return listedIndex(oid) == nil ? .null : .oid(oid) }
       guard case .text("d") = table.listedReplicaIdentity, table.isTable || table.partition != nil else { return .null }
       return catalog.listedIndexes(of: table).first(where: \.isPrimaryKey).map { .oid($0.oid) } ?? .null
     case "pg_relation_is_updatable":

@@ -102,8 +102,10 @@ extension VirtualTables.Input {
 
   var tables: [TableDescriptor] { objects.filter(\.isTable) }
 
-  /// Tables and partitions, as users see them.
-  var presentedTables: [TableDescriptor] { objects.filter { $0.isTable || $0.partition != nil }.map(catalog.presented) }
+  var tablesAndPartitions: [TableDescriptor] { objects.filter { $0.isTable || $0.partition != nil } }
+
+  /// The same, as users see them.
+  var presentedTables: [TableDescriptor] { tablesAndPartitions.map(catalog.presented) }
 
   var listedIndexes: [ListedIndex] { presentedTables.flatMap { catalog.listedIndexes(of: $0) } }
 

@@ -66,7 +66,7 @@ actor FakeSession: Session {
       status: transactionStatus, changedSettings: changedSettings, idleLimit: transactionStatus == .idle ? nil : limit)
   }
 
-  func terminate() { journal.note("terminate") }
+  func terminate(_ ending: SessionEnding) { journal.note("terminate") }
 
   // MARK: Simple query
 

@@ -159,6 +159,31 @@ extension ClusterTests {
     #expect(try scene.rows("SELECT pid FROM sys.transactions WHERE pid IN (\(holder), \(waiter))").isEmpty)
   }
 
+  @Test("The statistics count how sessions end, and what they spill")
+  func endings() throws {
+    var target = try SharedCluster.running().targets[0]
+    let onlooker = try PostgresConnection(target)
+    try onlooker.execute("CREATE DATABASE endings")
+    defer { _ = try? onlooker.execute("DROP DATABASE endings") }
+    target.database = "endings"
+    let script = """
+      sql() { psql -X "host=127.0.0.1 port=$0 user=apus dbname=endings" "$@"; }
+      sql -c "SET work_mem = '64kB'" -c 'SELECT count(DISTINCT md5(g::text)) FROM generate_series(1, 5000) g'
+      sql -c 'SELECT pg_terminate_backend(pg_backend_pid())' -c 'SELECT pg_sleep(60)'
+      sql -c 'SELECT 1' -c '\\! kill -KILL $PPID'
+      """
+    _ = try Program.run("/bin/bash", ["-c", script, "\(target.port)"])
+    let idle = try PostgresConnection(target)
+    try idle.execute("SET idle_session_timeout = 1")
+    let counts = """
+      SELECT sessions, sessions_killed, sessions_abandoned, sessions_fatal, temp_files > 0, temp_bytes > temp_files
+      FROM pg_stat_database WHERE datname = 'endings' AND numbackends = 0
+      """
+    try Wait.until("all sessions are over") { try !onlooker.execute(counts).rows.isEmpty }
+    #expect(try onlooker.execute(counts).rows == [["4", "1", "1", "1", "t", "t"]])
+    withExtendedLifetime(idle) {}
+  }
+
   @Test("A session is cancelled and ended from another node")
   func signals() throws {
     let scene = try Standstill(table: "signalled")

@@ -52,7 +52,7 @@ extension Sample {
       "extension": object(.installedExtension("hstore")), "partition with an order": object(.partition(ordered)),
       "table with a trigger": withTrigger, "table with a policy": withPolicy(view),
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
-      "table in a colocation group": colocated,
+      "table in a colocation group": colocated, "table with places of parts": withPartPlaces,
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
       "table that sets some columns of a key": withColumnsSetOnDelete,
       "table with storages of partitions": withPartitionStorages,
@@ -140,6 +140,12 @@ extension Sample {
   private static var colocated: TableDescriptor {
     var table = Example.table([.int4, .int8])
     (table.keyLayout.distributionColumn, table.keyLayout.colocation) = (0, Colocation(number: 16_384, defaultCount: 3))
+    return table
+  }
+
+  private static var withPartPlaces: TableDescriptor {
+    var table = Example.table([.int4])
+    table.partPlaces = [.vacant(nil), .held(TableID(16_400)), .vacant(PartitionScope(numbers: [2, 3]))]
     return table
   }
 

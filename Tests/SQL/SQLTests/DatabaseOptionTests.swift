@@ -30,6 +30,17 @@ import Values
     }
   }
 
+  @Test(
+    "A language refuses the orders of jsonb that do not follow it",
+    arguments: [
+      "SELECT max(ARRAY['1'::jsonb])", "SELECT to_jsonb(random()) ORDER BY 1",
+      "CREATE TABLE t (j jsonb) PARTITION BY RANGE (j)",
+    ])
+  func orderOfJSON(statement: String) async throws {
+    let session = try await Cluster().database(with: "TEMPLATE template0 LOCALE 'en_US.UTF-8'")
+    #expect(await session.transcript(statement).hasPrefix("ERROR: 0A000"))
+  }
+
   @Test("The locale of a database orders its columns and its other texts")
   func language() async throws {
     let shop = try await Cluster().database(with: "LOCALE_PROVIDER = libc LOCALE = 'en_US.UTF-8'")

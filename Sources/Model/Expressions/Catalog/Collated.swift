@@ -32,8 +32,11 @@ extension FunctionID {
 
   /// - Parameter place: in `BuiltinFunction.caseChanges`.
   package static func asciiCaseChange(_ place: Int) -> FunctionID { FunctionID(9150 + UInt32(place)) }
-  /// A `jsonb` that compares by its bytes as the first argument does by the collation of the second, an empty text.
+  /// A value that compares by its bytes as the first argument does where the strings of `jsonb` have the collation of the second, an
+  /// empty text. It has the type of the first: `jsonb`, or arrays or rows with `jsonb` in them.
   package static let collatedJSON = FunctionID(9153)
+  /// The value that `collatedJSON` has made its argument of.
+  package static let plainJSON = FunctionID(9154)
 }
 
 extension BuiltinOperator {
@@ -66,7 +69,10 @@ extension BuiltinFunction {
     let json = FunctionSignature(
       id: .collatedJSON, name: "collated_json", kind: .function, argumentTypes: [.jsonb, .text], variadicType: nil,
       returnType: .jsonb, isStrict: true, volatility: .immutable)
-    return comparisons + changes + [json]
+    let plain = FunctionSignature(
+      id: .plainJSON, name: "plain_json", kind: .function, argumentTypes: [.jsonb], variadicType: nil,
+      returnType: .jsonb, isStrict: true, volatility: .immutable)
+    return comparisons + changes + [json, plain]
   }()
 
   private static let byteSearches: Set<String> = [

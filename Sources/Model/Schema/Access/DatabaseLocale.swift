@@ -30,8 +30,6 @@ package struct DatabaseLocale: Hashable, Sendable {
   /// The function that does the work of another one in this locale.
   package func function(_ id: FunctionID, over arguments: @autoclosure () -> [SQLType]) -> FunctionID {
     if let forASCII = id.asASCIICaseChange {
-      // Indexes of earlier releases have `lower` of a column with `COLLATE "C"`, and statements have to find them.
-      guard self != DatabaseLocale() else { return id }
       let types = arguments()
       if letters(among: types) == .ascii { return forASCII }
       // The C library changes the case of each character alone: `ß` does not become `SS`.

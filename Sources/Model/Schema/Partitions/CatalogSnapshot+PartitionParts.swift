@@ -11,6 +11,42 @@ package struct HeldPart: Sendable {
   package var constraintOID: UInt32
 }
 
+/// An index or a constraint as a partitioned table keeps it.
+struct PartSource {
+  /// Its object id.
+  var id: TableID
+  var name: String
+  var role: PartitionPart.Role
+  var scope: PartitionScope?
+  /// What PostgreSQL names the index of a partition after.
+  var columns: [String] = []
+}
+
+extension TableDescriptor {
+  var partSources: [PartSource] {
+    func id(of part: ObjectPart) -> TableID { TableID(partIDs[part] ?? 0) }
+    var all: [PartSource] = keyAndIndexes.map { index in
+      let keys: [String] = index.userKeys(of: self).map { key in
+        if let position = key.column { return columns[position].name }
+        let function = key.sql.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+        return !function.isEmpty && key.sql.dropFirst(function.count).first == "(" ? String(function) : "expr"
+      }
+      return PartSource(
+        id: index.relation == TableID(0) ? id(of: .primaryKeyIndex) : index.relation, name: index.name,
+        role: index.role, scope: scope(of: index),
+        columns: index.isPrimaryKey ? [] : keys + index.includes.map { columns[$0].name })
+    }
+    for check in checks where check.notNullPosition == nil {
+      all.append(
+        PartSource(id: id(of: .constraint(check.name)), name: check.name, role: .check, scope: scope(of: check)))
+    }
+    return all
+      + foreignKeys.map {
+        PartSource(id: id(of: .constraint($0.name)), name: $0.name, role: .foreignKey, scope: $0.scope)
+      }
+  }
+}
+
 extension CatalogSnapshot {
   /// With the indexes that it could have and does not list (`missing`).
   package func parts(ofPartition object: TableDescriptor) -> [HeldPart] {
@@ -31,43 +67,25 @@ extension CatalogSnapshot {
     return nil
   }
 
-  /// An index or a constraint as the table keeps it.
-  private struct Source {
-    var name: String
-    var role: PartitionPart.Role
-    var scope: PartitionScope?
-    var indexOID: UInt32 = 0
-    /// What PostgreSQL names the index of a partition after.
-    var columns: [String] = []
-  }
-
-  private func sources(in table: TableDescriptor) -> [Source] {
-    var all: [Source] = table.keyAndIndexes.map { index in
-      let keys: [String] = index.userKeys(of: table).map { key in
-        if let position = key.column { return table.columns[position].name }
-        let function = key.sql.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
-        return !function.isEmpty && key.sql.dropFirst(function.count).first == "(" ? String(function) : "expr"
-      }
-      return Source(
-        name: index.name, role: index.role, scope: table.scope(of: index), indexOID: index.relation.rawValue,
-        columns: index.isPrimaryKey ? [] : keys + index.includes.map { table.columns[$0].name })
-    }
-    for check in table.checks where check.notNullPosition == nil {
-      all.append(Source(name: check.name, role: .check, scope: table.scope(of: check)))
-    }
-    return all + table.foreignKeys.map { Source(name: $0.name, role: .foreignKey, scope: $0.scope) }
-  }
-
   private func derivedParts(of table: TableDescriptor) -> [TableID: [HeldPart]] {
-    let sources = sources(in: table)
+    let sources = table.partSources
+    let scopes = Dictionary(sources.map { ($0.id, $0.scope) }) { first, _ in first }
+    let places: [(id: TableID?, scope: PartitionScope?)] = table.places(of: sources).map { place in
+      switch place {
+      case .held(let id): (id, scopes[id] ?? nil)
+      case .vacant(let scope): (nil, scope)
+      }
+    }
     let stored = Dictionary(grouping: table.partitionParts, by: \.partition)
     var taken = TextSet(table.partitionParts.filter { $0.role.isIndex && $0.state != .missing }.map(\.name))
     var all: [TableID: [HeldPart]] = [:]
     for object in partitions(of: table) {
       guard let number = object.partition?.number else { continue }
       // No ids are allocated for what a partition has from above: they follow from its own.
-      var oid: UInt32 = 1 << 30 | (object.id.rawValue % (1 << 20)) << 10
+      let first: UInt32 = 1 << 30 | (object.id.rawValue % (1 << 20)) << 10
+      let covering = places.filter { $0.scope?.numbers.contains(number) ?? true }
       for source in sources where source.scope?.numbers.contains(number) ?? true {
+        let oid = first + 2 * UInt32(covering.firstIndex { $0.id == source.id } ?? covering.count)
         let isOwn = source.scope?.isOwned(by: object) ?? false
         var part = PartitionPart(
           partition: object.id, source: source.name, name: source.name, role: source.role,
@@ -89,8 +107,8 @@ extension CatalogSnapshot {
         let constraint = isOwn ? table.partIDs[.constraint(source.name)] : nil
         all[object.id, default: []].append(
           HeldPart(
-            part: part, isOwn: isOwn, indexOID: isOwn ? source.indexOID : oid, constraintOID: constraint ?? oid + 1))
-        oid += 2
+            part: part, isOwn: isOwn, indexOID: isOwn && source.role.isIndex ? source.id.rawValue : oid,
+            constraintOID: constraint ?? oid + 1))
       }
     }
     return all

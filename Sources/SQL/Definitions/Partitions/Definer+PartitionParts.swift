@@ -75,6 +75,18 @@ extension Definer {
     try await changes.redefine(table) { table in for part in parts { table.store(part) } }
   }
 
+  /// Before an index goes: those of partitions whose names have a number to tell them from it keep that number.
+  func keepNumberedIndexNames(in id: TableID, _ changes: SchemaChanges) async throws(SQLError) {
+    let table = try changes.table(id)
+    let stored = Set(table.partitionParts)
+    let parts = changes.catalog.partitions(of: table).flatMap { changes.catalog.parts(ofPartition: $0) }.filter {
+      held in
+      !held.isOwn && held.part.role.isIndex && held.part.name.last?.isNumber == true && !stored.contains(held.part)
+    }
+    guard !parts.isEmpty, catalog.clusterVersion >= ClusterVersion.applications else { return }
+    try await changes.redefine(id) { table in for held in parts { table.store(held.part) } }
+  }
+
   /// Before the table gets a constraint with a name under which it keeps one of a partition.
   func free(_ name: String, in table: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
     for object in catalog.partitions(of: table) {

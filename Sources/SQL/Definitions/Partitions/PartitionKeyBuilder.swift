@@ -25,6 +25,9 @@ struct PartitionKeyBuilder {
           detail: "Column \"\(column.name)\" is a generated column.", at: syntax.location)
       }
       try KeyEncoder.requireOrder(of: key.expression.type)
+      if syntax.strategy == .range, context.ordersJSONByLanguage(in: key.expression.type) {
+        throw .unsupportedOrderOfJSON(in: "PARTITION BY RANGE over jsonb", at: syntax.location)
+      }
       if syntax.strategy == .hash { try requireHash(of: key.expression.type.kind, at: syntax.location) }
       // A column with a collation of its own is kept as an expression.
       let column = key.sql.isEmpty ? key.column : nil

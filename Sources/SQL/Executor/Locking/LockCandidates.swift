@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Values
 
 /// The document keys of the next rows that a query may lock, in its order; nil at the end. `count` says about how many are wanted.
@@ -23,6 +24,7 @@ extension Executor {
     case .index(let path) where isSorted && path.isOneRead:
       try requireReadable(path.index)
       guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
+      count(Scan(path.relation.id))
       let entries = pages(
         of: path.relation, selection, path.entryFilter?.foldConstants(evaluation), direction, leadingTo: table,
         by: Array(path.index.layout(of: table).primaryKeyPositions))
@@ -39,6 +41,7 @@ extension Executor {
       rows = found
     case .table(_, let keys):
       guard let selection = try selection(of: keys, in: table) else { return nil }
+      count(Scan(table, keys, isOrdered: plan.direction != nil))
       if isSorted {
         return pages(of: table, selection, pipeline.filter, direction, leadingTo: table, by: table.keyPositions)
       }

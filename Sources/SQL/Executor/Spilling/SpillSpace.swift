@@ -20,6 +20,8 @@ package struct SpillSpace: Sendable {
   package let sources: SpillSources?
   /// Counts what goes through this copy of the space.
   package var meter: SpillMeter?
+  /// Counts what the session of this copy writes.
+  package var sessionMeter: SpillMeter?
 
   /// What all statements of the node share.
   private final class Folder: Sendable {
@@ -57,7 +59,7 @@ package struct SpillSpace: Sendable {
   package init(notingSourcesIn space: SpillSpace) {
     (directory, files, loop, worker) = (space.directory, space.files, space.loop, space.worker)
     (byteCountMax, freeByteCountMin) = (space.byteCountMax, space.freeByteCountMin)
-    (folder, sources, meter) = (space.folder, SpillSources(), space.meter)
+    (folder, sources, meter, sessionMeter) = (space.folder, SpillSources(), space.meter, space.sessionMeter)
   }
 
   /// The files on the disk now, each with the tablets whose rows it may hold. Blocks.
@@ -86,7 +88,11 @@ package struct SpillSpace: Sendable {
     -> any AppendFile
   {
     meter?.written.add(bytes.count, ordering: .relaxed)
-    if file == nil { folder.state.withLock { $0.sources[path] = sources } }
+    sessionMeter?.written.add(bytes.count, ordering: .relaxed)
+    if file == nil {
+      sessionMeter?.files.add(1, ordering: .relaxed)
+      folder.state.withLock { $0.sources[path] = sources }
+    }
     return try await run { [files, directory, freeByteCountMin] in
       guard try files.freeByteCount(directory) >= UInt64(freeByteCountMin + bytes.count) else { throw Self.fullDisk }
       let file = try file ?? files.openForAppend(path)
@@ -150,8 +156,11 @@ package struct SpillSpace: Sendable {
   }
 }
 
-/// The bytes that one statement wrote to its files and read from them, for EXPLAIN ANALYZE.
+/// The bytes that a statement or a session wrote to its files and read from them, for EXPLAIN ANALYZE and `pg_stat_database`.
 package final class SpillMeter: Sendable {
   package let written = Atomic(0)
   package let read = Atomic(0)
+  package let files = Atomic(0)
+
+  package init() {}
 }

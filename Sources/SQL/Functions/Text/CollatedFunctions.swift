@@ -25,8 +25,9 @@ extension FunctionLibrary {
       .collatedJSON,
       .typed { (values, types, _) throws(SQLError) in
         guard let collation = types.last?.kind.collation else { throw Datum.mismatch("text with a collation") }
-        return .jsonb(try JSONValue.parse(try values.argument(0).jsonText()).collated(by: collation).description)
+        return try values.argument(0).mappingJSONStrings { JSONSortText.of($0, by: collation) }
       })
+    define(.plainJSON, .unary { (value) throws(SQLError) in try value.mappingJSONStrings(JSONSortText.original) })
     defineFunctionsForASCII()
   }
 
@@ -48,18 +49,45 @@ private func asciiTitle(_ text: String) -> String {
   return title
 }
 
-extension JSONValue {
-  /// With texts whose bytes are in the order of the collation in the place of its strings and names. Members keep their places.
-  fileprivate func collated(by collation: Collation) -> JSONValue {
-    func key(_ text: String) -> String {
-      String(scalars: (collation.sortKey(text) + [0] + text.utf8).map { Unicode.Scalar(0x100 + UInt16($0)) ?? " " })
+/// What stands for a string of `jsonb` while it is compared: its sort key, a 0 and its bytes, with a character for each byte.
+private enum JSONSortText {
+  private static let firstCharacter: UInt32 = 0x100
+
+  static func of(_ text: String, by collation: Collation) -> String {
+    String(
+      scalars: (collation.sortKey(text) + [0] + text.utf8).map { Unicode.Scalar(firstCharacter + UInt32($0)) ?? " " })
+  }
+
+  static func original(_ text: String) -> String {
+    let bytes = text.unicodeScalars.map { UInt8(truncatingIfNeeded: $0.value) }
+    return String(decoding: bytes.drop { $0 != 0 }.dropFirst(), as: UTF8.self)
+  }
+}
+
+extension Datum {
+  /// With other strings and names in each `jsonb` that it is or holds.
+  fileprivate func mappingJSONStrings(_ map: (String) -> String) throws(SQLError) -> Datum {
+    func mapped(_ values: [Datum]) throws(SQLError) -> [Datum] {
+      try values.map { value throws(SQLError) in try value.mappingJSONStrings(map) }
     }
     switch self {
-    case .null, .bool, .number: return self
-    case .string(let text): return .string(key(text))
-    case .array(let elements): return .array(elements.map { $0.collated(by: collation) })
-    case .object(let members):
-      return .object(members.map { Member(name: key($0.name), value: $0.value.collated(by: collation)) })
+    case .jsonb: return .jsonb(try JSONValue.parse(try jsonText()).mappingStrings(map).description)
+    case .array(let array):
+      return .array(ArrayValue(try mapped(array.elements), of: array.elementType, dimensions: array.dimensions))
+    case .record(let record): return .record(RecordValue(try mapped(record.values), fields: record.fields))
+    default: return self
+    }
+  }
+}
+
+extension JSONValue {
+  /// Members keep their places.
+  fileprivate func mappingStrings(_ map: (String) -> String) -> JSONValue {
+    switch self {
+    case .null, .bool, .number: self
+    case .string(let text): .string(map(text))
+    case .array(let elements): .array(elements.map { $0.mappingStrings(map) })
+    case .object(let members): .object(members.map { Member(name: map($0.name), value: $0.value.mappingStrings(map)) })
     }
   }
 }

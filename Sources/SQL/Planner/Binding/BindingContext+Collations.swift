@@ -44,13 +44,51 @@ extension BindingContext {
 
   /// The function that does the work of another one in the database's locale, and for the collations of its arguments.
   func localized(_ id: FunctionID, over arguments: @autoclosure () -> [SQLType]) -> FunctionID {
-    catalog.clusterVersion < ClusterVersion.databaseLocales ? id : facts.locale.function(id, over: arguments())
+    guard catalog.clusterVersion >= ClusterVersion.databaseLocales else { return id }
+    let chosen = facts.locale.function(id, over: arguments())
+    let isForASCII = chosen == id.asASCIICaseChange && facts.locale == DatabaseLocale()
+    return isForASCII && changesCaseOfAllLetters(in: arguments()[0].kind) ? id : chosen
   }
 
-  /// What a value of `jsonb` is ordered by in a database with a language; nil for any other value and database.
+  /// Whether `lower` and its kin know all letters in spite of a collation by bytes, in a database that names no locale.
+  private func changesCaseOfAllLetters(in kind: TypeKind) -> Bool {
+    guard let collation = kind.collation, kind != .name else { return false }
+    // A collation of a user does not say which letters it knows.
+    if catalog.tables[TableID(collation.oid)] != nil { return true }
+    // Statements have to find the indexes from before cluster version 12.
+    return !kind.hasExplicitCollation
+      && catalog.tables.values.contains { !$0.isOfOtherDatabase && $0.indexesCaseOfAllLettersUnderC }
+  }
+
+  /// Whether the order of a type's values depends on a language for the `jsonb` in them.
+  package func ordersJSONByLanguage(in type: SQLType) -> Bool {
+    guard facts.locale.language != nil else { return false }
+    guard type.holdsRows else { return (type.kind.element ?? type.kind) == .jsonb }
+    return shapes.fields(of: SQLType(.record, type.modifier))?.contains { ordersJSONByLanguage(in: $0.type) } ?? true
+  }
+
+  /// What a value with `jsonb` is ordered by in a database with a language; nil for any other value and database.
   func orderedJSON(_ value: Expression) throws(SQLError) -> Expression? {
-    guard value.type.kind == .jsonb, let collation = try defaultCollation(of: .text) else { return nil }
-    return .call(.collatedJSON, [value, .constant(.text(""), SQLType(TypeKind.text.collated(by: collation)))], .jsonb)
+    guard ordersJSONByLanguage(in: value.type), let collation = try defaultCollation(of: .text) else { return nil }
+    let language = Expression.constant(.text(""), SQLType(TypeKind.text.collated(by: collation)))
+    return .call(.collatedJSON, [value, language], value.type)
+  }
+
+  /// The operands of a function as it has to get them, where it compares their order.
+  func operands(_ given: [Expression], orderedFor id: FunctionID) throws(SQLError) -> [Expression] {
+    guard given.contains(where: { ordersJSONByLanguage(in: $0.type) }),
+      ["<", "<=", ">", ">="].contains(FunctionCatalog.operatorName(of: id))
+    else { return given }
+    let ordered = try given.map { value throws(SQLError) in try orderedJSON(value) }.compactMap(\.self)
+    return ordered.count == given.count ? ordered : given
+  }
+
+  /// `GREATEST` or `LEAST`.
+  func extremum(of values: [Expression], _ type: SQLType, isGreatest: Bool) throws(SQLError) -> Expression {
+    func chosen(_ values: [Expression]) -> Expression { isGreatest ? .greatest(values, type) : .least(values, type) }
+    guard ordersJSONByLanguage(in: type) else { return chosen(values) }
+    let ordered = try values.map { value throws(SQLError) in try orderedJSON(value) ?? value }
+    return .call(.plainJSON, [chosen(ordered)], type)
   }
 
   /// A type as a column or a domain has it with `COLLATE`.
@@ -99,6 +137,32 @@ extension SQLType {
     guard collation.isByteOrder || collation.oid == PredefinedCollation.defaultOID else {
       throw .unsupported(
         "a collation of ICU for the type \(shown)", hint: "Use text with a nondeterministic collation.", at: location)
+    }
+  }
+}
+
+extension SQLError {
+  package static func unsupportedOrderOfJSON(in what: String, at location: Int?) -> SQLError {
+    .unsupported(
+      "\(what) in a database with a language", hint: "Use a database with LC_COLLATE 'C'.", at: location)
+  }
+}
+
+extension TableDescriptor {
+  /// Whether an index changes the case of all letters of a column whose collation knows only those of ASCII.
+  fileprivate var indexesCaseOfAllLettersUnderC: Bool {
+    func knowsOnlyASCII(_ position: Int) -> Bool {
+      guard let oid = columns[position].collation, columns[position].type.kind.order == nil else { return false }
+      return oid != PredefinedCollation.unicodeBytesOID && PredefinedCollation.with(oid: oid) != nil
+    }
+    return indexes.contains { index in
+      (index.keys.map(\.expression) + [index.predicate?.expression].compactMap(\.self)).contains { expression in
+        expression.contains { node in
+          guard case .call(let id, let operands, _) = node, id.asASCIICaseChange != nil, id == id.withoutLanguage
+          else { return false }
+          return operands[0].columnsUsed.contains(where: knowsOnlyASCII)
+        }
+      }
     }
   }
 }

@@ -71,11 +71,12 @@ extension ExpressionBinder {
     }
     try context.shapes.requireComparable([value.type, elements.type])
     let right = resolved.argumentTypes[1]
-    return .quantified(
-      context.localized(function, over: [value.type, element]),
+    let coerced = [
       try coerce(value, to: resolved.argumentTypes[0], .implicit, at: operand.location),
       try coerce(elements, to: SQLType(try arrayType(of: right, at: location)), .implicit, at: array.location),
-      isAll: isAll)
+    ]
+    let sides = try context.operands(coerced, orderedFor: function)
+    return .quantified(context.localized(function, over: [value.type, element]), sides[0], sides[1], isAll: isAll)
   }
 
   /// `typname[0]`: to PostgreSQL a name is an array of `"char"`, counted from 0.

@@ -195,6 +195,9 @@ extension ExpressionBinder {
       coerced.append(
         try coerce(argument, to: resolved.argumentTypes[index], .implicit, at: call.arguments[index].location))
     }
+    if name == "min" || name == "max", coerced.contains(where: { context.ordersJSONByLanguage(in: $0.type) }) {
+      throw .unsupportedOrderOfJSON(in: "\(name) of arrays with jsonb", at: call.location)
+    }
     var filter: Expression?
     if let condition = call.filter {
       let outer = clause

@@ -210,7 +210,7 @@ package struct ExpressionBinder {
       let (bound, type) = try unified(operands, isGreatest ? "GREATEST" : "LEAST", at: at)
       try context.shapes.requireComparable(bound.map(\.type))
       try type.requireOrder(at: at)
-      return isGreatest ? .greatest(bound, type) : .least(bound, type)
+      return try context.extremum(of: bound, type, isGreatest: isGreatest)
     case .nullIf(let left, let right, let at): return try nullIf(left, right, at: at)
     case .cast(let operand, let type, let at): return try cast(operand, to: type, at: at)
     case .call(let call): return try function(call)
@@ -384,13 +384,9 @@ package struct ExpressionBinder {
     let made = call.expression(coerced)
     guard case .call(let id, let operands, let type) = made else { return made }
     try context.requireKnownToAllNodes(type)
-    if let left = operands.first, let ordered = try context.orderedJSON(left),
-      ["<", "<=", ">", ">="].contains(FunctionCatalog.operatorName(of: id)),
-      let other = try context.orderedJSON(operands[1])
-    {
-      return .call(id, [ordered, other], type)
-    }
-    return .call(context.localized(id, over: arguments.map(\.type)), operands, type.shaped(like: coerced))
+    return .call(
+      context.localized(id, over: arguments.map(\.type)), try context.operands(operands, orderedFor: id),
+      type.shaped(like: coerced))
   }
 
   mutating func unsettled(_ operands: [ExpressionSyntax]) throws(SQLError) -> [Expression] {

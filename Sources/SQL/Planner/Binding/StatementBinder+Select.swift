@@ -355,8 +355,11 @@ extension StatementBinder {
           hint: "Use an explicit ordering operator or modify the query.", at: item.expression.location)
       }
       var column = position
-      // The key computes its value again.
-      if !output[position].isVolatile, let ordered = try context.orderedJSON(output[position]) {
+      if let ordered = try context.orderedJSON(output[position]) {
+        // The key computes its value again.
+        if ordered.isVolatile {
+          throw .unsupportedOrderOfJSON(in: "ORDER BY a volatile value with jsonb", at: item.expression.location)
+        }
         column = output.firstIndex { $0.isSame(as: ordered) } ?? output.count
         if column == output.count { output.append(ordered) }
       }

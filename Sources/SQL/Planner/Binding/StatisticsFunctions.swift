@@ -41,7 +41,7 @@ enum StatisticsFunctions {
     "last_vacuum_time": "last_vacuum", "last_autovacuum_time": "last_autovacuum", "last_analyze_time": "last_analyze",
     "last_autoanalyze_time": "last_autoanalyze",
     // Also asked of indexes, where 0 would mean that one is unused.
-    "numscans": "seq_scan", "tuples_returned": "seq_tup_read", "tuples_fetched": "idx_tup_fetch",
+    "tuples_returned": "seq_tup_read", "tuples_fetched": "idx_tup_fetch",
   ]
 
   private static let ofDatabases = [
@@ -83,6 +83,11 @@ enum StatisticsFunctions {
   ]
 
   private static let others = [
+    "pg_stat_get_numscans": """
+    CASE WHEN count(*) > 0 THEN max(scans) WHEN $1 IS NOT NULL THEN 0 END
+    FROM (SELECT seq_scan FROM pg_catalog.pg_stat_all_tables WHERE relid = $1
+    UNION ALL SELECT idx_scan FROM pg_catalog.pg_stat_all_indexes WHERE indexrelid = $1) counted (scans)
+    """,
     "pg_stat_get_backend_idset": "pid FROM pg_catalog.pg_stat_activity",
     "pg_stat_get_archiver": "* FROM pg_catalog.pg_stat_archiver",
     "pg_stat_get_activity": """

@@ -51,7 +51,7 @@ package struct Deparser {
     case .greatest(let operands, _): return "GREATEST(\(list(operands)))"
     case .least(let operands, _): return "LEAST(\(list(operands)))"
     case .inSession(_, let operand): return text(operand)
-    case .call(.collatedJSON, let operands, _): return text(operands[0])
+    case .call(.collatedJSON, let operands, _), .call(.plainJSON, let operands, _): return text(operands[0])
     case .quantified(let id, let operand, let array, let isAll):
       return "(\(text(operand)) \(operatorName(id) ?? "=") \(isAll ? "ALL" : "ANY") (\(text(array))))"
     case .inList(let operand, let elements):

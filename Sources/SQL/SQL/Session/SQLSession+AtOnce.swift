@@ -136,7 +136,7 @@ extension SQLSession {
       of: parameters, parameterFormats, named: name, format, settings.clientEncoding, now: statementTime)
     let columns = try plan.columns?.formatted(resultFormats)
     guard let attempt = query.attempt(evaluation(parameters: values), in: catalog),
-      let rows = query.rowsAtOnce(attempt, by: dataPlane, in: nil)
+      let rows = counted(query.rowsAtOnce(attempt, by: dataPlane, in: nil), of: attempt)
     else {
       declinedStatement = statement
       return nil
@@ -192,6 +192,7 @@ extension SQLSession {
       portal.begunWrite = (plan, step)
       return nil
     }
+    if let scan = plan.scan { count(scan) }
     (transaction.hasQueried, transaction.mayHaveWritten) = (true, true)
     transaction.statementCount += 1
     if plan.tag == .select {
@@ -211,7 +212,7 @@ extension SQLSession {
       // What reads no table does not begin the transaction of a block.
       transaction == nil || attempt.tablet != nil, try beginStatement()
     else { return nil }
-    return query.rowsAtOnce(attempt, by: dataPlane, in: transaction?.data)
+    return counted(query.rowsAtOnce(attempt, by: dataPlane, in: transaction?.data), of: attempt)
   }
 
   /// Begins a statement of the block's transaction, if there is a block.

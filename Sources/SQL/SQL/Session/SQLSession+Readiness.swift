@@ -1,4 +1,6 @@
+import Executor
 import SessionState
+import Synchronization
 import Values
 
 // What a client hears between its statements.
@@ -11,6 +13,8 @@ extension SQLSession {
       case .block: .inBlock
       case .failed: .failed
       }
+    counts.temporaryFiles = spills.files.load(ordering: .relaxed)
+    counts.temporaryBytes = spills.written.load(ordering: .relaxed)
     activity.becameIdle(status, at: clock.wallMicroseconds(), counts)
     var readiness = SessionReadiness(status: status, changedSettings: changedSettings(), idleLimit: idleLimit(status))
     if keepalive.generation != settings.changeCount { keepalive = (settings.changeCount, Keepalive(settings)) }

@@ -274,7 +274,8 @@ extension SQLSession {
       let attempt = query.attempt(executor.evaluation, in: executor.catalog),
       executor.seesAllWrites(to: attempt.program.relations)
     else { return nil }
-    return try await query.rows(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
+    let rows = try await query.rows(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
+    return counted(rows, of: attempt)
   }
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.

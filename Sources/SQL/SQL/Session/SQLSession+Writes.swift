@@ -123,8 +123,11 @@ extension SQLSession {
     case .fails(let rows): return .declined(DeclinedWrite(rows: rows))
     case .nothing: return .done(.none)
     case .send(let write):
-      return try await execution.executor.runAtLeader(write, on: plan.table).map(Sent.done)
-        ?? .declined(DeclinedWrite(write))
+      guard let result = try await execution.executor.runAtLeader(write, on: plan.table) else {
+        return .declined(DeclinedWrite(write))
+      }
+      if let scan = plan.scan { count(scan) }
+      return .done(result)
     }
   }
 }

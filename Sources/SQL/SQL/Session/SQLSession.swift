@@ -1,4 +1,5 @@
 import Definitions
+import Executor
 import Expressions
 import Keys
 import Runtime
@@ -61,6 +62,7 @@ package actor SQLSession: Session {
   var catalogNames: CatalogNames?
   var knownFormat: KnownFormat?
   var counts = SessionCounts(sessions: 1, open: 1)
+  let spills = SpillMeter()
   /// For the functions that tell sizes, as one statement sees them.
   var knownSizes: (statementTime: Int64, sizes: [TableID: UInt64])?
   /// What currval and lastval answer.
@@ -88,7 +90,7 @@ package actor SQLSession: Session {
     self.dataPlane = dataPlane
     self.clock = clock
     self.random = random
-    self.limits = limits.forOneSession()
+    self.limits = limits.forOneSession(countingIn: spills)
     keptMemory = MemoryShare(of: self.limits.execution.memory)
     self.settings = settings
     self.facts = facts
@@ -111,9 +113,9 @@ package actor SQLSession: Session {
 
   package nonisolated func cancel() { running.cancel(.userRequest) }
 
-  package func terminate() async {
+  package func terminate(_ ending: SessionEnding) async {
     running.cancel(.userRequest)
-    registry.remove(facts.processID)
+    registry.remove(facts.processID, ending)
     portals.removeAll()
     prepared.removeAll()
     cache.removeAll()

@@ -36,8 +36,9 @@ package struct SessionLimits: Sendable {
   package init() {}
 
   /// A session may have a quarter of what the node has for all.
-  func forOneSession() -> SessionLimits {
+  func forOneSession(countingIn spills: SpillMeter) -> SessionLimits {
     var own = self
+    own.execution.spillSpace?.sessionMeter = spills
     own.execution.memory = execution.memory.map {
       MemoryBudget(of: "this session", bytesMax: $0.bytesMax / 4, within: $0)
     }

@@ -42,7 +42,7 @@ package protocol Session: AnyObject, Sendable {
   /// Makes the running statement end with 57014 soon. Does nothing when none runs.
   nonisolated func cancel()
   /// The client is gone: everything it holds is let go.
-  func terminate() async
+  func terminate(_ ending: SessionEnding) async
 
   // What needs no waiting, asked on the session's loop. Each does what its namesake does, or says no (false, nil) and has
   // done nothing: then its namesake is asked. Errors are left to that, too.
@@ -188,4 +188,8 @@ package protocol SessionFactory: Sendable {
 
 extension SessionFactory {
   package func requireReady() async throws(SQLError) {}
+}
+
+extension Session {
+  package func terminate() async { await terminate(.orderly) }
 }

@@ -24,6 +24,16 @@ extension MemoryDataPlane {
     }
   }
 
+  /// Raises the cluster version, and keeps the objects.
+  func upgrade(to version: UInt32) {
+    state.withLock { state in
+      let old = state.catalog
+      state.catalog = CatalogSnapshot(
+        version: old.version + 1, tables: old.tables, tablets: old.tablets, nodes: old.nodes,
+        tablespaces: old.tablespaces, statistics: old.statistics, clusterVersion: version)
+    }
+  }
+
   /// The placement service's own planner decides; here its documents are the catalog at once.
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
     let change = change.unwrapped

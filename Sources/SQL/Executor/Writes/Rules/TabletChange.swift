@@ -65,6 +65,8 @@ final class TabletChange: @unchecked Sendable {
     if case .send(let write) = step, case .change(let mutation) = write.action {
       guard try await send(mutation, writer, output) else { return false }
     }
+    // `keys(of:)` has counted the scan of an index.
+    if plan.index == nil, let scan = plan.scan { executor.count(scan) }
     try await writer.finish()
     return true
   }
@@ -73,6 +75,7 @@ final class TabletChange: @unchecked Sendable {
     guard mayUseLeader, plan.fits(executor.transaction), case .send(let write) = step,
       let result = try await executor.runAtLeader(write, on: table)
     else { return false }
+    if let scan = plan.scan { executor.count(scan) }
     try await output.append(result.returned, count: result.affectedCount)
     return true
   }

@@ -29,6 +29,8 @@ package final class WritePlan: Sendable {
 
   package let table: TableDescriptor
   package let tag: CommandTag
+  /// Nil for an insert.
+  package let scan: Scan?
   private let action: Action
   /// Of the index, where one leads to the rows.
   private let keys: KeyPlan
@@ -56,6 +58,7 @@ package final class WritePlan: Sendable {
       (keys, index) = (path.keys, path)
       entryColumns = layout.primaryKeyPositions.map { .column($0, layout.columns[$0].type) }
     }
+    scan = tag == .insert ? nil : Scan(index?.relation ?? table, keys, isOrdered: false)
   }
 
   convenience init(_ direct: ChangePlan.Direct, of table: TableDescriptor, returning: [Expression]?) {

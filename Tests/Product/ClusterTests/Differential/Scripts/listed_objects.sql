@@ -77,3 +77,40 @@ SELECT new, old, pg_snapshot_xmin(new), pg_snapshot_xmax(new), pg_snapshot_xip(n
 SELECT '10:20:20'::pg_snapshot -- fails
 SELECT new FROM ticks ORDER BY 1 -- fails
 SELECT session_time > 0, idle_in_transaction_time >= 0 FROM pg_stat_database WHERE datname = current_database()
+-- The indexes and constraints of a partition keep their names and ids, and it keeps its replica identity, while others come and go.
+CREATE INDEX by_a ON whole (a)
+CREATE INDEX low_own ON low (b, a)
+CREATE INDEX by_a_again ON whole (a)
+CREATE UNIQUE INDEX by_id ON whole (id, part)
+ALTER TABLE whole ADD CONSTRAINT first CHECK (a > 0), ADD CONSTRAINT second CHECK (b > 0)
+ALTER TABLE low REPLICA IDENTITY USING INDEX low_id_part_idx
+CREATE VIEW own_parts AS SELECT oid AS id, relname FROM own_relations UNION ALL SELECT oid, conname FROM pg_constraint WHERE conrelid IN ('low'::regclass, 'rest'::regclass)
+CREATE TABLE earlier_parts AS TABLE own_parts
+DROP INDEX by_a
+BEGIN
+DROP INDEX low_own
+CREATE INDEX by_b ON whole (b)
+ALTER TABLE whole DROP CONSTRAINT first
+COMMIT
+ALTER INDEX by_id RENAME TO by_number
+ALTER TABLE whole ADD PRIMARY KEY (part, id)
+SELECT relname FROM (TABLE earlier_parts EXCEPT TABLE own_parts) gone
+SELECT count(*) - count(DISTINCT id) FROM own_parts
+SELECT pg_get_replica_identity_index('low'), indexrelid::regclass FROM pg_index WHERE indrelid = 'low'::regclass AND indisreplident
+DROP INDEX by_number
+CREATE UNIQUE INDEX ON whole (id, part)
+SELECT pg_get_replica_identity_index('low')
+-- The statistics list partitions.
+INSERT INTO whole VALUES (1, 1, 1, 1), (2, 1, 1, 1), (3, 2, 1, 1)
+ANALYZE whole
+SELECT relname, pg_relation_size(relid) >= 0 FROM pg_stat_user_tables JOIN pg_statio_user_tables USING (relid, schemaname, relname) WHERE schemaname = current_schema AND relname IN ('low', 'rest')
+-- A NULL is a default where it needs a cast.
+CREATE TABLE nulls (a int DEFAULT NULL, b varchar(3) DEFAULT NULL, c text DEFAULT NULL::text, d numeric(3, 1) DEFAULT NULL, e timestamp(0) DEFAULT NULL, f bigint DEFAULT NULL::int, g char(2) DEFAULT NULL, h varchar(3)[] DEFAULT NULL, i bit(2) DEFAULT NULL, j interval(2) DEFAULT NULL, k varchar(3) DEFAULT NULL::varchar, l mood DEFAULT NULL, m items DEFAULT NULL, n varchar DEFAULT NULL::varchar(3))
+INSERT INTO nulls DEFAULT VALUES RETURNING *
+ALTER TABLE nulls ADD o varchar(3) DEFAULT NULL NOT NULL -- fails
+ALTER TABLE nulls ADD o varchar(3) DEFAULT NULL, ALTER b TYPE text
+SELECT column_name, column_default FROM information_schema.columns WHERE table_schema = current_schema AND table_name = 'nulls'
+-- The collation C knows only the letters of ASCII.
+INSERT INTO items VALUES (8, 'Éa é')
+CREATE INDEX ON items (lower(name))
+SELECT lower(name), upper(name), initcap(name), lower(name::name), lower(name COLLATE "default"), upper('é' COLLATE "POSIX"), upper('é' COLLATE "C.utf8") FROM items WHERE lower(name) = 'Éa é'

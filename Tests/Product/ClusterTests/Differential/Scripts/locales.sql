@@ -20,6 +20,7 @@ SELECT min(id), count(*) FROM words GROUP BY caseless
 SELECT a.id, b.id FROM words a JOIN words b USING (caseless)
 SELECT count(*) FROM (SELECT 'É'::citext UNION SELECT 'é'::citext UNION SELECT caseless FROM words) all_words
 CREATE INDEX ON words (caseless)
+SELECT opcname, opcdefault, pg_get_indexdef(indexrelid) FROM pg_index JOIN pg_opclass c ON c.oid = indclass[0] WHERE indrelid = 'words'::regclass
 SELECT id, caseless FROM words WHERE caseless = 'é'
 SELECT id, caseless FROM words WHERE caseless > 'b' ORDER BY caseless, id -- ordered
 CREATE TABLE names (name citext PRIMARY KEY, others citext[])
@@ -37,6 +38,13 @@ SELECT document, count(*) FROM words GROUP BY document ORDER BY document -- orde
 SELECT document FROM words UNION SELECT '["c"]' ORDER BY 1 -- ordered
 SELECT id, rank() OVER (ORDER BY document), document < '["B"]', document BETWEEN '["a"]' AND '["f"]', jsonb_build_object(word, 1) >= '{"B": 1}' FROM words
 SELECT array_agg(id ORDER BY document), jsonb_agg(DISTINCT document ORDER BY document) FROM words
+SELECT id, greatest(document, '["B"]'), least(document, '["é"]', NULL, '{"b": ["Z"], "A": 1.0}'), greatest(ARRAY[document], ARRAY['["B"]'::jsonb]), document < ALL (ARRAY['["B"]', '["f"]']::jsonb[]), ARRAY[document] < ARRAY['["B"]'::jsonb] FROM words
+SELECT greatest('{"b": ["Z", ""], "Aa": 1.0}'::jsonb, '{"b": ["a", ""], "Aa": 1.0}')
+CREATE TYPE entry AS (id int, document jsonb)
+SELECT id, (0, document)::entry < (0, '["B"]')::entry, least((0, document)::entry, (0, '["B"]')::entry) FROM words
+SELECT array_agg(id ORDER BY ARRAY[document]), array_agg(id ORDER BY (0, document)::entry), array_agg(id ORDER BY ARRAY[ROW(document)]) FROM words
+SELECT id FROM (SELECT document, id FROM words) pair ORDER BY pair -- ordered
+SELECT DISTINCT ARRAY[document] FROM words ORDER BY 1 -- ordered
 -- Text search and trigrams go by LC_CTYPE.
 SELECT id, lexemes, word @@ 'éa', plainto_tsquery('english', word), websearch_to_tsquery('simple', word), to_tsvector('simple', document), ts_headline('simple', word, 'b'), ts_lexize('simple', word) FROM words
 SELECT alias, token FROM ts_debug('simple', 'Éa «b» c—d')

@@ -59,3 +59,27 @@ SELECT pg_stat_get_db_numbackends(oid) > 0, pg_stat_get_db_conflict_lock(oid) FR
 SELECT coalesce(array_agg(ROW(n, 'a'::text)) FILTER (WHERE n > 5), '{}'), coalesce(array_agg(ROW(n)), '{}') FROM generate_series(1, 2) n
 SELECT ('k '::varchar, 1) IN (('k'::char(3), 1), ('z', 2)), (1, 'k'::char(3)) IN ((1, 'k '::text), (1, 'z'))
 DROP SCHEMA zoo CASCADE
+-- The to_reg functions yield NULL for what does not exist, and fail for what is no name.
+SELECT to_regclass('nowhere.t'), to_regclass('123'), to_regtype('nowhere.t'), to_regtype('vector'), to_regtype('nothing[]'), to_regproc('abs'), to_regprocedure('nowhere.abs(int)'), to_regoper('+'), to_regrole('public'), to_regnamespace('nowhere'), to_regcollation('nowhere.c')
+SELECT to_regclass('a b') -- fails
+SELECT to_regclass('elsewhere.public.t') -- fails
+SELECT to_regclass('a.b.c.d') -- fails
+SELECT to_regtype('int[') -- fails
+SELECT to_regtype('varchar(0)') -- fails
+SELECT to_regprocedure('abs') -- fails
+SELECT to_regprocedure('abs(nothing)') -- fails
+SELECT to_regprocedure('abs(int,)') -- fails
+SELECT to_regoperator('+(int)') -- fails
+SELECT to_regrole('a.b') -- fails
+BEGIN
+CREATE SCHEMA closed
+CREATE TABLE closed.t ()
+CREATE ROLE outsider
+SET LOCAL ROLE outsider
+SELECT to_regclass('pg_catalog.pg_class'), to_regtype('information_schema.sql_identifier'), to_regproc('pg_catalog.now')
+SELECT to_regclass('closed.t') -- fails
+ROLLBACK
+CREATE TEMP TABLE passing ()
+SELECT 'pg_temp.passing'::regclass, to_regclass('pg_temp.passing'), to_regclass('pg_temp.nothing'), has_table_privilege('pg_temp.passing', 'SELECT')
+DROP TABLE passing
+SELECT pg_size_pretty('NaN'::numeric)
