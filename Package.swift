@@ -33,7 +33,7 @@ let staticRuntime: [LinkerSetting] =
     "_FoundationCollections", "_CFXMLInterface", "xml2", "swiftSynchronization",
   ].map { .linkedLibrary($0, .when(configuration: .release)) }
 
-/// Aligns the program's code so that a node can map it with huge pages (`ProgramCode`).
+/// Aligns the program's code so that a node can map it with huge pages (`HugePage`).
 let hugePages: LinkerSetting = .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "max-page-size=2097152"])
 
 let nio: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")

@@ -51,7 +51,7 @@ struct StartCommand: AsyncParsableCommand {
     let (log, level) = (NodeLog(format: configuration.logFormat), configuration.logLevel)
     LoggingSystem.bootstrap { _ in log.handler(level: level) }
     FileDescriptors.raiseLimit()
-    Thread.detachNewThread { ProgramCode.useHugePages() }
+    Thread.detachNewThread { HugePage.keepCollapsing() }
     Thread.detachNewThread { FreeMemory.keepReleasing() }
     if configuration.certificateDirectory != nil {
       // Operators send this after they have replaced a certificate; the node notices that by itself.
