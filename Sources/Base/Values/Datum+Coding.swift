@@ -308,7 +308,12 @@ extension Datum {
   package func isIdentical(to other: Datum) -> Bool {
     switch (self, other) {
     case (.int4(let a), .int4(let b)): return a == b
-    case (.int8(let a), .int8(let b)): return a == b
+    case (.int8(let a), .int8(let b)), (.timestamp(let a), .timestamp(let b)),
+      (.timestampTZ(let a), .timestampTZ(let b)):
+      return a == b
+    case (.uuid(let a), .uuid(let b)): return a == b
+    // `==` of strings takes canonically equivalent ones for equal.
+    case (.text(let a), .text(let b)): return a.utf8.count == b.utf8.count && a.utf8.elementsEqual(b.utf8)
     default:
       var (first, second) = (ByteWriter(), ByteWriter())
       first.write(self)

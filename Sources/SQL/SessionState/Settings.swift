@@ -109,7 +109,11 @@ package struct Settings: Sendable {
   }
 
   package var reported: [(name: String, value: String)] {
-    SettingCatalog.own.filter(\.isReported).map { ($0.name, values[$0.name.lowercased()] ?? "") }
+    Self.reportedNames.map { ($0.name, current($0.key)) }
+  }
+
+  private static let reportedNames = SettingCatalog.own.filter(\.isReported).map {
+    (name: $0.name, key: $0.name.lowercased())
   }
 
   /// Every setting, in order of name.
@@ -182,7 +186,7 @@ package struct Settings: Sendable {
       beforeLocal[key] = isLocal ? beforeLocal[key] ?? shown(key) ?? "" : nil
       values[key] = value
     }
-    settle()
+    settle(changed: new.keys)
   }
 
   /// Gives a setting a value for the time of a function's call, or its earlier value back. Transactions take no notice.
@@ -265,8 +269,7 @@ package struct Settings: Sendable {
     characteristics = nil
     if beforeLocal.isEmpty { return }
     for (key, value) in beforeLocal { values[key] = value }
-    beforeLocal = [:]
-    settle()
+    settle(changed: Swift.exchange(&beforeLocal, with: [:]).keys)
   }
 
   /// What was set since then is undone.
@@ -447,11 +450,28 @@ package struct Settings: Sendable {
     return TimeZoneRule(secondsEast: Int(secondsEast))
   }
 
-  /// Brings what execution reads up to date.
-  private mutating func settle() {
+  /// Brings what execution reads up to date. An application may set a role and settings of its own in every transaction, so these
+  /// cost no look at the others.
+  /// - Parameter changed: nil for all.
+  private mutating func settle(changed: [String: String].Keys? = nil) {
     changeCount += 1
     bytes = values.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
-    func current(_ key: String) -> String { values[key] ?? "" }
+    if changed?.contains(where: { !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil }) ?? true {
+      readValues()
+    }
+    sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
+    chosenRole = UInt32(current("role id")).map { RoleID($0) }
+    searchPath = Self.schemas(
+      current("search_path"), user: current(chosenRole == nil ? "session_authorization" : "role"))
+    bindings.take(
+      Binding(
+        roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
+        searchPath: searchPath, format: format))
+  }
+
+  private func current(_ key: String) -> String { values[key] ?? "" }
+
+  private mutating func readValues() {
     _ = format.setDateStyle(current("datestyle"))
     _ = format.setIntervalStyle(current("intervalstyle"))
     if let zone = Self.timeZone(current("timezone")) { format.timeZone = zone }
@@ -462,10 +482,6 @@ package struct Settings: Sendable {
     hasStandardStrings = current("standard_conforming_strings") != "off"
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
-    sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
-    chosenRole = UInt32(current("role id")).map { RoleID($0) }
-    searchPath = Self.schemas(
-      current("search_path"), user: current(chosenRole == nil ? "session_authorization" : "role"))
     isReplica = current("session_replication_role") == "replica"
     applicationName = current("application_name")
     statementTimeoutMilliseconds = Self.base(current("statement_timeout"), .milliseconds)
@@ -495,10 +511,6 @@ package struct Settings: Sendable {
     appliesRowSecurity = current("row_security") != "off"
     optimizes = current("apus.optimize") != "off"
     forbidsViews = current("restrict_nonsystem_relation_kind").hasPrefix("view")
-    bindings.take(
-      Binding(
-        roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
-        searchPath: searchPath, format: format))
   }
 
   private struct Binding: Equatable {

@@ -14,10 +14,11 @@ final class NestedLoopOperator: Operator {
 
     fileprivate let inner: Opener
     fileprivate let parameters: [(number: Int, value: CompiledExpression)]
+    fileprivate let numbers: [Int]
     fileprivate let kind: Kind
 
     init(_ inner: @escaping Opener, _ parameters: [OuterValue], _ kind: Kind) {
-      (self.inner, self.kind) = (inner, kind)
+      (self.inner, self.kind, numbers) = (inner, kind, parameters.map(\.parameter))
       self.parameters = parameters.map { ($0.parameter, CompiledExpression($0.value)) }
     }
   }
@@ -28,9 +29,8 @@ final class NestedLoopOperator: Operator {
   private let context: EvaluationContext
   private let batchRows: Int
   private var waiting: ArraySlice<Row> = []
-  /// The parameters of the latest inner run, and its rows: neighbouring outer rows often have the same key.
   private var parameters: [Datum]
-  private var partners: [Row]?
+  private var recent = RecentPartners()
 
   init(_ outer: any Operator, _ loop: Loop, _ run: Run, _ context: EvaluationContext, _ demand: Demand) {
     (self.outer, self.loop, self.run, self.context) = (outer, loop, run, context)
@@ -75,18 +75,45 @@ final class NestedLoopOperator: Operator {
   }
 
   private func partners(of row: Row, wanted: Int?) throws(SQLError) -> [Row] {
-    for (number, expression) in loop.parameters {
-      let value = try expression.evaluate(row, context)
-      if let integer = value.integer, integer == parameters[number].integer { continue }
-      (parameters[number], partners) = (value, nil)
-      run.weigh(bytes: value.heapSizeEstimate)
-    }
-    if let partners { return partners }
+    for (number, expression) in loop.parameters { parameters[number] = try expression.evaluate(row, context) }
+    if let known = recent.partners(for: parameters, at: loop.numbers) { return known }
+    for number in loop.numbers { run.weigh(bytes: parameters[number].heapSizeEstimate) }
     try run.charge(1)
     let found = try loop.inner(run, context.with(parameters: parameters), wanted.map(Demand.first) ?? .all)
       .firstWithoutWaiting(wanted)
-    partners = found
+    recent.add(found, for: parameters, at: loop.numbers)
     return found
+  }
+}
+
+/// The rows of the latest inner runs, by their parameters. Many outer rows often refer to few keys.
+private struct RecentPartners {
+  /// Those of each run, one run after the other.
+  private var values: [Datum] = []
+  private var rows: [[Row]] = []
+  private var oldest = 0
+
+  private static let runsMax = 16
+  /// Longer values take too long to compare.
+  private static let valueBytesMax = 128
+
+  func partners(for parameters: [Datum], at numbers: [Int]) -> [Row]? {
+    rows.indices.last { run in
+      // The last column of a key differs most often.
+      numbers.indices.reversed().allSatisfy {
+        values[run * numbers.count + $0].isIdentical(to: parameters[numbers[$0]])
+      }
+    }.map { rows[$0] }
+  }
+
+  mutating func add(_ found: [Row], for parameters: [Datum], at numbers: [Int]) {
+    guard numbers.allSatisfy({ parameters[$0].heapSizeEstimate <= Self.valueBytesMax }) else { return }
+    guard rows.count == Self.runsMax else {
+      for number in numbers { values.append(parameters[number]) }
+      return rows.append(found)
+    }
+    for (place, number) in numbers.enumerated() { values[oldest * numbers.count + place] = parameters[number] }
+    (rows[oldest], oldest) = (found, (oldest + 1) % Self.runsMax)
   }
 }
 
