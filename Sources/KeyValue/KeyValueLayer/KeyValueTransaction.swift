@@ -15,6 +15,8 @@ package struct KeyValueTransaction: Sendable {
     case newest
   }
 
+  package typealias Pin = (keys: [[UInt8]], relation: TableDescriptor)
+
   package let base: any Transaction
   package let deadline: Deadline?
   private let version: @Sendable (TableID, UInt32) -> UInt32
@@ -102,21 +104,24 @@ package struct KeyValueTransaction: Sendable {
         returning: key)
       rows = try await base.mutateAlone(rewrite, deadline: deadline).returned
     }
-    var found: Set<[UInt8]> = []
-    for row in rows { found.insert(try relation.documentKey(keyValues: row)) }
-    return found
+    return try Self.keys(of: rows, in: relation)
   }
 
   // MARK: Writes
 
   /// One request where the relations lie in one tablet.
-  package func write(_ batch: WriteBatch) async throws(SQLError) {
-    if batch.isEmpty { return }
+  /// - Parameter pins: what the caller will `pin` next.
+  /// - Returns: what `pin` yields for the first of them, as far as they were free and could travel with the batch.
+  @discardableResult
+  package func write(_ batch: WriteBatch, pinning pins: [Pin] = []) async throws(SQLError) -> [Set<[UInt8]>] {
+    if batch.isEmpty { return [] }
     var mutations = batch.mutations
     for place in mutations.indices {
       mutations[place].schemaVersion = version(mutations[place].table, mutations[place].schemaVersion)
     }
-    try await base.mutateAlone(inOrder: mutations, deadline: deadline)
+    let reads = pins.map { read(.points($0.keys.sortedOnce), of: $0.relation, columns: $0.relation.keyPositions) }
+    let found = try await base.mutateAlone(inOrder: mutations, pinning: reads, deadline: deadline)
+    return try zip(found, pins).map { rows, pin throws(SQLError) in try Self.keys(of: rows, in: pin.relation) }
   }
 
   package func mark() -> SavepointMark { base.mark() }
@@ -152,6 +157,13 @@ package struct KeyValueTransaction: Sendable {
     case .snapshot: try await base.read(read, locking: locking, deadline: deadline).all()
     case .newest: try await base.readNewest(read, locking: locking, deadline: deadline).all()
     }
+  }
+
+  /// - Parameter rows: the values of the primary key.
+  private static func keys(of rows: [Row], in relation: TableDescriptor) throws(SQLError) -> Set<[UInt8]> {
+    var found: Set<[UInt8]> = []
+    for row in rows { found.insert(try relation.documentKey(keyValues: row)) }
+    return found
   }
 
   private static func byKey(_ rows: [Row], of relation: TableDescriptor) throws(SQLError) -> [[UInt8]: Row] {

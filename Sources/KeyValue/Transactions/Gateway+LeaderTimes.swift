@@ -103,13 +103,3 @@ extension Gateway {
     return if case .done(let time)? = answer { time } else { nil }
   }
 }
-
-extension KeySelection {
-  /// One range with all of its keys; nil where it has none.
-  var hull: KeyRange? {
-    switch self {
-    case .points(let keys): keys.last.map { KeyRange(lower: keys[0], upper: $0 + [0]) }
-    case .ranges(let ranges): ranges.last.map { KeyRange(lower: ranges[0].lower, upper: $0.upper) }
-    }
-  }
-}

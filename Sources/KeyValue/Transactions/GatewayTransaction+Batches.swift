@@ -4,7 +4,7 @@ import Tablet
 import Values
 
 /// A batch of mutations that run in order, as a row and its index entries do. Neighbours in one tablet are one request, and
-/// neighbouring requests for the tablets that one node leads are one message.
+/// neighbouring requests for the tablets that one node leads are one message. The locks of referenced keys may follow in that message.
 extension GatewayTransaction {
   private struct Placed {
     var mutation: TableMutation
@@ -12,17 +12,48 @@ extension GatewayTransaction {
     var tablet: TabletDescriptor
   }
 
-  package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+  package func mutateAlone(inOrder mutations: [TableMutation], pinning reads: [TableRead], deadline: Deadline?)
+    async throws(SQLError) -> [[Row]]
+  {
     var left = mutations[...]
     while !left.isEmpty {
-      let placed = left.count > 1 ? try placedPrefix(of: left) : []
-      if placed.count > 1 {
-        try await write(placed, deadline: deadline)
+      let placed = left.count > 1 || !reads.isEmpty ? try placedPrefix(of: left) : []
+      let pins = placed.count == left.count ? pins(of: reads, behind: placed) : []
+      if placed.count > 1 || !pins.isEmpty {
+        let pinned = try await write(placed, then: pins, deadline: deadline)
         left.removeFirst(placed.count)
+        if left.isEmpty { return pinned }
       } else {
         _ = try await mutateAlone(left.removeFirst(), deadline: deadline)
       }
     }
+    return []
+  }
+
+  /// The locks of the first reads, as far as they lie at the other node that gets the last mutation. They do not wait, so the caller
+  /// keeps the order of its waits.
+  private func pins(of reads: [TableRead], behind placed: [Placed]) -> [Part] {
+    guard !reads.isEmpty, options.isolation == .readCommitted, !isHomeRegionOnly,
+      let leader = placed.last.flatMap({ chainLeader(of: $0.tablet.id) })
+    else { return [] }
+    var pins: [Part] = []
+    for read in reads {
+      guard gateway.blocker(ofWritesTo: read.table, by: self) == nil, let relation = try? table(of: read),
+        relation.partitioning == nil,
+        case let shares = TabletShares(of: relation, in: catalog).shares(of: read.selection), shares.count == 1,
+        router.knownLeader(of: shares[0].tablet.id) == leader
+      else { break }
+      pins.append((shares[0].tablet, .lock(read, RowLocking(strength: .keyShare, policy: .noWait))))
+    }
+    return pins
+  }
+
+  /// The other node that leads a tablet, if it can take several requests in one message.
+  private func chainLeader(of tablet: TabletID) -> NodeID? {
+    guard let leader = router.knownLeader(of: tablet), leader != router.node,
+      gateway.catalog.clusterVersion >= ClusterVersion.bindingPrepares
+    else { return nil }
+    return leader
   }
 
   /// The first mutations, as far as each lies in one tablet and all are small enough for a message.
@@ -32,7 +63,7 @@ extension GatewayTransaction {
     for mutation in mutations {
       let relation = try table(of: mutation)
       guard let count = mutation.mutation.namedRowCount, rowCount + count <= Self.insertedRowsMax,
-        let tablet = try TabletShares(of: relation, in: catalog).soleTablet(of: mutation.mutation, in: relation)
+        let tablet = try TabletShares(of: relation, in: catalog).soleTablet(of: mutation.mutation)
       else { break }
       rowCount += count
       placed.append(Placed(mutation: mutation, relation: relation, tablet: tablet))
@@ -40,7 +71,8 @@ extension GatewayTransaction {
     return placed
   }
 
-  private func write(_ placed: [Placed], deadline: Deadline?) async throws(SQLError) {
+  /// - Returns: the rows of the pins that were done.
+  private func write(_ placed: [Placed], then pins: [Part], deadline: Deadline?) async throws(SQLError) -> [[Row]] {
     try requireActive()
     for one in placed {
       try requireAtHome([one.tablet], of: one.relation)
@@ -59,17 +91,18 @@ extension GatewayTransaction {
       if parts.last?.tablet.id != one.tablet.id { parts.append((one.tablet, [])) }
       parts[parts.count - 1].changes.append(.init(id: id, mutation: gateway.sendable(one.mutation, of: one.relation)))
     }
-    _ = try await statement(
-      on: parts.map { ($0.tablet, .entries($0.changes)) }, searches: false, table: placed[0].relation,
+    let results = try await statement(
+      on: parts.map { ($0.tablet, .entries($0.changes)) } + pins, searches: false, table: placed[0].relation,
       deadline: deadline)
+    return results.dropFirst(parts.count).map(\.returned)
   }
 
-  /// The answers to the parts of a batch, up to the first that is not done.
+  /// The answers to the parts of a batch, up to the first that is not done. A pin has an answer only if it was done within a chain.
   func answers(
     inOrder parts: [Part], statement: UInt32, readTime: HybridTime?, deadline: Deadline?
   ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
     var results: [Result<TabletAnswer<MutateAnswer>, SQLError>] = []
-    while results.count < parts.count {
+    while results.count < parts.count, parts[results.count].payload.isBatch {
       let next = parts[results.count...]
       let chained = await attemptChain(of: next, statement: statement, readTime: readTime, deadline: deadline)
       results += chained
@@ -90,19 +123,19 @@ extension GatewayTransaction {
   private func attemptChain(
     of parts: ArraySlice<Part>, statement: UInt32, readTime: HybridTime?, deadline: Deadline?
   ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
-    guard parts.count > 1, let leader = parts.first.flatMap({ router.knownLeader(of: $0.tablet.id) }),
-      leader != router.node, gateway.catalog.clusterVersion >= ClusterVersion.bindingPrepares,
+    guard parts.count > 1, let leader = parts.first.flatMap({ chainLeader(of: $0.tablet.id) }),
       case let chain = parts.prefix(while: { router.knownLeader(of: $0.tablet.id) == leader }), chain.count > 1,
       reshapedParticipants.isEmpty, state.withLock({ $0.interruption == nil })
     else { return [] }
-    let ticket = router.ids.next(in: id)
-    defer { router.ids.finished(ticket.id) }
+    // A tablet may get several of the requests, and knows each by its id.
+    let tickets = chain.map { _ in router.ids.next(in: id) }
+    defer { for ticket in tickets { router.ids.finished(ticket.id) } }
     let contexts = chain.map {
       context(of: statement, in: $0.tablet.id, readTime: readTime, isolation: options.isolation)
     }
-    let requests = zip(chain, contexts).map { part, context in
+    let requests = zip(chain, zip(tickets, contexts)).map { part, own in
       MutateRequest(
-        tablet: part.tablet.id, id: ticket.id, floor: ticket.floor, payload: part.payload, transaction: context)
+        tablet: part.tablet.id, id: own.0.id, floor: tickets[0].floor, payload: part.payload, transaction: own.1)
     }
     let answers = await router.attemptChain(requests, at: leader, deadline: deadline)
     var results: [Result<TabletAnswer<MutateAnswer>, SQLError>] = []
@@ -110,8 +143,9 @@ extension GatewayTransaction {
       switch answer {
       case .done(let done):
         guard note(done, to: context, in: part.tablet.id) else { return results + [.failure(.transactionLost)] }
+        if !part.payload.isBatch { router.runtime.faults.probe("the lock of a referenced key travels with a write") }
         results.append(.success(answer))
-      case .failed, .schemaMismatch: return results + [.success(answer)]
+      case .failed, .schemaMismatch: return part.payload.isBatch ? results + [.success(answer)] : results
       case .moved, .notLeader, .notReady, .noRoom, .unknownTablet, .outcomeUnknown: return results
       }
     }
@@ -141,27 +175,6 @@ extension Mutation {
     case .insert(let rows, _): rows.count
     case .delete(.points(let keys), _): keys.count
     case .delete, .update: nil
-    }
-  }
-}
-
-extension TabletShares {
-  /// The tablet that has all rows of a mutation, if there is one.
-  fileprivate func soleTablet(of mutation: Mutation, in relation: TableDescriptor) throws(SQLError) -> TabletDescriptor?
-  {
-    if parts.count < 2 { return parts.first?.tablet }
-    switch mutation {
-    case .insert(let rows, _):
-      var sole: Int?
-      for row in rows {
-        let part = index(of: try relation.documentKey(for: row))
-        guard sole ?? part == part else { return nil }
-        sole = part
-      }
-      return sole.map { parts[$0].tablet }
-    case .delete(let selection, _), .update(let selection, _, _):
-      let shares = shares(of: selection)
-      return shares.count == 1 && shares[0].selection == selection ? shares[0].tablet : nil
     }
   }
 }

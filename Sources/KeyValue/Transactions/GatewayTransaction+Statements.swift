@@ -33,7 +33,8 @@ extension GatewayTransaction {
       // A batch has noted its relations.
       for part in parts where !part.payload.isBatch {
         let writes = if case .rows = part.payload { true } else { false }
-        state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(table.id, writes: writes)
+        let relation = if case .lock(let read, _) = part.payload { read.table } else { table.id }
+        state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(relation, writes: writes)
       }
       state.begin(state.statement)
       if searches, state.searchingSince == nil { state.searchingSince = gateway.clock.latest() }
@@ -194,7 +195,7 @@ extension GatewayTransaction {
 }
 
 extension MutateRequest.Payload {
-  fileprivate var isBatch: Bool { if case .entries = self { true } else { false } }
+  var isBatch: Bool { if case .entries = self { true } else { false } }
 
   var selection: KeySelection? {
     switch self {

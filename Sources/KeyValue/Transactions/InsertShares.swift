@@ -19,11 +19,17 @@ package struct InsertShares {
     keys.reserveCapacity(rows.count)
     for row in rows { keys.append(try table.documentKey(for: row)) }
     let inKeyOrder = KeyOrder.places(of: keys, sharedCount: table.sharedKeyByteCount)
-    var byTablet: [Int: [Int]] = [:]
-    for row in inKeyOrder { byTablet[tablets.index(of: keys[row]), default: []].append(row) }
-    shares = byTablet.sorted { $0.key < $1.key }.map {
-      Share(tablet: tablets.parts[$0.key].tablet, positions: $0.value)
+    let parts = tablets.parts(
+      around: inKeyOrder.last.map { KeyRange(lower: keys[inKeyOrder[0]], upper: keys[$0] + [0]) })
+    var shares: [Share] = []
+    var current: Int?
+    for row in inKeyOrder {
+      let part = parts.index(of: keys[row])
+      if part != current { shares.append(Share(tablet: parts[part].tablet, positions: [])) }
+      shares[shares.count - 1].positions.append(row)
+      current = part
     }
+    self.shares = shares
   }
 
   /// The results of the shares as one, returned rows in the order of the input where none was skipped.

@@ -57,14 +57,24 @@ struct SharesTests {
     let range = KeyRange(lower: points[0], upper: points[1])
     #expect(tablets.shares(of: .ranges([range])).map(\.selection) == [.ranges([range])])
     let all = tablets.shares(of: .ranges([table.wholeRange]))
-    #expect(all.map(\.selection) == tablets.parts.map { .ranges([$0.range]) })
+    #expect(all.map(\.selection) == tablets.parts(around: nil).map { .ranges([$0.range]) })
     #expect(tablets.shares(of: .ranges([])).isEmpty)
+  }
+
+  @Test("a key is looked for in its own tablet alone")
+  func nearParts() throws {
+    let (table, tablets) = try Self.world()
+    let key = try table.documentKey(keyValues: [.int8(12)])
+    #expect(tablets.parts(around: KeyRange(lower: key, upper: key + [0])).map(\.tablet.id) == [TabletID(3)])
+    #expect(
+      try tablets.soleTablet(of: .insert(rows: [[.int8(12)], [.int8(10)]], onConflict: .fail))?.id == TabletID(3))
+    #expect(try tablets.soleTablet(of: .insert(rows: [[.int8(12)], [.int8(9)]], onConflict: .fail)) == nil)
   }
 
   @Test("many reads of a relation become one of all that the tablet has of it, and leave other relations alone")
   func readSelections() throws {
     let (_, tablets) = try Self.world()
-    let whole = tablets.parts[1].range
+    let whole = tablets.parts(around: nil)[1].range
     let other = KeyRange(lower: [9], upper: [10])
     var read = ReadSelections()
     read.add(.points([[9, 1]]), within: other)

@@ -54,6 +54,7 @@ final class InsertOperator: WriteOperator {
       try await inserter.store(rows)
       throw failure
     }
+    let areAll = isFirstWindow && isAtEnd
     if isFirstWindow {
       isFirstWindow = false
       if isAtEnd, try await insertAtLeader(rows, inserter) { return false }
@@ -65,7 +66,7 @@ final class InsertOperator: WriteOperator {
       if isAtEnd, !load.isOver { try await load.finish() }
       try await output.append([], count: rows.count)
     } else {
-      try await inserter.store(rows)
+      try await inserter.store(rows, areAll: areAll)
     }
     activity?.advance { [count = output.count] in $0.rowsWritten = count }
     return true

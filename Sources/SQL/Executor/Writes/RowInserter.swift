@@ -74,9 +74,11 @@ package final class RowInserter: @unchecked Sendable {
   }
 
   /// Stores rows that it has admitted.
-  package func store(_ rows: [Row]) async throws(SQLError) {
+  /// - Parameter areAll: whether the command has no others.
+  package func store(_ rows: [Row], areAll: Bool = false) async throws(SQLError) {
     if rows.isEmpty { return }
     let writer = try await openWriter()
+    writer.hasOneRow = areAll && rows.count == 1
     if let conflicts { return try await conflicts.store(rows) }
     for row in rows {
       writer.add(RowChange(old: nil, new: row), by: insert)

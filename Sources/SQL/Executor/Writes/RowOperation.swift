@@ -286,7 +286,7 @@ final class RowOperation {
 
 extension TriggerDescriptor {
   /// Those that its `WHEN` calls.
-  fileprivate var functionsOfCondition: [TableID] { functions.filter { $0 != function } }
+  var functionsOfCondition: [TableID] { functions.filter { $0 != function } }
 }
 
 extension SQLState {

@@ -18,16 +18,22 @@ struct RowStore: Sendable {
     (writes, self.keyValues) = (try TableWrites(table, in: keyValues.base.catalog), keyValues)
   }
 
+  /// - Returns: as `KeyValueTransaction.write`.
   /// - Throws: 23505 or 23P01 for a claim that is refused.
-  func write(_ changes: [RowChange], _ parts: Parts = .all, in session: SessionContext? = nil) async throws(SQLError) {
+  @discardableResult
+  func write(
+    _ changes: [RowChange], _ parts: Parts = .all, pinning pins: [KeyValueTransaction.Pin] = [],
+    in session: SessionContext? = nil
+  ) async throws(SQLError) -> [Set<[UInt8]>] {
     var own = try writes.writes(of: changes, parts)
     if let session { own.batch.check(table.id, in: session) }
     _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     do throws(SQLError) {
       // The holder of an exclusion constraint's lock must meet no entry of a writer that waits for it.
       for (exclusion, rows) in own.excluded { try await lock(rows, for: exclusion) }
-      try await keyValues.write(own.batch)
+      let pinned = try await keyValues.write(own.batch, pinning: own.excluded.isEmpty ? pins : [])
       for (exclusion, rows) in own.excluded { try await check(rows, by: exclusion) }
+      return pinned
     } catch { throw explained(error) }
   }
 
@@ -93,7 +99,8 @@ struct RowStore: Sendable {
   }
 
   private func lock(_ rows: [Row], for exclusion: Exclusion) async throws(SQLError) {
-    try await keyValues.base.mutateAlone(inOrder: try exclusion.locks(for: rows), deadline: keyValues.deadline)
+    try await keyValues.base.mutateAlone(
+      inOrder: try exclusion.locks(for: rows), pinning: [], deadline: keyValues.deadline)
   }
 
   private func check(_ rows: [Row], by exclusion: Exclusion) async throws(SQLError) {

@@ -28,6 +28,8 @@ final class RowWriter {
   /// Set where the command may meet a row twice.
   var changedKeys: ChangedKeys?
   var isOfMerge = false
+  /// Set where the command is known to have one row.
+  var hasOneRow = false
   let windowRows: Int
   /// Where the command began.
   var beginning: SavepointMark
@@ -205,7 +207,12 @@ final class RowWriter {
   private func write(_ entries: ArraySlice<Entry>, _ parts: RowStore.Parts) async throws(SQLError) {
     let changes = entries.compactMap(\.unwritten)
     if held == nil {
-      guard let refusal = try await attempt(changes, parts) else { return try await follow(entries, areClaimed: true) }
+      var ahead =
+        entries.allSatisfy { $0.operation === entries.first?.operation }
+        ? checkAhead(entries, of: writtenCount + entries.count) : nil
+      guard let refusal = try await attempt(changes, parts, &ahead) else {
+        return try await follow(entries, areClaimed: true, ahead)
+      }
       guard holdsClaims else {
         if entries.count == 1 { throw refusal }
         // The first row that fails decides the error.
@@ -261,8 +268,17 @@ final class RowWriter {
     try await claim(changes.dropFirst(changes.count / 2))
   }
 
-  /// - Returns: the refusal of a claim. Nothing is written then.
   private func attempt(_ changes: [RowChange], _ parts: RowStore.Parts, mayWait: Bool = true) async throws(SQLError)
+    -> SQLError?
+  {
+    var none: CheckAhead?
+    return try await attempt(changes, parts, &none, mayWait: mayWait)
+  }
+
+  /// - Returns: the refusal of a claim. Nothing is written then.
+  private func attempt(
+    _ changes: [RowChange], _ parts: RowStore.Parts, _ ahead: inout CheckAhead?, mayWait: Bool = true
+  ) async throws(SQLError)
     -> SQLError?
   {
     guard let keyValues = store?.keyValues else { return nil }
@@ -274,7 +290,8 @@ final class RowWriter {
       if !mayWait { keyValues.base.setLockTimeout(milliseconds: UInt64(executor.settings.lockTimeoutMilliseconds)) }
     }
     do throws(SQLError) {
-      try await send(changes, parts)
+      let pinned = try await send(changes, parts, pinning: ahead?.pins() ?? [])
+      ahead?.pinned = pinned
       return nil
     } catch {
       guard error.refusesClaim || !mayWait && error.state == .lockNotAvailable else { throw error }
@@ -284,16 +301,21 @@ final class RowWriter {
     }
   }
 
-  private func send(_ changes: [RowChange], _ parts: RowStore.Parts) async throws(SQLError) {
-    guard let store, !changes.isEmpty else { return }
+  @discardableResult
+  private func send(_ changes: [RowChange], _ parts: RowStore.Parts, pinning pins: [KeyValueTransaction.Pin] = [])
+    async throws(SQLError) -> [Set<[UInt8]>]
+  {
+    guard let store, !changes.isEmpty else { return [] }
     _ = foreignWriteCount
     if let sources = executor.limits.spillSpace?.sources {
       let rows = changes.compactMap(\.old) + changes.compactMap(\.new)
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
     }
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
-    try await store.write(changes, parts, in: table.hasStableChecks ? executor.evaluation.session : nil)
+    let pinned = try await store.write(
+      changes, parts, pinning: pins, in: table.hasStableChecks ? executor.evaluation.session : nil)
     lastWrite = store.keyValues.mark()
+    return pinned
   }
 
   private func notePresent(_ change: RowChange) throws(SQLError) {
@@ -302,8 +324,11 @@ final class RowWriter {
 
   // MARK: Behind the write
 
-  /// - Parameter areClaimed: false where rows with new keys are not there yet.
-  private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool) async throws(SQLError) {
+  /// - Parameters:
+  ///   - areClaimed: false where rows with new keys are not there yet.
+  ///   - ahead: of all entries, where the write has begun it.
+  private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool, _ ahead: CheckAhead? = nil) async throws(SQLError)
+  {
     var (returned, returnedBytes, count): ([Row], Int, Int) = ([], 0, 0)
     var start = entries.startIndex
     writtenCount += entries.count
@@ -314,7 +339,7 @@ final class RowWriter {
       start = run.endIndex
       let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
       let keepsRows = (isOfMerge ? table.triggers : operation.triggers).contains(where: \.hasTransitionTable)
-      let unsettled = try await checkAhead(run, of: operation)
+      let unsettled = try await (ahead ?? checkAhead(run, of: writtenCount))?.unsettled() ?? [:]
       for (index, entry) in run.enumerated() {
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
@@ -373,30 +398,24 @@ final class RowWriter {
     if change.new != nil { try add(RowChange(old: nil, new: change.new), to: .insert) }
   }
 
-  /// The rule that checks foreign keys with the write, and queues only the rows whose keys are missing. The lock keeps a key that is
-  /// there from going, unless this transaction takes it away: then that change queues an event of its own.
-  /// - Returns: for each reaction, the rows that still need it; nil for all.
-  private func checkAhead(_ entries: ArraySlice<Entry>, of operation: RowOperation) async throws(SQLError) -> [Set<
-    Int
-  >?] {
-    var unsettled = [Set<Int>?](repeating: nil, count: operation.reactions.count)
-    guard executor.settings.optimizes, let store else { return unsettled }
-    for (place, reaction) in operation.reactions.enumerated() {
-      guard case .referring(let key) = reaction.kind else { continue }
-      let checks = ForeignKeyChecks(key, of: table, store.keyValues)
-      let isSteady =
-        standsAlone && !checks.mindsWaits
-        && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
+  /// For entries of one operation; nil where the rule is off.
+  /// - Parameter rowCount: of the command so far, with these.
+  private func checkAhead(_ entries: ArraySlice<Entry>, of rowCount: Int) -> CheckAhead? {
+    guard executor.settings.optimizes, let store, let operation = entries.first?.operation, !table.foreignKeys.isEmpty
+    else { return nil }
+    return CheckAhead(entries.map(\.change), of: operation, store) { place, key, checks in
       // The early lock of a deferred key shows: a transaction that deletes the key waits, and then fails in this one's place.
-      let deferred = statement.deferred
-      guard deferred.defers(reaction) ? deferred.isCrowded(with: writtenCount) : isSteady else { continue }
-      let concerned = entries.enumerated().compactMap { index, entry -> (index: Int, row: Row)? in
-        reaction.concerns(entry.change) ? entry.change.new.map { (index, $0) } : nil
-      }
-      let missing = try await checks.missing(concerned.map(\.row))
-      unsettled[place] = Set(missing.map { concerned[$0.index].index })
+      if statement.deferred.defers(operation.reactions[place]) { return statement.deferred.isCrowded(with: rowCount) }
+      return (standsAlone || comesNext(place, of: operation)) && !checks.mindsWaits
+        && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
     }
-    return unsettled
+  }
+
+  /// Whether no function runs between the write of the command's only row and one of its reactions.
+  private func comesNext(_ place: Int, of operation: RowOperation) -> Bool {
+    hasOneRow && operations.count == 1 && !statement.isRowByRow && !statement.hasParts
+      && operation.triggers.allSatisfy(\.functionsOfCondition.isEmpty)
+      && !operation.reactions[..<place].contains(where: \.isTrigger)
   }
 }
 

@@ -235,10 +235,13 @@ final class MemoryTransaction: Transaction {
     return result
   }
 
-  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+  func mutateAlone(inOrder mutations: [TableMutation], pinning reads: [TableRead], deadline: Deadline?)
+    async throws(SQLError) -> [[Row]]
+  {
     plane.note("mutate")
     for mutation in mutations { _ = try await apply(mutation, deadline: deadline) }
     try plane.failIfAsked(.mutate)
+    return []
   }
 
   func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
