@@ -165,6 +165,37 @@ extension ClusterTests {
       #expect(try session.execute(voters).rows == [[#"replica_placement={"num_replicas": 3}"#]])
     }
 
+    @Test("of Citus have their reference tables on a node that joins later")
+    func referenceTables() throws {
+      var cluster = try SharedCluster.scratch("reference")
+      cluster.nodes = 1
+      defer { _ = try? cluster.destroy() }
+      try cluster.start()
+      let first = try PostgresConnection(cluster.targets[0])
+      let made = "SELECT count(*) FROM pg_tablespace WHERE spcname = 'pg_reference'"
+      #expect(try first.execute(made).rows == [["0"]])
+      try first.execute(#"ALTER TABLESPACE pg_default SET (replica_placement = '{"num_replicas":1}')"#)
+      try first.execute("CREATE TABLE countries AS SELECT 'se' AS code")
+      try first.execute("SELECT create_reference_table('countries')")
+      let rules = "SELECT DISTINCT spcoptions[1] FROM pg_tablespace WHERE spcname IN ('pg_default', 'pg_reference')"
+      #expect(try first.execute(rules).rows.count == 1)
+      // The balancer chooses which node votes.
+      func awaitReplicas(_ pattern: String) throws {
+        let matching = "SELECT 1 FROM sys.tablets WHERE table_name = 'countries' AND replicas ~ '^\(pattern)$'"
+        try Wait.until("the replicas are \(pattern)", seconds: 120) { try !first.execute(matching).rows.isEmpty }
+      }
+      _ = try cluster.addNode()
+      try awaitReplicas("(n., n. reading|n. reading, n.)")
+      let later = try PostgresConnection(cluster.targets[1])
+      try later.execute("SET apus.read_staleness = '5s'")
+      try Wait.until("the later node serves the table", seconds: 120) {
+        try later.execute("EXPLAIN ANALYZE TABLE countries").rows.contains(["Storage Nodes: 2"])
+      }
+      #expect(try later.execute("TABLE countries").rows == [["se"]])
+      try first.execute(#"ALTER TABLESPACE pg_reference SET (replica_placement = '{"num_replicas": 2}')"#)
+      try awaitReplicas("n., n.")
+    }
+
     @Test("read at one snapshot on all nodes")
     func snapshots() throws {
       let sessions = try SharedCluster.running().targets.map { try PostgresConnection($0) }
