@@ -145,7 +145,7 @@ extension CatalogNames {
     guard case .text(let text)? = arguments.first else { return .null }
     let absent: [SQLState] =
       switch type {
-      case .regclass: [.undefinedTable]
+      case .regclass: [.undefinedTable, SQLState(code: "3F000")]
       case .regproc, .regprocedure, .regoper, .regoperator: [.undefinedFunction, .ambiguousFunction]
       // Programs ask in this way for the types of extensions, also for those that are refused here.
       case .regtype: [.undefinedObject, SQLState(code: "3F000"), .featureNotSupported]
@@ -160,9 +160,7 @@ extension CatalogNames {
       guard absent.contains(error.state) else { throw error }
       return .null
     }
-    if let schema, facts.rights(of: roles.current, in: catalog).usable([schema], in: catalog).isEmpty {
-      throw SQLError(.insufficientPrivilege, "permission denied for schema \(schema)")
-    }
+    if let schema { try requireUsable(schema: schema) }
     return .oid(oid)
   }
 

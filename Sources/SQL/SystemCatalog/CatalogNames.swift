@@ -158,14 +158,29 @@ package final class CatalogNames: ObjectNames.Source {
   private func relationID(named parts: [String]) throws(SQLError) -> UInt32 {
     let name = parts.last ?? ""
     let searched = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
-    for schema in parts.count > 1 ? [schema(named: parts[parts.count - 2])] : searched {
+    let given = parts.dropLast().last.map { self.schema(named: $0) }
+    if let given { try requireUsable(schema: given) }
+    for schema in given.map({ [$0] }) ?? searched {
       if let view = views.table(schema: schema, name: name) { return view.oid }
       if let table = catalog.relation(schema: schema, name: name), table.isRelation { return table.id.rawValue }
       let qualified = CatalogSnapshot.QualifiedName(schema: schema, name: name)
       if let key = catalog.tables.objects(.primaryKey(qualified)).last?.partIDs[.primaryKeyIndex] { return key }
       if let index = catalog.partitionPartIndex.indexes[qualified] { return index }
     }
+    if let given, RelationCatalog.schemaOID(given, in: catalog) == 0, given != "pg_toast",
+      TemporarySchema.processID(of: given) == nil
+    {
+      throw SQLError(SQLState(code: "3F000"), "schema \"\(given)\" does not exist")
+    }
     throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
+  }
+
+  /// Stored SQL has the ids of relations, so it needs no privilege on their schemas.
+  func requireUsable(schema: String) throws(SQLError) {
+    guard roles.current != .superuser,
+      facts.rights(of: roles.current, in: catalog).usable([schema], in: catalog).isEmpty
+    else { return }
+    throw SQLError(.insufficientPrivilege, "permission denied for schema \(schema)")
   }
 
   /// A table or view that a function names.

@@ -39,7 +39,7 @@ extension ExpressionBinder {
       if !isRoutine { plain = try inlined(call) }
     } catch {
       // A restore has no search path, and creates some objects later. The session finds them when it runs the function.
-      let missing: [SQLState] = [.undefinedTable, .undefinedFunction, .undefinedObject]
+      let missing: [SQLState] = [.undefinedTable, .undefinedFunction, .undefinedObject, SQLState(code: "3F000")]
       guard storesRoutines && missing.contains(error.state) || isQueryOfDefinition else { throw error }
     }
     if plain == nil, !isRoutine, !isQueryOfDefinition, needsExpression(for: call) {

@@ -114,3 +114,20 @@ SELECT column_name, column_default FROM information_schema.columns WHERE table_s
 INSERT INTO items VALUES (8, 'Éa é')
 CREATE INDEX ON items (lower(name))
 SELECT lower(name), upper(name), initcap(name), lower(name::name), lower(name COLLATE "default"), upper('é' COLLATE "POSIX"), upper('é' COLLATE "C.utf8") FROM items WHERE lower(name) = 'Éa é'
+-- The schema in the name of a relation has to exist, and the role has to have USAGE on it.
+SELECT 'listed_nowhere.x'::regclass -- fails
+SELECT 'listed_nowhere.x'::text::regclass -- fails
+SELECT has_table_privilege('listed_nowhere.x', 'SELECT') -- fails
+SELECT 'pg_catalog.nothing'::regclass -- fails
+SELECT to_regclass('listed_nowhere.x')
+BEGIN
+CREATE ROLE listed_stranger
+CREATE SCHEMA listed_closed
+CREATE TABLE listed_closed.kept (n int)
+CREATE VIEW listed_pointer AS SELECT 'listed_closed.kept'::regclass AS target
+GRANT USAGE ON SCHEMA feature_listed_objects TO listed_stranger
+GRANT SELECT ON listed_pointer TO listed_stranger
+SET LOCAL ROLE listed_stranger
+SELECT target::text FROM listed_pointer
+SELECT 'listed_closed.kept'::regclass -- fails
+ROLLBACK
