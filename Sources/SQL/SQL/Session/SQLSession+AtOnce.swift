@@ -193,7 +193,9 @@ extension SQLSession {
       return nil
     }
     if let scan = plan.scan { count(scan) }
-    (transaction.hasQueried, transaction.mayHaveWritten) = (true, true)
+    transaction.hasQueried = true
+    transaction.writes.begun += 1
+    transaction.noteWrite(plan.tag, of: result.affectedCount, in: plan.table)
     transaction.statementCount += 1
     if plan.tag == .select {
       portal.rows = PortalRows(cursor: ListCursor([]), tagName: .select, count: nil, memory: nil)

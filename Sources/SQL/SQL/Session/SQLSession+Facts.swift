@@ -37,7 +37,7 @@ extension SQLSession {
       defer { transaction?.hasShownID = true }
       return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.rawValue)) } ?? .null
     case .assignedTransaction:
-      return transaction?.mayHaveWritten == true || transaction?.hasShownID == true ? value(of: .transaction) : .null
+      return transaction?.hasID == true ? value(of: .transaction) : .null
     case .encoding: return .text(settings.clientEncoding.name)
     case .triggerDepth: return .int4(Int32(clamping: routines.triggerDepth))
     case .channels:

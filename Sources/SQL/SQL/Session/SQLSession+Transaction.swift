@@ -226,7 +226,7 @@ extension SQLSession {
   var readTime: String? { transaction?.readTime ?? settings.readTime }
 
   func requireWritable(_ command: @autoclosure () -> String) throws(SQLError) {
-    transaction?.mayHaveWritten = true
+    transaction?.writes.begun += 1
     guard settings.isReadOnly || readTime != nil else { return }
     throw SQLError(SQLState(code: "25006"), "cannot execute \(command()) in a read-only transaction")
   }

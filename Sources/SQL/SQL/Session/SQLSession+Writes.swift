@@ -32,6 +32,7 @@ extension SQLSession {
     guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }
     guard let tag = plan.body.tag else { return .command(tag: "MERGE \(count)") }
     transaction?.rowsChanged[table.id, default: RowChanges()].add(count, by: tag)
+    if plan.changes.isEmpty { transaction?.noteWrite(tag, of: count, in: table) }
     guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
     return .rows(rows, columns: columns, tag, count: count)
   }

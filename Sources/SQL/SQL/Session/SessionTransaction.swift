@@ -68,7 +68,9 @@ final class SessionTransaction {
   var statementCount = 0
   /// Temporary tables that it made `ON COMMIT DROP`.
   var droppedAtCommit: [TableID] = []
-  var mayHaveWritten = false
+  /// Its attempts to write, and how many of them have found no row to change.
+  var writes = (begun: 0, idle: 0)
+  var mayHaveWritten: Bool { writes.begun > 0 }
   /// Whether a statement has asked for its id.
   var hasShownID = false
   var lockedNames = LockedNames()
@@ -89,6 +91,15 @@ final class SessionTransaction {
     self.startTime = startTime
     self.startNanoseconds = startNanoseconds
     self.settingsBefore = settingsBefore
+  }
+
+  /// Whether PostgreSQL would have given it an id.
+  var hasID: Bool { hasShownID || writes.begun > writes.idle }
+
+  /// Notes the end of a statement that has changed no other table than this one.
+  func noteWrite(_ tag: CommandTag, of count: Int, in table: TableDescriptor) {
+    // `ON CONFLICT` and triggers lock rows that the count leaves out.
+    if count == 0, tag == .update || tag == .delete, table.triggers.isEmpty { writes.idle += 1 }
   }
 }
 

@@ -131,3 +131,15 @@ SET LOCAL ROLE listed_stranger
 SELECT target::text FROM listed_pointer
 SELECT 'listed_closed.kept'::regclass -- fails
 ROLLBACK
+-- A transaction gets no id for a change of no rows.
+CREATE TABLE untouched (id int PRIMARY KEY, n int)
+INSERT INTO untouched VALUES (1, 1)
+BEGIN
+UPDATE untouched SET n = 2 WHERE n = 5
+UPDATE untouched SET n = 2 WHERE id = 5
+DELETE FROM untouched WHERE id = 5
+SELECT txid_current_if_assigned()
+UPDATE untouched SET n = 2 WHERE id = 1
+DELETE FROM untouched WHERE id = 5
+SELECT txid_current_if_assigned() IS NOT NULL
+COMMIT
