@@ -196,6 +196,21 @@ extension ExpressionBinder {
     return value.collated(like: TypeKind.text.collated(by: collation, isExplicit: true))
   }
 
+  /// A text keeps the database's language when it is cast to `name`. A literal beside it becomes a `name` too, and brings the
+  /// collation `C` of that type, to which the default one yields.
+  /// - Returns: the two operands, the literal with its type; nil for any other operation.
+  mutating func namesInByteOrder(
+    _ given: [Expression], comparedBy name: String, _ call: ResolvedCall, at location: Int?
+  ) throws(SQLError) -> [Expression]? {
+    guard given.count == 2, let place = given.firstIndex(where: { $0.type.kind == .unknown }),
+      given[1 - place].type.kind.order?.oid == PredefinedCollation.defaultOID, call.argumentTypes[place].kind == .name,
+      ["<", "<=", ">", ">="].contains(name.withoutSchema), let bytes = try context.defaultCollation(of: .name)
+    else { return nil }
+    var names = given
+    names[place] = try coerce(given[place], to: .name, .implicit, at: location).collated(byDefault: bytes)
+    return names[place].type.kind == .name ? names : nil
+  }
+
   /// `COLLATION FOR (value)`.
   mutating func collationName(of syntax: ExpressionSyntax) throws(SQLError) -> Expression {
     let type = try bindUnsettled(syntax).type

@@ -360,6 +360,9 @@ package struct ExpressionBinder {
     if let own = try ownOperation(name, given, syntax: operands, at: location) { return own }
     if let comparison = try bytewiseComparison(name, given, syntax: operands, at: location) { return comparison }
     let call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
+    if let names = try namesInByteOrder(given, comparedBy: name, call, at: location) {
+      return try operation(name, left: names[0], right: names[1], operands: operands, at: location)
+    }
     if call.resultType == .boolean, right.type.kind.element != nil { try right.type.requireOrder(at: location) }
     if let left, right.type.holdsRows, call.resultType == .boolean {
       try context.shapes.requireComparable([left.type, right.type])

@@ -54,3 +54,5 @@ SELECT id FROM words WHERE word % 'a'
 SELECT id FROM words WHERE word ILIKE '%éaé%'
 ALTER TABLE words ADD CONSTRAINT plain CHECK (regexp_count(word, '\w') < 9 AND word !~* 'x' AND document < '{}')
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'plain'
+-- A literal beside a name has the collation C.
+SELECT id, word::name < 'B', 'B' >= word::name, word::name BETWEEN 'B' AND 'b', word::name < 'B'::text FROM words WHERE id IN (3, 4, 5, 13)
