@@ -64,16 +64,16 @@ enum InformationSchemaObjects {
 
   /// A view with rows for each object.
   /// - Parameter columns: with blanks between them. `x_*` stands for `x_catalog`, `x_schema` and `x_name`.
-  /// - Parameter builtIn: the rows about what the database of this name has from the start.
+  /// - Parameter builtIn: the rows about what the program provides, which has no descriptor.
   private static func view(
-    _ name: String, _ columns: String, builtIn: @escaping @Sendable (String) -> [Row] = { _ in [] },
+    _ name: String, _ columns: String, builtIn: @escaping @Sendable (Input) -> [Row] = { _ in [] },
     rows: @escaping @Sendable (TableDescriptor, Input) -> [[Row]]
   ) -> VirtualTable {
     let filled = columns.split(separator: " ").flatMap { column in
       column.hasSuffix("*") ? ["catalog", "schema", "name"].map { "\(column.dropLast())\($0)" } : [String(column)]
     }
     return VirtualTable(name, in: schema, filled) { input in
-      input.visibleObjects.flatMap { rows($0, input) }.map { Row($0.joined()) } + builtIn(input.facts.database)
+      input.visibleObjects.flatMap { rows($0, input) }.map { Row($0.joined()) } + builtIn(input)
     }
   }
 
@@ -85,7 +85,7 @@ enum InformationSchemaObjects {
       "specific_* routine_* data_type type_udt_* routine_type dtd_identifier routine_body routine_definition external_language"
         + " parameter_style sql_data_access security_type is_deterministic is_null_call"
         + " schema_level_routine as_locator is_udt_dependent max_dynamic_result_sets",
-      builtIn: { database in BuiltInRoutine.all.map { $0.routineRow(in: database) } }
+      builtIn: { input in BuiltInRoutine.all(in: input.catalog).map { $0.routineRow(input) } }
     ) { object, input in
       guard let function = object.function else { return [] }
       let (isProcedure, isAggregate) = (function.traits.isProcedure, object.traits.aggregate != nil)
@@ -108,7 +108,7 @@ enum InformationSchemaObjects {
     view(
       "parameters",
       "specific_* data_type udt_* ordinal_position dtd_identifier parameter_mode parameter_name parameter_default is_result as_locator",
-      builtIn: { database in BuiltInRoutine.all.flatMap { $0.parameterRows(in: database) } }
+      builtIn: { input in BuiltInRoutine.all(in: input.catalog).flatMap { $0.parameterRows(input) } }
     ) { object, input in
       guard let function = object.function else { return [] }
       return function.declaredParameters.enumerated().map { place, declared in

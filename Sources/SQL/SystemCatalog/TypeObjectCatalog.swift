@@ -163,12 +163,12 @@ extension PredefinedCollation {
 }
 
 extension Extension {
-  fileprivate var functions: [BuiltinFunction] { FunctionCatalog.functions.filter { oids.contains($0.id.rawValue) } }
+  var functions: [BuiltinFunction] { FunctionCatalog.functions.filter { oids.contains($0.id.rawValue) } }
 }
 
 extension CatalogSnapshot {
   /// By id, without `plpgsql`.
-  fileprivate var installedExtensions: [(object: TableDescriptor, known: Extension)] {
+  var installedExtensions: [(object: TableDescriptor, known: Extension)] {
     listed(.typeObject).compactMap { object in object.extensionName.flatMap(Extension.named).map { (object, $0) } }
   }
 

@@ -56,3 +56,6 @@ ALTER TABLE words ADD CONSTRAINT plain CHECK (regexp_count(word, '\w') < 9 AND w
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'plain'
 -- A literal beside a name has the collation C.
 SELECT id, word::name < 'B', 'B' >= word::name, word::name BETWEEN 'B' AND 'b', word::name < 'B'::text FROM words WHERE id IN (3, 4, 5, 13)
+-- The functions of extensions are routines.
+SELECT routine_name, routine_schema, routine_type, data_type, type_udt_name, routine_body, external_language, is_deterministic, is_null_call FROM information_schema.routines WHERE routine_name IN ('citext_eq', 'similarity', 'show_trgm', 'akeys')
+SELECT ordinal_position, parameter_mode, data_type, udt_schema, udt_name FROM information_schema.parameters WHERE specific_name ~ '^citext_eq_[0-9]+$'
