@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import Planner
 import Schema
@@ -37,6 +38,11 @@ package struct ListedIndex {
       isDescending ? (nullsFirst ? " DESC" : " DESC NULLS LAST") : nullsFirst ? " NULLS FIRST" : ""
     }
     func shown(isPretty: Bool) -> String { column == nil ? (isPretty ? sql.pretty : sql).asIndexKey : sql }
+    /// The collation of the key's own `COLLATE`, if that changes no order or gives that of bytes. Only the SQL keeps it.
+    var namedByteOrder: UInt32? {
+      let end = column == nil ? ")" : ""
+      return PredefinedCollation.byteOrders.first { sql.hasSuffix(" COLLATE \(Deparser.quoted($0.name))\(end)") }?.oid
+    }
     /// `pg_index.indoption`.
     var option: Int { (isDescending ? 1 : 0) | (nullsFirst ? 2 : 0) }
   }
@@ -59,7 +65,8 @@ package struct ListedIndex {
   }
 
   func collation(of key: Key, in catalog: CatalogSnapshot) -> UInt32 {
-    key.column.map { table.columns[$0] }.flatMap { $0.collation ?? catalog.collation(of: $0.domain) }
+    if let named = key.namedByteOrder { return named }
+    return key.column.map { table.columns[$0] }.flatMap { $0.collation ?? catalog.collation(of: $0.domain) }
       ?? key.type.kind.order?.oid ?? TypeCatalog.entry(key.type.kind).collation
   }
 

@@ -59,3 +59,10 @@ SELECT id, word::name < 'B', 'B' >= word::name, word::name BETWEEN 'B' AND 'b', 
 -- The functions of extensions are routines.
 SELECT routine_name, routine_schema, routine_type, data_type, type_udt_name, routine_body, external_language, is_deterministic, is_null_call FROM information_schema.routines WHERE routine_name IN ('citext_eq', 'similarity', 'show_trgm', 'akeys')
 SELECT ordinal_position, parameter_mode, data_type, udt_schema, udt_name FROM information_schema.parameters WHERE specific_name ~ '^citext_eq_[0-9]+$'
+-- An index lists the collation that its key names.
+CREATE TABLE keyed (a text, b text COLLATE "C")
+CREATE INDEX keyed_c ON keyed (a COLLATE "C")
+CREATE INDEX keyed_posix ON keyed (lower(a) COLLATE "POSIX")
+CREATE INDEX keyed_default ON keyed (b COLLATE "default")
+CREATE INDEX keyed_plain ON keyed (a)
+SELECT indexrelid::regclass::text, collname FROM pg_index JOIN pg_collation c ON c.oid = indcollation[0] WHERE indrelid = 'keyed'::regclass
