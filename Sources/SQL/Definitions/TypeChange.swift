@@ -99,7 +99,9 @@ struct TypeChange {
     do throws(SQLError) {
       let syntax = try context.syntax(of: sql)
       let bound = isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
-      return (bound, binder.storedText(of: syntax, boundAs: bound, by: Deparser(columns: table.columns.map(\.name))))
+      let deparser = Deparser(columns: table.columns.map(\.name))
+      if isCondition { return (bound, binder.checkText(of: syntax, boundAs: bound, by: deparser)) }
+      return (bound, binder.storedText(of: syntax, boundAs: bound, by: deparser))
     } catch {
       // A place in that SQL is none in the statement.
       throw SQLError(error.state, error.message, hint: error.hint)

@@ -46,6 +46,20 @@ extension ExpressionBinder {
     return resolvedText(of: syntax, findings)
   }
 
+  /// The same for the condition of a check. It keeps `COLLATE` and the operators of `BytewiseOrder` also where they change
+  /// nothing here, since a dump may go to a server with another default collation.
+  package func checkText(of syntax: ExpressionSyntax, boundAs bound: Expression, by deparser: Deparser) -> String {
+    var left = [syntax]
+    while let part = left.popLast() {
+      if case .collate = part { return resolvedText(of: syntax) }
+      if case .operation(let name, _, _) = part, BytewiseOrder.comparison(for: name, over: []) != nil {
+        return resolvedText(of: syntax)
+      }
+      left += part.parts
+    }
+    return storedText(of: syntax, boundAs: bound, by: deparser)
+  }
+
   /// What the user wrote, with its names resolved.
   package func resolvedText(of syntax: ExpressionSyntax) -> String {
     let names = NameLog()

@@ -66,3 +66,8 @@ CREATE INDEX keyed_posix ON keyed (lower(a) COLLATE "POSIX")
 CREATE INDEX keyed_default ON keyed (b COLLATE "default")
 CREATE INDEX keyed_plain ON keyed (a)
 SELECT indexrelid::regclass::text, collname FROM pg_index JOIN pg_collation c ON c.oid = indcollation[0] WHERE indrelid = 'keyed'::regclass
+-- A check says that it compares bytes, whatever the database does.
+CREATE TABLE checked (a text, b text, CHECK (a ~<~ b), CHECK (a COLLATE "C" < b))
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'checked'::regclass
+INSERT INTO checked VALUES ('B', 'a')
+INSERT INTO checked VALUES ('a', 'B') -- fails
