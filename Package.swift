@@ -184,7 +184,7 @@ let modules: [Target] = [
       "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
     ]),
 
-  // Cluster: a node without its fronts, and backups.
+  // Cluster: a node without its fronts, backups, and streams of changes.
   module(
     "Cluster/Node",
     [
@@ -200,6 +200,13 @@ let modules: [Target] = [
     [
       "BackupFiles", "Catalog", "Coding", "Keys", "MVCC", "Node", "PlacementRules", "Runtime", "Schema", "SessionState",
       "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+    ]),
+  module(
+    "Cluster/Changes",
+    [
+      "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "PlacementRules", "Plan",
+      "Planner", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet", "Transactions", "Values",
+      logging,
     ]),
 
   // Fronts: the PostgreSQL and Redis protocols, and their clients.
@@ -224,7 +231,8 @@ let modules: [Target] = [
   module(
     "Process/Server",
     [
-      "BackupFiles", "Backups", "Catalog", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node", "Passwords",
+      "BackupFiles", "Backups", "Catalog", "Changes", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node",
+      "Passwords",
       "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
       "Tablet",
       "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
@@ -235,7 +243,8 @@ let modules: [Target] = [
   module(
     "Verification/Simulation",
     [
-      "BackupFiles", "Backups", "Catalog", "Checkers", "Coding", "Executor", "Keys", "Node", "Raft", "RedisWire",
+      "BackupFiles", "Backups", "Catalog", "Changes", "Checkers", "Coding", "Executor", "Keys", "Node", "Raft",
+      "RedisWire",
       "Runtime", "SQL",
       "Schema",
       "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,

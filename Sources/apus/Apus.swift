@@ -12,7 +12,7 @@ struct Apus: AsyncParsableCommand {
       TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
       TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self, CertCommand.self,
-      BackupCommand.self, RestoreCommand.self, BranchCommand.self, RecoverCommand.self,
+      BackupCommand.self, RestoreCommand.self, BranchCommand.self, RecoverCommand.self, ChangesCommand.self,
     ])
 
   /// `-h` alone asks for help. With a value, in a command that connects, it names the host, as in psql.

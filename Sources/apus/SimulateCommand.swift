@@ -41,6 +41,8 @@ struct SimulateCommand: ParsableCommand {
 
   @Flag(name: .long, help: "Make backups and branches beside the workload, and compare each copy with what was read.")
   var backups = false
+  @Flag(name: .long, help: "Read a replication slot beside the workload, and compare its changes with the tables.")
+  var changes = false
 
   @Flag(
     name: .customLong("progress"), help: "Also give one node a fault that lasts; the others have to go on committing.")
@@ -88,6 +90,7 @@ struct SimulateCommand: ParsableCommand {
     let workloads = WorkloadKind(rawValue: workload).map { [$0] } ?? WorkloadKind.allCases
     var campaign = Campaign(workloads: workloads, nodes: nodes, scale: scale)
     (campaign.families, campaign.backsUp, campaign.checksProgress) = (try families(), backups, checksProgress)
+    campaign.readsChanges = changes
     campaign.logLevel = Logger.Level(rawValue: log) ?? .critical
     let first = seed ?? (minutes == nil ? 1 : UInt64.random(in: 1...1_000_000_000))
     let count = minutes != nil ? 1 << 60 : seeds ?? (seed == nil ? 100 : 1)
@@ -146,7 +149,9 @@ struct SimulateCommand: ParsableCommand {
     if run.failures > 0 { throw ExitCode(1) }
   }
 
-  private var switches: [String] { (backups ? ["--backups"] : []) + (checksProgress ? ["--progress"] : []) }
+  private var switches: [String] {
+    [("--backups", backups), ("--changes", changes), ("--progress", checksProgress)].filter(\.1).map(\.0)
+  }
 
   /// Written at once, also into a pipe.
   private func say(_ text: String) { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }

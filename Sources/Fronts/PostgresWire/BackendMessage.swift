@@ -27,6 +27,7 @@ package enum BackendMessage: Sendable {
   case commandComplete(tag: String)
   case copyInResponse(DataFormat, columnCount: Int)
   case copyOutResponse(DataFormat, columnCount: Int)
+  case copyBothResponse
   case copyDone
   // Errors are large, and would make every message slow to copy.
   indirect case error(SQLError, ErrorSeverity)
@@ -81,6 +82,7 @@ extension BackendMessage {
     case .commandComplete(let tag): out.writeMessage("C") { $0.writeCString(tag) }
     case .copyInResponse(let format, let count): Self.writeCopy("G", format, columnCount: count, into: &out)
     case .copyOutResponse(let format, let count): Self.writeCopy("H", format, columnCount: count, into: &out)
+    case .copyBothResponse: Self.writeCopy("W", .text, columnCount: 0, into: &out)
     case .copyDone: out.writeEmptyMessage("c")
     case .error(let error, let severity): Self.write(error, severity: severity.rawValue, as: "E", encoding, into: &out)
     case .notification(let message):

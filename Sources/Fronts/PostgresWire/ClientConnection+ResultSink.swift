@@ -103,10 +103,10 @@ extension ClientConnection: ResultSink {
     try await drain()
   }
 
-  private func writeCopyData(_ row: ArraySlice<UInt8>) {
+  func writeCopyData(_ row: ArraySlice<UInt8>) {
     out.writeMultipleIntegers(UInt8(ascii: "d"), UInt32(truncatingIfNeeded: row.count + 4))
     out.writeBytes(row)
   }
 
-  private static let noCopy = SQLError(.internalError, "COPY data outside a COPY")
+  static let noCopy = SQLError(.internalError, "COPY data outside a COPY")
 }

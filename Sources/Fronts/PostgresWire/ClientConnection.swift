@@ -309,6 +309,16 @@ extension ClientConnection {
     return nil
   }
 
+  /// The next message if it is here, for a statement that never ends by itself. So any reason to end the connection ends it now.
+  func arrivedMessage() -> FrontendMessage? {
+    if isEnding { isEndingUrgent = true }
+    guard mayGoOn() else { return nil }
+    if let message = takeMessage() { return message }
+    publish()
+    setReading(true)
+    return nil
+  }
+
   /// The next piece that `take` finds before authentication, or nil when the connection is over.
   func next<Piece>(_ take: (inout FrontendDecoder) throws(WireViolation) -> Piece?) async -> Piece? {
     while mayGoOn() {

@@ -25,6 +25,8 @@ package struct ConnectionMachine: Sendable {
     /// A statement waits for the client's rows.
     case copyIn(during: Cycle)
     case copyOut(during: Cycle)
+    /// A stream of changes, within a simple query. It becomes `copyOut` when the client ends its half.
+    case copyBoth
     case closed
   }
 
@@ -80,7 +82,7 @@ package struct ConnectionMachine: Sendable {
   package var isIdle: Bool {
     switch phase {
     case .ready, .startup, .authenticating: true
-    case .starting, .simpleQuery, .extended, .discarding, .copyIn, .copyOut, .closed: false
+    case .starting, .simpleQuery, .extended, .discarding, .copyIn, .copyOut, .copyBoth, .closed: false
     }
   }
 }
@@ -171,6 +173,7 @@ extension ConnectionMachine {
     case .ready, .extended: receivedBetweenStatements(message, effects: &effects)
     case .discarding: receivedWhileDiscarding(message, effects: &effects)
     case .copyIn: receivedDuringCopyIn(message, effects: &effects)
+    case .copyBoth: receivedDuringCopyBoth(message, effects: &effects)
     case .startup, .authenticating, .starting, .simpleQuery, .copyOut:
       // The shell asks for the next message only when the last one is dealt with.
       violated(WireViolation(SQLError(.protocolViolation, "message out of place")), effects: &effects)
@@ -242,6 +245,18 @@ extension ConnectionMachine {
     }
   }
 
+  private mutating func receivedDuringCopyBoth(_ message: FrontendMessage, effects: inout [Effect]) {
+    switch message {
+    case .copyData(let bytes): effects.append(.copyBytes(bytes))
+    case .copyDone: phase = .copyOut(during: .simpleQuery)
+    case .terminate:
+      phase = .closed
+      effects.append(.close)
+    case .query, .request, .flush, .sync, .copyFail, .functionCall, .password, .unreadable:
+      violated(WireViolation(SQLError(.protocolViolation, "invalid standby message type")), effects: &effects)
+    }
+  }
+
   private mutating func resume(_ cycle: Cycle) {
     switch cycle {
     case .simpleQuery: phase = .simpleQuery
@@ -279,7 +294,7 @@ extension ConnectionMachine {
   package mutating func failed(_ error: SQLError, effects: inout [Effect]) {
     if error.state.endsConnection { return ended(error, effects: &effects) }
     switch phase {
-    case .simpleQuery, .ready, .copyIn(during: .simpleQuery), .copyOut(during: .simpleQuery):
+    case .simpleQuery, .ready, .copyIn(during: .simpleQuery), .copyOut(during: .simpleQuery), .copyBoth:
       phase = .ready
       effects += [.send(.error(error, .error)), .ready]
     case .extended, .copyIn(during: .extended), .copyOut(during: .extended):
@@ -316,6 +331,13 @@ extension ConnectionMachine {
     return true
   }
 
+  package mutating func copyBothBegan(effects: inout [Effect]) -> Bool {
+    guard phase == .simpleQuery else { return false }
+    phase = .copyBoth
+    effects += [.send(.copyBothResponse), .flush]
+    return true
+  }
+
   package mutating func copyOutEnded(effects: inout [Effect]) {
     guard case .copyOut(let cycle) = phase else { return }
     resume(cycle)
@@ -326,7 +348,7 @@ extension ConnectionMachine {
     switch phase {
     case .simpleQuery: .simpleQuery
     case .extended: .extended
-    case .startup, .authenticating, .starting, .ready, .discarding, .copyIn, .copyOut, .closed: nil
+    case .startup, .authenticating, .starting, .ready, .discarding, .copyIn, .copyOut, .copyBoth, .closed: nil
     }
   }
 }

@@ -96,9 +96,10 @@ package struct StartupRequest: Hashable, Sendable {
       case "user": user = parameter.value
       case "database": database = parameter.value
       case "options": fromOptions = try StartupOptions.parse(parameter.value)
-      case "replication":
+      case "replication" where parameter.value != "database":
         guard ["false", "off", "no", "0"].contains(parameter.value.lowercased()) else {
-          throw SQLError(.featureNotSupported, "replication connections are not supported")
+          throw SQLError(
+            .featureNotSupported, "physical replication is not supported", hint: "Connect with replication=database.")
         }
       case _ where name.hasPrefix("_pq_."): unknownOptions.append(parameter.name)
       default: given.append(Setting(name: name, value: parameter.value))

@@ -12,6 +12,8 @@ package struct CatalogPlanner: Sendable {
   package var time: HybridTime
   /// How far a sequence has counted.
   package var sequencePosition: @Sendable (TableID) -> SequencePosition? = { _ in nil }
+  /// By their keys.
+  package var slots: [UInt64: ReplicationSlot] = [:]
   /// Whether what is planned counts for one transaction until it commits.
   var isForTransaction = false
   /// Numbers that nodes have which may not be registered yet.
@@ -92,6 +94,7 @@ package struct CatalogPlanner: Sendable {
     case .adopt(let adoption): plan = try adopt(adoption, counters: &counters)
     case .openLinked(let tablets): plan = try open(linked: tablets)
     case .note(let note, let bytes): return bytes.map { Plan(puts: [.note(note, $0)]) } ?? Plan(removals: [.note(note)])
+    case .slot(let old, let new): return try replace(old, by: new)
     case .made(let change, _): return try self.plan(change)
     case .balance(let isOn): plan = Plan(puts: [.balance(isOn: isOn)])
     case .upgrade(let version): plan = upgrade(to: version)

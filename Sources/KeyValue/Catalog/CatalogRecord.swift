@@ -23,6 +23,7 @@ package enum CatalogRecord: Sendable {
   case clusterVersion(UInt32)
   case spentToken(UInt64, by: [UInt8])
   case note(BackupNote, [UInt8])
+  case slot(ReplicationSlot)
 
   package enum Key: Hashable, Sendable {
     case version
@@ -40,6 +41,7 @@ package enum CatalogRecord: Sendable {
     case clusterVersion
     case spentToken(UInt64)
     case note(BackupNote)
+    case slot(UInt64)
   }
 
   private static let prefix: [UInt8] = [0, 0, 0, 1]
@@ -61,6 +63,7 @@ package enum CatalogRecord: Sendable {
     case .clusterVersion: .clusterVersion
     case .spentToken(let id, _): .spentToken(id)
     case .note(let note, _): .note(note)
+    case .slot(let slot): .slot(slot.key)
     }
   }
 
@@ -86,6 +89,7 @@ package enum CatalogRecord: Sendable {
     case .clusterVersion(let version): writer.writeFixed(version)
     case .spentToken(_, let request): writer.write(request)
     case .note(_, let bytes): writer.write(bytes)
+    case .slot(let slot): writer.write(slot)
     }
     return writer.bytes
   }
@@ -115,6 +119,7 @@ package enum CatalogRecord: Sendable {
     case .clusterVersion: return .clusterVersion(try reader.readFixed())
     case .spentToken(let id): return .spentToken(id, by: try reader.readBytes())
     case .note(let note): return .note(note, try reader.readBytes())
+    case .slot: return .slot(try reader.readReplicationSlot())
     }
   }
 }
@@ -138,6 +143,7 @@ extension CatalogRecord.Key {
       case .clusterVersion: (20, 0)
       case .spentToken(let id): (21, id)
       case .note(let note): (22, UInt64(note.rawValue))
+      case .slot(let key): (23, key)
       }
     return CatalogRecord.keyBytes(kind: kind, id: id)
   }
@@ -166,6 +172,7 @@ extension CatalogRecord.Key {
     case 22:
       guard let note = BackupNote(rawValue: UInt8(truncatingIfNeeded: id)) else { return nil }
       self = .note(note)
+    case 23: self = .slot(id)
     default: return nil
     }
   }
@@ -184,6 +191,8 @@ extension CatalogRecord {
   package static let upper: [UInt8] = [0, 0, 0, 2]
   /// Those that describe objects and tablets. The others are about nodes, or hold secrets.
   package static let definitions = KeyRange(lower: prefix + [4], upper: prefix + [11])
+  /// The descriptors of objects alone.
+  package static let objects = KeyRange(lower: prefix + [4], upper: prefix + [5])
 }
 
 package struct CatalogCounters: Hashable, Sendable {

@@ -22,6 +22,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var statistics: [TableID: TableStatistics] = [:]
     var spentTokens: [UInt64: [UInt8]] = [:]
     var notes: [BackupNote: [UInt8]] = [:]
+    var slots: [UInt64: ReplicationSlot] = [:]
     var isBalancing = true
     var clusterVersion = ClusterVersion.initial
     var revisions = Revisions()
@@ -58,6 +59,8 @@ package final class CatalogReplica: ApplyObserver, Sendable {
 
   package var counters: CatalogCounters { state.withLock { $0.counters } }
   package func position(of sequence: TableID) -> SequencePosition? { state.withLock { $0.sequences[sequence] } }
+  /// By their keys.
+  package var slots: [UInt64: ReplicationSlot] { state.withLock { $0.slots } }
   package func note(_ note: BackupNote) -> [UInt8]? { state.withLock { $0.notes[note] } }
 
   package func prepare(_ batches: [AppliedWrite]) {
@@ -144,6 +147,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         case .nodeNumber(let id): state.nodeNumbers[id] = nil
         case .statistics(let id): state.statistics[id] = nil
         case .note(let note): state.notes[note] = nil
+        case .slot(let key): state.slots[key] = nil
         }
         return
       }
@@ -163,6 +167,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       case .clusterVersion(let version): state.clusterVersion = version
       case .spentToken(let id, let request): state.spentTokens[id] = request
       case .note(let note, let bytes): state.notes[note] = bytes
+      case .slot(let slot): state.slots[slot.key] = slot
       }
     } catch {
       // Going on would deny tables that exist. Other bytes than this program writes mean another version's data.

@@ -106,6 +106,7 @@ package actor CatalogService {
     guard catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
     var planner = self.planner
     planner.configuredNodes = members()
+    planner.slots = replica.slots
     planner.sequencePosition = { [replica] in replica.position(of: $0) }
     let plan: CatalogPlanner.Plan
     switch request.action {

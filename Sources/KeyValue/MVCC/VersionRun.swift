@@ -77,9 +77,10 @@ package struct VersionRun: Sendable {
 extension Store {
   /// The rows of some ranges as of a time, or with `since` all versions after that time and up to `time`. It stops between two
   /// documents, once it has passed `bytesMax` bytes of versions. Intents are not looked at.
+  /// - Parameter withFormerRows: adds to the versions of each document the row that it had at `since`, under the time zero.
   /// - Returns: also the first key that it has not read; nil at the end.
   package func export(
-    _ ranges: [Keys.KeyRange], since: HybridTime?, at time: HybridTime, bytesMax: Int
+    _ ranges: [Keys.KeyRange], since: HybridTime?, at time: HybridTime, withFormerRows: Bool = false, bytesMax: Int
   ) throws(StorageError) -> (run: VersionRun, resume: [UInt8]?) {
     guard let first = ranges.first, let last = ranges.last else { return (VersionRun(), nil) }
     var cursor = try cursor(versionsAfter: since ?? .zero, lower: first.lower, upper: last.upper)
@@ -88,6 +89,16 @@ extension Store {
     var document: [UInt8] = []
     /// The document's versions from this time on are taken or hidden.
     var taken = HybridTime.max
+    // The first cursor may leave out the files that have the former rows.
+    var former = withFormerRows && since != nil ? try documentCursor(.regular) : nil
+    var needless = 0
+    func endDocument() throws(StorageError) {
+      defer { (taken, needless) = (.max, 0) }
+      guard taken != .max, let since, var cursor = former.take() else { return }
+      try cursor.seek(toVersionOf: document, notAfter: since)
+      if cursor.isValid { run.append(document, time: .zero, value: cursor.valueSpan, withDeletions: false) }
+      former = consume cursor
+    }
     for range in ranges where cursor.isValid {
       if Keys.KeyRange.isLess(cursor.key, range.lower) { try cursor.seek(to: range.lower) }
       while cursor.isValid {
@@ -96,21 +107,29 @@ extension Store {
           let (key, value) = (cursor.keySpan, cursor.valueSpan)
           guard let written = VersionedKey.time(of: key) else { throw .corrupt("a version's key is too short") }
           if !VersionedKey.isVersion(key, of: document) {
+            try endDocument()
             key.withUnsafeBytes {
               document.replace(after: 0, with: UnsafeRawBufferPointer(rebasing: $0.dropLast(suffixCount)))
             }
             guard Keys.KeyRange.isLess(document, range.upper) else { break }
             if passed >= bytesMax { return (run, document) }
-            taken = .max
           }
           passed += value.count + suffixCount
           if written <= time, written < taken, written > since ?? .zero {
             taken = since == nil ? .zero : written
             run.append(document, time: written, value: value, withDeletions: since != nil)
+          } else if taken == .zero || written <= since ?? .zero {
+            needless += 1
           }
         }
-        try cursor.next()
+        // A hot row has a long history.
+        if needless > 16, let next = Keys.KeyRange.successor(ofPrefix: document) {
+          try cursor.seek(to: next)
+        } else {
+          try cursor.next()
+        }
       }
+      try endDocument()
       // The next range may begin with the document that has ended this one.
       document.removeAll(keepingCapacity: true)
     }

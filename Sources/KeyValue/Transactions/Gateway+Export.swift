@@ -6,7 +6,7 @@ import Schema
 import Tablet
 import Values
 
-/// Stored versions of key ranges, for backups and branches.
+/// Stored versions of key ranges, for backups, branches and streams of changes.
 extension Gateway {
   /// What one tablet has answered.
   package struct Exported: Sendable {
@@ -38,12 +38,16 @@ extension Gateway {
   /// Reads the first batch of sorted ranges, and takes what that covers off them. It follows splits and merges.
   ///
   /// It does not know relations: the caller has to see afterwards that the catalog still keeps those that it wanted.
+  /// - Parameter withFormerRows: each document that has changed ends with its row as of `since`, under the time zero. Such a row may
+  ///   stand between its versions, too.
   package func export(
-    firstOf ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime
+    firstOf ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime, withFormerRows: Bool = false
   ) async throws(SQLError) -> Exported {
     var giveUp = router.now + router.settings.retryNanoseconds
     while let (tablet, share) = firstShare(of: ranges), let end = share.last?.upper {
-      let request = ExportRequest(tablet: tablet.id, ranges: share, since: since, time: time)
+      var wanted = ExportRequest(tablet: tablet.id, ranges: share, since: since, time: time)
+      wanted.hasFormerRows = withFormerRows
+      let request = wanted
       let version = catalog.version
       let answer = try await router.ask(tablet.id, members: tablet.members, deadline: nil, isLong: true) {
         node, timeout in
@@ -54,7 +58,7 @@ extension Gateway {
       }
       if case .failed(let error) = answer {
         guard error.state == .programLimitExceeded, let since, since.rawValue + 1 < time.rawValue else { throw error }
-        return try await exportInHalves(firstOf: &ranges, since: since, at: time)
+        return try await exportInHalves(firstOf: &ranges, since: since, at: time, withFormerRows: withFormerRows)
       }
       if case .done(let batch) = answer {
         let end = batch.resume ?? end
@@ -71,16 +75,18 @@ extension Gateway {
 
   /// The same where the versions of one row are too many for one answer: asks for each half of the time, and merges them.
   private func exportInHalves(
-    firstOf ranges: inout [KeyRange], since: HybridTime, at time: HybridTime
+    firstOf ranges: inout [KeyRange], since: HybridTime, at time: HybridTime, withFormerRows: Bool
   ) async throws(SQLError) -> Exported {
     router.runtime.faults.probe("an export asks for each half of its time")
     let middle = HybridTime(rawValue: since.rawValue + (time.rawValue - since.rawValue) / 2)
     var rest = ranges
-    var newer = try await export(firstOf: &rest, since: middle, at: time)
+    var newer = try await export(firstOf: &rest, since: middle, at: time, withFormerRows: withFormerRows)
     var (missing, older): ([KeyRange], [UInt8]) = (newer.isWhole ? [] : newer.ranges, [])
     while !missing.isEmpty {
       let batch: Exported?
-      do throws(SQLError) { batch = try await export(firstOf: &missing, since: since, at: middle) } catch {
+      do throws(SQLError) {
+        batch = try await export(firstOf: &missing, since: since, at: middle, withFormerRows: withFormerRows)
+      } catch {
         guard error.state == SQLError.snapshotTooOld.state else { throw error }
         batch = nil
       }

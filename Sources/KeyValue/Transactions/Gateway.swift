@@ -266,6 +266,8 @@ package struct GatewayServices: Sendable {
   var wasRemoved: @Sendable (TabletID) -> Bool
   /// The nodes of the catalog that can be reached now, this one included.
   var liveNodes: @Sendable () -> Set<NodeID>
+  /// As this node's catalog has them.
+  var slots: @Sendable () -> [ReplicationSlot]
 
   package init(
     members: @escaping @Sendable () -> [NodeID],
@@ -275,8 +277,10 @@ package struct GatewayServices: Sendable {
     settleCatalog: @escaping @Sendable (UInt64) async -> Void,
     catalogReached: @escaping @Sendable (UInt64) async -> Void,
     clusterStatus: @escaping @Sendable () async -> ClusterStatus,
-    liveNodes: @escaping @Sendable () -> Set<NodeID>, wasRemoved: @escaping @Sendable (TabletID) -> Bool
+    liveNodes: @escaping @Sendable () -> Set<NodeID>, wasRemoved: @escaping @Sendable (TabletID) -> Bool,
+    slots: @escaping @Sendable () -> [ReplicationSlot]
   ) {
+    self.slots = slots
     self.liveNodes = liveNodes
     self.wasRemoved = wasRemoved
     self.members = members

@@ -4,7 +4,7 @@ import Values
 
 /// What few objects have, and what only the binder and the system catalogs read.
 package struct ObjectTraits: Sendable {
-  /// `pg_class.relreplident`. Nothing acts on it.
+  /// `pg_class.relreplident`.
   package enum ReplicaIdentity: Hashable, Sendable {
     case standard, full, nothing
     /// By the id that `pg_index` has.

@@ -128,5 +128,7 @@ package struct TypeNeeds {
 
 extension TableDescriptor {
   /// Whether its name stands alone in statements.
-  package var isOfNoSchema: Bool { extensionName != nil || auxiliary?.kind == .cast }
+  package var isOfNoSchema: Bool {
+    extensionName != nil || auxiliary?.kind == .cast || auxiliary?.isOfPublication == true
+  }
 }

@@ -1,5 +1,6 @@
 import BackupFiles
 import Backups
+import Changes
 import Executor
 import Keys
 import Logging
@@ -29,11 +30,13 @@ package final class ApusNode: Sendable {
   private let passwords: PasswordChecker?
   private let files: SecurityFiles?
   private let backups: BackupService
+  private let changes: ChangeService
 
   private init(
     core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
-    files: SecurityFiles?, backups: BackupService, runtime: Runtime
+    files: SecurityFiles?, backups: BackupService, changes: ChangeService, runtime: Runtime
   ) {
+    self.changes = changes
     self.backups = backups
     self.keyValues = keyValues
     self.passwords = passwords
@@ -146,8 +149,11 @@ package final class ApusNode: Sendable {
       on: node, settings: backupSettings, logger: logger, open: BackupAccess.opener(files: runtime.files))
     backups.start()
     limits.backups = backups
+    let changes = ChangeService(on: node, logger: logger)
+    limits.replication = changes
     limits.clusterNumber = node.identity.cluster.high
     let sessions = SQLSessionFactory(dataPlane: node.gateway, runtime: runtime, limits: limits)
+    changes.upkeep.start(sessions.registry)
     let passwords = gatekeeper.map { PasswordChecker(for: $0, runtime: runtime) }
     var redis = RedisServer.Settings(
       address: Address(
@@ -171,7 +177,8 @@ package final class ApusNode: Sendable {
       node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
-      alarms: NodeAlarms(of: node, security: security), started: runtime.clock.wallMicroseconds())
+      alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep), started: runtime.clock.wallMicroseconds()
+    )
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
       try await HTTPServer.start(
@@ -187,7 +194,7 @@ package final class ApusNode: Sendable {
       ])
     return ApusNode(
       core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
-      runtime: runtime)
+      changes: changes, runtime: runtime)
   }
 
   /// Says which address could not be had, where the system only says that one could not.
@@ -211,6 +218,7 @@ package final class ApusNode: Sendable {
   /// Ends clients' sessions, flushes, closes.
   package func stop() async {
     backups.stop()
+    changes.upkeep.stop()
     await keyValues.stop()
     await sql.stop(gracefully: true)
     await http.stop()

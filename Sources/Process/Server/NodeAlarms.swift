@@ -1,3 +1,4 @@
+import Changes
 import Coding
 import Keys
 import Mutants
@@ -18,8 +19,10 @@ struct NodeAlarms: Sendable {
 
   private let node: NodeCore
   private let security: SecurityStatus
+  private let slots: SlotUpkeep
 
-  init(of node: NodeCore, security: SecurityStatus) {
+  init(of node: NodeCore, security: SecurityStatus, slots: SlotUpkeep) {
+    self.slots = slots
     self.node = node
     self.security = security
     node.transport.handle(NodeService.alarms.rawValue, on: node.runtime.loops[0]) { [self] _, _, _ in
@@ -58,6 +61,7 @@ struct NodeAlarms: Sendable {
       alarms.append("the clock is \(clock.note)")
     }
     alarms += security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
+    alarms += await slots.alarms()
     let counters = node.tablets.hosts.map(\.counters)
     return Report(
       node: node.configuration.node, alarms: alarms,

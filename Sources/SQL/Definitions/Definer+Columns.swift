@@ -139,6 +139,8 @@ extension Definer {
       + views.map(\.shownKind) + users.map { "constraint \($0.key.name) on table \($0.table.name)" }
       + generated.map { "column \($0.name) of table \(table.name)" }
     dependents += policies.map { $0.policy.shown(on: $0.table) }
+    let members = catalog.members(reading: name, of: table)
+    dependents += members.map(\.shown)
     dependents += triggers.map {
       "trigger \($0.name) on table \(catalog.tables[$0.owner?.partition ?? table.id]?.name ?? "")"
     }
@@ -155,6 +157,7 @@ extension Definer {
       }
     }
     for (user, policy) in policies { try await changes.redefine(user.id) { $0.removePolicy(policy.name) } }
+    if !members.isEmpty { try await changes.change(.dropObjects(members.map(\.id), cascade: false)) }
     if !defaults.isEmpty { try await changes.change(.dropObjects(sequences, cascade: true)) }
     if !views.isEmpty { try await changes.change(.dropObjects(views.map(\.id), cascade: true)) }
     for user in users { try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name))) }
@@ -349,6 +352,7 @@ extension Definer {
         .duplicateColumn, "column \"\(new)\" of relation \"\(relation.name)\" already exists")
     }
     try await keepIndexNames(of: changes.catalog.partitions(of: relation), changes)
+    try await changes.renameInPublications(name, of: relation, to: new)
     try await renaming(name, of: relation, to: new, changes) { () async throws(SQLError) in
       try await changes.redefine(relation.id) { relation throws(SQLError) in
         relation.renameColumn(at: position, to: new)

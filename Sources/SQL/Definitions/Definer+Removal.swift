@@ -151,6 +151,10 @@ extension Definer {
     }
     // The catalog empties what a partition refers to only together with it.
     if isWithOthers, table.hasScopedKeys { return true }
+    // A subscriber has to get a TRUNCATE.
+    if changes.catalog.publications.contains(where: { changes.catalog.published(object, by: $0) != nil }) {
+      return true
+    }
     guard table.partitioning?.lastNumber ?? 0 < Int16.max / 2 else { return false }
     if changes.transaction?.mayMissRows(of: table.id) == true { return true }
     var read = TableRead(anyRowOf: table, in: try table.range(of: partition))

@@ -78,6 +78,11 @@ struct TypeChange {
         .featureNotSupported, "cannot alter type of a column used in a policy definition",
         detail: "\(policy.shown(on: user)) depends on column \"\(column.name)\"")
     }
+    if let member = catalog.members(reading: column.name, of: table).first {
+      throw SQLError(
+        .featureNotSupported, "cannot alter type of a column used by a publication WHERE clause",
+        detail: "\(member.shown) depends on column \"\(column.name)\"")
+    }
     for other in table.visibleColumns {
       if case .generated(let value, _)? = other.defaultValue, value.columnsUsed.contains(position) {
         throw SQLError(

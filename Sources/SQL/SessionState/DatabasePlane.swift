@@ -174,6 +174,7 @@ package final class DatabasePlane: DataPlane {
   package func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }
   package func openTransactions() async -> [TransactionActivity] { await outer.openTransactions() }
   package func historyHolds() async -> [HistoryHold] { await outer.historyHolds() }
+  package func replicationSlots() async -> [ReplicationSlot] { await outer.replicationSlots() }
   package func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String] {
     try await outer.inconsistencies(of: table, deadline: deadline)
   }

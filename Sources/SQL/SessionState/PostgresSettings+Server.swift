@@ -89,7 +89,7 @@ extension PostgresSettings {
       shared_preload_libraries= ssl_ca_file= ssl_cert_file= ssl_ciphers= ssl_crl_dir= ssl_crl_file=
       ssl_dh_params_file= ssl_ecdh_curve= ssl_key_file= ssl_library=OpenSSL ssl_max_protocol_version=
       ssl_min_protocol_version=TLSv1.2 ssl_passphrase_command= synchronous_standby_names= syslog_facility=local0
-      syslog_ident=postgres trace_recovery_messages=log unix_socket_directories= unix_socket_group= wal_level=minimal
+      syslog_ident=postgres trace_recovery_messages=log unix_socket_directories= unix_socket_group= wal_level=logical
       wal_sync_method=fdatasync
       """)
     return all

@@ -15,6 +15,8 @@ package struct SessionFacts: Sendable {
   package var loginRole = RoleID.superuser
   /// That of its database, which never changes.
   package var locale = DatabaseLocale()
+  /// Whether its client has asked for the replication protocol.
+  package var isForReplication = false
 
   package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
   {

@@ -64,6 +64,10 @@ enum SettingCatalog {
     func none(_ name: String, _ summary: String) -> SettingDefinition {
       setting(name, .integer(0...0, unit: nil), "0", readOnly: true, preset, summary)
     }
+    func slots(_ name: String, _ summary: String) -> SettingDefinition {
+      let count = ReplicationSlot.countMax
+      return setting(name, .integer(count...count, unit: nil), "\(count)", readOnly: true, preset, summary)
+    }
     let milliseconds = SettingDefinition.Kind.integer(0...Int(Int32.max), unit: .milliseconds)
     return [
       setting(
@@ -161,8 +165,8 @@ enum SettingCatalog {
         "Shows the maximum number of index keys."),
       none("max_logical_replication_workers", "Shows the maximum number of logical replication worker processes."),
       none("max_prepared_transactions", "Shows the maximum number of simultaneously prepared transactions."),
-      none("max_replication_slots", "Shows the maximum number of simultaneously defined replication slots."),
-      none("max_wal_senders", "Shows the maximum number of simultaneously running WAL sender processes."),
+      slots("max_replication_slots", "Shows the maximum number of simultaneously defined replication slots."),
+      slots("max_wal_senders", "Shows the maximum number of simultaneously running WAL sender processes."),
       none("max_worker_processes", "Shows the maximum number of concurrent worker processes."),
       setting(
         "password_encryption", .choice(["scram-sha-256"]), "scram-sha-256",

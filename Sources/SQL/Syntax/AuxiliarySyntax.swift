@@ -2,7 +2,7 @@ import Expressions
 import Schema
 import Values
 
-/// A statement about a text search configuration or dictionary, an operator or a cast.
+/// A statement about a text search configuration or dictionary, an operator, a cast or a publication.
 package enum AuxiliarySyntax: Sendable {
   package struct Name: Sendable {
     package var kind: Auxiliary.Kind
@@ -103,13 +103,14 @@ extension TreeReader {
     case "OBJECT_TSDICTIONARY": .dictionary
     case "OBJECT_OPERATOR": .operator
     case "OBJECT_CAST": .cast
+    case "OBJECT_PUBLICATION": .publication
     default: nil
     }
   }
 
   private func name(of node: ParseNode?, _ kind: Auxiliary.Kind) -> AuxiliarySyntax.Name {
     switch kind {
-    case .configuration, .dictionary: return .init(kind: kind, names: names(of: node))
+    case .configuration, .dictionary, .publication, .publicationMember: return .init(kind: kind, names: names(of: node))
     case .cast: return .init(kind: kind, names: [], types: node?["List"]?.list("items").map { typeName($0) } ?? [])
     case .operator:
       let body = node?["ObjectWithArgs"]

@@ -10,6 +10,7 @@ package enum TypeDefinitionSyntax: Sendable {
   case renameAttribute(RelationSyntax, String, to: String)
   case createRange(RelationSyntax, [AuxiliarySyntax.Attribute])
   case auxiliary(AuxiliarySyntax)
+  case publication(PublicationSyntax)
   case createCollation(RelationSyntax, [OptionSyntax], ifNotExists: Bool)
   case createExtension(String, [OptionSyntax], ifNotExists: Bool)
   /// The type is `.collation` or `.extension`.
@@ -28,6 +29,7 @@ package enum TypeDefinitionSyntax: Sendable {
     switch self {
     case .createComposite, .createRange: "CREATE TYPE"
     case .auxiliary(let syntax): syntax.command
+    case .publication(let syntax): syntax.command
     case .alterComposite, .renameAttribute: "ALTER TYPE"
     case .createCollation: "CREATE COLLATION"
     case .createExtension: "CREATE EXTENSION"
@@ -42,6 +44,7 @@ extension TreeReader {
   /// Nil for any other statement.
   mutating func typeDefinition(_ tag: String, _ body: ParseNode) throws(SQLError) -> TypeDefinitionSyntax? {
     if let own = try auxiliary(tag, body) { return .auxiliary(own) }
+    if let own = try publication(tag, body) { return .publication(own) }
     switch tag {
     case "CreateRangeStmt":
       return .createRange(relation(named: body.qualifiedName("typeName")), attributes(body.list("params")))

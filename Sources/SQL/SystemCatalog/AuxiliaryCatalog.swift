@@ -69,6 +69,8 @@ extension Auxiliary.Kind {
     case .dictionary: 3600
     case .operator: 2617
     case .cast: 2605
+    case .publication: 6104
+    case .publicationMember: 6106
     }
   }
 }

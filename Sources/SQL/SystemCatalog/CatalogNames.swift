@@ -211,7 +211,7 @@ package final class CatalogNames: ObjectNames.Source {
     return type
   }
 
-  var bindingContext: BindingContext {
+  package var bindingContext: BindingContext {
     var format = FormatSettings.standard
     format.names = ObjectNames(self)
     return BindingContext(

@@ -8,7 +8,7 @@ import Values
 enum ConstraintCatalog {
   static let all = [index, constraint, dependencies, Dependencies.shared]
 
-  private static func vector(_ numbers: [Int]) -> Datum {
+  static func vector(_ numbers: [Int]) -> Datum {
     .array(ArrayValue(numbers.map { .int2(Int16(clamping: $0)) }, of: .int2, lowerBound: 0))
   }
   private static func oids(_ oids: [UInt32]) -> Datum {

@@ -175,9 +175,7 @@ enum EmptyCatalog {
   static let all = [
     "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table",
     "pg_init_privs", "pg_largeobject", "pg_largeobject_metadata", "pg_parameter_acl",
-    "pg_prepared_xacts", "pg_publication",
-    "pg_publication_namespace", "pg_publication_rel", "pg_publication_tables", "pg_replication_origin",
-    "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels",
+    "pg_prepared_xacts", "pg_replication_origin", "pg_rules", "pg_seclabel", "pg_seclabels",
     "pg_shseclabel", "pg_statistic_ext", "pg_statistic_ext_data", "pg_subscription", "pg_subscription_rel",
     "pg_transform",
     "pg_user_mapping", "pg_user_mappings",

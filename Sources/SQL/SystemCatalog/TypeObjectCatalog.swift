@@ -177,7 +177,7 @@ extension CatalogSnapshot {
   }
 
   /// The schema of a built-in type, function or operator; nil for one of an extension that the database has not created.
-  func schema(ofBuiltIn oid: UInt32) -> String? {
+  package func schema(ofBuiltIn oid: UInt32) -> String? {
     guard let owner = Extension.owning(oid) else { return "pg_catalog" }
     return installed(extension: owner.name)?.schema
   }

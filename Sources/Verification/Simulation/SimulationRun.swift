@@ -23,6 +23,8 @@ package struct SimulationRun {
     package var families: [FaultPlan.Family]?
     /// Whether backups and branches are made beside the workload, and compared with it.
     package var backsUp = false
+    /// Whether a replication slot is read beside the workload, and compared with it.
+    package var readsChanges = false
     /// One in so many messages between nodes is delivered twice; 0 for none.
     package var repeatsOneIn: UInt64 = 0
     /// What nodes log, to standard error; nothing at `critical`.
@@ -121,6 +123,7 @@ package struct SimulationRun {
       }
     }
 
+    let changes = settings.readsChanges ? try ChangeWatch(cluster) : nil
     let done = DoneCount()
     for number in 0..<workload.clientCount {
       let client = SimulatedClient(number, of: cluster)
@@ -133,6 +136,10 @@ package struct SimulationRun {
     if let backups {
       let client = SimulatedClient(workload.clientCount, of: cluster)
       client.loop.spawn { await backups.run(client) { done.count >= workload.clientCount } }
+    }
+    if let changes {
+      let client = SimulatedClient(workload.clientCount + 1, of: cluster)
+      client.loop.spawn { await changes.run(client) { done.count >= workload.clientCount } }
     }
     var nemesis = Nemesis(plan: faults, seed: cluster.seed, now: cluster.world.nowNanoseconds)
     let end = cluster.world.nowNanoseconds + clientsMax
@@ -150,6 +157,7 @@ package struct SimulationRun {
     for node in cluster.members { cluster.crash(node, .powerCut) }
     for node in cluster.members { cluster.launch(node) }
     try check(cluster, watch, workload)
+    try changes?.check(cluster)
     try backups?.check(cluster)
 
     var report = Report(seed: cluster.seed, workload: settings.workload)

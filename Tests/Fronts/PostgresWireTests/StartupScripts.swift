@@ -92,13 +92,13 @@ import Testing
       """#)
   }
 
-  @Test("No replication connections")
+  @Test("No connections for physical replication")
   func replication() {
     expectScript(
       isStarted: false,
       #"""
-      > Startup user=me replication=database
-      < Error S=FATAL | V=FATAL | C=0A000 | M=replication connections are not supported
+      > Startup user=me replication=true
+      < Error S=FATAL | V=FATAL | C=0A000 | M=physical replication is not supported | H=Connect with replication=database.
       < closed
       """#)
   }

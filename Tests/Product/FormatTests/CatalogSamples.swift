@@ -10,7 +10,7 @@ import Values
 extension Sample {
   static func catalogRecords() throws -> [Sample] {
     let keyByteCount = CatalogRecord.Key.version.encoded.count
-    let records = try (objects() + applicationObjects() + clusterRecords()).map { name, record in
+    let records = try (objects() + applicationObjects() + replicationRecords() + clusterRecords()).map { name, record in
       Sample(name, bytes: record.key.encoded + record.value) { bytes in
         let key = try #require(CatalogRecord.Key(decoding: bytes.prefix(keyByteCount)))
         let record = try CatalogRecord.decode(key: key, value: bytes.dropFirst(keyByteCount))

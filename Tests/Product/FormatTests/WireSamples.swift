@@ -157,6 +157,8 @@ extension Sample {
     batch.append(values.map(\.value), at: Array(values.indices))
     let membership = MembershipRequest(tablet: tablet, change: .vote([1, 2]))
     let probe = DeadlockProbe(path: [id], target: id)
+    var export = ExportRequest(tablet: tablet, ranges: [.everything], since: Example.time, time: Example.later)
+    export.hasFormerRows = true
     return try mutations + stepRequests + stepAnswers + leaderReads() + redisMessages() + [
       Sample("read", bytes: reading.encoded()) { try ReadRequest(decoding: $0).encoded() },
       Sample("read through a mark", bytes: marked.encoded()) { try ReadRequest(decoding: $0).encoded() },
@@ -178,6 +180,7 @@ extension Sample {
       Sample(
         "membership", Membership(voters: [1, 2], learners: [3], caughtUp: [1], isSettled: true),
         write: { $1.write(to: &$0) }, read: { try Membership(from: &$0) }),
+      Sample("export with former rows", bytes: export.encoded()) { try ExportRequest(decoding: $0).encoded() },
       Sample("deadlock probe", bytes: probe.encoded()) { try DeadlockProbe(decoding: $0).encoded() },
     ]
   }
@@ -196,7 +199,7 @@ extension Sample {
       "plan split": .splitTablet(TabletID(1_005), .plan(key: [7], isAutomatic: true)),
       "plan merge": .mergeTablets(.plan(TabletID(1_005), TabletID(1_006))), "balance": .balance(isOn: true),
       "upgrade": .upgrade(to: 11), "spend token": .spendToken(7, by: [1, 2]),
-      "made from": .made(.balance(isOn: true), from: 5),
+      "made from": .made(.balance(isOn: true), from: 5), "drop slot": .slot(from: slot, to: nil),
     ]
     let owner = CatalogChangeRequest.Owner(transaction: Example.transaction, statement: 7)
     let requests = changes.map { name, change in

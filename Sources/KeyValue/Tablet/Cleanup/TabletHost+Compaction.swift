@@ -43,7 +43,7 @@ extension TabletHost {
     if replica.garbage.unmarkedDeletedCount * GarbageMeter.tombstoneBytes * 8 >= environment.settings.garbageBytesMin {
       replica.garbage.mark(at: replica.appliedTime)
     }
-    let cutoff = min(replica.appliedTime, environment.history.current.start)
+    let cutoff = min(replica.appliedTime, replica.neededHistoryStart)
     guard cutoff > store.historyCutoff, !replica.isFlushing,
       isWorthCompacting(replica.deletedBytes(through: cutoff), beside: replica.garbage.retained(at: cutoff), in: store)
     else { return }

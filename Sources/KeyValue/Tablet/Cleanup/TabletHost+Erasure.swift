@@ -57,7 +57,7 @@ extension TabletHost {
   func awaitErasure(of id: TabletID) async {
     while let replica = replicas[id], replica.leads, mustErase(replica), !isStopped {
       // The catalog's erasure may wait long for a backup. All nodes have its values, and the copy erases them, too.
-      if id == .catalog, neededHistory.backupStart < replica.appliedTime { return }
+      if id == .catalog, neededHistory.catalogStart < replica.appliedTime { return }
       await loop.sleep(nanoseconds: 20_000_000)
     }
   }
@@ -124,7 +124,7 @@ extension TabletHost {
       await forgetPast(of: replica)
       if id == .catalog {
         // Otherwise no time of the schedule's interval could be restored.
-        while neededHistory.backupStart < began, replica.now < giveUp, mayErase(replica) {
+        while neededHistory.catalogStart < began, replica.now < giveUp, mayErase(replica) {
           guard await loop.sleep(nanoseconds: 100_000_000) else { return }
         }
         // The flush records it, so that a backup knows after a restart too which deletions are gone.

@@ -13,6 +13,8 @@ package struct ExportRequest: Sendable {
   /// Nil for the rows as of `time`.
   package var since: HybridTime?
   package var time: HybridTime
+  /// Whether each document that has changed also brings its row as of `since`. Needs `ClusterVersion.changes`.
+  package var hasFormerRows = false
 
   package init(tablet: TabletID, ranges: [KeyRange], since: HybridTime?, time: HybridTime) {
     (self.tablet, self.ranges, self.since, self.time) = (tablet, ranges, since, time)
@@ -24,15 +26,17 @@ package struct ExportRequest: Sendable {
     writer.writeArray(ranges) { $0.write($1) }
     writer.writeOptional(since) { $0.writeFixed($1.rawValue) }
     writer.writeFixed(time.rawValue)
+    if hasFormerRows { writer.write(true) }
     return writer.bytes
   }
 
-  init(decoding bytes: [UInt8]) throws(CodingError) {
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
     self.init(
       tablet: TabletID(try reader.readVarint()),
       ranges: try reader.readArray { reader throws(CodingError) in try reader.readKeyRange() },
       since: try reader.readOptionalTime(), time: try reader.readTime())
+    hasFormerRows = reader.isAtEnd ? false : try reader.readBool()
   }
 }
 
@@ -79,7 +83,8 @@ extension TabletHost {
     let (since, bytesMax) = (request.since.flatMap { $0 < cutoff ? nil : $0 }, environment.settings.chunkBytes)
     do {
       let (run, resume) = try await workOnReader {
-        try store.export(request.ranges, since: since, at: time, bytesMax: bytesMax)
+        try store.export(
+          request.ranges, since: since, at: time, withFormerRows: request.hasFormerRows, bytesMax: bytesMax)
       }
       // History may have been collected meanwhile, or the rows given away.
       if store.historyCutoff > since ?? time { return .notReady }

@@ -22,7 +22,7 @@ extension TabletReplica {
     if appliedTime > .zero {
       retries.expire(at: appliedTime)
       let windowStart = appliedTime.subtracting(microseconds: environment.settings.historyMicroseconds)
-      historyCutoff = max(historyCutoff, min(windowStart, environment.history.current.start))
+      historyCutoff = max(historyCutoff, min(windowStart, neededHistoryStart))
       garbage.mark(at: appliedTime)
     }
     let position = appliedPosition

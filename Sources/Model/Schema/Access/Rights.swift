@@ -35,6 +35,8 @@ package struct Rights: Sendable {
   }
 
   package var attributes: RoleDescriptor { catalog.roleObject(role)?.role ?? RoleDescriptor() }
+  /// Whether it may use replication slots, and so read the changes of all tables.
+  package var replicates: Bool { isSuperuser || attributes.replicates }
   package var managesRoles: Bool { isSuperuser || attributes.createsRoles }
 
   // MARK: Roles

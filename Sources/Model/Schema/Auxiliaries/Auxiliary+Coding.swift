@@ -32,6 +32,12 @@ extension ByteWriter {
       write(own.target)
       writeOptional(own.function) { $0.write(object: $1) }
       write(own.context.rawValue)
+    case .publication(let own):
+      write(UInt8(5))
+      write(own)
+    case .publicationMember(let own):
+      write(UInt8(6))
+      write(own)
     }
   }
 
@@ -74,6 +80,8 @@ extension ByteReader {
       let (source, target, function) = (try readSQLType(), try readSQLType(), try readOptionalObject())
       guard let context = CastContext(rawValue: try readByte()) else { throw .malformed(what: "context of a cast") }
       return .cast(CastDescriptor(source: source, target: target, function: function, context: context))
+    case 5: return .publication(try readPublication())
+    case 6: return .publicationMember(try readPublicationMember())
     default: throw .malformed(what: "kind of an auxiliary object")
     }
   }

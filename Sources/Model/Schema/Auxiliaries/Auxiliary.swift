@@ -2,7 +2,7 @@ import Expressions
 import Keys
 import Values
 
-/// An object that only changes what expressions mean: a text search configuration or dictionary, an operator or a cast.
+/// An object that is no relation, type or function: a text search configuration or dictionary, an operator, a cast, or a publication.
 package struct Auxiliary: Sendable {
   package enum Definition: Sendable {
     /// The dictionaries of each kind of token. Built-in ones go by their object ids.
@@ -11,13 +11,16 @@ package struct Auxiliary: Sendable {
     case dictionary(SearchDictionary, options: [Option])
     case `operator`(OperatorDescriptor)
     case cast(CastDescriptor)
+    case publication(PublicationDescriptor)
+    case publicationMember(PublicationMember)
   }
 
   /// As statements and messages name it.
   package enum Kind: String, Sendable {
     case configuration = "text search configuration"
     case dictionary = "text search dictionary"
-    case `operator`, cast
+    case `operator`, cast, publication
+    case publicationMember = "publication member"
   }
 
   package typealias Option = (name: String, value: String)
@@ -40,8 +43,12 @@ package struct Auxiliary: Sendable {
     case .dictionary: .dictionary
     case .operator: .operator
     case .cast: .cast
+    case .publication: .publication
+    case .publicationMember: .publicationMember
     }
   }
+
+  package var isOfPublication: Bool { kind == .publication || kind == .publicationMember }
 
   package var operatorDefinition: OperatorDescriptor? { if case .operator(let own) = definition { own } else { nil } }
   package var castDefinition: CastDescriptor? { if case .cast(let own) = definition { own } else { nil } }
@@ -49,7 +56,7 @@ package struct Auxiliary: Sendable {
   /// What messages have behind its kind.
   package var shownName: String {
     switch definition {
-    case .configuration, .dictionary: name
+    case .configuration, .dictionary, .publication, .publicationMember: name
     case .operator(let own): "\(name)(\(own.left.map(TypeCatalog.format) ?? "NONE"),\(TypeCatalog.format(own.right)))"
     case .cast(let own): "from \(TypeCatalog.format(own.source)) to \(TypeCatalog.format(own.target))"
     }

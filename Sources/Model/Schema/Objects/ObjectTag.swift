@@ -24,7 +24,9 @@ package enum ObjectTag: Hashable, Sendable {
   case part(UInt32)
   case schema
   case partitioned
+  /// But for publications and their members.
   case auxiliary
+  case publication
   /// An extension, a collation, or a composite or range type.
   case typeObject
   /// A domain or an enumeration.
@@ -58,7 +60,8 @@ extension TableDescriptor {
     if let owner = sequenceOwner { tags.insert(.sequence(of: owner.table)) }
     if let partition { tags.insert(.partition(of: partition.table)) }
     if partitioning != nil { tags.insert(.partitioned) }
-    if auxiliary != nil { tags.insert(.auxiliary) }
+    if auxiliary?.isOfPublication == false { tags.insert(.auxiliary) }
+    if publication != nil { tags.insert(.publication) }
     if extensionName != nil || collation != nil || isComposite || rangeType != nil { tags.insert(.typeObject) }
     if domain != nil || labels != nil { tags.insert(.valueType) }
     if view != nil { tags.insert(.view) }

@@ -133,6 +133,9 @@ extension ByteWriter {
       write(UInt8(201))
       write(note.rawValue)
       writeOptional(bytes) { $0.write($1) }
+    case .slot(let old, let new):
+      write(UInt8(203))
+      for slot in [old, new] { writeOptional(slot) { $0.write($1) } }
     case .spendToken(let id, let request):
       write(UInt8(42))
       writeFixed(id)
@@ -265,6 +268,9 @@ extension ByteReader {
     case 201:
       guard let note = BackupNote(rawValue: try readByte()) else { throw .malformed(what: "kind of a note") }
       return .note(note, try readOptional { reader throws(CodingError) in try reader.readBytes() })
+    case 203:
+      return .slot(
+        from: try readBool() ? try readReplicationSlot() : nil, to: try readBool() ? try readReplicationSlot() : nil)
     case 42: return .spendToken(try readFixed(), by: try readBytes())
     case 41: return .upgrade(to: try readFixed())
     case 26: return .balance(isOn: try readBool())

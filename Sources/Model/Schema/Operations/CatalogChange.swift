@@ -65,6 +65,8 @@ package enum CatalogChange: Sendable {
   case openLinked([TabletID])
   /// Sets a note, or with nil removes it.
   case note(BackupNote, [UInt8]?)
+  /// Makes, changes or drops a replication slot. Refused (`SQLError.staleSlot`) unless the catalog has it as `from` says.
+  case slot(from: ReplicationSlot?, to: ReplicationSlot?)
   /// A change that a statement made from a version of the catalog. Refused (`SQLError.staleChange`) where an object that it
   /// depends on has changed since.
   indirect case made(CatalogChange, from: UInt64)
@@ -83,7 +85,7 @@ package enum CatalogChange: Sendable {
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
       .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .openLinked,
-      .note, .inheritIDs, .transferStorage:
+      .note, .slot, .inheritIDs, .transferStorage:
       nil
     }
   }

@@ -86,6 +86,9 @@ package protocol DataPlane: Sendable {
   /// The readers of all nodes that keep history from being collected, oldest first.
   func historyHolds() async -> [HistoryHold]
 
+  /// By name, with every change that any client was told of. Where the catalog's leader is silent, as this node knows them.
+  func replicationSlots() async -> [ReplicationSlot]
+
   /// What differs, as of one snapshot, between a table and its indexes, and between the replicas of each: a sentence for each finding.
   /// - Throws: 40001 where the table's definition changes meanwhile.
   func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String]
@@ -125,6 +128,7 @@ extension DataPlane {
   package func relationSizes() async -> [TableID: UInt64] { [:] }
   package func openTransactions() async -> [TransactionActivity] { [] }
   package func historyHolds() async -> [HistoryHold] { [] }
+  package func replicationSlots() async -> [ReplicationSlot] { [] }
   package func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String] {
     throw SQLError(.featureNotSupported, "checking a table needs a cluster")
   }

@@ -125,7 +125,7 @@ package struct Dependents {
     }
 
     private mutating func add(_ object: TableDescriptor) {
-      let whole = User(part: .object(object), order: (object.id.rawValue, 0))
+      let whole = User(part: .object(object), order: (object.id.rawValue, 0), isOwned: object.publicationMember != nil)
       if !object.isSchema, !object.isIndex { members[object.schema, default: []].append(whole) }
       if let owner = object.indexedTable ?? object.sequenceOwner?.table
         ?? object.partition.map({ $0.parent ?? $0.table })

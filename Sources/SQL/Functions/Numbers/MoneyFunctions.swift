@@ -36,7 +36,7 @@ extension FunctionLibrary {
     binary("cashsmaller", "pg_lsn_smaller", "xid8_smaller", "tidsmaller") { a, b in Datum.compare(a, b) < 0 ? a : b }
   }
 
-  /// Arithmetic on `pg_lsn`. Applications store such values; the cluster has no log that they could point into.
+  /// Arithmetic on `pg_lsn`.
   mutating func defineLogPositions() {
     binary("pg_lsn_mi", "pg_wal_lsn_diff") { (a, b) throws(SQLError) in
       .numeric(try a.offset().subtracting(try b.offset()))

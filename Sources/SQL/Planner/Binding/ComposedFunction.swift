@@ -8,8 +8,8 @@ enum ComposedFunction {
     into: [String: String]()
   ) { all, bodies in all.merge(bodies) { first, _ in first } }
 
-  /// Each tablet has a log of its own. What orders the entries of all logs is their time, so that is the cluster's position.
-  private static let logPosition = "'0/0'::pg_lsn + extract(epoch FROM clock_timestamp()) * 1000000"
+  /// A `StreamPosition` by the node's clock, for expressions that cannot ask the cluster.
+  private static let logPosition = "'0/0'::pg_lsn + extract(epoch FROM clock_timestamp()) * 4096000000"
 
   private static let general: [String: String] = [
     "pg_sleep_for": "pg_sleep(date_part('epoch', $1))",

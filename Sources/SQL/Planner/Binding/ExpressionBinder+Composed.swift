@@ -8,8 +8,9 @@ import Values
 
 /// Built-in functions that are made of other ones.
 extension ExpressionBinder {
-  /// - Returns: nil for a call of any function but a `ComposedFunction`.
+  /// - Returns: nil for a call of any function but a `ComposedFunction` or a `ReplicationFunction`.
   mutating func composedCall(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
+    if let own = try replicationCall(call) { return own }
     guard let name = call.name.last, ComposedFunction.exists(named: name) else { return nil }
     guard
       let builtIn = FunctionCatalog.functions(named: name).first(where: {

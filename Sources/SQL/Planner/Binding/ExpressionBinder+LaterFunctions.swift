@@ -31,7 +31,7 @@ extension ExpressionBinder {
     return .call(.seededRandom, value.operands + [seed], value.type)
   }
 
-  private func meansOwnFunction(_ call: FunctionCallSyntax, isAggregate: Bool) -> Bool {
+  func meansOwnFunction(_ call: FunctionCallSyntax, isAggregate: Bool) -> Bool {
     // Stored SQL calls the functions of users by their ids.
     if context.isStored || context.ownFunctions(named: call.name).isEmpty { return false }
     var probe = self

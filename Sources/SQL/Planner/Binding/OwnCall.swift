@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Plan
 import Schema
 import Syntax
 import Values
@@ -22,7 +23,7 @@ package struct OwnCall {
   /// Whether the session runs its statements. Any other function's query takes the place of the call.
   var isRoutine: Bool {
     let results = ([function.declaredResult] + function.columns.map(\.declared)).compactMap { $0 }
-    return isRecursive || FunctionBody.isRoutine(function)
+    return isRecursive || ReplicationFunction(id) != nil || FunctionBody.isRoutine(function)
       || results.contains { context.catalog.columnDomain($0)?.needsSession == true }
   }
 

@@ -167,6 +167,7 @@ package struct StatementBinder {
   ) throws(SQLError) -> StatementPlan {
     try parameters.checkAllKnown()
     noteTriggers(of: body)
+    requireReplicaIdentities(of: body)
     return StatementPlan(
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
       slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps(before: body),

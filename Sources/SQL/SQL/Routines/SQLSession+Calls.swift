@@ -60,8 +60,13 @@ extension SQLSession {
     async throws(SQLError) -> Datum
   {
     let function = routine.function
-    let results =
-      try await call(routine, arguments, from: caller, mayEndTransaction: false, sink: sink)?.results ?? []
+    var results: [Datum] = []
+    if let builtIn = ReplicationFunction(routine.id) {
+      let cursor = try await rows(of: builtIn, routine, arguments) { [$0] }.cursor
+      results = try await executor(parameters: []).all(of: cursor, "A set in the select list").map { $0[0] }
+    } else {
+      results = try await call(routine, arguments, from: caller, mayEndTransaction: false, sink: sink)?.results ?? []
+    }
     guard function.returnsSet else { return results.first ?? .null }
     let kind = function.gathersInRows ? .record : function.result.kind
     return .array(ArrayValue(results.map(function.element), of: kind))
@@ -82,6 +87,7 @@ extension SQLSession {
     of routine: RoutineCall, _ arguments: Row, from caller: CallingStatement, mayEndTransaction: Bool,
     sink: any ResultSink, _ make: @escaping (Datum) -> Row
   ) async throws(SQLError) -> KeptRows {
+    if let builtIn = ReplicationFunction(routine.id) { return try await rows(of: builtIn, routine, arguments, make) }
     let frame = try await call(routine, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink) {
       guard routine.function.returnsSet else { return }
       var limits = self.executor(parameters: []).limits

@@ -101,7 +101,7 @@ extension SQLSession {
 
   /// Runs the work of one statement in a task that `cancel` and the statement's timeout can stop.
   func run<T: Sendable>(
-    _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> T
+    isTimed: Bool = true, _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> T
   ) async throws(SQLError) -> T {
     let number = running.begin()
     // It begins here and now: a statement that need not wait has ended before this call could wait for it.
@@ -114,14 +114,14 @@ extension SQLSession {
     }
     running.started(number) { task.cancel() }
     var timer: (any ScheduledWork)?
-    if settings.statementTimeoutMilliseconds > 0 {
+    if isTimed, settings.statementTimeoutMilliseconds > 0 {
       let running = self.running
       timer = loop.schedule(after: UInt64(settings.statementTimeoutMilliseconds) * 1_000_000) {
         running.cancel(.timeout, number: number)
       }
     }
     var transactionTimer: (any ScheduledWork)?
-    if let left = transactionNanosecondsLeft {
+    if isTimed, let left = transactionNanosecondsLeft {
       let running = self.running
       transactionTimer = loop.schedule(after: left) { running.cancel(.transactionTimeout, number: number) }
     }

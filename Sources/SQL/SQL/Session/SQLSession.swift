@@ -72,6 +72,8 @@ package actor SQLSession: Session {
   let advisoryLocks: AdvisoryLocks
   /// Nil until it makes a temporary table.
   var temporarySchema: String?
+  /// Whether it may own a replication slot.
+  var usesSlots = false
 
   enum Work {
     case statement(CachedStatement)
@@ -119,6 +121,7 @@ package actor SQLSession: Session {
     portals.removeAll()
     prepared.removeAll()
     cache.removeAll()
+    if usesSlots { await limits.replication?.end(activity.status) }
     liftedStatements.shapes.removeAll()
     await rollBackTransaction()
     giveBackMemory()
@@ -133,6 +136,7 @@ package actor SQLSession: Session {
     portals[""] = nil
     messageCame(sql)
     do throws(SQLError) {
+      if facts.isForReplication, try await runReplicationCommand(sent, sink: sink) { return }
       let statements =
         if let declined = declinedQuery.take(), declined.sql.utf8.elementsEqual(sql.utf8) {
           declined.statements

@@ -31,6 +31,8 @@ package struct SessionLimits: Sendable {
   package var clusterNumber: UInt64 = 0
   /// Nil without a cluster.
   package var backups: (any BackupPlane)?
+  /// Nil without a cluster.
+  package var replication: (any ReplicationPlane)?
   package enum Lifting: Sendable { case never, whenRepeated, always }
 
   package init() {}
@@ -141,7 +143,13 @@ package struct SQLSessionFactory: SessionFactory {
       nodeStart: start)
     try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
     var given: [(name: String, value: String)] = []
-    for setting in settings { given += setting.name == "options" ? try Self.commandLine(setting.value) : [setting] }
+    facts.isForReplication = settings.contains { $0.name == "replication" }
+    guard !facts.isForReplication || facts.rights(of: facts.loginRole, in: dataPlane.catalog).replicates else {
+      throw .denied("must be superuser or replication role to start walsender")
+    }
+    for setting in settings where setting.name != "replication" {
+      given += setting.name == "options" ? try Self.commandLine(setting.value) : [setting]
+    }
     let initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
     return SQLSession(
       dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial,

@@ -15,9 +15,10 @@ import Values
 /// read saw at its time.
 final class BackupWatch: Sendable {
   /// The rows of all tables, by their names.
-  private struct Sample: Sendable {
+  struct Sample: Sendable {
     var time: HybridTime
     var tables: [String: [String]]
+    var catalog: CatalogSnapshot
   }
 
   private struct State {
@@ -53,20 +54,12 @@ final class BackupWatch: Sendable {
 
   /// Restores some of the sampled times, once the cluster is whole again.
   func check(_ cluster: SimulatedCluster) throws {
-    func patiently(_ work: @escaping @Sendable (NodeCore) async throws -> Void) throws {
-      for _ in 0..<5 {
-        do { return try cluster.run(on: cluster.members[0], work) } catch let error as SQLError where error.mayPass {
-          cluster.world.advance(nanoseconds: 2_000_000_000)
-        }
-      }
-      try cluster.run(on: cluster.members[0], work)
-    }
-    try patiently { try await self.backUp(at: $0, isFull: false) }
+    try cluster.patiently { try await self.backUp(at: $0, isFull: false) }
     let repository = Repository(access) { [destination] _, _ in destination }
     if let problem = try repository.verify().problems.first { throw cluster.failed(problem) }
     let samples = state.withLock { $0.samples }
     for sample in stride(from: samples.count - 1, through: 0, by: -max(1, samples.count / 4)).map({ samples[$0] }) {
-      try patiently { core in
+      try cluster.patiently { core in
         do throws(SQLError) {
           try await self.compare(sample, at: core) { service, name in
             _ = try await service.restore(
@@ -154,17 +147,17 @@ final class BackupWatch: Sendable {
   }
 
   /// - Returns: nil where an object has changed meanwhile, so that the tables may not be those of that time.
-  private static func sample(of database: DatabaseName?, at core: NodeCore) async throws(SQLError) -> Sample? {
+  static func sample(of database: DatabaseName?, at core: NodeCore) async throws(SQLError) -> Sample? {
     func lastChange() async throws(SQLError) -> HybridTime {
       try await core.catalog(asNewAs: try await core.gateway.timeForBackup()).revisions.latest
     }
     let before = try await lastChange()
-    var sample = Sample(time: try await core.gateway.timeForBackup(), tables: [:])
+    var sample = Sample(time: try await core.gateway.timeForBackup(), tables: [:], catalog: core.catalog.current)
     await core.runtime.sleep(nanoseconds: 1_000_000)
     let transaction = core.gateway.begin(
       TransactionOptions(isolation: .repeatableRead, isReadOnly: true, readTime: sample.time))
     do throws(SQLError) {
-      for table in tables(of: database, in: core.catalog.current) {
+      for table in tables(of: database, in: sample.catalog) {
         let columns = table.columns.enumerated().filter { !$1.isHidden }.map { Expression.column($0, $1.type) }
         let read = TableRead(
           table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
@@ -180,6 +173,18 @@ final class BackupWatch: Sendable {
     }
     await transaction.rollback()
     return try await lastChange() == before ? sample : nil
+  }
+}
+
+extension SimulatedCluster {
+  /// For work after the faults have ended.
+  func patiently(_ work: @escaping @Sendable (NodeCore) async throws -> Void) throws {
+    for _ in 0..<5 {
+      do { return try run(on: members[0], work) } catch let error as SQLError where error.mayPass {
+        world.advance(nanoseconds: 2_000_000_000)
+      }
+    }
+    try run(on: members[0], work)
   }
 }
 

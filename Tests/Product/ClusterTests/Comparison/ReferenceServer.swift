@@ -29,6 +29,7 @@ enum ReferenceServer {
     cd "$1"
     bin=/usr/lib/postgresql/15/bin
     $run $bin/initdb -D "$1/data" --no-sync -U apus -A trust -E UTF8 --locale=C.UTF-8 >&2
+    printf '%s\\n' wal_level=logical wal_retrieve_retry_interval=200 >>"$1/data/postgresql.conf"
     $run $bin/pg_ctl -D "$1/data" -l "$1/log" -w -o "-k $1 -c listen_addresses= -c fsync=off -c jit=off" start >&2
     echo ready
     cat >/dev/null

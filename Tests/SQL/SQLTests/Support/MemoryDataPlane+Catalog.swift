@@ -82,7 +82,7 @@ extension MemoryDataPlane.State {
       case .sequence(let id, let next): sequences[id] = next
       case .tablespace(let tablespace): tablespaces[tablespace.id] = tablespace
       case .statistics(let id, let new): statistics[id] = new
-      case .node, .pending, .retired, .nodeNumber, .balance, .clusterVersion, .spentToken, .note: break
+      case .node, .pending, .retired, .nodeNumber, .balance, .clusterVersion, .spentToken, .note, .slot: break
       }
     }
     for key in plan.removals {

@@ -1,0 +1,152 @@
+import Catalog
+import Keys
+import Node
+import Planner
+import Runtime
+import SQL
+import Schema
+import SessionState
+import Transactions
+import Values
+
+/// The slots of the cluster. Each change names the slot as it was read, so of two sessions only one gets it.
+struct SlotStore: Sendable {
+  let node: NodeCore
+
+  /// As this node's catalog has them.
+  var all: [ReplicationSlot] { node.catalogReplica.slots.values.sorted { $0.name < $1.name } }
+
+  /// Puts another slot, or none, in the place of the one of a name.
+  /// - Parameter decide: runs again where another session was first.
+  @discardableResult
+  func replace(_ name: String, by decide: (ReplicationSlot?) async throws(SQLError) -> ReplicationSlot?)
+    async throws(SQLError) -> ReplicationSlot?
+  {
+    for _ in 0..<200 {
+      if await node.gateway.catchUpWithCatalog() {
+        let old = all.first { $0.name == name }
+        let new = try await decide(old?.isOrphan(in: node.gateway.catalog) == true ? nil : old)
+        if new == old { return new }
+        do throws(SQLError) {
+          _ = try await node.gateway.change(.slot(from: old, to: new), deadline: nil)
+          return new
+        } catch  where error.message == SQLError.staleSlot.message {}
+      }
+      guard await node.runtime.sleep(nanoseconds: 50_000_000) else { throw RunningStatement.Reason.userRequest.error }
+    }
+    throw SQLError(
+      .serializationFailure, "replication slot \"\(name)\" cannot be read or changed now", hint: "Try again.")
+  }
+
+  /// - Throws: 42704 where there is none.
+  @discardableResult
+  func change(_ name: String, _ change: (inout ReplicationSlot) async throws(SQLError) -> Void) async throws(SQLError)
+    -> ReplicationSlot
+  {
+    let changed = try await replace(name) { old throws(SQLError) in
+      guard var slot = old else { throw .noSlot(name) }
+      try await change(&slot)
+      return slot
+    }
+    guard let changed else { throw .noSlot(name) }
+    return changed
+  }
+
+  /// The session that owns a slot, if its node still lists it.
+  func owner(of slot: ReplicationSlot, _ registry: SessionRegistry) async -> SessionStatus? {
+    if slot.owner == nil { return nil }
+    if let own = slot.session(among: registry.statuses) { return own }
+    return slot.session(among: await node.gateway.otherSessions())
+  }
+
+  /// - Throws: 55006 where another session has the slot.
+  func requireFree(_ slot: ReplicationSlot, for caller: ReplicationCaller) async throws(SQLError) {
+    guard slot.owner != .init(caller.status), let other = await owner(of: slot, caller.registry) else { return }
+    throw SQLError("55006", "replication slot \"\(slot.name)\" is active for PID \(other.processID)")
+  }
+
+  /// - Throws: unless the session may read the slot now.
+  func requireReadable(_ slot: ReplicationSlot, by caller: ReplicationCaller) async throws(SQLError) {
+    try await requireFree(slot, for: caller)
+    guard slot.database == (try database(of: caller)) else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "replication slot \"\(slot.name)\" was not created in this database")
+    }
+    // It has ended with its session.
+    if slot.isTemporary, slot.owner != .init(caller.status) { throw .noSlot(slot.name) }
+    try slot.requireValid()
+  }
+
+  func create(_ name: String, plugin: String, isTemporary: Bool, for caller: ReplicationCaller) async throws(SQLError)
+    -> ReplicationSlot
+  {
+    try Self.requireValid(name)
+    try OutputPlugins.require(plugin)
+    try await node.gateway.requireCurrentCatalog(deadline: nil)
+    try node.gateway.catalog.requireUpgrade(for: "replication slots", to: ClusterVersion.changes)
+    var slot = ReplicationSlot(
+      name: name, plugin: plugin, database: try database(of: caller), isTemporary: isTemporary,
+      confirmed: StreamPosition(after: try await node.gateway.timeForBackup()))
+    if isTemporary { slot.owner = .init(caller.status) }
+    try await replace(name) { old throws(SQLError) in
+      guard let old else { return slot }
+      if old.isTemporary, await owner(of: old, caller.registry) == nil { return slot }
+      throw SQLError(.duplicateObject, "replication slot \"\(name)\" already exists")
+    }
+    return slot
+  }
+
+  /// - Parameter waits: for the session that has the slot.
+  func drop(_ name: String, waits: Bool, for caller: ReplicationCaller) async throws(SQLError) {
+    while true {
+      do throws(SQLError) {
+        try await replace(name) { old throws(SQLError) in
+          guard let old else { throw .noSlot(name) }
+          try await requireFree(old, for: caller)
+          return nil
+        }
+        return
+      } catch  where waits && error.state == "55006" {
+        guard await caller.loop.sleep(nanoseconds: 50_000_000) else { throw RunningStatement.Reason.userRequest.error }
+      }
+    }
+  }
+
+  private func database(of caller: ReplicationCaller) throws(SQLError) -> TableID? {
+    let name = caller.facts.database
+    if caller.facts.clusterDatabases.contains(name) { return nil }
+    guard let record = node.gateway.catalog.schema(named: DatabaseName(name: name).prefix) else {
+      throw SQLError(.invalidCatalogName, "database \"\(name)\" does not exist")
+    }
+    return record.id
+  }
+
+  private static func requireValid(_ name: String) throws(SQLError) {
+    guard (1...63).contains(name.utf8.count) else {
+      throw SQLError(
+        name.isEmpty ? "42602" : "42622", "replication slot name \"\(name)\" is too \(name.isEmpty ? "short" : "long")")
+    }
+    guard name.utf8.allSatisfy("abcdefghijklmnopqrstuvwxyz0123456789_".utf8.contains) else {
+      throw SQLError(
+        "42602", "replication slot name \"\(name)\" contains invalid character",
+        hint: "Replication slot names may only contain lower case letters, numbers, and the underscore character.")
+    }
+  }
+}
+
+extension ReplicationSlot {
+  /// - Throws: 55000 where it is lost.
+  func requireValid() throws(SQLError) {
+    guard let loss else { return }
+    throw SQLError(
+      .objectNotInPrerequisiteState, "cannot read from logical replication slot \"\(name)\"",
+      detail: "This slot has been invalidated because \(loss).",
+      hint: "Drop it, and copy the tables again under a new one.")
+  }
+}
+
+extension SQLError {
+  fileprivate static func noSlot(_ name: String) -> SQLError {
+    SQLError(.undefinedObject, "replication slot \"\(name)\" does not exist")
+  }
+}

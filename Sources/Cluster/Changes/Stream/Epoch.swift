@@ -1,0 +1,126 @@
+import Keys
+import MVCC
+import Schema
+import SessionState
+import SystemCatalog
+import Values
+
+/// The tables of one database from one change of its definitions to the next.
+final class Epoch {
+  /// The time of that change.
+  let start: HybridTime
+  let catalog: CatalogSnapshot
+  private(set) var leaves: [TableID: Leaf] = [:]
+  /// Those whose changes are wanted, in key order.
+  private(set) var wanted: [Leaf] = []
+
+  init(from start: HybridTime, _ catalog: CatalogSnapshot, _ order: ChangeStream.Order) throws(SQLError) {
+    (self.start, self.catalog) = (start, catalog)
+    let names = CatalogNames(catalog: catalog, searchPath: order.searchPath, facts: order.facts)
+    var format = order.format
+    format.names = ObjectNames(names)
+    for object in catalog.tables.values.sorted(by: { $0.id < $1.id }) where object.isPublishable && !object.isDivided {
+      let leaf = try Leaf(
+        object, route: try order.selection.route(of: object, in: catalog), names: names, format: format)
+      leaves[object.id] = leaf
+      if leaf.route != nil { wanted.append(leaf) }
+    }
+    wanted.sort { KeyRange.isLess($0.range.lower, $1.range.lower) }
+  }
+
+  func wantedLeaf(with key: [UInt8]) -> Leaf? {
+    var (low, high) = (0, wanted.count)
+    while low < high {
+      let middle = (low + high) / 2
+      if KeyRange.isLess(key, wanted[middle].range.upper) { high = middle } else { low = middle + 1 }
+    }
+    return low < wanted.count && wanted[low].range.contains(key) ? wanted[low] : nil
+  }
+}
+
+/// A table or a partition that has rows of its own.
+final class Leaf {
+  let object: TableDescriptor
+  /// The table that keeps its rows: itself, or the partitioned one.
+  let root: TableDescriptor
+  let range: KeyRange
+  /// Nil where its changes are not wanted.
+  let route: Route?
+  let names: CatalogNames
+  let format: FormatSettings
+  private let filter: RowFilter?
+
+  private(set) lazy var table = route.map { ChangedTable($0, rowsOf: root, names: names, format: format) }
+  private(set) lazy var uniqueKeys = UniqueKeys(of: root, in: names.catalog)
+  private lazy var codec = RowCodec(table: root).codec(of: StorageID(startOf: range.lower))
+
+  init(_ object: TableDescriptor, route: Route?, names: CatalogNames, format: FormatSettings) throws(SQLError) {
+    let root = object.partition.flatMap { names.catalog.tables[$0.table] } ?? object
+    (self.object, self.root, self.route, self.names, self.format) = (object, root, route, names, format)
+    range = try Self.range(of: object, in: root)
+    filter = try route.map { route throws(SQLError) in try RowFilter(route, over: root, names: names) }
+  }
+
+  static func range(of object: TableDescriptor, in root: TableDescriptor) throws(SQLError) -> KeyRange {
+    guard let partition = object.partition else { return root.wholeRange }
+    return try root.keyRange(prefix: [.int2(partition.number)], lower: nil, upper: nil)
+  }
+
+  /// Nil for a deletion.
+  func row(_ packed: ArraySlice<UInt8>) throws(SQLError) -> Row? {
+    if packed.isEmpty { return nil }
+    do { return try codec.decode(packed.span) } catch {
+      throw SQLError(.dataCorrupted, "a row of table \"\(object.name)\" cannot be read: \(error)")
+    }
+  }
+
+  /// What the consumer gets of a change. An update across a filter is an insert or a delete for it.
+  func filtered(old: Row?, new: Row?) throws(SQLError) -> (old: Row?, new: Row?) {
+    let action: PublicationDescriptor.Actions = old == nil ? .insert : new == nil ? .delete : .update
+    guard let filter, route?.actions.contains(action) == true else { return (nil, nil) }
+    // The checks of foreign keys write some rows again as they are.
+    if let old, let new,
+      root.columns.indices.allSatisfy({ old[$0].isIdentical(to: new[$0]) || root.columns[$0].isHidden })
+    {
+      return (nil, nil)
+    }
+    func passing(_ row: Row?) throws(SQLError) -> Row? {
+      guard let row, try filter.passes(row, for: action) else { return nil }
+      return row
+    }
+    return (try passing(old), try passing(new))
+  }
+}
+
+/// Gives a row of a leaf the columns and types that the leaf has after a change of its definition.
+struct RowConversion {
+  private let before: Leaf
+  private let after: Leaf
+  /// For each later column, the position of the earlier one.
+  let sources: [Int?]
+
+  init(from before: Leaf, to after: Leaf) {
+    (self.before, self.after) = (before, after)
+    let (old, new) = (before.root, after.root)
+    sources = new.columns.map { column in
+      if column.isHidden { return nil }
+      // A new type gives a column another id, and so does ATTACH.
+      let same = old.id == new.id ? old.position(ofColumn: column.id) : nil
+      let namesake = old.id == new.id && before.range == after.range ? nil : old.position(ofColumnNamed: column.name)
+      return [same, namesake].compactMap(\.self).first { !old.columns[$0].isHidden }
+    }
+  }
+
+  func row(_ packed: ArraySlice<UInt8>) throws(SQLError) -> Row? {
+    guard let old = try before.row(packed) else { return nil }
+    return zip(after.root.columns, sources).map { column, source in
+      if column.isPartitionNumber { return after.object.partition.map { .int2($0.number) } ?? .null }
+      guard let source else { return column.missingValue ?? .null }
+      let (value, type) = (old[source], before.root.columns[source].type)
+      if value.isNull || type.kind == column.type.kind { return value }
+      // A value that the new type cannot hold goes as the text that the consumer knows.
+      let text = TextFormat.text(value, as: type, settings: before.format)
+      return (try? TextFormat.parse(text, as: SQLType(column.type.kind), settings: after.format, now: 0)) ?? .text(text)
+    }
+  }
+}

@@ -1,0 +1,123 @@
+import Coding
+import Keys
+import Values
+
+/// How far a consumer has read the changes of one database. The catalog keeps it, so the consumer can go on through any node.
+package struct ReplicationSlot: Hashable, Sendable {
+  /// The session that reads the slot. It loses the slot when its node does not list it any more.
+  package struct Owner: Hashable, Sendable {
+    package var processID: Int32
+    /// Of the session: a node gives out its process ids again after a restart.
+    package var start: UInt64
+
+    package init(_ session: SessionStatus) { (processID, start) = (session.processID, session.start) }
+    package init(processID: Int32, start: UInt64) { (self.processID, self.start) = (processID, start) }
+  }
+
+  /// What a stream has sent, and what its client has reported. Zero for nothing.
+  package struct Progress: Hashable, Sendable {
+    package var sent = StreamPosition(0)
+    package var written = StreamPosition(0)
+    package var applied = StreamPosition(0)
+
+    package init() {}
+  }
+
+  package var name: String
+  package var plugin: String
+  /// The schema that stands for its database; nil for the cluster's own.
+  package var database: TableID?
+  package var isTemporary: Bool
+  /// The consumer needs no transaction before it.
+  package var confirmed: StreamPosition
+  package var owner: Owner?
+  /// Set while the owner streams.
+  package var progress: Progress?
+  /// Why the changes behind `confirmed` cannot be read any more.
+  package var loss: String?
+
+  package static let countMax = 100
+  /// The plugin that sends published tables only.
+  package static let publishingPlugin = "pgoutput"
+
+  package init(name: String, plugin: String, database: TableID?, isTemporary: Bool, confirmed: StreamPosition) {
+    (self.name, self.plugin, self.database) = (name, plugin, database)
+    (self.isTemporary, self.confirmed) = (isTemporary, confirmed)
+  }
+
+  /// What the catalog files it under: the FNV-1a hash of its name.
+  package var key: UInt64 { name.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } }
+
+  /// A slot ends with its database.
+  package func isOrphan(in catalog: CatalogSnapshot) -> Bool { database.map { catalog.tables[$0] == nil } ?? false }
+
+  /// The owner among the sessions of the cluster.
+  package func session(among sessions: [SessionStatus]) -> SessionStatus? { sessions.first { Owner($0) == owner } }
+
+  /// The keys whose history it needs.
+  package func heldRanges(in catalog: CatalogSnapshot) -> [KeyRange] {
+    let prefix = (database.flatMap { catalog.tables[$0]?.name } ?? "").utf8
+    func isOwn(_ object: TableDescriptor) -> Bool {
+      prefix.isEmpty ? !object.schema.utf8.contains(0x1f) : object.schema.utf8.starts(with: prefix)
+    }
+    // A publication or a table that has changed since the slot's position may have had other members or another schema then.
+    let publications = catalog.tables.objects(.publication).filter(isOwn)
+    func hasChanged(_ object: TableDescriptor) -> Bool {
+      catalog.revisions.objects[object.id]?.time ?? .zero > confirmed.time
+    }
+    let isNarrow = plugin == Self.publishingPlugin && !publications.contains(where: hasChanged)
+    func isRead(_ table: TableDescriptor) -> Bool {
+      !isNarrow || publications.contains { $0.publication?.hasAllTables == true }
+        || ([table] + catalog.partitions(of: table)).contains { hasChanged($0) || !catalog.memberships(of: $0).isEmpty }
+    }
+    let current = catalog.tables.values.filter { $0.isTable && isOwn($0) && isRead($0) }
+    let retired = catalog.retired.values.filter { $0.until > confirmed.time }.map(\.relation).filter(isOwn)
+    return (current + retired).flatMap(\.storages).map(\.wholeRange).merged
+  }
+}
+
+extension SQLError {
+  /// Nothing was changed. The caller has to read the slot again.
+  package static var staleSlot: SQLError {
+    SQLError(.serializationFailure, "another session has changed the replication slot")
+  }
+}
+
+extension ByteWriter {
+  package mutating func write(_ slot: ReplicationSlot) {
+    write(SchemaFormat.version)
+    write(slot.name)
+    write(slot.plugin)
+    writeOptional(slot.database) { $0.writeVarint(UInt64($1.rawValue)) }
+    write(slot.isTemporary)
+    writeFixed(slot.confirmed.rawValue)
+    writeOptional(slot.owner) { writer, owner in
+      writer.writeFixed(owner.processID)
+      writer.writeFixed(owner.start)
+    }
+    writeOptional(slot.progress) { writer, progress in
+      for position in [progress.sent, progress.written, progress.applied] { writer.writeFixed(position.rawValue) }
+    }
+    writeOptional(slot.loss) { $0.write($1) }
+  }
+}
+
+extension ByteReader {
+  package mutating func readReplicationSlot() throws(CodingError) -> ReplicationSlot {
+    try readFormat(SchemaFormat.version, of: "replication slot")
+    var slot = ReplicationSlot(
+      name: try readString(), plugin: try readString(),
+      database: try readOptional { reader throws(CodingError) in try reader.readTableID() },
+      isTemporary: try readBool(), confirmed: StreamPosition(try readFixed() as UInt64))
+    if try readBool() { slot.owner = .init(processID: try readFixed(), start: try readFixed()) }
+    if try readBool() {
+      var progress = ReplicationSlot.Progress()
+      progress.sent.rawValue = try readFixed()
+      progress.written.rawValue = try readFixed()
+      progress.applied.rawValue = try readFixed()
+      slot.progress = progress
+    }
+    if try readBool() { slot.loss = try readString() }
+    return slot
+  }
+}

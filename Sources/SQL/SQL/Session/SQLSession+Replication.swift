@@ -1,0 +1,82 @@
+import Executor
+import Keys
+import Plan
+import Runtime
+import Schema
+import SessionState
+import SystemCatalog
+import Values
+
+/// The session's way to the `ReplicationPlane`.
+extension SQLSession {
+  /// Runs a command of the replication protocol.
+  /// - Returns: false, with nothing done, for SQL.
+  func runReplicationCommand(_ text: String, sink: any ResultSink) async throws(SQLError) -> Bool {
+    guard facts.isForReplication, let plane = limits.replication, plane.isCommand(text) else { return false }
+    if transaction?.phase == .failed { throw Self.abortedTransaction }
+    let caller = replicationCaller()
+    usesSlots = true
+    let tag = try await run(isTimed: false) { _ throws(SQLError) in
+      try await plane.run(command: text, for: caller, sink: sink)
+    }
+    try await sink.complete(tag: tag)
+    return true
+  }
+
+  /// - Parameter make: turns one of the function's values into a row.
+  func rows(
+    of function: ReplicationFunction, _ routine: RoutineCall, _ arguments: Row, _ make: @escaping (Datum) -> Row
+  ) async throws(SQLError) -> KeptRows {
+    let caller = replicationCaller()
+    let results = Results(of: routine, caller.limits, make)
+    if routine.function.isStrict, arguments.contains(where: \.isNull) {
+      return .memory(routine.function.returnsSet ? [] : [make(.null)])
+    }
+    switch function {
+    case .publishedTables:
+      guard case .text(let name) = arguments[0] else { break }
+      try await results.append(try ReplicationCatalog.tables(ofPublication: name, in: catalog))
+    case .position, .insertPosition, .flushPosition:
+      guard let plane = limits.replication else {
+        return .memory([make(StreamPosition(after: HybridTime(microseconds: clock.wallMicroseconds())).datum)])
+      }
+      try await plane.call(function, arguments, for: caller, yield: results.append)
+    case .create, .drop, .advance, .get, .peek, .getBinary, .peekBinary:
+      guard rights(in: routine.caller).replicates else {
+        throw .denied("must be superuser or replication role to use replication slots")
+      }
+      guard let plane = limits.replication else { throw .unsupported("a replication slot without a cluster") }
+      usesSlots = true
+      try await plane.call(function, arguments, for: caller, yield: results.append)
+    }
+    return try await results.finish()
+  }
+
+  private func replicationCaller() -> ReplicationCaller {
+    ReplicationCaller(
+      facts: facts, status: activity.status, settings: settings, limits: executor(parameters: []).limits,
+      registry: registry,
+      loop: loop, queryLoop: queryLoop, isInBlock: transaction?.phase == .block,
+      importSnapshot: { text throws(SQLError) in try await self.importSnapshot(text) })
+  }
+}
+
+/// Keeps the rows of a `ReplicationFunction`.
+private final class Results: @unchecked Sendable {
+  // `@unchecked`: the session waits for the one task that appends.
+  private var keeper: RowKeeper
+  private let fields: [RecordValue.Field]
+  private let make: (Datum) -> Row
+
+  init(of routine: RoutineCall, _ limits: ExecutionLimits, _ make: @escaping (Datum) -> Row) {
+    keeper = RowKeeper("The result of function \(routine.function.name)", limits)
+    fields = routine.function.columns.map { RecordValue.Field(name: $0.name, type: $0.type) }
+    self.make = make
+  }
+
+  @Sendable func append(_ rows: [Row]) async throws(SQLError) {
+    try await keeper.append(rows.map { make(fields.count > 1 ? .record(RecordValue($0, fields: fields)) : $0[0]) })
+  }
+
+  func finish() async throws(SQLError) -> KeptRows { try await keeper.finish() }
+}

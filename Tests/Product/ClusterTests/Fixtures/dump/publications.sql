@@ -1,0 +1,10 @@
+CREATE SCHEMA shop;
+CREATE TABLE shop.items (id int PRIMARY KEY, name text);
+CREATE TABLE orders (id int PRIMARY KEY, "Total" numeric, note text);
+CREATE TABLE events (id int, what text);
+ALTER TABLE events REPLICA IDENTITY FULL;
+CREATE PUBLICATION everything FOR ALL TABLES WITH (publish = 'insert, truncate');
+CREATE PUBLICATION "Some" FOR TABLE orders (id, "Total") WHERE (id > 5 AND id <> 9), events WITH (publish_via_partition_root);
+CREATE PUBLICATION mixed FOR TABLES IN SCHEMA shop, TABLE events WHERE (what LIKE 'a%');
+CREATE PUBLICATION empty;
+COMMENT ON PUBLICATION empty IS 'for later';
