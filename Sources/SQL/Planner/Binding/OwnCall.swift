@@ -23,7 +23,8 @@ package struct OwnCall {
   /// Whether the session runs its statements. Any other function's query takes the place of the call.
   var isRoutine: Bool {
     let results = ([function.declaredResult] + function.columns.map(\.declared)).compactMap { $0 }
-    return isRecursive || ReplicationFunction(id) != nil || FunctionBody.isRoutine(function)
+    // Where no routine can run, a function of replication comes with a body.
+    return isRecursive || ReplicationFunction(id) != nil && function.body.isEmpty || FunctionBody.isRoutine(function)
       || results.contains { context.catalog.columnDomain($0)?.needsSession == true }
   }
 

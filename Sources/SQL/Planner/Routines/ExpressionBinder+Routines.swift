@@ -49,7 +49,9 @@ extension ExpressionBinder {
       // The caller refuses it, as it is not immutable.
       return .call(.routine, [.constant(.oid(call.id.rawValue), .oid)] + call.arguments, function.result)
     }
-    if !call.isRecursive, ReplicationFunction(call.id) == nil, let value = ProgramInliner.value(of: call) {
+    if !call.isRecursive, ReplicationFunction(call.id) == nil || !function.body.isEmpty,
+      let value = ProgramInliner.value(of: call)
+    {
       return call.premise.map { .when([WhenClause(condition: $0, result: value)], otherwise: nil, value.type) } ?? value
     }
     throw .unsupported(

@@ -51,3 +51,6 @@ SELECT count(*) FROM pg_publication_namespace
 DROP PUBLICATION shelf -- fails
 DROP PUBLICATION IF EXISTS shelf, window_display, other
 SELECT count(*) FROM pg_publication
+CREATE TABLE stamped (id int PRIMARY KEY, at pg_lsn DEFAULT pg_current_wal_lsn() CHECK (pg_current_wal_lsn() IS NOT NULL))
+INSERT INTO stamped (id) VALUES (1) RETURNING at > '0/0'
+DROP TABLE stamped
