@@ -112,6 +112,21 @@ struct TransactionLedgerTests {
     #expect(copy.apply(Self.record(32, .resolveSpilled(Self.id(1), commitTime: time, rest))).resolution == nil)
   }
 
+  @Test("takes a prepare for binding only until a part of its intents is dropped")
+  func halfDropped() {
+    var ledger = TransactionLedger()
+    let intents = [3, 9].map { IntentWrite(statement: 1, strength: .update, document: Self.document($0)) }
+    _ = ledger.apply(Self.record(10, .spill(Self.id(1), PackedIntents(intents))))
+    let piece = StagedPiece(
+      transaction: Self.id(1), anchor: TabletID(2), documents: [], locks: [], isLast: true,
+      participants: [TabletID(2), TabletID(3)])
+    _ = ledger.apply(Self.record(11, .stage(piece)))
+    #expect(ledger.staged[Self.id(1)]?.boundTime != nil)
+    let first = SpilledPart(range: KeyRange(lower: [3], upper: [6]), isLast: false)
+    _ = ledger.apply(Self.record(12, .resolveSpilled(Self.id(1), commitTime: nil, first)))
+    #expect(ledger.staged[Self.id(1)].map { $0.boundTime == nil } == true)
+  }
+
   @Test("remembers decisions until they are forgotten")
   func decisions() {
     var ledger = TransactionLedger()

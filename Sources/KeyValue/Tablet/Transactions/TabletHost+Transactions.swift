@@ -83,6 +83,10 @@ extension TabletHost {
 
   /// The outcome counts once it is in the anchor's log: the others learn it from there.
   private func inquired(_ transaction: TransactionID, in tablet: TabletID, _ status: TransactionStatus) {
+    // The gateway's abort may have dropped a part meanwhile.
+    guard replicas[tablet]?.ledger.staged[transaction]?.boundTime != nil else {
+      return recovered(transaction, in: tablet, nil)
+    }
     switch status {
     case .committed: replicas[tablet]?.probe("an anchor finds that all have prepared")
     case .aborted: replicas[tablet]?.probe("an anchor finds that one never prepares")
