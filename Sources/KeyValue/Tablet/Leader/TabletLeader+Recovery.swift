@@ -85,7 +85,7 @@ extension TabletLeader {
     if let decision = tablet.ledger.decisions[id] { return .committed(decision.commitTime) }
     // All others may have prepared, too, and the client may have its answer.
     if tablet.ledger.staged[id]?.boundTime != nil, Rule.boundAnchorsStayPending.holds { return .pending }
-    // With epoch 0 a former leader's: nobody has the epoch that a commit would have to name.
+    // Epoch 0 marks a transaction of a former leader, which its gateway cannot commit any more.
     if let known = transactions[id], known.epoch != 0 { return .pending }
     return .aborted
   }

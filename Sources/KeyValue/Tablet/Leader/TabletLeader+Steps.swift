@@ -267,7 +267,7 @@ extension TabletLeader {
     return locks.waiterCount(on: staged.documents.map(\.documentKey) + staged.locks.map(\.key)) > 0
   }
 
-  /// Nobody waits for the step: it can go with what is proposed next, which spares the log an entry of its own.
+  /// No request waits for the step, so it can go with what is proposed next, which spares the log an entry of its own.
   private func postpone(_ step: StepOperation) {
     if postponed.isEmpty { turns.markLater(tablet) }
     postponed.append(step)

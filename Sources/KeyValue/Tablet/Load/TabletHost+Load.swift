@@ -9,7 +9,7 @@ struct HostLoad {
   var tablets: [TabletID: TabletLoad] = [:]
   /// Of this window. Keys are sampled only while the event loop is overloaded.
   var samples: [TabletID: KeySample] = [:]
-  /// Who has used the tablets, in this period and in the one before. Periods go by the wall clock, so the samples of all nodes compare.
+  /// The transactions that have used the tablets, in this period and in the one before. Periods go by the wall clock, so the samples of all nodes compare.
   var users: (period: UInt64, current: [TabletID: UserSample], last: [TabletID: UserSample]) = (0, [:], [:])
   /// Numbers the requests that are statements of their own.
   var loneRequests: UInt64 = 0
