@@ -175,6 +175,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} listens beyond loopback without certificates"
           description: Give the node certificates.
+      - alert: ApusSlotBehind
+        expr: apus_slot_lag_seconds > on (job, instance) group_left apus_slot_lag_max_seconds / 4
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replication slot {{ $labels.slot }} is {{ $value | humanizeDuration }} behind"
+          description: Start its consumer, or drop the slot. It keeps old row versions, and becomes invalid at history_hold_max.
+      - alert: ApusSlotInvalid
+        expr: apus_slots_invalid > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A replication slot has lost changes, as {{ $labels.instance }} sees it"
+          description: apus status names the slot and the reason. Drop it, and copy its tables again.
       - alert: ApusBackupLate
         expr: >-
           apus_backup_interval_seconds > 0

@@ -95,9 +95,7 @@ package final class ChangeService: ReplicationPlane {
       }
       if function == .peek || function == .peekBinary { return }
       try await slots.change(name) { current throws(SQLError) in
-        guard current == slot else {
-          throw SQLError("55006", "replication slot \"\(name)\" was used by another session meanwhile")
-        }
+        guard current == slot else { throw .slotUsedMeanwhile(name) }
         current.confirmed = max(current.confirmed, end)
       }
     case .publishedTables: throw SQLError(.internalError, "a function that is not about slots")

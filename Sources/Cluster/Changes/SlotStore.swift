@@ -93,7 +93,12 @@ struct SlotStore: Sendable {
       if old.isTemporary, await owner(of: old, caller.registry) == nil { return slot }
       throw SQLError(.duplicateObject, "replication slot \"\(name)\" already exists")
     }
-    return slot
+    // Until the slot was stored, nothing held the history behind its first position.
+    let start = StreamPosition(after: try await node.gateway.timeForBackup())
+    return try await change(name) { stored throws(SQLError) in
+      guard stored == slot else { throw .slotUsedMeanwhile(name) }
+      stored.confirmed = start
+    }
   }
 
   /// - Parameter waits: for the session that has the slot.
@@ -146,6 +151,10 @@ extension ReplicationSlot {
 }
 
 extension SQLError {
+  static func slotUsedMeanwhile(_ name: String) -> SQLError {
+    SQLError("55006", "replication slot \"\(name)\" was used by another session meanwhile")
+  }
+
   fileprivate static func noSlot(_ name: String) -> SQLError {
     SQLError(.undefinedObject, "replication slot \"\(name)\" does not exist")
   }

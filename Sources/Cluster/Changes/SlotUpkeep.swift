@@ -55,10 +55,7 @@ package final class SlotUpkeep: Sendable {
     }
   }
 
-  private func lag(of slot: ReplicationSlot) -> UInt64 {
-    let now = node.clock.latest().microseconds
-    return now - min(now, slot.confirmed.time.microseconds)
-  }
+  private func lag(of slot: ReplicationSlot) -> UInt64 { node.gateway.lag(of: slot) }
 
   private func own() async -> [ReplicationSlot] {
     let all = slots.all

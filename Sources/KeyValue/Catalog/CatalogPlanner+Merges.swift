@@ -19,6 +19,7 @@ extension CatalogPlanner {
           .objectNotInPrerequisiteState, "the tablets are split where those of their colocation group are",
           detail: "All tables and indexes of a group have the same bounds.")
       }
+      try requireNoLateSlot(reading: left, or: right)
       guard let tablespace = catalog.tablespace(of: left),
         // It has no keys until it has their rows.
         let new = try makeTablets(

@@ -147,8 +147,7 @@ extension CatalogPlanner {
     for position in table.indexes.indices { table.indexes[position].readableFrom = time }
     // With other storage it is retired whole.
     guard base.storage == table.storage, catalog.clusterVersion >= ClusterVersion.applications else { return }
-    let old = RetiredRelation(base, losing: number, until: time, in: catalog)
-    if old.storages.allSatisfy({ catalog.hasTablespace($0.home) }) { plan.puts.append(.retired(old)) }
+    plan.puts.append(.retired(RetiredRelation(base, losing: number, until: time, in: catalog)))
   }
 
   /// Puts a partition into another tablespace.

@@ -1,4 +1,6 @@
+import Keys
 import Schema
+import Tablet
 import Values
 
 extension CatalogPlanner {
@@ -11,5 +13,20 @@ extension CatalogPlanner {
       throw SQLError(.configurationLimitExceeded, "all replication slots are in use", hint: "Free one.")
     }
     return completed(Plan(puts: [.slot(new)]), counters: counters)
+  }
+
+  /// A merged tablet has the later history cutoff of the two, and a slot may have held only one of two shared tablets.
+  func requireNoLateSlot(reading left: TabletDescriptor, or right: TabletDescriptor) throws(SQLError) {
+    guard left.table == nil else { return }
+    let (oldest, both) = (
+      time.subtracting(microseconds: historyMicroseconds / 2), KeyRange(lower: left.lower, upper: right.upper)
+    )
+    let late = slots.values.filter {
+      $0.loss == nil && $0.confirmed.time < oldest && NeededHistory.Slot($0, in: catalog).reads(both)
+    }
+    guard let name = late.map(\.name).min() else { return }
+    throw SQLError(
+      .objectNotInPrerequisiteState, "replication slot \"\(name)\" is too far behind in these tablets",
+      hint: "Try again when its consumer has caught up.")
   }
 }

@@ -14,6 +14,8 @@ package struct CatalogPlanner: Sendable {
   package var sequencePosition: @Sendable (TableID) -> SequencePosition? = { _ in nil }
   /// By their keys.
   package var slots: [UInt64: ReplicationSlot] = [:]
+  /// The history window.
+  var historyMicroseconds = UInt64.max
   /// Whether what is planned counts for one transaction until it commits.
   var isForTransaction = false
   /// Numbers that nodes have which may not be registered yet.
@@ -320,7 +322,7 @@ package struct CatalogPlanner: Sendable {
 
   /// Keeps what earlier snapshots need of a relation whose rows are none any more.
   func retire(_ relation: TableDescriptor, in plan: inout Plan) {
-    guard relation.isStored, relation.storages.allSatisfy({ catalog.hasTablespace($0.home) }) else { return }
+    guard relation.isStored else { return }
     let partitions = relation.isIndex ? [] : catalog.partitions(of: relation)
     plan.puts.append(.retired(RetiredRelation(relation, until: time, partitions: partitions)))
   }

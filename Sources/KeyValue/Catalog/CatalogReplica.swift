@@ -61,6 +61,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
   package func position(of sequence: TableID) -> SequencePosition? { state.withLock { $0.sequences[sequence] } }
   /// By their keys.
   package var slots: [UInt64: ReplicationSlot] { state.withLock { $0.slots } }
+  package var slotStart: HybridTime { slots.values.filter { $0.loss == nil }.map(\.confirmed.time).min() ?? .max }
   package func note(_ note: BackupNote) -> [UInt8]? { state.withLock { $0.notes[note] } }
 
   package func prepare(_ batches: [AppliedWrite]) {

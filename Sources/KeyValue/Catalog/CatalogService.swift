@@ -106,7 +106,7 @@ package actor CatalogService {
     guard catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
     var planner = self.planner
     planner.configuredNodes = members()
-    planner.slots = replica.slots
+    (planner.slots, planner.historyMicroseconds) = (replica.slots, host.historyMicroseconds)
     planner.sequencePosition = { [replica] in replica.position(of: $0) }
     let plan: CatalogPlanner.Plan
     switch request.action {
@@ -143,6 +143,7 @@ package actor CatalogService {
     if plan.isEmpty {
       return .done(CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version))
     }
+    if waitsForSlots(plan) { return .notReady }
     let version = catalog.version + (plan.puts.contains { $0.key == .version } ? 1 : 0)
     // The leader's lease could run out just before the write, at each attempt.
     let isLarge = plan.puts.count > Self.objectsOnLoopMax
@@ -364,7 +365,7 @@ package actor CatalogService {
   private func carryOut(_ decide: (CatalogPlanner) -> CatalogPlanner.Plan?) async {
     await enter()
     guard await host.isServing(.catalog), case let planner = self.planner, let plan = decide(planner), !plan.isEmpty,
-      passesCheck(plan)
+      passesCheck(plan), !waitsForSlots(plan)
     else { return leave() }
     let ticket = ids.next()
     let answer = await write(plan.documents, id: ticket.id, floor: ticket.loggedFloor)

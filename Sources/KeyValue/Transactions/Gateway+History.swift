@@ -34,7 +34,7 @@ extension Gateway {
       holds, of: Set(catalog.nodes.keys).union(holds.keys), windowStart: windowStart,
       now: catalogIsCurrent ? router.now : nil, grace: min(windowMicroseconds * 1_000, Self.graceMax))
     needed.crampedNodes = cramped
-    if cramped.isEmpty { needed.slots = slotHolds }
+    needed.slots = slotHolds(isCramped: !cramped.isEmpty)
     return needed
   }
 

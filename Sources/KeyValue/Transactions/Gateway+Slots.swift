@@ -1,6 +1,7 @@
 import Keys
 import Schema
 import Tablet
+import Transport
 
 /// Every node has the replication slots in its catalog, so none has to report their history holds.
 extension Gateway {
@@ -16,10 +17,42 @@ extension Gateway {
   /// How far a slot may fall behind, in microseconds.
   package var slotLagMax: UInt64 { router.tablets.hosts[0].historyHoldMicroseconds }
 
-  var slotHolds: [NeededHistory.Slot] {
-    let (catalog, oldest) = (catalog, clock.latest().subtracting(microseconds: slotLagMax))
-    return services.slots().filter { $0.loss == nil && $0.confirmed.time >= oldest && !$0.isOrphan(in: catalog) }.map {
-      NeededHistory.Slot(time: $0.confirmed.time, ranges: $0.heldRanges(in: catalog))
+  /// In microseconds.
+  package func lag(of slot: ReplicationSlot) -> UInt64 {
+    let now = clock.latest().microseconds
+    return now - min(now, slot.confirmed.time.microseconds)
+  }
+
+  /// - Parameter isCramped: whether a disk runs short. Then only the slots count whose consumers keep up.
+  func slotHolds(isCramped: Bool) -> [NeededHistory.Slot] {
+    let (catalog, host, now) = (catalog, router.tablets.hosts[0], clock.latest())
+    let oldest = now.subtracting(microseconds: slotLagMax)
+    let valid = services.slots().filter { $0.loss == nil && $0.confirmed.time >= oldest && !$0.isOrphan(in: catalog) }
+    let recent = now.subtracting(microseconds: min(host.historyMicroseconds, Self.crampedLagMax))
+    let kept = valid.filter { !isCramped || $0.confirmed.time >= recent }
+    if kept.count < valid.count { host.noteSlotsLoseHistory(because: "the disk of a node runs short") }
+    return kept.map { NeededHistory.Slot($0, in: catalog) }
+  }
+
+  /// In microseconds.
+  private static var crampedLagMax: UInt64 { 60_000_000 }
+
+  /// Returns when some keys or the catalog may have changed since a time, and after about a second at the latest.
+  package func awaitWrite(to ranges: [KeyRange], since time: HybridTime) async {
+    let tablets = Set(ranges.flatMap(catalog.map.parts).map(\.tablet) + [.catalog]).sorted()
+    // A former leader hears of writes, too, and a node without a replica answers at once.
+    let shares = Dictionary(grouping: tablets) { router.knownLeader(of: $0) ?? router.node }
+    await withTaskGroup(of: Void.self) { [router] group in
+      for (node, share) in shares.sorted(by: { $0.key < $1.key }) {
+        group.addTask {
+          let watch = WriteWatch(of: share, since: time)
+          if node == router.node { return await router.tablets.wait(for: watch) }
+          _ = try? await router.transport.call(
+            NodeService.writeWatch.rawValue, watch.encoded(), to: node, timeoutNanoseconds: 2 * WriteWatch.nanoseconds)
+        }
+      }
+      await group.next()
+      group.cancelAll()
     }
   }
 }

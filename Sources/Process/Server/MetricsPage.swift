@@ -95,6 +95,8 @@ struct MetricsPage {
       page.gauge("apus_backup_age_seconds", "Since the time of the newest backup; with a schedule, of its newest.", age)
     }
 
+    addSlots(to: &page)
+
     for name in RedisCounters.Name.allCases {
       let (metric, help) = KeyValueService.metric(for: name)
       let value = Double(keyValues[name])
@@ -205,6 +207,19 @@ struct MetricsPage {
 
   /// These error codes have a series from the start, so that a rate sees their first error.
   private static let watchedErrors = ["40001", "40003", "40P01", "53100", "53200", "55P03", "57014", "XX000"]
+
+  private func addSlots(to page: inout Page) {
+    let slots = node.catalogReplica.slots.values.sorted { $0.name < $1.name }
+    page.gauge(
+      "apus_slots_invalid", "Replication slots that have lost changes.", Double(slots.count { $0.loss != nil }))
+    page.gauge(
+      "apus_slot_lag_max_seconds", "The lag at which a replication slot becomes invalid.",
+      Double(node.gateway.slotLagMax) / 1e6)
+    page.begin("apus_slot_lag_seconds", "Since the position that a valid slot's consumer has confirmed.", "gauge")
+    for slot in slots where slot.loss == nil {
+      page.sample("apus_slot_lag_seconds", Double(node.gateway.lag(of: slot)) / 1e6, [("slot", slot.name)])
+    }
+  }
 
   private func addStatements(to page: inout Page) {
     let metrics = sessions.statements.metrics

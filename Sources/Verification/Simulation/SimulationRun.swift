@@ -137,10 +137,7 @@ package struct SimulationRun {
       let client = SimulatedClient(workload.clientCount, of: cluster)
       client.loop.spawn { await backups.run(client) { done.count >= workload.clientCount } }
     }
-    if let changes {
-      let client = SimulatedClient(workload.clientCount + 1, of: cluster)
-      client.loop.spawn { await changes.run(client) { done.count >= workload.clientCount } }
-    }
+    changes?.start(as: SimulatedClient(workload.clientCount + 1, of: cluster))
     var nemesis = Nemesis(plan: faults, seed: cluster.seed, now: cluster.world.nowNanoseconds)
     let end = cluster.world.nowNanoseconds + clientsMax
     while done.count < workload.clientCount {
@@ -152,8 +149,11 @@ package struct SimulationRun {
     }
     try nemesis.healAll(cluster)
     if faults.families.contains(.drain) { try cluster.undrainAll() }
+    // A node leaves only when no slot holds its dropped tablets.
     try cluster.awaitChanges()
+    changes?.stop()
     try check(cluster, watch, workload)
+    try changes?.check(cluster)
     for node in cluster.members { cluster.crash(node, .powerCut) }
     for node in cluster.members { cluster.launch(node) }
     try check(cluster, watch, workload)

@@ -15,6 +15,8 @@ final class Sender: Sendable {
     /// `sent` lies behind all transactions that have left whole.
     var progress = ReplicationSlot.Progress()
     var flushed: StreamPosition
+    /// When the last change left, or the stream began, in monotonic nanoseconds.
+    var activeAt: UInt64
   }
 
   private let slot: ReplicationSlot
@@ -25,8 +27,10 @@ final class Sender: Sendable {
   private let state: Mutex<State>
 
   private static let millisecond: UInt64 = 1_000_000
-  /// The pause between two looks for changes grows from the first to the second while there are none.
-  private static let pauses = (shortest: 20 * millisecond, longest: 200 * millisecond)
+  /// The pause between two windows grows from the first to the second while the tablets have only writes of other tables.
+  private static let pauses = (shortest: 40 * millisecond, longest: 160 * millisecond)
+  /// Each record of the position is a write on all nodes. A stream that has been idle for this time makes one as often.
+  private static let idleSaveInterval = 5_000 * millisecond
   private static let batchBytes = 64 << 10
 
   /// - Parameter slot: owned by the caller's session.
@@ -35,7 +39,7 @@ final class Sender: Sendable {
     _ caller: ReplicationCaller, _ sink: any DuplexSink
   ) {
     (self.slot, self.options, self.service, self.caller, self.sink) = (slot, options, service, caller, sink)
-    var state = State(flushed: slot.confirmed)
+    var state = State(flushed: slot.confirmed, activeAt: service.runtime.clock.monotonicNanoseconds())
     state.progress.sent = max(start, slot.confirmed)
     self.state = Mutex(state)
   }
@@ -91,7 +95,10 @@ final class Sender: Sendable {
     let stream = service.stream(of: slot, from: state.withLock(\.progress.sent), plugin.selection, for: caller)
     var (batch, byteCount, rest): ([[UInt8]], Int, UInt64) = ([], 0, Self.pauses.shortest)
     func flush() async throws(SQLError) {
-      if !batch.isEmpty { try await sink.send(batch) }
+      if !batch.isEmpty {
+        try await sink.send(batch)
+        state.withLock { $0.activeAt = now }
+      }
       (batch, byteCount) = ([], 0)
       state.withLock { $0.progress.sent = max($0.progress.sent, StreamPosition(after: stream.time)) }
     }
@@ -119,6 +126,7 @@ final class Sender: Sendable {
       }
       try await flush()
       try await pause(rest)
+      if rest > Self.pauses.shortest { await stream.awaitWrite() }
     }
   }
 
@@ -143,7 +151,7 @@ final class Sender: Sendable {
         await sink.post(header("k", [state.withLock(\.progress.sent)]) + [asks ? 1 : 0])
         (told, hasAsked) = (now, hasAsked || asks)
       }
-      try await pause(100 * Self.millisecond)
+      try await pause(200 * Self.millisecond)
     }
   }
 
@@ -172,8 +180,12 @@ final class Sender: Sendable {
   // MARK: The slot
 
   private func store() async throws(SQLError) {
+    var savedAt = now
     while true {
       try await pause(1_000 * Self.millisecond)
+      let activeAt = state.withLock(\.activeAt)
+      guard now - activeAt < Self.idleSaveInterval || now - savedAt >= Self.idleSaveInterval else { continue }
+      savedAt = now
       do throws(SQLError) { try await save(isLast: false) } catch  where error.mayPassInStream {}
     }
   }

@@ -53,6 +53,8 @@ package final class ChangeStream {
     var end = windowMicroseconds.map { min(limit, time.adding(microseconds: $0)) } ?? limit
     try await readCatalog(through: end)
     while let known {
+      // A rule changes without a new epoch.
+      try requirePlace(for: known.epoch)
       let (epochs, last, history) = try epochs(after: known, through: end)
       let window = Window(epochs, through: last, order.limits)
       try await fill(window)
@@ -63,10 +65,19 @@ package final class ChangeStream {
         (time, self.known) = (last, (history, epochs[epochs.count - 1]))
         return
       }
+      if let (commit, error) = window.obstacle {
+        // The transactions before it leave first.
+        end = StreamPosition(commit.rawValue).time
+        guard end > time else { throw error }
+        continue
+      }
       guard let middle = window.middle else { throw .transactionTooLarge }
       (end, windowMicroseconds) = (middle, middle.microseconds - time.microseconds)
     }
   }
+
+  /// Returns when there may be more changes, and after about a second at the latest.
+  func awaitWrite() async { await gateway.awaitWrite(to: known?.epoch.wanted.map(\.range) ?? [], since: time) }
 
   private func play(_ window: Window, to emit: (StreamEvent) async throws(SQLError) -> Bool) async throws(SQLError)
     -> Bool
@@ -124,16 +135,23 @@ package final class ChangeStream {
         })
     }
     let epoch = try Epoch(from: start, catalog, order)
-    guard let place = live.nodes[node]?.place, live.hasConfiningRule else { return epoch }
+    try requirePlace(for: epoch)
+    return epoch
+  }
+
+  /// Today's rules count for earlier rows, too.
+  private func requirePlace(for epoch: Epoch) throws(SQLError) {
+    let live = gateway.catalog
+    guard let place = live.nodes[node]?.place, live.hasConfiningRule else { return }
     for leaf in epoch.wanted {
-      guard let space = live.tablespaces[leaf.object.tablespace], space.rule.forbids(place) else { continue }
+      let id = (live.tables[leaf.object.id] ?? leaf.object).tablespace
+      guard let space = live.tablespaces[id], space.rule.forbids(place) else { continue }
       throw SQLError(
         .objectNotInPrerequisiteState,
         "the changes of table \"\(leaf.object.name)\" may not pass through node \(node.rawValue)",
         detail: "The rule of tablespace \"\(space.name)\" forbids its place.",
         hint: "Connect to a node that may hold these rows, or leave the table out.")
     }
-    return epoch
   }
 
   // MARK: Rows
@@ -152,7 +170,8 @@ package final class ChangeStream {
         guard let before = window.epochs[place - 1].leaves[leaf.object.id], before.range == leaf.range else {
           return true
         }
-        old = try RowConversion(from: before, to: leaf).row(version.former)
+        let conversion = RowConversion(from: before, to: leaf)
+        old = try conversion.row(version.former) { window.stop(at: version.time, by: $0) }
       } else {
         old = try leaf.row(version.former)
       }

@@ -13,7 +13,7 @@ package final class ChangedTable: Sendable {
     /// `pg_attribute.attnum`.
     let number: Int
     /// Below its domain, if it has one.
-    let type: SQLType
+    package let type: SQLType
     let typeOID: UInt32
     let typeModifier: Int32
     let domain: TableDescriptor?

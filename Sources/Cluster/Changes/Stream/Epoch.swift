@@ -91,36 +91,3 @@ final class Leaf {
     return (try passing(old), try passing(new))
   }
 }
-
-/// Gives a row of a leaf the columns and types that the leaf has after a change of its definition.
-struct RowConversion {
-  private let before: Leaf
-  private let after: Leaf
-  /// For each later column, the position of the earlier one.
-  let sources: [Int?]
-
-  init(from before: Leaf, to after: Leaf) {
-    (self.before, self.after) = (before, after)
-    let (old, new) = (before.root, after.root)
-    sources = new.columns.map { column in
-      if column.isHidden { return nil }
-      // A new type gives a column another id, and so does ATTACH.
-      let same = old.id == new.id ? old.position(ofColumn: column.id) : nil
-      let namesake = old.id == new.id && before.range == after.range ? nil : old.position(ofColumnNamed: column.name)
-      return [same, namesake].compactMap(\.self).first { !old.columns[$0].isHidden }
-    }
-  }
-
-  func row(_ packed: ArraySlice<UInt8>) throws(SQLError) -> Row? {
-    guard let old = try before.row(packed) else { return nil }
-    return zip(after.root.columns, sources).map { column, source in
-      if column.isPartitionNumber { return after.object.partition.map { .int2($0.number) } ?? .null }
-      guard let source else { return column.missingValue ?? .null }
-      let (value, type) = (old[source], before.root.columns[source].type)
-      if value.isNull || type.kind == column.type.kind { return value }
-      // A value that the new type cannot hold goes as the text that the consumer knows.
-      let text = TextFormat.text(value, as: type, settings: before.format)
-      return (try? TextFormat.parse(text, as: SQLType(column.type.kind), settings: after.format, now: 0)) ?? .text(text)
-    }
-  }
-}

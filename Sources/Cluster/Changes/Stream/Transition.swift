@@ -93,7 +93,9 @@ struct Transition {
       new.table.flatMap { $0.identity == .full ? nil : $0.columns.filter(\.isInIdentity).map(\.position) } ?? []
     let keys = [new.root.hasUserKey ? new.root.userKeyPositions : [], identity]
     let key = keys.first { !$0.isEmpty && $0.allSatisfy(common.contains) } ?? common
-    let olds = try await sorted(old.range, at: time.previous, by: key, conversion.row)
+    let olds = try await sorted(old.range, at: time.previous, by: key) { packed throws(SQLError) in
+      try conversion.row(packed) { window.stop(at: time, by: $0) }
+    }
     let news = try await sorted(new.range, at: time, by: key, new.row)
     var (gone, come, number) = (try await olds.next(), try await news.next(), UInt64(0))
     while gone != nil || come != nil, !window.isFull {

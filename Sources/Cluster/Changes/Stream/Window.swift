@@ -25,6 +25,8 @@ final class Window {
   private var counts: [UInt64: Int] = [:]
   private var byteCount = 0
   private var hasRoom = true
+  /// A commit whose changes cannot be sent.
+  private(set) var obstacle: (commit: HybridTime, error: SQLError)?
 
   /// A window of several transactions is made smaller beyond these.
   private static let bytesMax = 1 << 30
@@ -37,7 +39,21 @@ final class Window {
   var isEmpty: Bool { counts.isEmpty }
 
   /// Whether it has to be read again with an earlier end.
-  var isFull: Bool { !hasRoom || counts.count > Self.transactionsMax || byteCount > Self.bytesMax && counts.count > 1 }
+  var isFull: Bool {
+    !hasRoom || obstacle != nil || counts.count > Self.transactionsMax || byteCount > Self.bytesMax && counts.count > 1
+  }
+
+  func stop(at commit: HybridTime, by misfit: RowConversion.Misfit) {
+    let behind = CommittedTransaction(microseconds: commit.microseconds, count: 1).end
+    let error = SQLError(
+      .featureNotSupported,
+      "cannot send the conversion of column \"\(misfit.column)\" of table \"\(misfit.table)\"",
+      detail: "Its old values name the rows for the consumer, and some do not fit its new type.",
+      hint:
+        "Run the same transaction at the consumer, and skip it with pg_replication_slot_advance(slot, '\(behind)'). "
+        + "Or copy the tables again under a new slot.")
+    obstacle = obstacle ?? (commit, error)
+  }
 
   /// An end that leaves about half of its transactions; nil where it has only one.
   var middle: HybridTime? {

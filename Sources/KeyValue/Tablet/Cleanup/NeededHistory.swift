@@ -1,4 +1,5 @@
 import Keys
+import Logging
 import Schema
 import Synchronization
 
@@ -10,7 +11,15 @@ package struct NeededHistory: Sendable {
     /// Sorted.
     var ranges: [KeyRange]
 
-    package init(time: HybridTime, ranges: [KeyRange]) { (self.time, self.ranges) = (time, ranges) }
+    package init(_ slot: ReplicationSlot, in catalog: CatalogSnapshot) {
+      (time, ranges) = (slot.confirmed.time, slot.heldRanges(in: catalog))
+    }
+
+    package func reads(_ bounds: KeyRange) -> Bool { !ranges.intersection(bounds).isEmpty }
+
+    package func reads(_ retired: RetiredRelation) -> Bool {
+      time < retired.until && ranges.contains(retired.relation.storage.keyPrefix)
+    }
   }
 
   /// A reader that is not among `holds` reads at this time or later.
@@ -37,18 +46,15 @@ package struct NeededHistory: Sendable {
   /// The same with the slots that read a tablet.
   /// - Parameter bounds: nil for the catalog, and where they are not known.
   func start(within bounds: KeyRange?) -> HybridTime {
-    slots.filter { slot in bounds.map { !slot.ranges.intersection($0).isEmpty } ?? true }.map(\.time).reduce(start, min)
+    slots.filter { bounds.map($0.reads) ?? true }.map(\.time).reduce(start, min)
   }
-
-  /// From here on backups and slots read all versions of the catalog.
-  var catalogStart: HybridTime { slots.map(\.time).reduce(backupStart, min) }
 
   /// Whether an open snapshot or a running statement sees a relation that was dropped or emptied since.
   package func isHeld(_ retired: RetiredRelation) -> Bool {
     // An earlier state of a partitioned table has rows in the same storage.
     let from = retired.relation.partitioning == nil ? retired.relation.readableFrom : .zero
     let first = from.subtracting(microseconds: Self.marginMicroseconds)
-    let isRead = slots.contains { $0.time < retired.until && $0.ranges.contains(retired.relation.storage.keyPrefix) }
+    let isRead = slots.contains { $0.reads(retired) }
     return isRead || backupStart < retired.until || holds.contains { first <= $0 && $0 < retired.until }
   }
 
@@ -69,9 +75,18 @@ package struct NeededHistory: Sendable {
 extension TabletReplica {
   /// No reader needs a version of its rows that was superseded by this time.
   var neededHistoryStart: HybridTime {
-    let tablet = environment.catalog.current.tablets[id]
-    return environment.history.current.start(within: tablet.map { KeyRange(lower: $0.lower, upper: $0.upper) })
+    let (catalog, needed) = (environment.catalog.current, environment.history.current)
+    let ofAll = needed.start(within: nil)
+    // In a split or a merge, the bounds do not tell which rows will have this cutoff.
+    guard ofAll < needed.start, let tablet = catalog.tablets[id], tablet.split == nil, !tablet.bounds.isEmpty,
+      !catalog.tablets.values.contains(where: hasYetToMake)
+    else { return ofAll }
+    return needed.start(within: tablet.bounds)
   }
+
+  /// From here on backups and slots read all versions of the catalog, whose replica this is. The needed history is seconds old, and
+  /// lacks the slots that were made since.
+  var catalogStart: HybridTime { min(environment.history.current.backupStart, observer?.slotStart ?? .max) }
 }
 
 /// What the gateway has last heard of the needed history. Until it has asked the other nodes, all history is needed.
@@ -84,6 +99,12 @@ final class NeededHistoryBox: Sendable {
 extension TabletHost {
   nonisolated package var neededHistory: NeededHistory { environment.history.current }
   nonisolated package func keep(_ history: NeededHistory) { environment.history.set(history) }
+
+  /// For the few things that go before the holds of slots. A slot becomes invalid when its stream misses the history.
+  nonisolated package func noteSlotsLoseHistory(because reason: String) {
+    environment.runtime.faults.probe("a slot's history is given up")
+    environment.logger.warning("replication slots that are behind lose history", metadata: ["reason": "\(reason)"])
+  }
 }
 
 extension HybridTime {

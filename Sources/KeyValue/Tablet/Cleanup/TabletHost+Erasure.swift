@@ -56,8 +56,8 @@ extension TabletHost {
   /// Returns when a copy of the replica's files would take no foreign values along, or it does not lead any more.
   func awaitErasure(of id: TabletID) async {
     while let replica = replicas[id], replica.leads, mustErase(replica), !isStopped {
-      // The catalog's erasure may wait long for a backup. All nodes have its values, and the copy erases them, too.
-      if id == .catalog, neededHistory.catalogStart < replica.appliedTime { return }
+      // The catalog's erasure may wait long for a backup or a slot. All nodes have its values, and the copy erases them, too.
+      if id == .catalog, replica.catalogStart < replica.appliedTime { return }
       await loop.sleep(nanoseconds: 20_000_000)
     }
   }
@@ -124,8 +124,11 @@ extension TabletHost {
       await forgetPast(of: replica)
       if id == .catalog {
         // Otherwise no time of the schedule's interval could be restored.
-        while neededHistory.catalogStart < began, replica.now < giveUp, mayErase(replica) {
-          guard await loop.sleep(nanoseconds: 100_000_000) else { return }
+        while replica.catalogStart < began, replica.now < giveUp {
+          guard await loop.sleep(nanoseconds: 100_000_000), mayErase(replica) else { return }
+        }
+        if let start = replica.observer?.slotStart, start < began {
+          noteSlotsLoseHistory(because: "a placement rule has values erased from the catalog")
         }
         // The flush records it, so that a backup knows after a restart too which deletions are gone.
         replica.historyCutoff = max(replica.historyCutoff, began)
@@ -145,7 +148,7 @@ extension TabletHost {
     replica.probe("a store is erased")
   }
 
-  /// For so long the catalog keeps its history for the next increment.
+  /// For so long the catalog keeps its history for the next increment, and for slots.
   private static var backupPatience: UInt64 { 120_000_000_000 }
   /// A request whose answer was lost is repeated within this time, also at a new leader.
   private static var answerNanoseconds: UInt64 { 5_000_000_000 }

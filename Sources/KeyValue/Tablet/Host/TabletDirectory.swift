@@ -103,6 +103,10 @@ package struct TabletDirectory: Sendable {
       let request = try ExportRequest(decoding: bytes)
       return await self.host(of: request.tablet).export(request).encoded { $1.write(to: &$0) }
     }
+    transport.handle(NodeService.writeWatch.rawValue, on: loop) { _, bytes, _ in
+      await self.wait(for: try WriteWatch(decoding: bytes))
+      return []
+    }
     transport.handle(NodeService.link.rawValue, on: loop) { _, bytes, _ in
       [await self.link(try LinkRequest(decoding: bytes)) ? 1 : 0]
     }

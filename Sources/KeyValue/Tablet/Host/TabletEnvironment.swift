@@ -330,6 +330,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case backupTask = 61
   /// Has a node make its replica of a branch's tablet out of the files of another one.
   case link = 62
+  /// Answers when one of some tablets has a write, for an idle stream of changes.
+  case writeWatch = 63
 }
 
 /// The one-way messages between nodes.

@@ -223,6 +223,7 @@ extension TabletHost {
     replica.appliedTime = meta.time
     replica.resume(from: meta)
     replica.garbage = GarbageMeter()
+    replica.recentWrites = nil
     replica.unwritten = nil
     replica.retries = meta.retries
     replica.ledger = meta.ledger

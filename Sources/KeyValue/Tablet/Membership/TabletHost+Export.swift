@@ -75,6 +75,10 @@ extension TabletHost {
     // A large transaction that has committed is exported once its intents are versions.
     guard let store = replica.store, replica.committedIntents(in: selection, at: time, except: nil)?.isEmpty == true
     else { return .notReady }
+    if request.since != nil {
+      if replica.recentWrites == nil { replica.recentWrites = RecentWrites(after: replica.appliedTime) }
+      replica.recentWrites?.idleTicks = 0
+    }
     if let since = request.since, replica.appliedTime <= since, replica.historyCutoff <= since {
       return .done(ExportAnswer(bytes: [], isWhole: false))
     }
@@ -82,9 +86,10 @@ extension TabletHost {
     guard cutoff <= time else { return .failed(.snapshotTooOld) }
     let (since, bytesMax) = (request.since.flatMap { $0 < cutoff ? nil : $0 }, environment.settings.chunkBytes)
     do {
-      let (run, resume) = try await workOnReader {
-        try store.export(
-          request.ranges, since: since, at: time, withFormerRows: request.hasFormerRows, bytesMax: bytesMax)
+      let (run, resume) = try await workOnReader { [recent = replica.recentWrites] in
+        let ranges = since.flatMap { recent?.narrowing(request.ranges, since: $0) } ?? request.ranges
+        return try store.export(
+          ranges, since: since, at: time, withFormerRows: request.hasFormerRows, bytesMax: bytesMax)
       }
       // History may have been collected meanwhile, or the rows given away.
       if store.historyCutoff > since ?? time { return .notReady }

@@ -61,6 +61,7 @@ extension TabletReplica {
       }
       raft.applied(through: entries.last.index, effects: &effects)
       if !entries.documents.isEmpty { observer?.applied(entries.documents) }
+      while !entries.batch.isEmpty, let watcher = watchers.popLast() { watcher.sleeper.cancel() }
       leader?.applied(through: entries.last.index, ending: entries.ended)
     }
     isBehind = false
@@ -131,6 +132,7 @@ extension TabletReplica {
         let outcome = ledger.apply(write)
         if !outcome.documents.isEmpty {
           batch.put(outcome.documents, at: outcome.time)
+          recentWrites?.add(outcome.documents, at: outcome.time, bytesMax: environment.settings.chunkBytes)
           if requiredVersions != nil {
             for case let fence? in outcome.documents.map({ SchemaFence($0) }) {
               let known = requiredVersions?[fence.relation] ?? 0
@@ -149,6 +151,7 @@ extension TabletReplica {
         if let resolution = outcome.resolution {
           precondition(
             !write.effect.resolvesIntents(ofOneOf: changed), "an entry resolves intents that it changes itself")
+          recentWrites = nil
           garbage.wrote(
             try batch.resolve(
               resolution.writes, in: resolution.range, at: resolution.commitTime, reading: store))
@@ -158,6 +161,7 @@ extension TabletReplica {
         if case .ingest(let run) = write.effect {
           if filed.isEmpty { batch.put(run, at: write.time) }
           unflushedRunBytes += run.byteCount
+          recentWrites = nil
         }
         merge(write.effect, into: &batch)
         if let transaction = outcome.ended { ended.append(transaction) }

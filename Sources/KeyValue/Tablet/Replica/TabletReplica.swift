@@ -85,6 +85,8 @@ package final class TabletReplica {
 
   /// Reads below it are refused: compaction may have taken what they would need.
   var historyCutoff = HybridTime.zero
+  var recentWrites: RecentWrites?
+  var watchers: [WriteWatcher] = []
   /// What a compaction of the store could collect.
   var garbage = GarbageMeter()
   /// `DroppedRelations.generation` when its store last let go of dropped relations.
@@ -223,6 +225,8 @@ package final class TabletReplica {
     if isResting { return }
     isResting = mayRest
     ticksAwake += 1
+    recentWrites?.idleTicks += 1
+    if recentWrites?.idleTicks == RecentWrites.idleTicksMax { recentWrites = nil }
     leader?.spares.raceAgain()
     let time = now
     if raft.role == .leader {
@@ -260,4 +264,6 @@ package protocol ApplyObserver: AnyObject, Sendable {
   func applied(_ batches: [AppliedWrite])
   /// The store was replaced by a checkpoint, or opened at start: read everything anew.
   func reloaded(from store: any Store) throws(StorageError)
+  /// The earliest position of a valid replication slot, as of what was applied; `.max` for none.
+  var slotStart: HybridTime { get }
 }

@@ -24,6 +24,7 @@ extension TabletReplica {
     case .takeOver(let rows):
       for version in rows.versions { batch.put(.regular, key: version.key, value: version.value) }
       garbage.tookOver(rows.versions)
+      recentWrites = nil
       historyCutoff = max(historyCutoff, rows.historyCutoff)
       if rows.isLast { batch.put(.regular, key: Self.completeKey, value: []) }
     case .write, .stage, .spill, .decide, .resolve, .resolveSpilled, .forget, .split, .handOver, .ingest: break

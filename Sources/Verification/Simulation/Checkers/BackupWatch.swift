@@ -152,8 +152,17 @@ final class BackupWatch: Sendable {
       try await core.catalog(asNewAs: try await core.gateway.timeForBackup()).revisions.latest
     }
     let before = try await lastChange()
-    var sample = Sample(time: try await core.gateway.timeForBackup(), tables: [:], catalog: core.catalog.current)
+    let (time, catalog) = (try await core.gateway.timeForBackup(), core.catalog.current)
     await core.runtime.sleep(nanoseconds: 1_000_000)
+    let sample = try await sample(of: database, in: catalog, asOf: time, at: core)
+    return try await lastChange() == before ? sample : nil
+  }
+
+  /// - Parameter catalog: has the tables of that time.
+  static func sample(of database: DatabaseName?, in catalog: CatalogSnapshot, asOf time: HybridTime, at core: NodeCore)
+    async throws(SQLError) -> Sample
+  {
+    var sample = Sample(time: time, tables: [:], catalog: catalog)
     let transaction = core.gateway.begin(
       TransactionOptions(isolation: .repeatableRead, isReadOnly: true, readTime: sample.time))
     do throws(SQLError) {
@@ -172,7 +181,7 @@ final class BackupWatch: Sendable {
       throw error
     }
     await transaction.rollback()
-    return try await lastChange() == before ? sample : nil
+    return sample
   }
 }
 

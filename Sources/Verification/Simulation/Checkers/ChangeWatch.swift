@@ -9,32 +9,43 @@ import Transactions
 import Values
 
 /// Reads a replication slot beside a workload and its faults, through any node. The changes between two ordinary reads of all tables
-/// have to lead from the first to the second, and a replay has to bring the same ones.
+/// have to lead from the first to the second, and to reads as of commits between them. A replay has to bring the same ones.
+///
+/// History may be gone only where a node has said that it gives it up (`noteSlotsLoseHistory`). The watch then begins anew.
 final class ChangeWatch: Sendable {
   private typealias Sample = BackupWatch.Sample
 
   private struct State {
     var sample: Sample
     var problem: String?
+    var isStopped = false
+    /// How often nodes have given up history, and a time after all that.
+    var losses = (count: UInt64(0), through: HybridTime.zero)
   }
+
+  /// Of the commits between two samples.
+  private static let comparedCommitsMax = 4
 
   private let state: Mutex<State>
 
   init(_ cluster: SimulatedCluster) throws {
     let first = try cluster.run(on: 1) { core -> Sample? in
-      guard let sample = try await BackupWatch.sample(of: nil, at: core) else { return nil }
       let slot = ReplicationSlot(
         name: "watch", plugin: "wal2json", database: nil, isTemporary: false,
-        confirmed: StreamPosition(after: sample.time))
+        confirmed: StreamPosition(after: try await core.gateway.timeForBackup()))
       _ = try await core.gateway.change(.slot(from: nil, to: slot), deadline: nil)
-      return sample
+      return try await BackupWatch.sample(of: nil, at: core)
     }
     guard let first else { throw cluster.failed("the catalog has changed before the workload") }
     state = Mutex(State(sample: first))
   }
 
-  func run(_ client: SimulatedClient, until isDone: @Sendable () -> Bool) async {
-    while !isDone() {
+  func start(as client: SimulatedClient) { client.loop.spawn { await self.run(client) } }
+
+  func stop() { state.withLock { $0.isStopped = true } }
+
+  private func run(_ client: SimulatedClient) async {
+    while !state.withLock(\.isStopped) {
       _ = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
         try await self.follow(at: core)
       }
@@ -49,8 +60,10 @@ final class ChangeWatch: Sendable {
   }
 
   private func follow(at core: NodeCore) async throws(SQLError) {
-    let before = state.withLock(\.sample)
+    func lossCount() -> UInt64 { core.runtime.faults.probeCount("a slot's history is given up") }
+    let (before, count) = (state.withLock(\.sample), lossCount())
     guard let after = try await BackupWatch.sample(of: nil, at: core), after.time > before.time else { return }
+    state.withLock { if count > $0.losses.count { $0.losses = (count, max($0.losses.through, after.time)) } }
     do throws(SQLError) {
       let events = try await Self.events(after: before.time, through: [after.time], at: core)
       compare(events, from: before, to: after, core.runtime)
@@ -58,10 +71,14 @@ final class ChangeWatch: Sendable {
       let again = try await Self.events(
         after: before.time, through: [StreamPosition(after: middle).time, after.time], at: core)
       if events.map(Self.text) != again.map(Self.text) { note("a replay from \(before.time) to \(after.time) differs") }
+      await compareAtCommits(events, from: before, to: after, at: core)
     } catch  where [SQLError.snapshotTooOld.state, .dataCorrupted, .internalError].contains(error.state) {
       // A request that its client has given up may be behind the slot.
-      if state.withLock(\.sample.time) == before.time { note("the changes since \(before.time): \(error.message)") }
-      return
+      guard state.withLock(\.sample.time) == before.time else { return }
+      let losses = state.withLock(\.losses)
+      guard error.state == SQLError.snapshotTooOld.state, before.time < losses.through || lossCount() > losses.count
+      else { return note("the changes since \(before.time): \(error.message)") }
+      core.runtime.faults.probe("a consumer begins anew with a snapshot")
     }
     state.withLock { if after.time > $0.sample.time { $0.sample = after } }
     guard let old = core.catalogReplica.slots.values.first, old.confirmed.time < after.time else { return }
@@ -70,14 +87,29 @@ final class ChangeWatch: Sendable {
     _ = try await core.gateway.change(.slot(from: old, to: new), deadline: nil)
   }
 
+  private func compareAtCommits(_ events: [StreamEvent], from before: Sample, to after: Sample, at core: NodeCore) async
+  {
+    guard after.catalog.revisions.latest <= before.time else { return }
+    let commits = events.enumerated().compactMap { place, event -> (place: Int, time: HybridTime)? in
+      if case .commit(let transaction) = event { (place, transaction.end.time) } else { nil }
+    }
+    for (place, time) in stride(from: 0, to: commits.count, by: commits.count / Self.comparedCommitsMax + 1).map({
+      commits[$0]
+    }) {
+      guard let sample = try? await BackupWatch.sample(of: nil, in: after.catalog, asOf: time, at: core) else { return }
+      compare(Array(events[...place]), from: before, to: sample, core.runtime)
+      core.runtime.faults.probe("changes are compared at a commit")
+    }
+  }
+
   private static func events(after start: HybridTime, through limits: [HybridTime], at core: NodeCore)
     async throws(SQLError) -> [StreamEvent]
   {
     let order = ChangeStream.Order(
       database: nil, selection: .tables(.all) { $0.schema == "public" },
       facts: SessionFacts(user: "apus", database: "apus", processID: 0))
-    let stream = ChangeStream(
-      order, from: StreamPosition(after: start), through: core.gateway, on: core.configuration.node)
+    // No rule forbids a node that the catalog does not have. The rules of a seed may leave no other one for all tables.
+    let stream = ChangeStream(order, from: StreamPosition(after: start), through: core.gateway, on: NodeID(0))
     var events: [StreamEvent] = []
     for limit in limits {
       while stream.time < limit {
@@ -120,13 +152,14 @@ final class ChangeWatch: Sendable {
         last = transaction.end
       }
     }
-    // No change tells of a column that comes or goes, and the samples do not tell partitions apart.
+    // No change tells of a column that comes, goes or gets another type, and the samples do not tell partitions apart.
     tables: for table in after.catalog.objects(in: "public")
     where table.isPublishable && table.isTable && table.partitioning == nil {
       let (former, own) = (before.catalog.tables[table.id], changes.filter { $0.table.id == table.id })
-      let names = table.visibleColumns.map(\.name)
-      guard own.allSatisfy({ $0.table.columns.map(\.name) == names }),
-        former.map({ $0.isTable && $0.visibleColumns.map(\.id) == table.visibleColumns.map(\.id) }) ?? true
+      let columns = table.columns.enumerated().filter { !$1.isHidden }.map { "\($0) \($1.type)" }
+      func stored(_ table: TableDescriptor) -> [String] { table.visibleColumns.map { "\($0.id) \($0.type)" } }
+      guard own.allSatisfy({ $0.table.columns.map { "\($0.position) \($0.type)" } == columns }),
+        former.map({ $0.isTable && stored($0) == stored(table) }) ?? true
       else { continue }
       var rows = Self.counts(of: former.flatMap { before.tables[$0.name] })
       for (_, old, new) in own {

@@ -166,10 +166,10 @@ struct MonitoringTests {
     }
 
     let rules = try String(contentsOf: Self.files.appendingPathComponent("alerts.yml"), encoding: .utf8)
-    // This cluster is not secure, and has no backup.
+    // This cluster is not secure, and has no backup and no slot.
     let absent = [
       "apus_certificate_expiry_timestamp_seconds", "apus_security_files_invalid", "apus_logins_refused_total",
-      "apus_backup_age_seconds",
+      "apus_backup_age_seconds", "apus_slot_lag_seconds",
     ]
     for name in Set(rules.matches(of: /(?:apus|process)_[a-z_]+/).map { String($0.0) }).subtracting(absent) {
       #expect(try hasData(name), "\(name)")

@@ -57,6 +57,12 @@ tests:
       - {series: 'apus_security_files_invalid{job="apus", instance="good"}', values: '0x20'}
       - {series: 'apus_logins_refused_total{job="apus", instance="bad"}', values: '0+60x20'}
       - {series: 'apus_logins_refused_total{job="apus", instance="good"}', values: '0+1x20'}
+      - {series: 'apus_slot_lag_seconds{job="apus", instance="bad", slot="shop"}', values: '21000+60x20'}
+      - {series: 'apus_slot_lag_seconds{job="apus", instance="good", slot="shop"}', values: '0+60x20'}
+      - {series: 'apus_slot_lag_max_seconds{job="apus", instance="bad"}', values: '86400x20'}
+      - {series: 'apus_slot_lag_max_seconds{job="apus", instance="good"}', values: '86400x20'}
+      - {series: 'apus_slots_invalid{job="apus", instance="bad"}', values: '1x20'}
+      - {series: 'apus_slots_invalid{job="apus", instance="good"}', values: '0x20'}
       - {series: 'apus_insecure_listeners{job="apus", instance="bad"}', values: '1x20'}
       - {series: 'apus_insecure_listeners{job="apus", instance="good"}', values: '0x20'}
       - {series: 'apus_backup_interval_seconds{job="apus", instance="bad"}', values: '30x20'}
@@ -78,7 +84,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 20m
-        exp_samples: [{value: 26}]
+        exp_samples: [{value: 28}]
       - expr: ALERTS{instance="good"}
         eval_time: 20m
         exp_samples: []
