@@ -36,6 +36,8 @@ package enum Rule: String, CaseIterable, Sendable {
   case recoveryTakesLatestTime
   /// No prepare is binding once a split has added a participant (I-BOUND).
   case splitsEndBinding
+  /// A prepare binds no more once a part of its intents is dropped.
+  case droppedPartsEndBinding
   /// A binding prepare that comes again gets its first answer, also after its resolution (I-ONCE).
   case bindingPreparesRunOnce
 

@@ -23,6 +23,8 @@ mtype:Memory memory[TABLETS];
 mtype:Prepare ledger[TABLETS];
 byte prepareTime[TABLETS], decision[TABLETS], listed[TABLETS], applied[TABLETS];
 bool hasRun[TABLETS], isRefused[TABLETS];
+/* The anchor has dropped some intents of the transaction, and keeps the others. */
+bool isHalfDropped;
 byte parent = UNSPLIT;
 
 /* The gateway, and what it has sent. */
@@ -50,7 +52,8 @@ byte learned[TABLETS];
 /* What reads rely on. From the moment that the commit is acknowledged or visible anywhere, each participant has applied it at
  * that time, or has it prepared no later. So a read at or after that time sees it or waits, and an earlier one never sees it. */
 #define holds(t, time) (!takesPart(t) || applied[t] == time || (ledger[t] != absent && prepareTime[t] <= time))
-#define isWhole(time) (time == 0 || (holds(0, time) && holds(1, time) && holds(CHILD, time) && !toldFailure))
+#define isWhole(time) (time == 0 || (holds(0, time) && holds(1, time) && holds(CHILD, time) && !toldFailure \
+  && !isHalfDropped))
 /* The commit time is in a tablet's log, so a snapshot from clocks is no earlier (I-SNAPSHOT). */
 #define isLogged(time) (time == 0 || time == latest)
 #define isSafe (isWhole(acknowledged) && isWhole(applied[0]) && isWhole(applied[1]) && isWhole(applied[CHILD]) \
@@ -114,6 +117,15 @@ end:
   :: atomic { t == ANCHOR && sentCommit && memory[t] == prepared -> decision[t] = latest; listed[t] = 7; memory[t] = disowned }
   :: atomic { ledger[t] != absent && acknowledged != 0 -> resolve(t, acknowledged) }
   :: atomic { ledger[t] != absent && sentAbort[t] -> resolve(t, DROP) }
+  /* A spilled transaction is dropped in parts, and the leader may be lost after any of them. */
+  :: atomic {
+      t == ANCHOR && ledger[t] != absent && sentAbort[t] && decision[t] == 0 && !isHalfDropped ->
+      isHalfDropped = true;
+#ifndef WITHOUT_droppedPartsEndBinding
+      ledger[t] = plain; learned[t] = 0;
+#endif
+      memory[t] = disowned
+    }
 
   /* Recovery: a participant asks the anchor. */
   :: atomic { t != ANCHOR && ledger[t] != absent && learned[t] == 0 && decision[ANCHOR] != 0 -> learned[t] = decision[ANCHOR] }

@@ -40,6 +40,7 @@ struct MutantTests {
       .bindingPreparesRunOnce:
       .test("BindingPrepareTests")
     case .splitsEndBinding: .test("CommitCoordinatorTests/splitOfBinding")
+    case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")
     case .readsAwaitDecisions: .simulation("bank")
     case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")
     case .snapshotsAskOthers: .test("SnapshotTests")

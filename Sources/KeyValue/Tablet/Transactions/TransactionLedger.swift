@@ -169,7 +169,7 @@ package struct TransactionLedger: Sendable {
     let resolution = Resolution(writes: spill, range: part.range, commitTime: commitTime)
     guard !part.isLast else { return Outcome(resolution: resolution, ended: transaction) }
     // With some intents dropped, the prepare binds no more: the next leader must not commit the rest.
-    if commitTime == nil { left.participants = [] }
+    if commitTime == nil, Rule.droppedPartsEndBinding.holds { left.participants = [] }
     // A part from the middle leaves what is before it.
     if !KeyRange.isLess(spill.range.lower, part.range.lower) { spill.range.lower = part.range.upper }
     left.spill = spill
