@@ -84,22 +84,25 @@ extension Executor {
   }
 
   /// The rows of a tree's query behind its subquery.
-  func open(_ first: InitPlan, then body: PlanNode, _ demand: Demand) async throws(SQLError) -> any RowCursor {
-    guard let value = try await value(of: first) else {
+  func open(_ first: InitPlan, then body: PlanNode, _ demand: Demand, from progress: Progress) async throws(SQLError)
+    -> any RowCursor
+  {
+    guard let value = try await value(of: first, from: progress) else {
       guard let around = first.around else { throw SQLError(.internalError, "a node's subquery at the gateway") }
       return try await within(PlanStep.subquery).open(around)
     }
     var parameters = evaluation.parameters
     parameters[first.parameter] = value
-    return try with(parameters: parameters).run(body, demand)
+    return try with(parameters: parameters).run(body, demand, from: progress[input: 1])
   }
 
   /// Nil where the value has to be left to the rows, or to be written out.
-  private func value(of first: InitPlan) async throws(SQLError) -> Datum? {
+  private func value(of first: InitPlan, from progress: Progress) async throws(SQLError) -> Datum? {
+    if let known = progress.state.first?.first { return known }
     let value = CompiledValue(first.value)
     let wanted = value.rowsWanted ?? Self.elementsMax + 1
     do throws(SQLError) {
-      let cursor = try run(first.query, .first(wanted))
+      let cursor = try run(first.query, .first(wanted), from: progress[input: 0])
       var rows: [Row] = []
       while rows.count < wanted, let more = try await cursor.next() { rows += more }
       return value.rowsWanted == nil && rows.count >= wanted ? nil : try value.value(of: rows, beside: [], evaluation)

@@ -185,9 +185,10 @@ package struct Executor: Sendable {
   }
 
   /// The rows of a tree.
-  func run(_ node: PlanNode, _ demand: Demand = .all) throws(SQLError) -> any RowCursor {
+  func run(_ node: PlanNode, _ demand: Demand = .all, from progress: Progress = .none) throws(SQLError) -> any RowCursor
+  {
     var compiler = PlanCompiler(folding: evaluation, isCounted: counters != nil)
-    return Driver(try compiler.compile(node)(Run(self), evaluation, demand))
+    return Driver(try compiler.compile(node, from: progress)(Run(self), evaluation, demand))
   }
 
   /// The read of a table's rows at these keys; nil where no row can match.
@@ -240,7 +241,10 @@ package struct Executor: Sendable {
   }
 
   /// The rows of a scan from its tablets.
-  func open(_ scan: TableScan, _ demand: Demand) async throws(SQLError) -> any RowCursor {
+  /// - Parameter rest: the keys that a node has left of it.
+  func open(_ scan: TableScan, _ demand: Demand, within rest: KeySelection? = nil) async throws(SQLError)
+    -> any RowCursor
+  {
     let bound = demand.bound
     let expected =
       scan.direction == nil || scan.locking != nil || bound != nil ? nil : demand.expected.map { max($0, 8) }
@@ -257,10 +261,11 @@ package struct Executor: Sendable {
       output = .groups(by: folded(keys), aggregates: aggregates.map { $0.folded(evaluation) })
     }
     let pipeline = RowPipeline(filter: scan.filter?.foldConstants(evaluation), output: output)
-    if pipeline.filter?.isNeverTrue == true { return ListCursor([]) }
+    if pipeline.filter?.isNeverTrue == true || rest == .points([]) { return ListCursor([]) }
     switch scan.access {
     case .index(let path):
-      let rows = try await open(path, pipeline, direction: scan.direction, locking: scan.locking, expecting: expected)
+      let rows = try await open(
+        path, pipeline, direction: scan.direction, locking: scan.locking, expecting: expected, within: rest)
       return charged(rows ?? ListCursor([]))
     case .indexOnly(let path): try requireReadable(path.index)
     case .table: break
@@ -268,7 +273,7 @@ package struct Executor: Sendable {
     let (relation, keys) = scan.access.searches[0]
     guard var read = try tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: scan.locking != nil)
     else { return ListCursor([]) }
-    read.expectedRows = expected
+    (read.selection, read.expectedRows) = (rest ?? read.selection, expected)
     if scan.locking == nil, expected == nil, let found = readAtOnce(read) { return charged(ListCursor(found)) }
     return charged(TabletCursor(try await self.read(read, locking: scan.locking)))
   }

@@ -139,13 +139,18 @@ extension Executor {
   }
 
   /// The rows that an index leads to, at one snapshot.
-  /// - Parameter expected: see `TableRead.expectedRows`.
+  /// - Parameters:
+  ///   - expected: see `TableRead.expectedRows`.
+  ///   - rest: what a node has left: entries where they are one read, and otherwise rows.
   package func open(
     _ path: IndexPath, _ pipeline: RowPipeline, direction: ScanDirection?, locking: RowLocking? = nil,
-    expecting expected: Int? = nil
+    expecting expected: Int? = nil, within rest: KeySelection? = nil
   ) async throws(SQLError) -> (any RowCursor)? {
     try requireReadable(path.index)
-    let selection = try path.isOneRead ? path.keys.selection(in: path.relation, evaluation) : entriesOfOneTerm(path)
+    let selection =
+      if let rest { path.isOneRead ? rest : nil } else {
+        try path.isOneRead ? path.keys.selection(in: path.relation, evaluation) : entriesOfOneTerm(path)
+      }
     if selection == nil, path.isOneRead { return nil }
     let transaction =
       self.transaction
@@ -165,6 +170,8 @@ extension Executor {
         await budget?.admit(read, in: catalog)
         entries = try await transaction.read(read, locking: nil, deadline: deadline)
       }
+    } else if case .points(let gathered)? = rest {
+      keys = gathered
     } else {
       var reader = self
       reader.transaction = transaction

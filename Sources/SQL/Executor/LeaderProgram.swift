@@ -56,17 +56,23 @@ package final class LeaderProgram: LeaderPlan {
 
   // MARK: At the leader
 
-  package func rows(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
+  package func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> PlanResult {
     guard context.parameters.count == tree.parameterCount else {
       throw SQLError(.internalError, "a plan has other parameters than its execution")
     }
     let run = Run(at: tablet, context)
     run.weigh(bytes: rowParameters.reduce(constantBytes) { $0 + context.parameters[$1].heapSizeEstimate })
     if tree.isCounted { run.counters = ExecutionCounters() }
-    let rows = try open(run, context, .all).firstWithoutWaiting(nil)
-    // Rows are still to be sent.
-    try run.charge(rows.reduce(0) { $0 + $1.sizeEstimate } >> 10)
-    return run.counters.map { [[.int8(Int64(rows.count))]] + $0.asRows } ?? rows
+    let root = try open(run, context, .all)
+    var rows: [Row] = []
+    do {
+      while let more = try root.nextWithoutWaiting() { if rows.isEmpty { rows = more } else { rows += more } }
+    } catch {
+      // EXPLAIN ANALYZE shows one place for all steps.
+      if tree.isCounted { throw error }
+      return .stopped(by: error) { [rows] () throws(SQLError) in try root.progress().behind(rows).encoded }
+    }
+    return .rows(run.counters.map { [[.int8(Int64(rows.count))]] + $0.asRows } ?? rows)
   }
 
   // MARK: At the gateway

@@ -8,8 +8,8 @@ import Values
 
 /// The tree of one statement's query of few rows, and where its executions run: at the node that leads their tablets, or else at the gateway.
 ///
-/// The first execution makes the tree. A failed attempt at a node costs a few milliseconds at most. After each further failure in a row,
-/// twice as many executions make no attempt, and the next one plans anew.
+/// The first execution makes the tree. After each execution in a row that a node has not finished, twice as many begin at the gateway,
+/// and the next one plans anew.
 package final class PreparedQuery: Sendable {
   private struct State {
     var program: LeaderProgram?
@@ -47,6 +47,23 @@ package final class PreparedQuery: Sendable {
     }
   }
 
+  /// What a node has made of an attempt.
+  package enum Outcome: Sendable {
+    case rows([Row])
+    case stopped(Stopped)
+  }
+
+  /// An execution that the gateway has to finish.
+  package struct Stopped: Sendable {
+    fileprivate let query: PreparedQuery
+    fileprivate let attempt: Attempt
+    fileprivate let run: StoppedRun
+
+    package func belongs(to other: PreparedQuery?, with parameters: [Datum]) -> Bool {
+      query === other && zip(parameters, attempt.context.parameters).allSatisfy { $0.isIdentical(to: $1) }
+    }
+  }
+
   /// - Parameter catalog: the one that the statement was bound for.
   package func attempt(_ given: EvaluationContext, in catalog: CatalogSnapshot) -> Attempt? {
     let (known, isSkipped) = state.withLock { state in
@@ -55,7 +72,9 @@ package final class PreparedQuery: Sendable {
       return (nil, true)
     }
     guard !isSkipped, let program = known ?? plan(given, in: catalog) else { return nil }
-    if let context = program.context(for: given) {
+    if !program.tree.dependsOnValues || program.tree.suits(given, of: statement, in: catalog),
+      let context = program.context(for: given)
+    {
       let tablet = program.tablet(in: catalog, context)
       if tablet != nil || program.relations.isEmpty {
         return Attempt(program: program, context: context, tablet: tablet)
@@ -68,7 +87,8 @@ package final class PreparedQuery: Sendable {
   /// The tree for an execution that no node has run.
   /// - Returns: nil where that execution has to be planned with its values.
   package func atGateway(_ executor: Executor) -> Attempt? {
-    guard let program = state.withLock({ $0.program }), executor.transaction?.options.readTime == nil,
+    guard let program = state.withLock({ $0.program }), program.tree.servesGateway,
+      executor.transaction?.options.readTime == nil,
       executor.transaction.map(program.isTooNew) != true,
       program.tree.suits(executor.evaluation, of: statement, in: executor.catalog),
       let context = program.context(for: executor.evaluation)
@@ -97,34 +117,40 @@ package final class PreparedQuery: Sendable {
     }
   }
 
-  /// - Returns: nil where the leader is elsewhere or has to wait, and where the gateway has to run the query.
-  package func rowsAtOnce(_ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?) -> [Row]? {
+  /// - Returns: nil where the leader is elsewhere or has to wait, and where the gateway has to run all of the query.
+  package func runAtOnce(_ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?) -> Outcome? {
     guard let tablet = attempt.tablet else {
-      return rows(of: (try? attempt.program.rows(over: NoRows(), attempt.context)).map { .rows($0) } ?? .failed)
+      guard case .rows(let rows)? = try? attempt.program.run(over: NoRows(), attempt.context) else {
+        return outcome(of: attempt, .failed)
+      }
+      return outcome(of: attempt, .rows(rows))
     }
     let read = attempt.read(in: tablet)
-    guard let transaction else { return rows(of: plane.runAtOnce(read)) }
-    return attempt.program.isTooNew(for: transaction) ? nil : rows(of: transaction.runAtOnce(read))
+    guard let transaction else { return outcome(of: attempt, plane.runAtOnce(read)) }
+    return attempt.program.isTooNew(for: transaction) ? nil : outcome(of: attempt, transaction.runAtOnce(read))
   }
 
-  /// - Returns: nil where the gateway has to run the query.
-  package func rows(
+  /// - Returns: nil where the gateway has to run all of the query.
+  package func run(
     _ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?, deadline: Deadline?,
     meter: ReadMeter? = nil
-  ) async throws(SQLError) -> [Row]? {
-    guard let tablet = attempt.tablet else { return rowsAtOnce(attempt, by: plane, in: transaction) }
+  ) async throws(SQLError) -> Outcome? {
+    guard let tablet = attempt.tablet else { return runAtOnce(attempt, by: plane, in: transaction) }
     var read = attempt.read(in: tablet)
     read.meter = meter
-    guard let transaction else { return rows(of: try await plane.run(read, deadline: deadline)) }
+    guard let transaction else { return outcome(of: attempt, try await plane.run(read, deadline: deadline)) }
     return attempt.program.isTooNew(for: transaction)
-      ? nil : rows(of: try await transaction.run(read, deadline: deadline))
+      ? nil : outcome(of: attempt, try await transaction.run(read, deadline: deadline))
   }
 
-  private func rows(of outcome: LeaderOutcome) -> [Row]? {
-    switch outcome {
+  private func outcome(of attempt: Attempt, _ answer: LeaderOutcome) -> Outcome? {
+    switch answer {
     case .rows(let rows):
       state.withLock { $0.failureCount = 0 }
-      return rows
+      return .rows(rows)
+    case .stopped(let run):
+      fail()
+      return .stopped(Stopped(query: self, attempt: attempt, run: run))
     case .failed: fail()
     case .waits, .declined: break
     }
@@ -132,11 +158,42 @@ package final class PreparedQuery: Sendable {
   }
 }
 
+/// Where the gateway begins with a statement's query.
+package struct QueryStart: Sendable {
+  fileprivate let plan: SelectPlan
+  fileprivate let query: PreparedQuery?
+  fileprivate let stopped: PreparedQuery.Stopped?
+
+  package init(_ plan: SelectPlan, preparedAs query: PreparedQuery? = nil, after stopped: PreparedQuery.Stopped? = nil)
+  {
+    (self.plan, self.query, self.stopped) = (plan, query, stopped)
+  }
+}
+
 extension Executor {
-  /// The rows of a statement's query at the gateway: by its tree, if that suits this execution.
-  func open(_ plan: SelectPlan, preparedAs query: PreparedQuery?) async throws(SQLError) -> any RowCursor {
-    guard let tree = query?.atGateway(self) else { return try await open(plan) }
-    if plan.readsInSteps { try await transaction?.takeSnapshot() }
+  /// The rows of a statement's query at the gateway: from where a node has stopped, or else by its tree if that suits this execution.
+  func open(_ start: QueryStart) async throws(SQLError) -> any RowCursor {
+    if let stopped = start.stopped, let rows = try await resume(stopped, of: start.plan) { return rows }
+    guard let tree = start.query?.atGateway(self) else { return try await open(start.plan) }
+    if start.plan.readsInSteps { try await transaction?.takeSnapshot() }
     return try with(parameters: tree.context.parameters).run(tree.program.tree.root)
+  }
+
+  /// Nil where another transaction has changed what the node has read.
+  private func resume(_ stopped: PreparedQuery.Stopped, of plan: SelectPlan) async throws(SQLError) -> (any RowCursor)?
+  {
+    let program = stopped.attempt.program
+    guard try await transaction?.adopt(stopped.run, over: program.relations, deadline: deadline) == true else {
+      return nil
+    }
+    var executor = self
+    executor.evaluation = stopped.attempt.context
+    let progress = try Progress(decoding: stopped.run.progress)
+    let cursor = try executor.run(program.tree.root, from: progress)
+    if plan.readsInSteps { return cursor }
+    // Later statements may take other snapshots while a cursor of one read is open. So that read has to begin now.
+    var first: [Row] = []
+    while first.count <= progress.rowCount, let rows = try await cursor.next() { first += rows }
+    return Driver(ContinuedRows(first, then: AwaitedRows(cursor)))
   }
 }

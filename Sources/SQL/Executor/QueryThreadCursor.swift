@@ -1,4 +1,3 @@
-import Plan
 import Runtime
 import Values
 
@@ -7,8 +6,8 @@ import Values
 package final class QueryThreadCursor: RowCursor {
   private let run: QueryRun
 
-  package init(_ plan: SelectPlan, preparedAs query: PreparedQuery? = nil, _ executor: Executor, on loop: any Loop) {
-    run = QueryRun(plan, query, executor, on: loop)
+  package init(_ start: QueryStart, _ executor: Executor, on loop: any Loop) {
+    run = QueryRun(start, executor, on: loop)
   }
 
   package func next() async throws(SQLError) -> [Row]? { try await run.next() }
@@ -18,21 +17,19 @@ package final class QueryThreadCursor: RowCursor {
 private actor QueryRun {
   private nonisolated let loop: any Loop
   nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
-  private let plan: SelectPlan
-  private let query: PreparedQuery?
+  private let start: QueryStart
   private let executor: Executor
   private var cursor: (any RowCursor)?
 
-  init(_ plan: SelectPlan, _ query: PreparedQuery?, _ executor: Executor, on loop: any Loop) {
-    self.query = query
-    self.plan = plan
+  init(_ start: QueryStart, _ executor: Executor, on loop: any Loop) {
+    self.start = start
     self.executor = executor
     self.loop = loop
   }
 
   func next() async throws(SQLError) -> [Row]? {
     if let cursor { return try await cursor.next() }
-    let cursor = try await executor.open(plan, preparedAs: query)
+    let cursor = try await executor.open(start)
     self.cursor = cursor
     return try await cursor.next()
   }

@@ -1,4 +1,3 @@
-import Plan
 import Runtime
 import Values
 
@@ -9,18 +8,17 @@ package final class ShortQueryCursor: RowCursor, @unchecked Sendable {
 
   private let budget: RowBudget
   private let executor: Executor
-  private let plan: SelectPlan
-  private let query: PreparedQuery?
+  private let start: QueryStart
   private var stages: (any RowCursor)?
   private var isOver = false
 
   package init(
-    _ plan: SelectPlan, preparedAs query: PreparedQuery?, _ executor: Executor, on loop: any Loop, then thread: any Loop
+    _ start: QueryStart, _ executor: Executor, on loop: any Loop, then thread: any Loop
   ) {
     budget = RowBudget(on: loop, then: thread)
     var own = executor
     own.budget = budget
-    (self.plan, self.query, self.executor) = (plan, query, own)
+    (self.start, self.executor) = (start, own)
   }
 
   package var hasMoved: Bool { budget.isSpent }
@@ -32,7 +30,7 @@ package final class ShortQueryCursor: RowCursor, @unchecked Sendable {
 
   /// All rows of a short query at once.
   private func nextRows() async throws(SQLError) -> [Row]? {
-    if stages == nil { stages = try await executor.open(plan, preparedAs: query) }
+    if stages == nil { stages = try await executor.open(start) }
     var all: [Row] = []
     while let rows = try await stages?.next() {
       all += rows

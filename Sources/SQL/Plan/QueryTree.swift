@@ -19,9 +19,12 @@ package struct QueryTree: Sendable {
   package var choosesTablet = false
   /// Whether it may run at a node that leads several of its tablets. `tablets` is empty then.
   package var readsSeveralTablets = false
-  /// The relations of its joins, with the rows that they were expected to yield. Nil where the gateway does better by planning each
-  /// execution.
-  package var expectations: [JoinLeaf]?
+  /// The relations of its joins, with the rows that they were expected to yield.
+  package var expectations: [JoinLeaf] = []
+  /// Whether it may read very many rows for values that do not meet these expectations.
+  package var dependsOnValues = false
+  /// Whether an execution that begins at the gateway gains by it. Otherwise that one is planned with its values.
+  package var servesGateway = false
 
   package init(root: PlanNode, parameterCount: Int) {
     self.root = root

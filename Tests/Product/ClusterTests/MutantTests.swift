@@ -43,6 +43,7 @@ struct MutantTests {
     case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")
     case .readsAwaitDecisions: .simulation("bank")
     case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")
+    case .continuedQueriesHaveOneTime: .test("LeaderQueryTests/continued")
     case .snapshotsAskOthers: .test("SnapshotTests")
     case .validatesReads: .simulation("g2")
     case .levelIsChosenLate: .isolation("level-after-savepoint")

@@ -92,6 +92,34 @@ struct LeaderQueryTests {
     #expect(probe?.count ?? 0 >= 10)
   }
 
+  @Test("goes on at the gateway with one snapshot, beside a writer")
+  func continued() throws {
+    let cluster = try begin(seed: 1)
+    cluster.world.faults.set("stop a query at its node", probability: 0.25)
+    for from in cluster.members {
+      for to in cluster.members where to != from {
+        cluster.world.network.setLatency(from: from, to: to, 1_000_000...20_000_000)
+      }
+    }
+    let writer = try cluster.run(on: 1) { core in
+      core.runtime.loops[0].spawn {
+        while !Task.isCancelled {
+          _ = try? await core.run("UPDATE a SET v = v + 1; UPDATE b SET v = v + 1", timeout: "20s")
+        }
+      }
+    }
+    defer { writer.cancel() }
+    let sessions = try cluster.members.map { try OpenSession(on: $0, of: cluster) }
+    for round in 0..<60 {
+      for sql in Self.queries {
+        let text = round % 2 == 0 ? sql : "BEGIN; \(sql); COMMIT"
+        #expect(try sessions[round % 3].run(text) == "1", "\(text)")
+      }
+    }
+    let changes = cluster.world.faults.probeCount("rows of a stopped query have changed")
+    #expect(changes > 0 && cluster.world.faults.probeCount("a query goes on at the gateway") > changes)
+  }
+
   @Test("lets a serializable transaction fail whose rows another one has changed")
   func serializable() throws {
     let cluster = try begin(seed: 1)

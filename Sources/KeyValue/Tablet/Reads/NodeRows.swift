@@ -1,6 +1,7 @@
 import Keys
 import MVCC
 import Mutants
+import Runtime
 import Schema
 import Values
 
@@ -55,16 +56,18 @@ final class NodeRows: LeaderRows {
   private let replicas: [TabletID: TabletReplica]
   private let origin: NodeID?
   private let catalog: CatalogSnapshot
+  private let faults: any FaultPoints
   private var tablets: [Tablet] = []
   private var parts: [Part] = []
   private var answer: LeaderAnswer
+  private var visited = VisitedKeys()
   /// The last write of the tablets that were read, and the tablet with the least safe time.
   private var lastWrite = HybridTime.zero
   private var earliest: TabletID
   /// Why a read was not possible.
   private var refusal: Outcome?
 
-  /// No client sees it: the gateway runs the query then.
+  /// No client sees it: the gateway goes on with the query.
   static var stopped: SQLError { SQLError(.programLimitExceeded, "the node cannot run the query") }
 
   init(
@@ -72,19 +75,28 @@ final class NodeRows: LeaderRows {
   ) {
     (self.request, self.directory, self.replicas, self.origin) = (request, directory, replicas, origin)
     let environment = directory.hosts[0].environment
+    faults = environment.runtime.faults
     (catalog, answer, earliest) = (
       environment.catalog.current, LeaderAnswer(node: environment.node), request.read.tablet
     )
   }
 
-  func run() -> Outcome {
+  /// - Parameter mayWait: whether the caller runs the query again after a wait. Otherwise the gateway goes on at the read that has to wait.
+  func run(mayWait: Bool) -> Outcome {
     do throws(SQLError) {
       _ = try tablet(request.read.tablet)
-      answer.rows = try request.read.plan.rows(over: self, request.read.context)
-      for tablet in tablets { try requireIntact(tablet) }
-      if tablets.count > 1 {
-        directory.hosts[0].environment.runtime.faults.probe("a query reads several tablets of a node")
+      switch try request.read.plan.run(over: self, request.read.context) {
+      case .rows(let rows): answer.rows = rows
+      case .stopped(let cause, let progress):
+        guard refusal?.wait == nil || !mayWait, !visited.isEmpty, answer.time != nil,
+          catalog.clusterVersion >= ClusterVersion.nodeReads
+        else { throw cause }
+        answer.progress = try progress()
+        faults.probe("a query goes on at the gateway")
       }
+      for tablet in tablets { try requireIntact(tablet) }
+      if request.listsKeys || answer.progress != nil && request.time == nil { answer.keys = visited.selections }
+      if tablets.count > 1 { faults.probe("a query reads several tablets of a node") }
       return (.done(answer), nil)
     } catch {
       return refusal ?? (.failed(error), nil)
@@ -114,6 +126,7 @@ final class NodeRows: LeaderRows {
 
   func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
     let reader = try pointReader(for: key, in: relation)
+    visited.add(key, of: relation.table)
     do throws(MVCCError) {
       guard try reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
     } catch { throw Self.failure(error) }
@@ -141,6 +154,7 @@ final class NodeRows: LeaderRows {
         end = ScanEnd(stop: own.stop, versionCount: end.versionCount + own.versionCount)
       } catch { throw Self.failure(error) }
     }
+    visited.add(ranges, of: relation.table, isBackward: isBackward, through: end)
     return end
   }
 
@@ -148,6 +162,7 @@ final class NodeRows: LeaderRows {
     let shares = try shares(of: ranges, in: relation)
     guard shares.count == 1 else { return nil }
     let reader = try reader(of: .ranges(ranges), in: try part(of: relation, in: shares[0].tablet))
+    visited.add(ranges, of: relation.table, isBackward: false, through: ScanEnd(stop: nil, versionCount: 0))
     do throws(MVCCError) { return try reader.intersect(ranges, at: time, stepsMax: stepsMax) } catch {
       throw Self.failure(error)
     }
@@ -171,7 +186,7 @@ final class NodeRows: LeaderRows {
       case .replica(let replica): replica.ledger.staged.isEmpty
       case .offer(let view, _): view.offer.prepared.isEmpty
       }
-    if isFree, !request.listsKeys { part.points = reader }
+    if isFree { part.points = reader }
     return reader
   }
 
@@ -193,10 +208,9 @@ final class NodeRows: LeaderRows {
   }
 
   private func reader(of selection: KeySelection, in part: Part) throws(SQLError) -> RowReader {
-    guard selection.isWithin(part.bounds) else { throw Self.stopped }
+    guard selection.isWithin(part.bounds), !faults.perturb("stop a query at its node") else { throw Self.stopped }
     let tablet = part.tablet
     (tablet.request.read.table, tablet.request.read.selection) = (part.table, selection)
-    if request.listsKeys { answer.keys.append((part.table, selection)) }
     switch tablet.store {
     case .replica(let replica):
       try admit(selection, in: replica, of: tablet)
@@ -233,13 +247,14 @@ final class NodeRows: LeaderRows {
 
   /// Takes in a tablet whose rows are the same at all times of a span.
   private func narrow(to written: HybridTime, _ safe: HybridTime, of tablet: Tablet) throws(SQLError) {
-    tablet.hasTime = true
-    if safe < answer.time ?? .max { (answer.time, earliest) = (safe, tablet.request.tablet) }
-    guard request.time == nil else { return }
-    lastWrite = max(lastWrite, written)
-    guard time < lastWrite, Rule.queriesAtNodeHaveOneTime.holds else { return }
-    refusal = (.notReady, Wait(tablet: earliest, time: lastWrite, selection: .points([]), transaction: nil))
-    throw Self.stopped
+    let (time, lagging) = safe < answer.time ?? .max ? (safe, tablet.request.tablet) : (time, earliest)
+    let last = request.time == nil ? max(lastWrite, written) : .zero
+    // The time stays that of the rows which were read so far.
+    if time < last, Rule.queriesAtNodeHaveOneTime.holds {
+      refusal = (.notReady, Wait(tablet: lagging, time: last, selection: .points([]), transaction: nil))
+      throw Self.stopped
+    }
+    (tablet.hasTime, answer.time, earliest, lastWrite) = (true, time, lagging, last)
   }
 
   // MARK: Tablets

@@ -5,35 +5,38 @@ import Values
 /// Whole queries ("A query at the node" on the page of reads).
 extension TabletDirectory {
   /// Runs a query now, on the calling thread.
-  /// - Returns: `notReady` where it would have to wait; `failed` for any error of the query.
+  /// - Returns: `notReady` where it would have to wait; `failed` where it stops before it has finished a read.
   package func runAtOnce(_ request: LeaderRequest, from origin: NodeID? = nil) -> TabletAnswer<LeaderAnswer> {
     guard let host = hosts.first(where: \.loop.isCurrent) else {
-      return NodeRows(request, in: self, replicas: [:], from: origin).run().answer
+      return NodeRows(request, in: self, replicas: [:], from: origin).run(mayWait: true).answer
     }
-    return host.assumeIsolated { $0.attempt(request, in: self, from: origin) }.answer
+    return host.assumeIsolated { $0.attempt(request, in: self, from: origin, mayWait: true) }.answer
   }
 
-  /// Runs a query. Where one of its reads has to wait, the whole query runs again afterwards.
-  /// - Returns: `moved` where that happens too often. The gateway then reads at a snapshot, which new writes cannot hold up.
+  /// Runs a query. Where one of its reads has to wait, the whole query runs again afterwards. Where that happens too often, the gateway
+  /// goes on at a snapshot, which new writes cannot hold up.
   package func run(_ request: LeaderRequest, from origin: NodeID? = nil) async -> TabletAnswer<LeaderAnswer> {
-    var waits: [TabletID: Int] = [:]
-    for _ in 0..<Self.attemptsMax {
-      let (answer, wait) = await host(of: request.read.tablet).attempt(request, in: self, from: origin)
+    var waits: [TabletID] = []
+    var (mayWait, isElsewhere) = (true, false)
+    while true {
+      let host = host(of: request.read.tablet)
+      let (answer, wait) = await host.attempt(request, in: self, from: origin, mayWait: mayWait)
       guard let wait else { return answer }
-      waits[wait.tablet, default: 0] += 1
-      if waits[wait.tablet] == Self.waitsPerTabletMax { break }
-      let leads = await host(of: wait.tablet).prepare(wait, for: request.read.plan.relations)
-      if !leads, wait.tablet != request.read.tablet { return .failed(NodeRows.stopped) }
+      guard mayWait else { return isElsewhere ? .failed(NodeRows.stopped) : .moved }
+      waits.append(wait.tablet)
+      let leads = await self.host(of: wait.tablet).prepare(wait, for: request.read.plan.relations)
+      isElsewhere = !leads && wait.tablet != request.read.tablet
+      mayWait =
+        !isElsewhere && waits.count < Self.waitsMax && waits.count { $0 == wait.tablet } < Self.waitsPerTabletMax
     }
-    return .moved
   }
 
-  private static var attemptsMax: Int { 12 }
+  private static var waitsMax: Int { 11 }
   private static var waitsPerTabletMax: Int { 3 }
 }
 
 extension TabletHost {
-  fileprivate func attempt(_ request: LeaderRequest, in directory: TabletDirectory, from origin: NodeID?)
+  fileprivate func attempt(_ request: LeaderRequest, in directory: TabletDirectory, from origin: NodeID?, mayWait: Bool)
     -> NodeRows.Outcome
   {
     if directory.host(of: request.read.tablet) === self {
@@ -41,7 +44,7 @@ extension TabletHost {
       if let refusal = replica.refusal(LeaderAnswer.self) { return (refusal, nil) }
     }
     let rows = NodeRows(request, in: directory, replicas: replicas, from: origin)
-    let outcome = rows.run()
+    let outcome = rows.run(mayWait: mayWait)
     if case .done = outcome.answer {
       for (replica, part) in rows.replicasRead {
         replica.origins.count(origin ?? environment.node)

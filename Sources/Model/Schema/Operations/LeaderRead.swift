@@ -65,15 +65,40 @@ extension LeaderRead {
   }
 }
 
-/// How a `LeaderRead` ended. A leader reports no errors of a query: the gateway runs the query itself then.
+/// How a `LeaderRead` ended. A leader reports no errors of a query: the gateway meets them itself.
 package enum LeaderOutcome: Sendable {
   case rows([Row])
+  /// The run has used its budget, needs rows that another node leads, or has met an error. The gateway goes on from there.
+  case stopped(StoppedRun)
   /// The leader is elsewhere, or has to wait.
   case waits
-  /// The query failed, took too long, or needs rows that another node leads.
+  /// The run has stopped before it had finished a read.
   case failed
   /// This attempt was not possible. The next execution may succeed.
   case declined
+}
+
+/// Some keys of a table or an index.
+package typealias RelationKeys = (table: TableID, selection: KeySelection)
+
+/// What a node has done of a query.
+package struct StoppedRun: Sendable {
+  /// As `PlanResult.stopped` gives it.
+  package var progress: [UInt8]
+  /// The time of its reads.
+  package var time: HybridTime
+  /// What it has read. The list may be empty where `time` is the snapshot of its transaction.
+  package var keys: [RelationKeys]
+
+  package init(progress: [UInt8], time: HybridTime, keys: [RelationKeys]) {
+    (self.progress, self.time, self.keys) = (progress, time, keys)
+  }
+}
+
+package enum PlanResult {
+  case rows([Row])
+  /// - Parameter progress: yields what the plan needs to go on elsewhere.
+  case stopped(by: SQLError, progress: () throws(SQLError) -> [UInt8])
 }
 
 /// A plan that is ready to run over the rows of a node. The module `Executor` implements it.
@@ -84,7 +109,7 @@ package protocol LeaderPlan: AnyObject, Sendable {
   /// Nil where it cannot run on another node.
   var encoded: EncodedPlan? { get }
 
-  func rows(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row]
+  func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> PlanResult
 }
 
 /// Makes a plan from `EncodedPlan.bytes`; nil where the catalog has other versions of its relations.
@@ -107,7 +132,7 @@ package struct RelationUse: Sendable {
   }
 }
 
-/// The rows of a node's tablets as of one time. It is valid during one call of `LeaderPlan.rows`, and never waits.
+/// The rows of a node's tablets as of one time. It is valid during one call of `LeaderPlan.run`, and never waits.
 ///
 /// Both calls set the used columns of `row`, which is as wide as the relation. They throw where a key is out of reach, or
 /// where the read would have to wait.
@@ -150,6 +175,15 @@ package struct ScanEnd {
   package init(stop: [UInt8]?, versionCount: Int) {
     self.stop = stop
     self.versionCount = versionCount
+  }
+
+  /// What the scan has not reached of its ranges.
+  package func rest(of ranges: [KeyRange], isBackward: Bool) -> [KeyRange] {
+    guard let stop else { return [] }
+    return ranges.intersection(
+      isBackward
+        ? KeyRange(lower: [], upper: stop)
+        : KeyRange(lower: KeyRange.successor(ofPrefix: stop) ?? [0xff], upper: KeyRange.everything.upper))
   }
 }
 

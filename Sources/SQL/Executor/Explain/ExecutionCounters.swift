@@ -119,6 +119,8 @@ final class CountingOperator: Operator {
     counters.began(step)
   }
 
+  func progress() throws(SQLError) -> Progress { try input.progress() }
+
   func next() throws(SQLError) -> Step {
     let began = start ?? clock()
     start = began

@@ -19,16 +19,18 @@ struct StageBuilder {
 
   /// The rows of a node as batches of a wider row.
   /// - Parameter places: where each of its columns goes.
-  func open(_ node: PlanNode, at places: [Int], types: [TypeKind], _ demand: Demand) async throws(SQLError)
-    -> any BatchCursor
+  func open(_ node: PlanNode, at places: [Int], types: [TypeKind], _ demand: Demand, from progress: Progress = .none)
+    async throws(SQLError) -> any BatchCursor
   {
+    let (isPlain, below) = (progress.rows.isEmpty && !progress.isOver, progress[input: 0])
     switch node.operation {
     case .relation(let leaf, let isAlone):
       return try await open(
         leaf, with: isAlone ? executor : executor.within(PlanStep.relation(leaf)), at: places, types)
-    case .join(let input, let step):
+    case .join(let input, let step) where isPlain:
       guard let join = step.inBatches else { throw SQLError(.internalError, "a node's join at the gateway") }
-      let left = try await open(input, at: join.leftPlaces, types: join.types.map(\.kind), demand.unbounded)
+      let left = try await open(
+        input, at: join.leftPlaces, types: join.types.map(\.kind), demand.unbounded, from: below)
       var own = self
       // A tree that was planned ahead has the relations of several queries.
       if step.eachRow != nil, let name = node.step { own.executor = executor.within(name) }
@@ -45,14 +47,14 @@ struct StageBuilder {
         rows = CountingStage(rows, counters, executor.part + name, executor.evaluation.clock)
       }
       return PlacingStage(rows, from: join.places, to: places, width: types.count)
-    case .subplan(let input, let subplan):
+    case .subplan(let input, let subplan) where isPlain:
       guard let subquery = subplan.inBatches else { throw SQLError(.internalError, "a node's subplan at the gateway") }
       let kinds = node.types.map(\.kind)
-      let rows = try await open(input, at: Array(kinds.indices.dropLast()), types: kinds, demand.unbounded)
+      let rows = try await open(input, at: Array(kinds.indices.dropLast()), types: kinds, demand.unbounded, from: below)
       let applied = AppliedSubquery(subquery, at: kinds.count - 1, executor.within(PlanStep.subplan(subplan))) { $0 }
       let computed = executor.computing([applied], over: rows, kinds, mayEnd: demand.expected != nil)
       return PlacingStage(computed, from: Array(kinds.indices), to: places, width: types.count)
-    default: return RelationStage(try executor.run(node, demand), at: places, types: types)
+    default: return RelationStage(try executor.run(node, demand, from: progress), at: places, types: types)
     }
   }
 

@@ -84,12 +84,15 @@ final class LeaderScan: Operator {
   private var groups: GroupTable?
   /// The row that an entry leads to.
   private var row: Row = []
+  /// In this step.
   private var rowsRead = 0
   /// Whether `selection` has keys of rows that were gathered from entries.
   private var isGathered = false
 
   /// So many steps over stored keys cost as much as one row.
   private static let stepsPerRow = 4
+  /// A step ends when it has read so many rows. The gateway does the step again in which a run stops.
+  private static let rowsReadMax = 512
 
   init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
@@ -104,15 +107,34 @@ final class LeaderScan: Operator {
   }
 
   func next() throws(SQLError) -> Step {
-    if remaining > 0, let keys = selection.take() {
-      selection = try visit(keys, of: isGathered ? nil : scan.searches[0], take)
-      batchRows = min(remaining, batchRows < 1 << 20 ? batchRows * 4 : .max)
-      if let step = scan.step, let counters = run.counters {
-        counters.count(rowsRead: exchange(&rowsRead, with: 0), in: step)
-      }
+    while rows.isEmpty, remaining > 0, let keys = selection { try step(through: keys) }
+    if var all = groups {
+      rows = try all.takeResults()
+      groups = nil
     }
-    if var groups = groups.take() { rows = try groups.takeResults() }
     return rows.isEmpty ? .end : .rows(exchange(&rows, with: []))
+  }
+
+  func progress() -> Progress {
+    guard groups != nil || selection != nil && remaining > 0 else { return .over }
+    return Progress(state: groups?.takePartialRows() ?? [], keys: selection ?? .points([]))
+  }
+
+  private func step(through keys: KeySelection) throws(SQLError) {
+    let before = (groups, remaining)
+    do {
+      let rest = try visit(keys, of: isGathered ? nil : scan.searches[0]) { row, search throws(SQLError) in
+        try take(row, by: search) && rowsRead < Self.rowsReadMax
+      }
+      if scan.projection.computes { try run.charge(rows.reduce(0) { $0 + $1.sizeEstimate } >> 10) }
+      selection = rest
+    } catch {
+      ((groups, remaining), rows) = (before, [])
+      throw error
+    }
+    batchRows = min(remaining, batchRows < 1 << 20 ? batchRows * 4 : .max)
+    if let step = scan.step { run.counters?.count(rowsRead: rowsRead, in: step) }
+    rowsRead = 0
   }
 
   /// Takes one of the rows that the keys select.
@@ -203,11 +225,7 @@ final class LeaderScan: Operator {
         return try take(row, search)
       }
       try run.charge(end.versionCount / 2)
-      guard let stop = end.stop, remaining > 0 else { return nil }
-      let rest = ranges.intersection(
-        scan.isBackward
-          ? KeyRange(lower: [], upper: stop)
-          : KeyRange(lower: KeyRange.successor(ofPrefix: stop) ?? [0xff], upper: KeyRange.everything.upper))
+      let rest = remaining > 0 ? end.rest(of: ranges, isBackward: scan.isBackward) : []
       return rest.isEmpty ? nil : .ranges(rest)
     }
   }

@@ -29,6 +29,8 @@ final class NestedLoopOperator: Operator {
   private let context: EvaluationContext
   private let batchRows: Int
   private var waiting: ArraySlice<Row> = []
+  /// What it had made of a batch when a row failed.
+  private var made: [Row] = []
   private var parameters: [Datum]
   private var recent = RecentPartners()
 
@@ -46,10 +48,19 @@ final class NestedLoopOperator: Operator {
         waiting = more[...]
         rows.reserveCapacity(more.count)
       }
-      while rows.count < batchRows, let row = waiting.popFirst() { try join(row, into: &rows) }
+      while rows.count < batchRows, let row = waiting.first {
+        let count = rows.count
+        do { try join(row, into: &rows) } catch {
+          made = Array(rows.prefix(count))
+          throw error
+        }
+        waiting.removeFirst()
+      }
     }
     return .rows(rows)
   }
+
+  func progress() throws(SQLError) -> Progress { Progress(rows: made, inputs: [try outer.progress().behind(waiting)]) }
 
   private func join(_ row: Row, into rows: inout [Row]) throws(SQLError) {
     switch loop.kind {

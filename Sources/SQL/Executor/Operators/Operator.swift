@@ -6,6 +6,9 @@ import Values
 protocol Operator: AnyObject {
   /// After `wait`, the caller does that work and calls again. After `end`, every call yields `end`.
   func next() throws(SQLError) -> Step
+
+  /// Ends its work at a node, after it or another operator of its tree has thrown.
+  func progress() throws(SQLError) -> Progress
 }
 
 enum Step {
@@ -32,6 +35,9 @@ struct Demand {
 
   /// For the input of an operator that may drop rows.
   var unbounded: Demand { Demand(bound: nil, expected: expected) }
+
+  /// What is left when so many rows are there.
+  func after(_ count: Int) -> Demand { Demand(bound: bound.map { max(0, $0 - count) }, expected: expected) }
 }
 
 /// What the operators of one execution share.
@@ -68,7 +74,7 @@ final class Run {
     (tablet, context, self.executor, counters) = (nil, executor.evaluation, executor, executor.counters)
   }
 
-  /// - Throws: 54000 beyond the budget. No client sees it: the gateway runs the query then.
+  /// - Throws: 54000 beyond the budget. No client sees it: the gateway goes on with the query.
   func charge(_ work: Int) throws(SQLError) {
     workLeft -= work
     guard workLeft < nextCheck else { return }
@@ -130,6 +136,8 @@ final class ListedRows: Operator {
     defer { rows = [] }
     return rows.isEmpty ? .end : .rows(rows)
   }
+
+  func progress() -> Progress { Progress(rows: rows, isOver: true) }
 }
 
 /// The rows of a cursor, which is opened when the first of them are wanted.
@@ -147,6 +155,8 @@ final class AwaitedRows: Operator {
     if let rows = ready.take() { return .rows(rows) }
     return isOver ? .end : .wait(fetch)
   }
+
+  func progress() throws(SQLError) -> Progress { throw SQLError(.internalError, "an operator waits at a leader") }
 
   private func fetch() async throws(SQLError) {
     if cursor == nil { cursor = try await open() }

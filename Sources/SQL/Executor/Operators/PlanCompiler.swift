@@ -16,9 +16,24 @@ struct PlanCompiler {
 
   init(folding: EvaluationContext?, isCounted: Bool) { (self.folding, self.isCounted) = (folding, isCounted) }
 
-  mutating func compile(_ node: PlanNode) throws(SQLError) -> Opener {
-    if folding != nil, let open = try openerAtGateway(of: node) { return open }
-    return counted(try opener(of: node), as: node.step)
+  /// - Parameter progress: at the gateway, what a node has done of it.
+  mutating func compile(_ node: PlanNode, from progress: Progress = .none) throws(SQLError) -> Opener {
+    if progress.isOver { return { _, _, _ in ListedRows(progress.rows) } }
+    guard progress.rows.isEmpty else {
+      var rest = progress
+      rest.rows = []
+      let (open, counted) = (try compile(node, from: rest), Self.isTop(node) ? 0 : progress.rows.count)
+      return { run, context, demand throws(SQLError) in
+        ContinuedRows(progress.rows, then: try open(run, context, demand.after(counted)))
+      }
+    }
+    if folding != nil, let open = try openerAtGateway(of: node, from: progress) { return open }
+    return counted(try opener(of: node, from: progress), as: node.step)
+  }
+
+  /// Whether it takes a demand to mean the first rows of the sort above it.
+  private static func isTop(_ node: PlanNode) -> Bool {
+    if case .scan(let scan) = node.operation, case .top = scan.output { true } else { false }
   }
 
   private func counted(_ open: @escaping Opener, as step: String?) -> Opener {
@@ -34,7 +49,7 @@ struct PlanCompiler {
   }
 
   /// Nil for a node whose operator is the same everywhere.
-  private func openerAtGateway(of node: PlanNode) throws(SQLError) -> Opener? {
+  private func openerAtGateway(of node: PlanNode, from progress: Progress) throws(SQLError) -> Opener? {
     let rows: Opener
     switch node.operation {
     case .scan(let scan):
@@ -42,23 +57,30 @@ struct PlanCompiler {
       rows = Self.awaiting { around, demand throws(SQLError) in
         var executor = around
         executor.scanStep = step
-        return try await executor.open(scan, demand)
+        return try await executor.open(scan, demand, within: progress.keys)
       }
       guard case .groups(let keys, let aggregates) = scan.output else { break }
-      let merge = try grouping(counted(rows, as: node.step), by: keys, aggregates, merges: true)
+      let open = counted(rows, as: node.step)
+      let partial: Opener = { run, context, demand throws(SQLError) in
+        ContinuedRows(progress.state, then: try open(run, context, demand))
+      }
+      let merge = try grouping(partial, by: keys, aggregates, merges: true)
       return counted(merge, as: PlanStep.merge(of: step))
     case .source(let source, let filter):
       let filter = filter.map(folded)
       rows = Self.awaiting { executor, _ throws(SQLError) in try await executor.open(source, where: filter) }
     case .block(let plan): rows = Self.awaiting { executor, _ throws(SQLError) in try await executor.openBlock(plan) }
     case .initPlan(let first, let body):
-      rows = Self.awaiting { executor, demand throws(SQLError) in try await executor.open(first, then: body, demand) }
+      rows = Self.awaiting { executor, demand throws(SQLError) in
+        try await executor.open(first, then: body, demand, from: progress)
+      }
     case .relation, .join, .subplan:
       // Their stages count themselves.
       return Self.awaiting { executor, demand throws(SQLError) in
         let types = node.types.map(\.kind)
+        let stages = StageBuilder(executor: executor)
         return WholeRows(
-          try await StageBuilder(executor: executor).open(node, at: Array(types.indices), types: types, demand), types)
+          try await stages.open(node, at: Array(types.indices), types: types, demand, from: progress), types)
       }
     case .result, .project, .group, .sort, .unique, .limit, .append: return nil
     }
@@ -73,7 +95,8 @@ struct PlanCompiler {
     return { run, context, _ throws(SQLError) in GroupOperator(try open(run, context, .all), grouping, run, context) }
   }
 
-  private mutating func opener(of node: PlanNode) throws(SQLError) -> Opener {
+  private mutating func opener(of node: PlanNode, from progress: Progress) throws(SQLError) -> Opener {
+    let below = progress[input: 0]
     switch node.operation {
     case .scan(let scan):
       let compiled = try LeaderScan.Compiled(scan.atNode, step: node.step)
@@ -82,35 +105,37 @@ struct PlanCompiler {
     case .source, .relation, .block: throw Self.misplaced
     case .result: return { _, _, _ in ListedRows([[]]) }
     case .project(let input, let filter, let output):
-      let (open, projection) = (try compile(input), Projection(output.map(folded), where: filter.map(folded)))
+      let (open, projection) = (
+        try compile(input, from: below), Projection(output.map(folded), where: filter.map(folded))
+      )
       return { run, context, demand throws(SQLError) in
         let input = try open(run, context, projection.hasFilter ? demand.unbounded : demand)
         return ProjectOperator(input, projection, run, context, bound: demand.bound)
       }
     case .group(let input, let keys, let aggregates):
-      return try grouping(try compile(input), by: keys, aggregates, merges: false)
+      return try grouping(try compile(input, from: below), by: keys, aggregates, merges: false)
     case .sort(let input, let keys):
-      let (open, sorter) = (try compile(input), RowSorter(keys: keys, types: input.types))
-      var isTop = false
-      if folding != nil, case .scan(let scan) = input.operation, case .top = scan.output { isTop = true }
-      return { [isTop] run, context, demand throws(SQLError) in
+      let (open, sorter) = (try compile(input, from: below), RowSorter(keys: keys, types: input.types))
+      let isTop = folding != nil && Self.isTop(input)
+      return { run, context, demand throws(SQLError) in
         SortOperator(try open(run, context, isTop ? demand : .all), sorter, run, bound: demand.bound)
       }
     case .unique(let input, let columns):
       let keys = columns.map { SortKey(column: $0, descending: false, nullsFirst: false) }
-      let (open, sorter) = (try compile(input), RowSorter(keys: keys, types: input.types))
-      return { run, context, demand throws(SQLError) in UniqueOperator(try open(run, context, demand.unbounded), sorter)
+      let (open, sorter) = (try compile(input, from: below), RowSorter(keys: keys, types: input.types))
+      return { run, context, demand throws(SQLError) in
+        UniqueOperator(try open(run, context, demand.unbounded), sorter, from: progress)
       }
     case .limit(let input, let clause):
-      let (open, ties) = (try compile(input), clause.ties.map { RowSorter(keys: $0, types: input.types) })
+      let (open, ties) = (try compile(input, from: below), clause.ties.map { RowSorter(keys: $0, types: input.types) })
       return { run, context, _ throws(SQLError) in
-        let slice = try Slice(clause, context)
+        let slice = try Slice(clause, context).rest(after: progress)
         let input = try open(run, context, Demand(bound: slice.needed, expected: slice.needed ?? slice.limit))
-        return LimitOperator(input, slice, ties: ties, visibleCount: clause.visibleCount)
+        return LimitOperator(input, slice, ties: ties, visibleCount: clause.visibleCount, from: progress)
       }
     case .append(let branches):
       var openers: [Opener] = []
-      for branch in branches { openers.append(try compile(branch)) }
+      for branch in branches { openers.append(try compile(branch, from: progress[input: openers.count])) }
       return { [openers] run, context, demand in AppendOperator(openers, run, context, demand) }
     case .join(let left, let join):
       guard let inner = join.eachRow else { throw Self.misplaced }
@@ -124,12 +149,13 @@ struct PlanCompiler {
       let (value, parameter) = (CompiledValue(first.value), first.parameter)
       let isReadForEachRow = rowParameters.contains(parameter)
       return { run, context, demand throws(SQLError) in
-        let rows = try openQuery(run, context, value.rowsWanted.map(Demand.first) ?? .all).firstWithoutWaiting(
-          value.rowsWanted)
-        var parameters = context.parameters
-        parameters[parameter] = try value.value(of: rows, beside: [], context)
-        if isReadForEachRow { run.weigh(bytes: parameters[parameter].heapSizeEstimate) }
-        return try openBody(run, context.with(parameters: parameters), demand)
+        let query = try openQuery(run, context, value.rowsWanted.map(Demand.first) ?? .all)
+        return InitPlanOperator(query, value, context) { found throws(SQLError) in
+          var parameters = context.parameters
+          parameters[parameter] = found
+          if isReadForEachRow { run.weigh(bytes: found.heapSizeEstimate) }
+          return try openBody(run, context.with(parameters: parameters), demand)
+        }
       }
     }
   }

@@ -23,6 +23,8 @@ final class Projection: Sendable {
   }
 
   var hasFilter: Bool { filter != nil }
+  /// Whether its output may be larger than its input.
+  var computes: Bool { positions == nil }
 
   func admits(_ row: Row, _ context: EvaluationContext) throws(SQLError) -> Bool {
     try filter?.isTrue(row, context) ?? true
@@ -81,17 +83,19 @@ final class ProjectOperator: Operator {
     return .end
   }
 
+  func progress() throws(SQLError) -> Progress { Progress(inputs: [try input.progress().behind(waiting)]) }
+
   private func nextBatch() throws(SQLError) -> [Row] {
-    var (rows, bytes): ([Row], Int) = ([], 0)
+    var (rows, bytes, rest): ([Row], Int, ArraySlice<Row>) = ([], 0, waiting)
     rows.reserveCapacity(min(waiting.count, 64))
-    while remaining > 0, bytes < Self.batchBytesMax, let row = waiting.popFirst() {
+    while rows.count < remaining, bytes < Self.batchBytesMax, let row = rest.popFirst() {
       guard try projection.admits(row, context) else { continue }
       let output = try projection.output(of: row, context)
       bytes += output.sizeEstimate
-      remaining -= 1
       rows.append(output)
     }
     try run.charge(bytes >> 10)
+    (waiting, remaining) = (rest, remaining - rows.count)
     return rows
   }
 }
@@ -119,6 +123,8 @@ final class GroupOperator: Operator {
   private let memory: MemoryShare?
   private var table: GroupTable
   private var waiting: ArraySlice<Row> = []
+  /// At a node, all rows so far. Not every aggregate has a state that can travel.
+  private var taken: [[Row]] = []
   private var spilled: SpilledGroups?
   private var groups: (any Operator)?
 
@@ -132,7 +138,9 @@ final class GroupOperator: Operator {
     while groups == nil {
       if waiting.isEmpty {
         switch try input.next() {
-        case .rows(let rows): waiting = rows[...]
+        case .rows(let rows):
+          waiting = rows[...]
+          if run.tablet != nil { taken.append(rows) }
         case .wait(let work): return .wait(work)
         case .end:
           guard let spilled else {
@@ -153,6 +161,11 @@ final class GroupOperator: Operator {
       return .wait(spill)
     }
     return try groups?.next() ?? .end
+  }
+
+  func progress() throws(SQLError) -> Progress {
+    if let groups { return try groups.progress() }
+    return Progress(inputs: [try input.progress().behind(taken.joined())])
   }
 
   private func spill() async throws(SQLError) {
@@ -201,6 +214,11 @@ final class SortOperator: Operator {
     return try sorted?.next() ?? .end
   }
 
+  func progress() throws(SQLError) -> Progress {
+    if let sorted { return try sorted.progress() }
+    return Progress(inputs: [try input.progress().behind(top?.takeSorted() ?? rows)])
+  }
+
   /// - Returns: false where the rows have to go to a file.
   private func holds(_ more: [Row]) throws(SQLError) -> Bool {
     if top == nil { rows += more } else { for row in more { top?.insert(row) } }
@@ -227,7 +245,13 @@ final class UniqueOperator: Operator {
   private let sorter: RowSorter
   private var latest: Row?
 
-  init(_ input: any Operator, _ sorter: RowSorter) { (self.input, self.sorter) = (input, sorter) }
+  init(_ input: any Operator, _ sorter: RowSorter, from progress: Progress) {
+    (self.input, self.sorter, latest) = (input, sorter, progress.state.first)
+  }
+
+  func progress() throws(SQLError) -> Progress {
+    Progress(state: latest.map { [$0] } ?? [], inputs: [try input.progress()])
+  }
 
   func next() throws(SQLError) -> Step {
     while true {
@@ -252,6 +276,14 @@ struct Slice {
   var needed: Int?
 
   init(limit: Int?, offset: Int) { (self.limit, self.offset) = (limit, offset) }
+
+  /// What a node's `LimitOperator` has left of it.
+  func rest(after progress: Progress) -> Slice {
+    guard let counts = progress.state.first?.compactMap(\.integer), counts.count == 2 else { return self }
+    var rest = Slice(limit: limit.map { _ in Int(counts[1]) }, offset: Int(counts[0]))
+    rest.needed = needed.map { _ in Int(counts[0] + counts[1]) }
+    return rest
+  }
 
   init(_ clause: RowLimit, _ context: EvaluationContext) throws(SQLError) {
     limit = try Self.count(clause.limit, "LIMIT", context)
@@ -283,9 +315,17 @@ final class LimitOperator: Operator {
   private let ties: RowSorter?
   private var last: Row?
 
-  init(_ input: any Operator, _ slice: Slice, ties: RowSorter? = nil, visibleCount: Int) {
+  init(
+    _ input: any Operator, _ slice: Slice, ties: RowSorter? = nil, visibleCount: Int, from progress: Progress = .none
+  ) {
     (self.input, self.ties, self.visibleCount) = (input, ties, visibleCount)
-    (toSkip, remaining) = (slice.offset, slice.limit ?? .max)
+    (toSkip, remaining, last) = (slice.offset, slice.limit ?? .max, progress.state.dropFirst().first)
+  }
+
+  func progress() throws(SQLError) -> Progress {
+    guard remaining > 0 || last != nil else { return .over }
+    let counts: Row = [.int8(Int64(toSkip)), .int8(Int64(remaining))]
+    return Progress(state: [counts] + (last.map { [$0] } ?? []), inputs: [try input.progress()])
   }
 
   func next() throws(SQLError) -> Step {
@@ -334,10 +374,16 @@ final class AppendOperator: Operator {
     while true {
       switch try current?.next() ?? .end {
       case .end:
-        guard let open = branches.popFirst() else { return .end }
+        guard let open = branches.first else { return .end }
         current = try open(run, context, demand)
+        branches.removeFirst()
       case let step: return step
       }
     }
+  }
+
+  func progress() throws(SQLError) -> Progress {
+    guard let current else { return .none }
+    return Progress(inputs: repeatElement(.over, count: branches.startIndex - 1) + [try current.progress()])
   }
 }

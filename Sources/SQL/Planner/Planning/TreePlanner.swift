@@ -44,7 +44,8 @@ package struct TreePlanner {
     var tree = QueryTree(root: root.reading(searched), parameterCount: planner.parameters.count)
     (tree.patterns, tree.searchValues) = (planner.patterns, searched)
     TreePlacement(catalog: catalog).place(&tree)
-    if planner.isSafeAtGateway(root) { tree.expectations = planner.expectations }
+    (tree.expectations, tree.dependsOnValues) = (planner.expectations, planner.dependsOnValues(root))
+    tree.servesGateway = !tree.dependsOnValues && servesGateway(root)
     return tree
   }
 
@@ -58,16 +59,18 @@ package struct TreePlanner {
     (self.userParameterCount, self.values) = (userParameterCount, values)
   }
 
-  /// Whether the gateway gains by the tree, and loses little where the estimates are wrong. A node gives up then; the gateway cannot.
-  private func isSafeAtGateway(_ root: PlanNode) -> Bool {
+  private static func servesGateway(_ root: PlanNode) -> Bool {
     // A query of one table has its way from the binder.
     let hasParts = root.nodes.contains { $0.children.count > 1 }
     // The snapshot of a statement is right only for the partitions that its values name (`ReadScope`).
     return hasParts && root.scans.allSatisfy { !$0.access.searchesTerms && $0.access.table.partitioning == nil }
-      && root.nodes.allSatisfy { node in
-        guard case .join(let left, let join) = node.operation, join.inBatches?.keepsOrder == true else { return true }
-        return work(of: left).total <= Self.orderedWorkMax
-      }
+  }
+
+  private func dependsOnValues(_ root: PlanNode) -> Bool {
+    root.nodes.contains { node in
+      guard case .join(let left, let join) = node.operation, join.inBatches?.keepsOrder == true else { return false }
+      return work(of: left).total > Self.orderedWorkMax
+    }
   }
 
   mutating func newParameter(_ value: Datum = .null) -> Int {
@@ -249,7 +252,7 @@ package struct TreePlanner {
     var rowCount = estimator.inputRows(of: overRows)
     let searches = access.searches
     if access.searchesTerms {
-      // Terms have no statistics. A node gives up where they are frequent.
+      // Terms have no statistics. Where they are frequent, a node leaves them to the gateway.
       rowCount = min(rowCount, Self.rowsPerTerm)
       scan.rowsLookedAt = rowCount
     } else if searches.contains(where: { $0.keys.isWhole(of: access.table) }) {
@@ -351,9 +354,9 @@ extension QueryTree {
   /// Whether the values of an execution let expect about as many rows of each relation as those did that it was made for.
   package func suits(_ context: EvaluationContext, of statement: StatementPlan, in catalog: CatalogSnapshot) -> Bool {
     let estimator = RowEstimator(for: statement, in: catalog, context)
-    return expectations?.allSatisfy { leaf in
+    return expectations.allSatisfy { leaf in
       let (planned, now) = (max(leaf.rowCount, 30), max(estimator.rows(of: leaf.query), 30))
       return now <= 3 * planned && planned <= 3 * now
-    } ?? false
+    }
   }
 }

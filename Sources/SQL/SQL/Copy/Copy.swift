@@ -52,7 +52,7 @@ extension SQLSession {
     executor.transaction = try dataTransaction(
       for: slots.isEmpty ? plan.rowAccess : .several, writes: false, query: plan)
     executor.transaction?.beginStatement()
-    let cursor = QueryThreadCursor(plan, executor, on: queryLoop)
+    let cursor = QueryThreadCursor(QueryStart(plan), executor, on: queryLoop)
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
     var header: [UInt8] = []
     if options.header != .none || options.format == .binary { try writer.writeHeader(into: &header) }

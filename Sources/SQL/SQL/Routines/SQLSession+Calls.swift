@@ -29,7 +29,8 @@ extension SQLSession {
       if !routines.keepsSnapshot { data.beginStatement() }
       executor.transaction = data
       arguments =
-        try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call").first ?? []
+        try await executor.all(of: QueryThreadCursor(QueryStart(plan.arguments), executor, on: queryLoop), "A call")
+        .first ?? []
     }
     let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
     let caller = CallingStatement(of: executor, in: catalog)

@@ -136,7 +136,7 @@ extension SQLSession {
       of: parameters, parameterFormats, named: name, format, settings.clientEncoding, now: statementTime)
     let columns = try plan.columns?.formatted(resultFormats)
     guard let attempt = query.attempt(evaluation(parameters: values), in: catalog),
-      let rows = counted(query.rowsAtOnce(attempt, by: dataPlane, in: nil), of: attempt)
+      let rows = rows(of: attempt, of: query)
     else {
       declinedStatement = statement
       return nil
@@ -214,7 +214,18 @@ extension SQLSession {
       // What reads no table does not begin the transaction of a block.
       transaction == nil || attempt.tablet != nil, try beginStatement()
     else { return nil }
-    return counted(query.rowsAtOnce(attempt, by: dataPlane, in: transaction?.data), of: attempt)
+    return rows(of: attempt, of: query)
+  }
+
+  private func rows(of attempt: PreparedQuery.Attempt, of query: PreparedQuery) -> [Row]? {
+    switch query.runAtOnce(attempt, by: dataPlane, in: transaction?.data) {
+    case .rows(let rows):
+      count(attempt)
+      return rows
+    case .stopped(let stopped): stoppedQuery = stopped
+    case nil: break
+    }
+    return nil
   }
 
   /// Begins a statement of the block's transaction, if there is a block.

@@ -32,7 +32,7 @@ extension SQLSession {
       let start = clock.monotonicNanoseconds()
       let rows = try await counters.countingRoundTrips { () throws(SQLError) -> Int in
         if let attempt,
-          let figures = try await query?.rows(
+          case .rows(let figures)? = try await query?.run(
             attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
         {
           let rows = Int(figures.first?.first?.integer ?? 0)
@@ -86,7 +86,7 @@ extension SQLSession {
       try requireWritable(plan.body.command)
       cursor = try await execute(PlanScope(of: plan), executor, isCheap: false, sink: sink).cursor
     } else if case .select(let select) = plan.body {
-      cursor = QueryThreadCursor(select, preparedAs: query, executor, on: queryLoop)
+      cursor = QueryThreadCursor(QueryStart(select, preparedAs: query), executor, on: queryLoop)
     } else {
       return 0
     }

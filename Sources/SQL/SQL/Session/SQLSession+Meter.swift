@@ -63,6 +63,7 @@ extension SQLSession {
   func measured(_ statement: CachedStatement, sentText: String? = nil, _ answer: () -> ImmediateResult?)
     -> ImmediateResult?
   {
+    stoppedQuery = nil
     var started = beginRun(of: statement)
     started.sentText = sentText
     guard let result = answer() else { return nil }
@@ -125,7 +126,7 @@ extension SQLSession {
 
   /// An error goes to the client: it is counted, and fails the transaction.
   func fail(with error: SQLError) async {
-    declinedBind = nil
+    (declinedBind, stoppedQuery) = (nil, nil)
     meter.count(error)
     if error.state == .deadlockDetected { counts.deadlocks += 1 }
     await fail()

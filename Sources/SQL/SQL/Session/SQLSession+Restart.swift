@@ -28,12 +28,14 @@ extension SQLSession {
     var execution = begun
     var restarts = 0
     try await keepOpenRows(from: execution.plan)
-    if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(execution) {
+    if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(&execution) {
       return .rows(ListCursor(rows), columns: execution.plan.columns, .select, count: nil)
     }
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
-      let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes, query: query)
+      // The rest of a query needs a snapshot, also where all of it would be one read.
+      let access = execution.stopped == nil ? execution.plan.rowAccess : .several
+      let data = try dataTransaction(for: access, writes: execution.plan.writes, query: query)
       // Also by a statement that finds no reason to look at a row.
       try await data?.fixSnapshot()
       let mark = data?.mark()
@@ -69,6 +71,7 @@ extension SQLSession {
         settings.restore(effects.2)
       }
       transaction?.deferred?.events.rollBack(to: deferred)
+      execution.stopped = nil
       restarts += 1
       registry.countRestart()
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())

@@ -14,6 +14,8 @@ struct Execution {
   var plan: StatementPlan
   var statement: CachedStatement
   var executor: Executor
+  /// What a node has done of its query.
+  var stopped: PreparedQuery.Stopped?
 }
 
 /// What a statement gives when it has begun.
@@ -153,6 +155,9 @@ extension SQLSession {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
     var execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
+    if let stopped = stoppedQuery.take(), stopped.belongs(to: statement.query, with: parameters) {
+      execution.stopped = stopped
+    }
     if let frame = routines.frames.last {
       renewSnapshot(of: frame, for: execution)
       execution.executor.beginning = frame.beginning
@@ -267,29 +272,38 @@ extension SQLSession {
       && settings.stalenessMilliseconds == 0 && !settings.isHomeRegionOnly
   }
 
-  /// The rows of a query from its tablet's leader; nil where the gateway has to run it.
-  func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
+  /// The rows of a query from its tablet's leader; nil where the gateway has to run it, or the rest of it.
+  func rowsAtLeader(_ execution: inout Execution) async throws(SQLError) -> [Row]? {
     let executor = execution.executor
-    guard settings.optimizes, let query = execution.statement.query,
+    guard settings.optimizes, execution.stopped == nil, let query = execution.statement.query,
       let attempt = query.attempt(executor.evaluation, in: executor.catalog),
       executor.seesAllWrites(to: attempt.program.relations)
     else { return nil }
-    let rows = try await query.rows(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
-    return counted(rows, of: attempt)
+    switch try await query.run(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline) {
+    case .rows(let rows):
+      count(attempt)
+      return rows
+    case .stopped(let stopped): execution.stopped = stopped
+    case nil: break
+    }
+    return nil
   }
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
-  private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
-    if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListCursor(rows) }
-    if execution.statement.isCheap, plan.isLookup || plan.locksFewRows {
+  private func open(_ plan: SelectPlan, of begun: Execution) async throws(SQLError) -> any RowCursor {
+    var execution = begun
+    if !runsAlone, let rows = try await rowsAtLeader(&execution) { return ListCursor(rows) }
+    if execution.stopped == nil, execution.statement.isCheap, plan.isLookup || plan.locksFewRows {
       return try await execution.executor.open(plan)
     }
     let search = execution.plan.changes.isEmpty ? plan.withSearchValues(execution.executor.evaluation) : nil
     let query = settings.optimizes ? execution.statement.query : nil
     guard execution.statement.beginsShort(as: search) else {
-      return QueryThreadCursor(plan, preparedAs: query, execution.executor, on: queryLoop)
+      return QueryThreadCursor(
+        QueryStart(plan, preparedAs: query, after: execution.stopped), execution.executor, on: queryLoop)
     }
-    let cursor = ShortQueryCursor(search ?? plan, preparedAs: query, execution.executor, on: loop, then: queryLoop)
+    let start = QueryStart(search ?? plan, preparedAs: query, after: execution.stopped)
+    let cursor = ShortQueryCursor(start, execution.executor, on: loop, then: queryLoop)
     let first = try await cursor.next()
     if cursor.hasMoved { execution.statement.wasLong() }
     return FetchedCursor(first, then: cursor)

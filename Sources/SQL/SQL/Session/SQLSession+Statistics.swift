@@ -21,11 +21,8 @@ extension SQLSession {
   /// For a scan that a leader has run. The executor counts those of the gateway.
   func count(_ scan: Scan) { registry.scans.count(scan, by: facts.processID, in: catalog) }
 
-  /// Counts the scans of a query, if a leader has answered it.
-  func counted(_ rows: [Row]?, of attempt: PreparedQuery.Attempt) -> [Row]? {
-    if rows != nil { for scan in attempt.program.scans { count(scan) } }
-    return rows
-  }
+  /// The same for a query.
+  func count(_ attempt: PreparedQuery.Attempt) { for scan in attempt.program.scans { count(scan) } }
 
   /// A transaction has committed: counts what it changed, and sees to it that tables of which many rows have changed are analyzed.
   func count(_ rowsChanged: [TableID: RowChanges]) {

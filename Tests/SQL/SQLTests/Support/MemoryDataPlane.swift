@@ -20,6 +20,8 @@ final class MemoryDataPlane: DataPlane {
     var readsAtOnce = false
     /// Whether whole queries run at leaders.
     var hasLeaders = false
+    /// A leader stops a query when it has looked at so many rows.
+    var leaderRowsMax = Int.max
     /// The transactions so far, and what was asked of them.
     var begun: [TransactionOptions] = []
     var calls: [String] = []

@@ -29,8 +29,16 @@ extension MemoryDataPlane {
   }
 
   func run(_ read: LeaderRead, over view: MemoryDataPlane) -> LeaderOutcome {
-    let tablet = MemoryTablet(view, read.tablet)
-    guard let rows = try? read.plan.rows(over: tablet, read.context) else { return .failed }
+    let tablet = MemoryTablet(view, read.tablet, rowsMax: state.withLock { $0.leaderRowsMax })
+    let rows: [Row]
+    switch try? read.plan.run(over: tablet, read.context) {
+    case .rows(let all): rows = all
+    case .stopped(_, let progress):
+      guard tablet.rowsRead > 0, let bytes = try? progress() else { return .failed }
+      note("stop at the leader")
+      return .stopped(StoppedRun(progress: bytes, time: .zero, keys: []))
+    case nil: return .failed
+    }
     note("run at the leader")
     read.meter?.countRoundTrip()
     RoundTripMeter.current?.countAnswered()
@@ -48,15 +56,21 @@ extension MemoryTransaction {
     mayUseLeader ? plane.send(read, to: view) : .declined
   }
 
+  /// No other session writes while a statement of these tests runs.
+  func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) -> Bool { true }
+
   private var mayUseLeader: Bool { options.readTime == nil && !changesSchema }
 }
 
 private final class MemoryTablet: LeaderRows {
   private let plane: MemoryDataPlane
   private let id: TabletID
+  private let rowsMax: Int
   private(set) var rowsRead = 0
 
-  init(_ plane: MemoryDataPlane, _ id: TabletID) { (self.plane, self.id) = (plane, id) }
+  init(_ plane: MemoryDataPlane, _ id: TabletID, rowsMax: Int) {
+    (self.plane, self.id, self.rowsMax) = (plane, id, rowsMax)
+  }
 
   func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
     let ranges = KeySelection.points([key]).asRanges
@@ -73,6 +87,7 @@ private final class MemoryTablet: LeaderRows {
     let found = plane.rows(of: try plane.table(relation.table), .ranges(ranges))
     for (key, stored) in isBackward ? found.reversed() : found {
       for column in relation.columns { row[column] = stored[column] }
+      guard rowsRead < rowsMax else { throw SQLError(.programLimitExceeded, "the leader stops") }
       rowsRead += 1
       if try !take(row) { return ScanEnd(stop: key, versionCount: 0) }
     }
