@@ -134,7 +134,9 @@ package final class ChangeService: ReplicationPlane {
     if let last = StreamPosition(arguments[1]), last.rawValue > 0 { limit = min(limit, last.time) }
     var left = if case .int4(let count) = arguments[2], count > 0 { Int(count) } else { Int.max }
     let stream = stream(of: slot, from: slot.confirmed, plugin.selection, for: caller)
-    try await read(stream, of: slot, through: limit) { event throws(SQLError) in
+    var isBehindCommit = false
+    func send(_ event: StreamEvent) async throws(SQLError) -> Bool {
+      isBehindCommit = false
       let rows = try plugin.messages(of: event).map { message -> Row in
         [
           event.position.datum, .oid(event.transaction.number),
@@ -143,8 +145,13 @@ package final class ChangeService: ReplicationPlane {
       }
       left -= rows.count
       try await yield(rows)
+      if case .commit = event { isBehindCommit = true }
       return left > 0
     }
+    // The caller gets the transactions before one that cannot be sent. Its next call fails.
+    do throws(SQLError) {
+      try await read(stream, of: slot, through: limit, emit: send)
+    } catch  where isBehindCommit && error.state == .featureNotSupported {}
     return StreamPosition(after: stream.time)
   }
 

@@ -1,6 +1,14 @@
+import Changes
+import Keys
+import Node
+import Runtime
+import Schema
+import SessionState
 import Simulation
 import TestSupport
 import Testing
+import Transactions
+import Values
 
 @Suite("Streams of changes in simulation")
 struct ChangeTests {
@@ -13,5 +21,103 @@ struct ChangeTests {
       return try SimulationRun.run(seed: 1, settings: settings)
     }
     #expect(reports.hits("changes are compared with a table") >= 4)
+    #expect(reports.hits("changes are compared at a commit") >= 4)
+  }
+
+  @Test("a rule that comes right after a slot takes no history from it, and bars the nodes that it forbids")
+  func placement() throws {
+    let slot = try Slot(nodes: 4, after: "CREATE TABLE t (k int PRIMARY KEY)")
+    let blocks = (1...3).map { #"{"cloud": "sim", "region": "r", "zone": "z\#($0)", "min_num_replicas": 1}"# }
+    let rule = #"{"num_replicas": 3, "placement_blocks": [\#(blocks.joined(separator: ", "))]}"#
+    try slot.run("INSERT INTO t VALUES (1)")
+    try slot.run("CREATE TABLESPACE near WITH (replica_placement = '\(rule)')")
+    try slot.run("ALTER TABLE t SET TABLESPACE near", thenWait: 20)
+    #expect(try slot.changes(on: 1) == ["insert 1"])
+    #expect(try slot.changes(on: 4) == [#"the changes of table "t" may not pass through node 4"#])
+  }
+
+  @Test("a table that has outlived its first tablespace keeps its rows for a slot when it is emptied")
+  func droppedTablespace() throws {
+    let slot = try Slot(after: "CREATE TABLESPACE first WITH (survive = 'zone')")
+    try slot.run("CREATE TABLE t (k int PRIMARY KEY) TABLESPACE first")
+    try slot.run("ALTER TABLE t SET TABLESPACE pg_default", thenWait: 10)
+    try slot.run("DROP TABLESPACE first")
+    try slot.run("INSERT INTO t VALUES (1)")
+    try slot.run("TRUNCATE t", thenWait: 5)
+    #expect(try slot.changes() == ["insert 1", "truncate"])
+  }
+
+  @Test("a new column is not the dropped one of its name, also where the table is rewritten")
+  func namesake() throws {
+    let slot = try Slot(after: "CREATE TABLE t (k int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 8)")
+    try slot.run("ALTER TABLE t DROP v; ALTER TABLE t ADD v int; UPDATE t SET v = 8; ALTER TABLE t ALTER k TYPE bigint")
+    try slot.run("ALTER TABLE t ALTER v TYPE bigint USING NULL")
+    #expect(try slot.changes() == ["update 1 null to 1 8", "update 1 8 to 1 null"])
+  }
+
+  @Test("a stream ends before a conversion of values that name rows and do not fit the new type")
+  func misfit() throws {
+    let slot = try Slot(after: "CREATE TABLE t (k text PRIMARY KEY)")
+    try slot.run("INSERT INTO t VALUES ('abc')")
+    try slot.run("ALTER TABLE t ALTER k TYPE int USING length(k)")
+    #expect(try slot.changes() == ["insert abc", #"cannot send the conversion of column "k" of table "t""#])
+  }
+}
+
+/// A cluster with a slot that never moves.
+private struct Slot {
+  private let cluster: SimulatedCluster
+  private let start: StreamPosition
+
+  init(nodes: Int = 3, after setup: String) throws {
+    cluster = SimulatedCluster(seed: 1, size: nodes)
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    start = try cluster.run(on: 1) { core in
+      _ = try await core.run(setup, timeout: "60s")
+      let start = StreamPosition(after: try await core.gateway.timeForBackup())
+      let slot = ReplicationSlot(name: "s", plugin: "wal2json", database: nil, isTemporary: false, confirmed: start)
+      _ = try await core.gateway.change(.slot(from: nil, to: slot), deadline: nil)
+      return start
+    }
+  }
+
+  func run(_ sql: String, thenWait seconds: UInt64 = 0) throws {
+    _ = try cluster.run(on: 1) { try await $0.run(sql, timeout: "60s") }
+    cluster.world.advance(nanoseconds: seconds * 1_000_000_000)
+  }
+
+  /// All so far, and the message of an error that ends them.
+  func changes(on node: Int = 1) throws -> [String] {
+    try cluster.run(on: node) { [start] core in
+      let order = ChangeStream.Order(
+        database: nil, selection: .tables(.all) { $0.schema == "public" },
+        facts: SessionFacts(user: "apus", database: "apus", processID: 0))
+      let stream = ChangeStream(order, from: start, through: core.gateway, on: core.configuration.node)
+      let end = try await core.gateway.timeForBackup()
+      var lines: [String] = []
+      do throws(SQLError) {
+        while stream.time < end {
+          try await stream.advance(towards: end) { event in
+            if case .change(let change, _, _) = event { lines.append(Self.text(of: change)) }
+            return true
+          }
+        }
+      } catch { lines.append(error.message) }
+      return lines
+    }
+  }
+
+  private static func text(of change: Change) -> String {
+    func text(_ row: Row, _ table: ChangedTable) -> String {
+      table.columns.map { row[$0.position].isNull ? "null" : TextFormat.text(row[$0.position], as: $0.type) }
+        .joined(separator: " ")
+    }
+    return switch change {
+    case .insert(let table, let row): "insert \(text(row, table))"
+    case .update(let table, let old, let new): "update \(text(old, table)) to \(text(new, table))"
+    case .delete(let table, let row): "delete \(text(row, table))"
+    case .truncate: "truncate"
+    }
   }
 }

@@ -50,7 +50,8 @@ final class Window {
       "cannot send the conversion of column \"\(misfit.column)\" of table \"\(misfit.table)\"",
       detail: "Its old values name the rows for the consumer, and some do not fit its new type.",
       hint:
-        "Run the same transaction at the consumer, and skip it with pg_replication_slot_advance(slot, '\(behind)'). "
+        "When the consumer has all earlier changes, run the same transaction there, and skip it with "
+        + "pg_replication_slot_advance(slot, '\(behind)'). "
         + "Or copy the tables again under a new slot.")
     obstacle = obstacle ?? (commit, error)
   }
