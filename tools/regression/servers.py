@@ -56,7 +56,7 @@ def apus(directory: Path, port: int, nodes: int, is_built: bool) -> Iterator[Ser
 
 
 @contextmanager
-def postgresql(directory: Path, port: int) -> Iterator[Server]:
+def postgresql(directory: Path, port: int, more_settings: str = "") -> Iterator[Server]:
     run(ROOT / "tools/install-dependencies", "postgresql-15")
     home = directory / "postgresql"
     home.mkdir()
@@ -69,7 +69,7 @@ def postgresql(directory: Path, port: int) -> Iterator[Server]:
         run(*as_user, PG_BIN / program, "-D", home / "data", *arguments, cwd=home)
 
     call("initdb", "-U", "apus", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "--no-sync")
-    settings = f"-p {port} -c listen_addresses=127.0.0.1 -k {home} -c fsync=off -c jit=off -c autovacuum=off"
+    settings = f"-p {port} -c listen_addresses=127.0.0.1 -k {home} -c fsync=off -c jit=off -c autovacuum=off {more_settings}"
     call("pg_ctl", "-w", "-l", home / "log", "-o", settings, "start")
     try:
         yield Server(port)
