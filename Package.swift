@@ -226,13 +226,19 @@ let modules: [Target] = [
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module("Fronts/PostgresClient", ["CLibPQ", "Encodings"]),
   module("Fronts/SQLShell", ["CEditLine", "Encodings", "Mutants", "PostgresClient"]),
+  module(
+    "Fronts/Subscriptions",
+    [
+      "Keys", "Node", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema", "SessionState", "Tablet",
+      "Transactions", "Values", logging,
+    ]),
 
   // Process: settings, sockets and HTTP pages around a node.
   module(
     "Process/Server",
     [
       "BackupFiles", "Backups", "Catalog", "Changes", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node",
-      "Passwords",
+      "Passwords", "Subscriptions",
       "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
       "Tablet",
       "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
@@ -304,6 +310,7 @@ let suites: [Target] = [
     ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
   suite("Fronts/RedisWireTests", ["RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
+  suite("Fronts/SubscriptionsTests", ["Schema", "Subscriptions", "TestSupport", "Values"]),
   suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(

@@ -43,7 +43,7 @@ package enum ClusterVersion {
   package static let points: UInt32 = 12
   /// From here on a grant may have the privilege `MAINTAIN`.
   package static let maintainPrivilege: UInt32 = 12
-  /// From here on the catalog may hold publications and replication slots, and an export may ask for the versions before.
+  /// From here on the catalog may hold publications, subscriptions and slots, and an export may ask for the versions before.
   package static let changes: UInt32 = 12
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)

@@ -60,7 +60,8 @@ struct CatalogImage: Sendable {
     }
     (self.time, self.positions) = (time, positions)
     catalog = CatalogSnapshot(
-      version: 0, tables: ObjectTable(tables.values.filter(\.isLasting)), tablets: tablets, nodes: nodes,
+      version: 0, tables: ObjectTable(tables.values.filter(\.isLasting).map(\.withoutSlot)), tablets: tablets,
+      nodes: nodes,
       tablespaces: tablespaces,
       statistics: statistics)
   }

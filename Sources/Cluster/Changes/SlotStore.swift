@@ -80,7 +80,7 @@ struct SlotStore: Sendable {
   func create(_ name: String, plugin: String, isTemporary: Bool, for caller: ReplicationCaller) async throws(SQLError)
     -> ReplicationSlot
   {
-    try Self.requireValid(name)
+    try ReplicationSlot.requireValid(name: name)
     try OutputPlugins.require(plugin)
     try await node.gateway.requireCurrentCatalog(deadline: nil)
     try node.gateway.catalog.requireUpgrade(for: "replication slots", to: ClusterVersion.changes)
@@ -124,18 +124,6 @@ struct SlotStore: Sendable {
       throw SQLError(.invalidCatalogName, "database \"\(name)\" does not exist")
     }
     return record.id
-  }
-
-  private static func requireValid(_ name: String) throws(SQLError) {
-    guard (1...63).contains(name.utf8.count) else {
-      throw SQLError(
-        name.isEmpty ? "42602" : "42622", "replication slot name \"\(name)\" is too \(name.isEmpty ? "short" : "long")")
-    }
-    guard name.utf8.allSatisfy("abcdefghijklmnopqrstuvwxyz0123456789_".utf8.contains) else {
-      throw SQLError(
-        "42602", "replication slot name \"\(name)\" contains invalid character",
-        hint: "Replication slot names may only contain lower case letters, numbers, and the underscore character.")
-    }
   }
 }
 

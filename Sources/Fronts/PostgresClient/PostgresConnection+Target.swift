@@ -15,13 +15,8 @@ extension PostgresConnection {
     package init(options: [String: String], environment: [String: String]) throws(PostgresError) {
       parameters = options
       if let text = options["dbname"], text.contains("=") || text.contains(/^postgres(ql)?:\/\//) {
-        var message: UnsafeMutablePointer<CChar>?
-        defer { PQfreemem(message) }
-        guard let parsed = PQconninfoParse(text, &message) else {
-          throw PostgresError(message: PostgresConnection.text(message))
-        }
         parameters["dbname"] = nil
-        parameters.merge(Self.values(freeing: parsed)) { $1 }
+        parameters.merge(try Target(connectionString: text).parameters) { $1 }
       }
       // A service names its own.
       guard parameters["service"] ?? environment["PGSERVICE"] == nil else { return }
@@ -29,6 +24,22 @@ extension PostgresConnection {
       for (name, value) in Target().parameters where parameters[name] == nil {
         parameters[name] = variables[name].flatMap { environment[$0] }.flatMap { $0.isEmpty ? nil : $0 } ?? value
       }
+    }
+
+    /// Only what a connection string or URI says. The error may quote it.
+    package init(connectionString text: String) throws(PostgresError) {
+      var message: UnsafeMutablePointer<CChar>?
+      defer { PQfreemem(message) }
+      guard let parsed = PQconninfoParse(text, &message) else {
+        throw PostgresError(message: PostgresConnection.text(message))
+      }
+      parameters = Self.values(freeing: parsed)
+    }
+
+    package var connectionString: String {
+      parameters.sorted { $0.key < $1.key }.map { name, value in
+        "\(name)='\(value.replacing("\\", with: "\\\\").replacing("'", with: "\\'"))'"
+      }.joined(separator: " ")
     }
 
     /// The first one, where there are several.

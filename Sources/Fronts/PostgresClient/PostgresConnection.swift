@@ -135,7 +135,7 @@ package final class PostgresConnection {
     case PGRES_COMMAND_OK: return Self.copied(result, .command, .utf8)
     case PGRES_EMPTY_QUERY: return PostgresResult(kind: .emptyQuery)
     case PGRES_COPY_IN: return PostgresResult(kind: .copyIn, isBinary: PQbinaryTuples(result) == 1)
-    case PGRES_COPY_OUT: return PostgresResult(kind: .copyOut)
+    case PGRES_COPY_OUT, PGRES_COPY_BOTH: return PostgresResult(kind: .copyOut)
     default: throw PostgresError(result, encoding)
     }
   }

@@ -112,6 +112,9 @@ package final class PostgresServer: Sendable {
 
   package var counters: WireCounters { services.counters }
 
+  /// Gives out the process ids of this node.
+  package var cancelKeys: CancelKeys { services.cancelKeys }
+
   /// Cancels the statement whose connection owns the key, for a cancel request that came to another node.
   @discardableResult
   package func cancel(_ key: CancelKey) -> Bool { services.cancelKeys.cancel(key) }

@@ -129,6 +129,6 @@ package struct TypeNeeds {
 extension TableDescriptor {
   /// Whether its name stands alone in statements.
   package var isOfNoSchema: Bool {
-    extensionName != nil || auxiliary?.kind == .cast || auxiliary?.isOfPublication == true
+    extensionName != nil || auxiliary?.kind == .cast || auxiliary?.isOfReplication == true
   }
 }

@@ -12,6 +12,7 @@ import Runtime
 import SQL
 import Security
 import Storage
+import Subscriptions
 
 #if canImport(Glibc)
   import Glibc
@@ -27,6 +28,7 @@ package final class ApusNode: Sendable {
   let runtime: Runtime
 
   private let keyValues: KeyValueService
+  private let subscriptions: SubscriptionService
   private let passwords: PasswordChecker?
   private let files: SecurityFiles?
   private let backups: BackupService
@@ -34,7 +36,8 @@ package final class ApusNode: Sendable {
 
   private init(
     core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
-    files: SecurityFiles?, backups: BackupService, changes: ChangeService, runtime: Runtime
+    files: SecurityFiles?, backups: BackupService, changes: ChangeService, subscriptions: SubscriptionService,
+    runtime: Runtime
   ) {
     self.changes = changes
     self.backups = backups
@@ -42,6 +45,7 @@ package final class ApusNode: Sendable {
     self.passwords = passwords
     self.files = files
     self.core = core
+    self.subscriptions = subscriptions
     self.sql = sql
     self.http = http
     self.runtime = runtime
@@ -137,6 +141,8 @@ package final class ApusNode: Sendable {
         audit.record("statement", "\(tag)", ["user": "\(user)", "database": "\(database)", "text": "\(text)"])
       }
     }
+    let subscriptions = SubscriptionService(on: node, logger: logger)
+    limits.publishers = subscriptions
     limits.connectionsMax = configuration.connectionsMax
     limits.logMinDurationMilliseconds = configuration.logMinDurationMilliseconds
     limits.logSlowStatement = { $0.write(to: logger) }
@@ -172,6 +178,8 @@ package final class ApusNode: Sendable {
         forwardCancel: { SessionServices.forward($0, from: node) })
     }
     SessionServices.serve(sessions.registry, of: sql, on: node)
+    subscriptions.start(sessions, sql.cancelKeys)
+    NodeAlarms.subscriptions = subscriptions
     StatementServices.serve(sessions.registry.statements, on: node)
     let status = StatusPages(
       node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
@@ -194,7 +202,7 @@ package final class ApusNode: Sendable {
       ])
     return ApusNode(
       core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
-      changes: changes, runtime: runtime)
+      changes: changes, subscriptions: subscriptions, runtime: runtime)
   }
 
   /// Says which address could not be had, where the system only says that one could not.
@@ -221,6 +229,7 @@ package final class ApusNode: Sendable {
     changes.upkeep.stop()
     await keyValues.stop()
     await sql.stop(gracefully: true)
+    await subscriptions.stop()
     await http.stop()
     passwords?.stop()
     files?.stop()

@@ -5,6 +5,7 @@ import Mutants
 import Node
 import Tablet
 import Transactions
+import Subscriptions
 
 /// What only a node itself knows of its health. Any node asks the others for it, so one status has the alarms of all.
 struct NodeAlarms: Sendable {
@@ -20,6 +21,7 @@ struct NodeAlarms: Sendable {
   private let node: NodeCore
   private let security: SecurityStatus
   private let slots: SlotUpkeep
+  nonisolated(unsafe) static var subscriptions: SubscriptionService?
 
   init(of node: NodeCore, security: SecurityStatus, slots: SlotUpkeep) {
     self.slots = slots
@@ -62,6 +64,7 @@ struct NodeAlarms: Sendable {
     }
     alarms += security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
     alarms += await slots.alarms()
+    alarms += await Self.subscriptions?.alarms() ?? []
     let counters = node.tablets.hosts.map(\.counters)
     return Report(
       node: node.configuration.node, alarms: alarms,

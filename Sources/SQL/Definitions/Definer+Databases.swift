@@ -229,6 +229,7 @@ extension Definer {
     guard catalog.databaseObject(named: name).database?.isTemplate != true else {
       throw SQLError(.wrongObjectType, "cannot drop a template database")
     }
+    try requireNoSlots(in: name)
     func parts() -> [TableID] {
       let catalog = dataPlane.cluster.catalog
       let schemas = catalog.tables.objects(.schema).filter {

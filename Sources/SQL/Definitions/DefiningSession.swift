@@ -42,6 +42,7 @@ package protocol DefiningSession {
   /// Has rows that a table got without a write count towards its next analysis.
   func note(transferredRows count: Int, to table: TableID)
   func backups() throws(SQLError) -> any BackupPlane
+  func publishers() throws(SQLError) -> any PublisherPlane
   /// Has the rest of the statement run with the privileges of a role.
   func goOn(as role: RoleID)
   /// Executes the system's own SQL as a part of the statement, without checks of privileges. Its transaction stays open.

@@ -65,10 +65,15 @@ extension Rights {
   /// All roles may read the system's relations, but for those with password verifiers or with the work of other sessions.
   package func allowsReading(systemRelation name: String, in schema: String) -> Bool {
     switch (schema, name) {
-    case ("pg_catalog", "pg_authid"), ("pg_catalog", "pg_shadow"): isSuperuser
+    case ("pg_catalog", "pg_authid"), ("pg_catalog", "pg_shadow"), ("sys", "subscriptions"): isSuperuser
     case ("sys", "transactions"), ("sys", "history_holds"): hasPrivileges(of: .readAllStats)
     default: true
     }
+  }
+
+  /// Of a relation that the role may read.
+  package func allowsReading(column: String, ofSystemRelation name: String) -> Bool {
+    name != "pg_subscription" || column != "subconninfo" || isSuperuser
   }
 }
 

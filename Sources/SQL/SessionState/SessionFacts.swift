@@ -17,6 +17,8 @@ package struct SessionFacts: Sendable {
   package var locale = DatabaseLocale()
   /// Whether its client has asked for the replication protocol.
   package var isForReplication = false
+  /// Whether it applies the changes of a subscription.
+  package var isSubscriber = false
 
   package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
   {

@@ -2,7 +2,7 @@ import Expressions
 import Schema
 import Values
 
-/// A statement about a text search configuration or dictionary, an operator, a cast or a publication.
+/// A statement about a text search configuration or dictionary, an operator, a cast, a publication or a subscription.
 package enum AuxiliarySyntax: Sendable {
   package struct Name: Sendable {
     package var kind: Auxiliary.Kind
@@ -104,13 +104,15 @@ extension TreeReader {
     case "OBJECT_OPERATOR": .operator
     case "OBJECT_CAST": .cast
     case "OBJECT_PUBLICATION": .publication
+    case "OBJECT_SUBSCRIPTION": .subscription
     default: nil
     }
   }
 
   private func name(of node: ParseNode?, _ kind: Auxiliary.Kind) -> AuxiliarySyntax.Name {
     switch kind {
-    case .configuration, .dictionary, .publication, .publicationMember: return .init(kind: kind, names: names(of: node))
+    case .configuration, .dictionary, .publication, .publicationMember, .subscription:
+      return .init(kind: kind, names: names(of: node))
     case .cast: return .init(kind: kind, names: [], types: node?["List"]?.list("items").map { typeName($0) } ?? [])
     case .operator:
       let body = node?["ObjectWithArgs"]

@@ -11,6 +11,7 @@ package enum TypeDefinitionSyntax: Sendable {
   case createRange(RelationSyntax, [AuxiliarySyntax.Attribute])
   case auxiliary(AuxiliarySyntax)
   case publication(PublicationSyntax)
+  case subscription(SubscriptionSyntax)
   case createCollation(RelationSyntax, [OptionSyntax], ifNotExists: Bool)
   case createExtension(String, [OptionSyntax], ifNotExists: Bool)
   /// The type is `.collation` or `.extension`.
@@ -30,6 +31,7 @@ package enum TypeDefinitionSyntax: Sendable {
     case .createComposite, .createRange: "CREATE TYPE"
     case .auxiliary(let syntax): syntax.command
     case .publication(let syntax): syntax.command
+    case .subscription(let syntax): syntax.command
     case .alterComposite, .renameAttribute: "ALTER TYPE"
     case .createCollation: "CREATE COLLATION"
     case .createExtension: "CREATE EXTENSION"
@@ -45,6 +47,7 @@ extension TreeReader {
   mutating func typeDefinition(_ tag: String, _ body: ParseNode) throws(SQLError) -> TypeDefinitionSyntax? {
     if let own = try auxiliary(tag, body) { return .auxiliary(own) }
     if let own = try publication(tag, body) { return .publication(own) }
+    if let own = try subscription(tag, body) { return .subscription(own) }
     switch tag {
     case "CreateRangeStmt":
       return .createRange(relation(named: body.qualifiedName("typeName")), attributes(body.list("params")))

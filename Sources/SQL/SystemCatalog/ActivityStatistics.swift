@@ -14,8 +14,7 @@ enum ActivityStatistics {
     + [
       "pg_stat_progress_analyze", "pg_stat_progress_basebackup", "pg_stat_progress_cluster",
       "pg_stat_progress_vacuum", "pg_stat_recovery_prefetch",
-      "pg_stat_replication_slots", "pg_stat_subscription", "pg_stat_subscription_stats", "pg_stat_user_functions",
-      "pg_stat_wal_receiver",
+      "pg_stat_replication_slots", "pg_stat_user_functions", "pg_stat_wal_receiver",
     ].map { VirtualTable($0, from: .program) }
 
   private static func count(_ value: Int) -> Datum { .int8(Int64(value)) }

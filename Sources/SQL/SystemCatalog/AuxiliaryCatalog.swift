@@ -71,6 +71,7 @@ extension Auxiliary.Kind {
     case .cast: 2605
     case .publication: 6104
     case .publicationMember: 6106
+    case .subscription: 6100
     }
   }
 }

@@ -23,6 +23,7 @@ struct Dependencies {
     case collation = 3456
     case dictionary = 3600
     case configuration = 3602
+    case subscription = 6100
     case publication = 6104
   }
   private typealias Object = (kind: Class, oid: UInt32)
@@ -35,7 +36,7 @@ struct Dependencies {
     let isTypeObject = object.isComposite || object.collation != nil
     guard object.isRelation || object.isType || object.function != nil || object.auxiliary != nil || isTypeObject
     else { return }
-    if object.auxiliary?.isOfPublication == true { return }
+    if object.auxiliary?.isOfReplication == true { return }
     let whole = Self.entry(of: object)
     add(whole, on: (.schema, RelationCatalog.schemaOID(object.schema, in: catalog)))
     // `TypeObjectCatalog` has the others of composite types and collations, and those of extensions.

@@ -13,7 +13,7 @@ extension VirtualTables {
     return VirtualTables(
       relations + SearchCatalog.all + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all
         + ClusterViews.all
-        + TablespaceViews.all + ReplicationCatalog.all)
+        + TablespaceViews.all + ReplicationCatalog.all + SubscriptionCatalog.all)
   }()
 }
 

@@ -24,7 +24,11 @@ extension Sample {
     (publication.actions, publication.isViaRoot) = ([.insert, .delete], true)
     var member = PublicationMember(of: TableID(16_501), TableID(16_502))
     (member.columns, member.filter, member.filterColumns) = (["a", "b"], "(a > 1)", ["a"])
+    var subscription = SubscriptionDescriptor(connection: "host=a", publications: ["p", "q"], slot: "s")
+    (subscription.isBinary, subscription.skipped, subscription.revision) = (true, StreamPosition(4_096), 3)
+    (subscription.tables, subscription.lastTableNumber) = ([.init(TableID(16_502), number: 2, isCopied: true)], 2)
     return [
+      ("subscription", record(.subscription(subscription))),
       ("publication", record(.publication(publication))),
       ("member of a publication", record(.publicationMember(member))),
       ("replication slot", .slot(slot)),

@@ -52,6 +52,8 @@ import Values
       "CREATE USER a PASSWORD = \"canary\"",
       "SELECT format('alter role %I password %L', 'shop', 'canary')",
       "CREATE SUBSCRIPTION s CONNECTION 'host=x Password=canary' PUBLICATION p",
+      "ALTER SUBSCRIPTION s CONNECTION 'postgresql://a:canary@x'", "CREATE SUBSCRIPTION s CONNECTION \"canary\"",
+      "DO $$BEGIN ALTER SUBSCRIPTION s CONNECTION 'host=canary'; END$$",
       "CRAETE UESR a PASSWORD 'canary'", "DO $$BEGIN CREATE ROLE a PASSWORD 'canary'; END$$",
     ])
   func redaction(_ sql: String) { #expect(!SQLParser.redacted(sql).contains("ary")) }
@@ -65,6 +67,9 @@ import Values
 
   @Test(
     "Other statements stay as they are",
-    arguments: ["SELECT role, password FROM users WHERE name = 'a'", "CREATE TABLE users (role text, password text)"])
+    arguments: [
+      "SELECT role, password FROM users WHERE name = 'a'", "CREATE TABLE users (role text, password text)",
+      "ALTER TABLE subscription ADD connection text DEFAULT 'a'", "ALTER SUBSCRIPTION s SKIP (lsn = '0/1')",
+    ])
   func noRedaction(_ sql: String) { #expect(SQLParser.redacted(sql) == sql) }
 }

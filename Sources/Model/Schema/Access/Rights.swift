@@ -68,7 +68,7 @@ package struct Rights: Sendable {
     let (reads, writes) = (inherited.contains(.readAllData), inherited.contains(.writeAllData))
     if object.isSchema {
       if reads || writes { held.insert(.usage) }
-    } else {
+    } else if object.schema != "sys" {
       if reads { held.insert(.select) }
       if writes { held.formUnion([.insert, .update, .delete]) }
     }

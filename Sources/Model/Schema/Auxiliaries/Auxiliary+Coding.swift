@@ -38,6 +38,9 @@ extension ByteWriter {
     case .publicationMember(let own):
       write(UInt8(6))
       write(own)
+    case .subscription(let own):
+      write(UInt8(7))
+      write(own)
     }
   }
 
@@ -82,6 +85,7 @@ extension ByteReader {
       return .cast(CastDescriptor(source: source, target: target, function: function, context: context))
     case 5: return .publication(try readPublication())
     case 6: return .publicationMember(try readPublicationMember())
+    case 7: return .subscription(try readSubscription())
     default: throw .malformed(what: "kind of an auxiliary object")
     }
   }

@@ -2,7 +2,8 @@ import Expressions
 import Keys
 import Values
 
-/// An object that is no relation, type or function: a text search configuration or dictionary, an operator, a cast, or a publication.
+/// An object that is no relation, type or function: a text search configuration or dictionary, an operator, a cast, a publication, or a
+/// subscription.
 package struct Auxiliary: Sendable {
   package enum Definition: Sendable {
     /// The dictionaries of each kind of token. Built-in ones go by their object ids.
@@ -13,13 +14,14 @@ package struct Auxiliary: Sendable {
     case cast(CastDescriptor)
     case publication(PublicationDescriptor)
     case publicationMember(PublicationMember)
+    case subscription(SubscriptionDescriptor)
   }
 
   /// As statements and messages name it.
   package enum Kind: String, Sendable {
     case configuration = "text search configuration"
     case dictionary = "text search dictionary"
-    case `operator`, cast, publication
+    case `operator`, cast, publication, subscription
     case publicationMember = "publication member"
   }
 
@@ -45,10 +47,11 @@ package struct Auxiliary: Sendable {
     case .cast: .cast
     case .publication: .publication
     case .publicationMember: .publicationMember
+    case .subscription: .subscription
     }
   }
 
-  package var isOfPublication: Bool { kind == .publication || kind == .publicationMember }
+  package var isOfReplication: Bool { kind == .publication || kind == .publicationMember || kind == .subscription }
 
   package var operatorDefinition: OperatorDescriptor? { if case .operator(let own) = definition { own } else { nil } }
   package var castDefinition: CastDescriptor? { if case .cast(let own) = definition { own } else { nil } }
@@ -56,7 +59,7 @@ package struct Auxiliary: Sendable {
   /// What messages have behind its kind.
   package var shownName: String {
     switch definition {
-    case .configuration, .dictionary, .publication, .publicationMember: name
+    case .configuration, .dictionary, .publication, .publicationMember, .subscription: name
     case .operator(let own): "\(name)(\(own.left.map(TypeCatalog.format) ?? "NONE"),\(TypeCatalog.format(own.right)))"
     case .cast(let own): "from \(TypeCatalog.format(own.source)) to \(TypeCatalog.format(own.target))"
     }

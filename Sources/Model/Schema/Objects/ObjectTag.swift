@@ -24,9 +24,10 @@ package enum ObjectTag: Hashable, Sendable {
   case part(UInt32)
   case schema
   case partitioned
-  /// But for publications and their members.
+  /// But for publications, their members, and subscriptions.
   case auxiliary
   case publication
+  case subscription
   /// An extension, a collation, or a composite or range type.
   case typeObject
   /// A domain or an enumeration.
@@ -60,8 +61,9 @@ extension TableDescriptor {
     if let owner = sequenceOwner { tags.insert(.sequence(of: owner.table)) }
     if let partition { tags.insert(.partition(of: partition.table)) }
     if partitioning != nil { tags.insert(.partitioned) }
-    if auxiliary?.isOfPublication == false { tags.insert(.auxiliary) }
+    if auxiliary?.isOfReplication == false { tags.insert(.auxiliary) }
     if publication != nil { tags.insert(.publication) }
+    if subscription != nil { tags.insert(.subscription) }
     if extensionName != nil || collation != nil || isComposite || rangeType != nil { tags.insert(.typeObject) }
     if domain != nil || labels != nil { tags.insert(.valueType) }
     if view != nil { tags.insert(.view) }

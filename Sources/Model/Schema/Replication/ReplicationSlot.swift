@@ -121,3 +121,17 @@ extension ByteReader {
     return slot
   }
 }
+
+extension ReplicationSlot {
+  package static func requireValid(name: String) throws(SQLError) {
+    guard (1...63).contains(name.utf8.count) else {
+      throw SQLError(
+        name.isEmpty ? "42602" : "42622", "replication slot name \"\(name)\" is too \(name.isEmpty ? "short" : "long")")
+    }
+    guard name.utf8.allSatisfy("abcdefghijklmnopqrstuvwxyz0123456789_".utf8.contains) else {
+      throw SQLError(
+        "42602", "replication slot name \"\(name)\" contains invalid character",
+        hint: "Replication slot names may only contain lower case letters, numbers, and the underscore character.")
+    }
+  }
+}

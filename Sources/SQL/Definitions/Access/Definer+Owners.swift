@@ -42,6 +42,7 @@ extension Definer {
     let owner = try role(new).id
     guard rights.hasPrivileges(of: owner) else { throw .denied("permission denied to reassign objects") }
     let objects = (catalog.sortedObjects + sharedObjects).filter { former.contains($0.access.owner) }
+    for object in objects { try requireOwner(owner, ofSubscription: object) }
     for object in objects where !rights.isSuperuser && !object.isShared && !object.isSchema && !object.isTemporary {
       // The schema may be among them.
       guard let schema = catalog.schema(named: object.schema), !former.contains(schema.access.owner) else { continue }
@@ -53,7 +54,8 @@ extension Definer {
   func dropOwned(by roles: [RoleSyntax], cascade: Bool) async throws(SQLError) {
     let former = try formerOwners(roles, action: "drop", "drop")
     let changes = try schemaChanges("DROP OWNED", isOneStep: false)
-    let dropped = catalog.sortedObjects.filter { former.contains($0.access.owner) }.map(\.id)
+    // As in PostgreSQL, a subscription stays: it has a slot elsewhere.
+    let dropped = catalog.sortedObjects.filter { former.contains($0.access.owner) && $0.subscription == nil }.map(\.id)
     var changed: [TableDescriptor] = []
     for var object in catalog.sortedObjects + sharedObjects
     where object.isShared || !former.contains(object.access.owner) {

@@ -6,7 +6,7 @@ import Schema
 import Syntax
 import Values
 
-/// What the statements about text search objects, operators, casts and publications have in common.
+/// What the statements about text search objects, operators, casts, publications and subscriptions have in common.
 extension Definer {
   func define(_ syntax: AuxiliarySyntax) async throws(SQLError) {
     switch syntax {
@@ -70,6 +70,7 @@ extension Definer {
   /// - Throws: 42704 or 42883 where there is none, 42501 for a built-in one.
   private func auxiliary(_ name: AuxiliarySyntax.Name) throws(SQLError) -> TableDescriptor {
     if name.kind == .publication { return try publication(named: name.names.last ?? "") }
+    if name.kind == .subscription { return try subscription(named: name.names.last ?? "") }
     let context = bindingContext()
     try context.requireUsage(ofSchema: name.names.dropLast().last)
     if name.kind == .configuration || name.kind == .dictionary {
@@ -102,10 +103,14 @@ extension Definer {
     switch change {
     case .owner(let role):
       try requireOwner(try self.role(role).id, ofPublication: object)
+      try requireOwner(try self.role(role).id, ofSubscription: object)
       return try await store(try await owned(object, by: role), by: command)
     case .comment(let text): return try await schemaChanges(command).redefine(object.id) { $0.comments[.whole] = text }
     case .rename(let name) where own.kind == .publication:
       try requireFree(publication: name)
+      own.name = name
+    case .rename(let name) where own.kind == .subscription:
+      try requireFree(subscription: name)
       own.name = name
     case .rename(let name):
       own.name = name

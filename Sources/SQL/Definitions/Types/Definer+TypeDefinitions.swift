@@ -14,6 +14,7 @@ extension Definer {
     case .createRange(let name, let attributes): try await createRange(name, attributes)
     case .auxiliary(let syntax): try await define(syntax)
     case .publication(let syntax): try await define(syntax)
+    case .subscription(let syntax): try await SubscriptionDefiner(syntax, self).run()
     case .alterComposite(let name, let alterations): try await alterComposite(name, alterations)
     case .renameAttribute(let name, let old, let new): try await renameAttribute(old, of: name, to: new)
     case .createCollation(let name, let options, let ifNotExists):

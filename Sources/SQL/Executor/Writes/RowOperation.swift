@@ -47,7 +47,8 @@ final class RowOperation {
   ) throws(SQLError) {
     let (statement, catalog, isReplica) = (try executor.writingStatement, executor.catalog, executor.settings.isReplica)
     let whole = catalog.withPartitionTriggers(table)
-    let triggers = statement.firesTriggers ? whole.triggers(for: kind, assigned: assigned, isReplica: isReplica) : []
+    var triggers = statement.firesTriggers ? whole.triggers(for: kind, assigned: assigned, isReplica: isReplica) : []
+    if statement.skipsStatementTriggers { triggers.removeAll { !$0.isForEachRow } }
     let before = triggers.filter { $0.isForEachRow && $0.timing != .after }
     // A trigger can change any column.
     let changed = kind == .update && before.isEmpty ? assigned : Array(table.columns.indices)

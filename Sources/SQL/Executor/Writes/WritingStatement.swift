@@ -24,6 +24,8 @@ package final class WritingStatement: @unchecked Sendable {
   let deferred: DeferredEvents
   /// False for a step of a definition.
   let firesTriggers: Bool
+  /// True for the changes of a subscription, which are no statements.
+  package var skipsStatementTriggers = false
   /// Those of the session's open cursors.
   let moves: [RowMoves]
   /// Whether each row is written before the next one is computed.

@@ -90,7 +90,19 @@ extension BindingContext {
     }
     guard column.isForbidden else { return }
     let object = catalog.tables[TableID(column.tableOID)]
-    refuse(object.map { .permissionDenied(for: $0) } ?? SQLError(.insufficientPrivilege, "permission denied for table"))
+    let name = virtualTables.table(oid: column.tableOID).map { " " + $0.name } ?? ""
+    refuse(
+      object.map { .permissionDenied(for: $0) }
+        ?? SQLError(.insufficientPrivilege, "permission denied for table\(name)"))
+  }
+
+  func authorized(reading scope: Scope, of view: VirtualTable) -> Scope {
+    var (scope, rights) = (scope, readerRights)
+    for (place, column) in view.columns.enumerated()
+    where !rights.allowsReading(column: column.name, ofSystemRelation: view.name) {
+      scope.columns[place].isForbidden = true
+    }
+    return scope
   }
 
   /// A system view as the role that reads it sees it.

@@ -166,7 +166,8 @@ extension StatementBinder {
       let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
         hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
-      return (.view(context.authorized(view)), try context.entry(scope, for: relation, TableID(view.oid)))
+      let readable = context.authorized(reading: scope, of: view)
+      return (.view(context.authorized(view)), try context.entry(readable, for: relation, TableID(view.oid)))
     }
   }
 

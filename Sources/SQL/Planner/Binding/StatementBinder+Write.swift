@@ -230,7 +230,7 @@ extension StatementBinder {
         }
       } else {
         value = try binder.bindAssignment(item.value, to: column)
-        if case .identity(true, _) = column.defaultValue {
+        if case .identity(true, _) = column.defaultValue, !context.facts.isSubscriber {
           throw SQLError(
             SQLState(code: "428C9"), "column \"\(column.name)\" can only be updated to DEFAULT",
             detail: "Column \"\(column.name)\" is an identity column defined as GENERATED ALWAYS.")

@@ -127,6 +127,12 @@ private struct SessionOfDefinition: DefiningSession {
   func backups() throws(SQLError) -> any BackupPlane {
     try session.assumeIsolated { session in Result { () throws(SQLError) in try session.backups() } }.get()
   }
+
+  func publishers() throws(SQLError) -> any PublisherPlane {
+    guard let publishers = session.limits.publishers else { throw .unsupported("a subscription without a cluster") }
+    return publishers
+  }
+
   func goOn(as role: RoleID) { session.assumeIsolated { $0.settings.function.role = role } }
   func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }
 

@@ -60,6 +60,9 @@ extension SQLSession {
     executor.writing = WritingStatement(
       SessionOfWrites(session: self, caller: caller, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart, moves: portals.values.compactMap(\.current?.moves), for: executor)
+    if facts.isSubscriber, routines.frames.isEmpty, runningPortal?.statement.isOfParse == true {
+      executor.writing?.skipsStatementTriggers = true
+    }
     return executor
   }
 

@@ -32,6 +32,8 @@ package struct SessionLimits: Sendable {
   /// Nil without a cluster.
   package var backups: (any BackupPlane)?
   /// Nil without a cluster.
+  package var publishers: (any PublisherPlane)?
+  /// Nil without a cluster.
   package var replication: (any ReplicationPlane)?
   package enum Lifting: Sendable { case never, whenRepeated, always }
 
@@ -60,6 +62,8 @@ package struct SQLSessionFactory: SessionFactory {
   private let start: UInt64
   /// The sessions that it made and that still live.
   package let registry = SessionRegistry()
+  /// Whether its sessions apply the changes of subscriptions.
+  package var makesSubscribers = false
 
   package init(dataPlane: any DataPlane, runtime: Runtime, limits: SessionLimits = SessionLimits()) {
     var limits = limits
@@ -141,6 +145,7 @@ package struct SQLSessionFactory: SessionFactory {
     var facts = SessionFacts(
       user: user, database: database, processID: processID, clusterDatabases: limits.databases.sorted(),
       nodeStart: start)
+    facts.isSubscriber = makesSubscribers
     try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
     var given: [(name: String, value: String)] = []
     facts.isForReplication = settings.contains { $0.name == "replication" }
