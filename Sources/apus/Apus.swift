@@ -9,6 +9,7 @@ struct Apus: AsyncParsableCommand {
     version: "apus \(ApusVersion.text)",
     subcommands: [
       StartCommand.self, SetupCommand.self, DemoCommand.self, SQLCommand.self, KeyValueCommand.self, StatusCommand.self,
+      ImportCommand.self,
       TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
       TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self, CertCommand.self,

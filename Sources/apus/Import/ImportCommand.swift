@@ -1,0 +1,116 @@
+import ArgumentParser
+import Foundation
+import PostgresClient
+
+/// `apus import`: moves a running PostgreSQL database in, by a subscription.
+struct ImportCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "import", abstract: "Move a running PostgreSQL database into Apus.",
+    discussion: """
+      The options --host, --port, --user and --database name Apus. Each step can run again after an interruption.
+        apus import postgresql://old.example/shop -d shop --check    say what Apus would refuse
+        apus import postgresql://old.example/shop -d shop            copy definitions and rows, and follow
+        apus import -d shop --finish                                 once the application has stopped writing
+      """)
+
+  enum Step: EnumerableFlag {
+    case check, finish, abandon
+
+    static func help(for step: Step) -> ArgumentHelp? {
+      switch step {
+      case .check: "Only say what stands in the way, and change nothing."
+      case .finish: "Wait for the source, set the sequences, compare all tables, and stop following."
+      case .abandon: "Stop following, and remove the slot and the publications from the source. The tables stay."
+      }
+    }
+  }
+
+  @Argument(help: "The source: a postgresql:// address or a connection string. The nodes connect to it, too.")
+  var source: String?
+  @Flag var step: Step?
+  @Flag(help: "Go on without the definitions that Apus refuses, and without the tables that it lacks.")
+  var skipRefused = false
+  @Flag(help: "Copy no definitions: the tables are there already, and empty.") var rowsOnly = false
+  @Option(help: "The program that reads the definitions.") var pgDump = "pg_dump"
+  @OptionGroup var connection: ConnectionOptions
+
+  func run() async throws {
+    do {
+      try runStep(try connection.targetWithPassword())
+    } catch let error as PostgresError {
+      throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
+    }
+  }
+
+  private func runStep(_ target: PostgresConnection.Target) throws {
+    let database = try ImportDatabase(target)
+    var running = database.exists ? try RunningImport(in: try database.connect(), from: step == .check ? nil : source) : nil
+    if running == nil {
+      guard step != .finish, step != .abandon else {
+        throw PostgresError("database \"\(target.database)\" has no import", hint: "Name its database with --database.")
+      }
+      guard let source else { throw PostgresError("the source is missing", hint: "Write apus import postgresql://user@host/database.") }
+      var trial = ImportTrial(of: try ImportSource(source), into: database)
+      let dump = rowsOnly ? nil : SourceDump(program: pgDump)
+      try trial.run(dump, skipsRefused: skipRefused, keeps: step != .check)
+      if step == .check { return }
+      running = try RunningImport(in: try database.connect(), from: source)
+    }
+    guard let running else { return }
+    switch step {
+    case .check: say("This database has an import already. Run apus import without --check to see its progress.")
+    case .abandon:
+      try running.remove()
+      say("The import is abandoned, and the source has nothing of it any more. The tables in Apus stay as they are.")
+    case nil:
+      try running.follow()
+      say("Apus has all rows, and follows the source by itself. Change no definitions at the source from now on.")
+      say(
+        "To switch: stop all that writes to the source, run apus import --finish with the same options, and connect to Apus."
+      )
+    case .finish:
+      if try !running.isEnding { try ImportEnd(running, skipsMissing: skipRefused).run() }
+      try running.remove()
+      say("The import is finished, and the source has nothing of it any more. Connect the application to Apus.")
+    }
+  }
+}
+
+/// Unbuffered, so that progress shows in a pipe, too.
+func say(_ line: String) { FileHandle.standardOutput.write(Data((line + "\n").utf8)) }
+
+extension PostgresError {
+  init(_ message: String, detail: String? = nil, hint: String?) {
+    self.init(message: message)
+    (self.detail, self.hint) = (detail, hint)
+  }
+}
+
+extension PostgresConnection {
+  /// With settings under which two servers write a value alike, and no timeout ends a long step.
+  static func forImport(_ target: Target) throws(PostgresError) -> PostgresConnection {
+    var target = target
+    target.parameters["fallback_application_name"] = "apus import"
+    let server = try PostgresConnection(target, timeoutSeconds: 15)
+    try server.execute(
+      """
+      SET search_path = ''; SET timezone = 'UTC'; SET datestyle = ISO; SET intervalstyle = postgres; SET extra_float_digits = 3;
+      SET bytea_output = hex; SET lc_monetary = 'C'; SET standard_conforming_strings = on; SET row_security = off;
+      SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET default_transaction_read_only = off;
+      SET default_transaction_isolation = 'read committed'; SET synchronous_commit = local
+      """)
+    return server
+  }
+
+  /// Of the first row and column.
+  func value(_ query: String, _ parameters: String?...) throws(PostgresError) -> String? {
+    try execute(query, parameters).rows.first?.first ?? nil
+  }
+
+  /// Those of the first column.
+  func values(_ query: String, _ parameters: String?...) throws(PostgresError) -> [String] {
+    try execute(query, parameters).rows.compactMap { $0[0] }
+  }
+
+  func has(relation name: String) throws(PostgresError) -> Bool { try value("SELECT to_regclass($1)", name) != nil }
+}

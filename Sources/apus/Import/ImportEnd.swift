@@ -1,0 +1,116 @@
+import Foundation
+import PostgresClient
+
+/// `apus import --finish`: brings over what no subscription sends, and makes sure that both databases have the same rows.
+struct ImportEnd {
+  private let running: RunningImport
+  private let skipsMissing: Bool
+
+  init(_ running: RunningImport, skipsMissing: Bool) { (self.running, self.skipsMissing) = (running, skipsMissing) }
+
+  private var source: ImportSource { running.source }
+  private var apus: PostgresConnection { running.apus }
+
+  func run() throws(PostgresError) {
+    try running.follow()
+    let changeCount = try running.catchUp()
+    // A busy source shows here, before the long comparison.
+    try requireQuiet(since: changeCount)
+    let all = try source.tables()
+    let names = try present(all.map(\.name))
+    let tables = all.filter { names.contains($0.name) }
+    try setSequences()
+    var different: [String] = []
+    for table in tables where table.hasIdentity && !table.isUnlogged { different += try difference(in: table) }
+    // Only now: rows that an application has written to Apus too early would be lost.
+    for table in tables where different.isEmpty && (!table.hasIdentity || table.isUnlogged) {
+      if try difference(in: table).isEmpty { continue }
+      try copy(table)
+      different += try difference(in: table)
+    }
+    try requireQuiet(since: changeCount)
+    guard different.isEmpty else {
+      throw PostgresError(
+        "tables differ, and Apus goes on following the source", detail: different.joined(separator: "\n        "),
+        hint: "Mend their rows and run --finish again, or keep them as they are with --abandon.")
+    }
+    say("All \(tables.count) tables are equal.")
+    try refreshViews()
+  }
+
+  private func requireQuiet(since changeCount: Int) throws(PostgresError) {
+    guard try running.catchUp() != changeCount else { return }
+    throw PostgresError(
+      "the source is still being written to, and Apus goes on following it",
+      hint: "Stop the application, and run apus import --finish again.")
+  }
+
+  /// Those of the source's relations that Apus has.
+  private func present(_ names: [String]) throws(PostgresError) -> Set<String> {
+    var missing: [String] = []
+    for name in names where try !apus.has(relation: name) { missing.append(name) }
+    guard missing.isEmpty || skipsMissing else {
+      throw PostgresError(
+        "Apus lacks \(missing.joined(separator: ", "))",
+        hint: "Create them and run --finish again, or leave them out with --skip-refused.")
+    }
+    return Set(names).subtracting(missing)
+  }
+
+  private func setSequences() throws(PostgresError) {
+    let names = try present(try source.sequences())
+    for name in names {
+      let state = try source.server.execute("SELECT last_value, is_called FROM \(name)").rows[0]
+      try apus.execute("SELECT setval($1::regclass, $2::bigint, $3::boolean)", [name] + state)
+    }
+    say("\(names.count) sequences are set.")
+  }
+
+  /// Each server counts its rows and adds up their hashes, at the same time.
+  /// - Returns: one line, or none for equal tables.
+  private func difference(in table: ImportSource.Table) throws(PostgresError) -> [String] {
+    let row = "convert_to(ROW(\(try source.columns(of: table).joined(separator: ", ")))::text, 'UTF8')"
+    let query = "SELECT count(*), sum(('x' || left(md5(\(row)), 16))::bit(64)::bigint) FROM ONLY \(table.name)"
+    try source.server.send(query)
+    let (ours, theirs) = (try apus.execute(query).rows[0], try source.server.lastResult(nil).rows[0])
+    if ours == theirs { return [] }
+    let counts = "\(theirs[0] ?? "") rows at the source and \(ours[0] ?? "") in Apus"
+    return ["\(table.name) has \(counts)\(ours[0] == theirs[0] ? ", with other values" : "")"]
+  }
+
+  private func copy(_ table: ImportSource.Table) throws(PostgresError) {
+    say("Copying \(table.name).")
+    let names = try source.columns(of: table)
+    let columns = names.isEmpty ? "" : "(\(names.joined(separator: ", ")))"
+    try apus.execute("BEGIN; SET LOCAL session_replication_role = replica; DELETE FROM \(table.name)")
+    try source.server.execute("COPY \(table.name) \(columns) TO STDOUT")
+    try apus.execute("COPY \(table.name) \(columns) FROM STDIN")
+    while true {
+      let (rows, isLast) = try source.server.copyRows(bytesMax: 1 << 20, waitingMilliseconds: 1_000)
+      try apus.sendCopy(Array(rows.joined()))
+      if isLast { break }
+    }
+    _ = try source.server.lastResult(nil)
+    try apus.finishCopy()
+    _ = try apus.lastResult(nil)
+    try apus.execute("COMMIT")
+  }
+
+  /// One that reads another fails until that is filled.
+  private func refreshViews() throws(PostgresError) {
+    var waiting = try present(try source.filledViews()).sorted()
+    // Their functions may name tables without a schema.
+    try apus.execute("RESET search_path; RESET timezone")
+    while !waiting.isEmpty {
+      var failures: [(name: String, error: PostgresError)] = []
+      for name in waiting {
+        do throws(PostgresError) {
+          try apus.execute("REFRESH MATERIALIZED VIEW \(name)")
+          say("\(name) is refreshed.")
+        } catch { failures.append((name, error)) }
+      }
+      if failures.count == waiting.count { throw failures[0].error }
+      waiting = failures.map(\.name)
+    }
+  }
+}

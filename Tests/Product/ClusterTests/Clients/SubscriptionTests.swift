@@ -1,0 +1,148 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import Testing
+
+extension ClusterTests {
+  @Suite("Subscriptions")
+  struct SubscriptionTests {
+    private static let files = SharedCluster.repository.appending(path: "Tests/Product/ClusterTests/Fixtures/changes")
+      .path
+
+    /// Runs a test in a new database of each server.
+    private func inDatabases(_ test: (_ source: PostgresConnection, _ apus: PostgresConnection) throws -> Void) throws {
+      var targets = [try ReferenceServer.running(), try #require(try SharedCluster.running().targets.last)]
+      let own = targets
+      defer {
+        for target in own { _ = try? PostgresConnection(target).execute("DROP DATABASE subscribed WITH (FORCE)") }
+      }
+      for place in targets.indices {
+        try PostgresConnection(targets[place]).execute("CREATE DATABASE subscribed")
+        targets[place].database = "subscribed"
+      }
+      try test(try PostgresConnection(targets[0]), try PostgresConnection(targets[1]))
+    }
+
+    private func subscribe(_ apus: PostgresConnection, to source: PostgresConnection, with options: String) throws {
+      try apus.execute(
+        "CREATE SUBSCRIPTION feed CONNECTION $$\(source.target.connectionString) password=canary$$ PUBLICATION feed WITH (\(options))"
+      )
+    }
+
+    private func awaitAnswer(_ query: String, _ expected: [[String?]], in session: PostgresConnection) throws {
+      try Wait.until("\(expected) for \(query)", seconds: 60) { (try? session.execute(query).rows) == expected }
+    }
+
+    @Test("apply each change once, while the worker's node is killed")
+    func kill() throws {
+      let cluster = try SharedCluster.running()
+      try inDatabases { source, apus in
+        defer { _ = try? cluster.start() }
+        for session in [source, apus] { try session.execute("CREATE TABLE log (n int)") }
+        try source.execute("INSERT INTO log SELECT generate_series(1, 100); CREATE PUBLICATION feed FOR TABLE log")
+        try subscribe(apus, to: source, with: "binary")
+        try awaitAnswer("SELECT srsubstate FROM pg_subscription_rel", [["r"]], in: apus)
+        let node = try #require(try apus.execute("SELECT node FROM sys.subscriptions").rows[0][0].flatMap { Int($0) })
+        var other = cluster.targets[node % cluster.targets.count]
+        other.database = apus.target.database
+        let survivor = try PostgresConnection(other)
+        try apus.execute(
+          "CREATE TABLE logs (n int) PARTITION BY LIST (n); ALTER TABLE logs ATTACH PARTITION log DEFAULT")
+        for number in 1...200 {
+          try source.execute("INSERT INTO log VALUES (\(number))")
+          if number == 150 { cluster.signal(node, SIGKILL) }
+        }
+        let all = "SELECT count(*), sum(n) FROM log"
+        try awaitAnswer(all, try source.execute(all).rows, in: survivor)
+        try survivor.execute("DROP SUBSCRIPTION feed")
+        #expect(try source.execute("SELECT slot_name FROM pg_replication_slots").rows.isEmpty)
+      }
+    }
+
+    @Test("fill other tables than the publisher's, and stop at a conflict until it is skipped")
+    func conflict() throws {
+      try inDatabases { source, apus in
+        try source.execute(
+          """
+          CREATE TABLE t (k int PRIMARY KEY, v text, hidden text); INSERT INTO t VALUES (0, 'out'), (1, 'a'), (2, 'b');
+          CREATE PUBLICATION feed FOR TABLE t (k, v) WHERE (k > 0)
+          """)
+        try apus.execute(
+          """
+          CREATE TABLE t (own int DEFAULT 7, v text, k bigint PRIMARY KEY) PARTITION BY HASH (k);
+          CREATE TABLE part PARTITION OF t FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+          CREATE TABLE fired (what text);
+          CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
+            $$BEGIN INSERT INTO public.fired VALUES (TG_NAME); RETURN NULL; END$$;
+          CREATE TRIGGER ordinary AFTER UPDATE ON t FOR EACH ROW EXECUTE FUNCTION note();
+          CREATE TRIGGER of_row AFTER UPDATE ON t FOR EACH ROW EXECUTE FUNCTION note();
+          CREATE TRIGGER of_statement AFTER UPDATE ON t EXECUTE FUNCTION note();
+          ALTER TABLE t ENABLE REPLICA TRIGGER of_row, ENABLE ALWAYS TRIGGER of_statement
+          """)
+        try subscribe(apus, to: source, with: "disable_on_error")
+        defer { _ = try? apus.execute("DROP SUBSCRIPTION feed") }
+        let all = "SELECT string_agg(concat(k, v, own), ' ' ORDER BY k) FROM t"
+        try awaitAnswer(all, [["1a7 2b7"]], in: apus)
+        try apus.execute("DELETE FROM t WHERE k = 2; INSERT INTO t VALUES (8, 'ours', 3)")
+        for change in ["UPDATE t SET v = 'c'", "INSERT INTO t VALUES (4), (3)", "INSERT INTO t VALUES (5)"] {
+          try source.execute(change)
+        }
+        try awaitAnswer("SELECT subenabled FROM pg_subscription", [["f"]], in: apus)
+        #expect(try apus.execute(all).rows == [["1c7 3ours8"]])
+        #expect(try apus.execute("SELECT what FROM fired").rows == [["of_row"]])
+        #expect(try apus.execute("SELECT apply_error_count FROM pg_stat_subscription_stats").rows == [["1"]])
+        let status = try Program.run(SharedCluster.binary.path, ["status", "--port", "\(apus.target.port)"]).text
+        let position = try #require(status.firstMatch(of: /feed .* finished at (\w+\/\w+).*23505/)?.1, "\(status)")
+        try apus.execute("ALTER SUBSCRIPTION feed SKIP (lsn = '\(position)'); ALTER SUBSCRIPTION feed ENABLE")
+        try awaitAnswer(all, [["1c7 3ours8 57"]], in: apus)
+        #expect(try apus.execute("SELECT error FROM sys.subscriptions").rows == [[nil]])
+
+        try apus.execute("CREATE DATABASE branched TEMPLATE subscribed")
+        #expect(
+          try apus.execute("SELECT subenabled, subslotname FROM pg_subscription ORDER BY 1").rows == [
+            ["f", nil], ["t", "feed"],
+          ])
+        try apus.execute("DROP DATABASE branched")
+        let dump = try Program.run("/usr/bin/pg_dump", ["-s", apus.target.connectionString]).text
+        #expect(
+          dump.contains("PUBLICATION feed WITH (connect = false, slot_name = 'feed', disable_on_error = true)"),
+          "\(dump)")
+      }
+    }
+
+    @Test("let apus import move a database that is being written to")
+    func moving() throws {
+      try inDatabases { source, apus in
+        func load(_ file: String) throws {
+          let done = try Program.run(
+            "/usr/bin/psql",
+            ["-Xq", "-v", "ON_ERROR_STOP=1", "-f", "\(Self.files)/\(file).sql", source.target.connectionString])
+          try #require(done.status == 0, "\(done.text)")
+        }
+        func move(_ options: [String], succeeds: Bool, saying text: String) throws {
+          let done = try Program.run(
+            SharedCluster.binary.path,
+            ["import", source.target.connectionString, "--database", apus.target.connectionString] + options)
+          try #require((done.status == 0) == succeeds && done.text.contains(text), "\(done.text)")
+        }
+        try load("shop")
+        try source.execute("CREATE TABLE pages (body xml)")
+        try move([], succeeds: false, saying: "the type xml is not supported")
+        #expect(try apus.execute("SELECT to_regclass('orders')").rows == [[nil]])
+        try source.execute("DROP TABLE pages")
+        try move(["--pg-dump", "/nonexistent"], succeeds: false, saying: "is missing")
+        try move([], succeeds: true, saying: "follows the source")
+        try load("shop-writes")
+        try move([], succeeds: true, saying: "follows the source")
+        try apus.execute("UPDATE codes SET note = 'other' WHERE code = 'D'")
+        try move(["--finish"], succeeds: false, saying: "public.codes has 2 rows")
+        try apus.execute("UPDATE codes SET note = 'x' WHERE code = 'D'")
+        try move(["--finish"], succeeds: true, saying: "All 8 tables are equal")
+        let next = "SELECT nextval('orders_id_seq'), (SELECT count(*) FROM carts), (SELECT count(*) FROM totals)"
+        #expect(try apus.execute(next).rows == source.execute(next).rows)
+        let left = "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication"
+        #expect(try source.execute(left).rows.isEmpty && apus.execute("SELECT 1 FROM pg_subscription").rows.isEmpty)
+      }
+    }
+  }
+}

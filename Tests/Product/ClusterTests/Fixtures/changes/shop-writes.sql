@@ -1,0 +1,20 @@
+-- What happens to shop.sql while Apus follows it.
+UPDATE customers SET tags = tags || 'z'::text, number = DEFAULT WHERE id % 2 = 0;
+UPDATE customers SET mail = 'moved' WHERE id = 1;
+UPDATE customers SET mail = 'Ü1@example', photo = NULL WHERE id = 2;
+DELETE FROM customers WHERE id = 3;
+INSERT INTO orders (customer, net, weight) SELECT 4, g, 0.1 * g FROM generate_series(1, 300) g;
+UPDATE orders SET state = 'paid', net = net + 1 WHERE id % 3 = 0;
+UPDATE orders SET id = DEFAULT WHERE id < 5;
+UPDATE events SET day = day + 5, what = '[]' WHERE id > 3;
+UPDATE events SET what = 'null';
+DELETE FROM events WHERE id % 4 = 0;
+UPDATE "Back Office"."Tally ""1""" SET n = 3 WHERE ctid = '(0,1)';
+DELETE FROM "Back Office"."Tally ""1""" WHERE "Who" IS NULL;
+BEGIN;
+INSERT INTO codes VALUES ('c');
+TRUNCATE codes;
+INSERT INTO codes VALUES ('d', 'x'), ('e', 'y');
+UPDATE codes SET code = upper(code);
+COMMIT;
+DELETE FROM log WHERE line = 'DELETE';
