@@ -26,7 +26,7 @@ extension SQLParser {
         // Any string but the value of an option.
         let isConnection =
           isOfSubscription
-          && (tokens[index - 1].kind != .mark(UInt8(ascii: "=")) || bytes.isWord(tokens[index - 2], "connection"))
+          && (bytes[tokens[index - 1].start] != UInt8(ascii: "=") || bytes.isWord(tokens[index - 2], "connection"))
         hidesStrings =
           hidesStrings || isHiding || followsWord || isConnection || holdsPassword(bytes[token.start..<token.end])
         return hidesStrings ? hidden : nil
