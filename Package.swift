@@ -202,6 +202,12 @@ let modules: [Target] = [
       "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ]),
   module(
+    "Cluster/Standby",
+    [
+      "BackupFiles", "Backups", "Catalog", "Coding", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Node",
+      "PlacementRules", "Runtime", "Schema", "SessionState", "Tablet", "Transactions", "Transport", "Values", logging,
+    ]),
+  module(
     "Cluster/Changes",
     [
       "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "PlacementRules", "Plan",
@@ -241,6 +247,7 @@ let modules: [Target] = [
       "Passwords", "Subscriptions",
       "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
       "Tablet",
+      "Standby",
       "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
     ], settings: cold),
 
@@ -253,6 +260,7 @@ let modules: [Target] = [
       "RedisWire",
       "Runtime", "SQL",
       "Schema",
+      "Standby",
       "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ]),
   module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
@@ -262,7 +270,7 @@ let modules: [Target] = [
     dependencies: [
       "BackupFiles", "Backups", "Functions", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "RedisClient",
       "S3Client",
-      "SQLShell", "Schema", "Security", "Server", "Simulation", logging, argumentParser,
+      "SQLShell", "Schema", "Security", "Server", "Simulation", "Standby", logging, argumentParser,
     ],
     swiftSettings: cold,
     // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.

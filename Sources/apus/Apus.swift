@@ -12,7 +12,8 @@ struct Apus: AsyncParsableCommand {
       ImportCommand.self,
       TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
-      TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self, CertCommand.self,
+      StandbyCommands.self, TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self,
+      CertCommand.self,
       BackupCommand.self, RestoreCommand.self, BranchCommand.self, RecoverCommand.self, ChangesCommand.self,
     ])
 

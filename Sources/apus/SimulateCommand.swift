@@ -43,6 +43,8 @@ struct SimulateCommand: ParsableCommand {
   var backups = false
   @Flag(name: .long, help: "Read a replication slot beside the workload, and compare its changes with the tables.")
   var changes = false
+  @Flag(name: .long, help: "Have a standby cluster follow the workload, promote it, and compare it with what was read.")
+  var standby = false
 
   @Flag(
     name: .customLong("progress"), help: "Also give one node a fault that lasts; the others have to go on committing.")
@@ -90,7 +92,7 @@ struct SimulateCommand: ParsableCommand {
     let workloads = WorkloadKind(rawValue: workload).map { [$0] } ?? WorkloadKind.allCases
     var campaign = Campaign(workloads: workloads, nodes: nodes, scale: scale)
     (campaign.families, campaign.backsUp, campaign.checksProgress) = (try families(), backups, checksProgress)
-    campaign.readsChanges = changes
+    (campaign.readsChanges, campaign.hasStandby) = (changes, standby)
     campaign.logLevel = Logger.Level(rawValue: log) ?? .critical
     let first = seed ?? (minutes == nil ? 1 : UInt64.random(in: 1...1_000_000_000))
     let count = minutes != nil ? 1 << 60 : seeds ?? (seed == nil ? 100 : 1)
@@ -150,7 +152,8 @@ struct SimulateCommand: ParsableCommand {
   }
 
   private var switches: [String] {
-    [("--backups", backups), ("--changes", changes), ("--progress", checksProgress)].filter(\.1).map(\.0)
+    [("--backups", backups), ("--changes", changes), ("--standby", standby), ("--progress", checksProgress)].filter(\.1)
+      .map(\.0)
   }
 
   /// Written at once, also into a pipe.

@@ -67,7 +67,9 @@ struct StartCommand: AsyncParsableCommand {
       try mark?.requireData(in: directory, configuration)
       try await Joining(directory: directory).complete(&configuration, logger: logger)
       logger[metadataKey: "node"] = "\(configuration.node)"
-      let node = try await ApusNode.start(configuration, absoluteDataDirectory: directory, logger: logger, log: log)
+      let node = try await ApusNode.start(
+        configuration, absoluteDataDirectory: directory, logger: logger, log: log,
+        sourceLink: { SQLSourceLink($0, runtime: $1) })
       mark?.noteStart()
       await TerminationSignal.wait()
       logger.notice("stopping")

@@ -39,6 +39,8 @@ package enum ClusterVersion {
   package static let colocation: UInt32 = 12
   /// From here on a database keeps its locale, and whether it is a template or allows connections.
   package static let databaseLocales: UInt32 = 12
+  /// From here on a cluster may be a standby, or have one.
+  package static let standby: UInt32 = 12
   /// From here on nodes know the type `point`.
   package static let points: UInt32 = 12
   /// From here on a grant may have the privilege `MAINTAIN`.

@@ -40,6 +40,10 @@ package enum Rule: String, CaseIterable, Sendable {
   case droppedPartsEndBinding
   /// A binding prepare that comes again gets its first answer, also after its resolution (I-ONCE).
   case bindingPreparesRunOnce
+  /// A standby deletes the rows that its source has deleted.
+  case standbysDeleteRows
+  /// A standby copies a new storage whole: a bulk write fills it before its relation can be seen.
+  case standbysCopyNewStorages
 
   // MARK: Answers are right
 

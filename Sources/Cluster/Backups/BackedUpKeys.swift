@@ -3,14 +3,14 @@ import Schema
 import SessionState
 
 /// The keys that a backup reads, by the tablespace that decides where they may go.
-struct BackedUpKeys {
+package struct BackedUpKeys: Sendable {
   /// Under the cluster's tablespace also stand the keys of others that neither name places nor have a destination.
-  private(set) var byTablespace: [TableID: [KeyRange]] = [:]
+  package private(set) var byTablespace: [TableID: [KeyRange]] = [:]
 
   /// All relations that a snapshot from `start` on may see. Those of open transactions count: their bulk writes are committed
   /// before they are.
   /// - Parameter isWanted: asked of each relation.
-  init(in catalog: CatalogSnapshot, from start: HybridTime, where isWanted: (TableDescriptor) -> Bool) {
+  package init(in catalog: CatalogSnapshot, from start: HybridTime, where isWanted: (TableDescriptor) -> Bool) {
     let retired = catalog.retired.values.filter { $0.until > start }.sorted { $0.until > $1.until }
     let states =
       Array(catalog.tables.values) + catalog.pending.values.flatMap { $0.states.compactMap(\.table) }
@@ -39,5 +39,5 @@ struct BackedUpKeys {
     byTablespace = byTablespace.mapValues(\.merged)
   }
 
-  var all: [KeyRange] { byTablespace.values.flatMap { $0 }.merged }
+  package var all: [KeyRange] { byTablespace.values.flatMap { $0 }.merged }
 }

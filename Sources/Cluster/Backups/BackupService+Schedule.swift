@@ -45,7 +45,7 @@ extension BackupService {
         try await job.perform { try repository.requireWritable() }
       }
       let isElsewhere = schedule?.order.access.location != self.schedule?.order.access.location
-      try await set(.schedule, to: try schedule?.json)
+      try await node.set(.schedule, to: try schedule?.json)
       try await note { ($0.scheduled, $0.failure) = (isElsewhere ? nil : $0.scheduled, nil) }
       return status
     }
@@ -55,7 +55,7 @@ extension BackupService {
     var hold: (time: UInt64, Gateway.Hold)?
     var running: (schedule: BackupSchedule, task: Task<Void, Never>)?
     repeat {
-      let schedule = schedule
+      let schedule = gateway.catalog.isStandby ? nil : schedule
       // Every node holds the history for the next increment, so the loss of one does not release it.
       if case let time = schedule == nil ? nil : record.scheduled, time != hold?.time {
         hold = time.map { ($0, gateway.holdHistory(from: HybridTime(rawValue: $0))) }

@@ -103,16 +103,11 @@ package final class BackupService: BackupPlane {
   func note(_ change: (inout BackupStatus.Record) -> Void) async throws {
     var new = record
     change(&new)
-    try await set(.status, to: try new.json)
+    try await node.set(.status, to: try new.json)
   }
 
-  /// Returns when this node has it, or another one has replaced it.
-  func set(_ note: BackupNote, to bytes: [UInt8]?) async throws {
-    let before = node.catalogReplica.note(note)
-    if bytes == before { return }
-    _ = try await gateway.change(.note(note, bytes), deadline: nil)
-    for _ in 0..<200 where node.catalogReplica.note(note) == before { await runtime.sleep(nanoseconds: 5_000_000) }
-  }
+  /// Has the next backup to any destination be a full one.
+  package func endChains() async throws { try await note { ($0.attempted, $0.scheduled) = (nil, nil) } }
 
   package var status: BackupStatus {
     let (record, schedule) = (record, schedule)
@@ -127,5 +122,15 @@ package final class BackupService: BackupPlane {
       },
       ageSeconds: newest.map { max(0, Double(node.clock.latest().microseconds) - Double($0.microseconds)) / 1e6 },
       tablespaces: Dictionary(placed.map { ($0.name, $0.backupDestination) }) { first, _ in first })
+  }
+}
+
+extension NodeCore {
+  /// Returns when this node has the note, or another one has replaced it.
+  package func set(_ note: BackupNote, to bytes: [UInt8]?) async throws(SQLError) {
+    let before = catalogReplica.note(note)
+    if bytes == before { return }
+    _ = try await gateway.change(.note(note, bytes), deadline: nil)
+    for _ in 0..<200 where catalogReplica.note(note) == before { await runtime.sleep(nanoseconds: 5_000_000) }
   }
 }

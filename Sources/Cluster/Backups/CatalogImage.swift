@@ -8,17 +8,17 @@ import Transactions
 import Values
 
 /// The objects of a catalog as all sessions saw them at one time, without what was unfinished or temporary.
-struct CatalogImage: Sendable {
-  let time: HybridTime
-  private(set) var catalog: CatalogSnapshot
-  let positions: [TableID: SequencePosition]
+package struct CatalogImage: Sendable {
+  package let time: HybridTime
+  package private(set) var catalog: CatalogSnapshot
+  package let positions: [TableID: SequencePosition]
   /// When each object's definition was written.
   private(set) var changeTimes: [TableID: HybridTime] = [:]
   /// The greatest id that a tablet has ever had.
   private(set) var newestTablet = TabletID.catalog
 
   /// - Parameter runs: versions of the catalog's records, newer runs first.
-  init(at time: HybridTime, from runs: [[UInt8]]) throws {
+  package init(at time: HybridTime, from runs: [[UInt8]]) throws {
     var (tables, positions): ([TableID: TableDescriptor], [TableID: SequencePosition]) = ([:], [:])
     var (tablets, pending): ([TabletID: TabletDescriptor], [TableID: PendingTable]) = ([:], [:])
     var (tablespaces, statistics): ([TableID: TablespaceDescriptor], [TableID: TableStatistics]) = ([:], [:])
@@ -76,7 +76,7 @@ struct CatalogImage: Sendable {
   }
 
   /// Where the tablets begin that a relation has of its own, and that the cluster has not split by itself.
-  func splits(of relation: TableDescriptor) -> [[UInt8]]? {
+  package func splits(of relation: TableDescriptor) -> [[UInt8]]? {
     let own = catalog.parts(of: relation).dropFirst().filter { $0.tablet.table != nil && !$0.tablet.hasAutomaticStart }
     return own.isEmpty ? nil : own.map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
   }
@@ -90,7 +90,7 @@ extension TableDescriptor {
   }
 
   /// Whether it outlives sessions, and is a user's.
-  var isLasting: Bool { space != "sys" && TemporarySchema.processID(of: space) == nil }
+  package var isLasting: Bool { space != "sys" && TemporarySchema.processID(of: space) == nil }
 
   /// - Parameter database: nil for the cluster's own.
   func isIn(_ database: DatabaseName?) -> Bool {
@@ -100,7 +100,7 @@ extension TableDescriptor {
 
 extension Gateway {
   /// The catalog's definitions as of a time, or their changes, as the bytes of a `VersionRun`.
-  func exportCatalog(since: HybridTime?, at time: HybridTime) async throws -> (run: [UInt8], isWhole: Bool) {
+  package func exportCatalog(since: HybridTime?, at time: HybridTime) async throws -> (run: [UInt8], isWhole: Bool) {
     var (ranges, run): ([KeyRange], [UInt8]) = ([CatalogRecord.definitions], [])
     while !ranges.isEmpty {
       let batch = try await export(firstOf: &ranges, since: since, at: time)

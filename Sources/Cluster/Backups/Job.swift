@@ -3,12 +3,12 @@ import Synchronization
 import Values
 
 /// One backup, restore or branch at work on this node: its thread for what blocks or computes, its pace and its progress.
-final class Job: Sendable {
+package final class Job: Sendable {
   private let runtime: Runtime
   private let worker: any BlockingWorker
   let progress: Mutex<JobProgress>
 
-  init(on runtime: Runtime) {
+  package init(on runtime: Runtime) {
     self.runtime = runtime
     worker = runtime.blocking.makeWorker(named: "backup")
     progress = Mutex(JobProgress(id: runtime.random.next(), phase: "starting"))
@@ -18,7 +18,7 @@ final class Job: Sendable {
 
   /// Runs work on the job's thread.
   /// - Throws: 57014 where the task is cancelled.
-  func perform<T: Sendable>(_ work: @escaping @Sendable () throws -> T) async throws -> T {
+  package func perform<T: Sendable>(_ work: @escaping @Sendable () throws -> T) async throws -> T {
     if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
     return try await withCheckedThrowingContinuation { continuation in
       worker.submit(on: runtime.loops[0], work) { continuation.resume(with: $0) }

@@ -5,7 +5,7 @@ import Schema
 import Values
 
 /// Makes the rows of relations those of their copies. Most only get another storage id.
-struct Rekeyer: Sendable {
+package struct Rekeyer: Sendable {
   private struct Target: Sendable {
     var relation: TableDescriptor
     var storage: StorageID
@@ -24,7 +24,7 @@ struct Rekeyer: Sendable {
   private let renumbering: Renumbering
 
   /// - Parameter catalog: has the copies, under their new ids.
-  init(_ relations: [TableDescriptor], ids: [TableID: TableID], in catalog: CatalogSnapshot) throws(SQLError) {
+  package init(_ relations: [TableDescriptor], ids: [TableID: TableID], in catalog: CatalogSnapshot) throws(SQLError) {
     renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
     let (objectIDs, keepsIDs) = (ObjectIDValues(catalog: catalog), ids.allSatisfy { $0 == $1 })
     for old in relations {
@@ -65,7 +65,7 @@ struct Rekeyer: Sendable {
   }
 
   /// - Parameter bytes: of a `VersionRun` without deletions.
-  func runs(of bytes: [UInt8], bytesMax: Int) throws -> [(relation: TableDescriptor, run: SortedRun)] {
+  package func runs(of bytes: [UInt8], bytesMax: Int) throws -> [(relation: TableDescriptor, run: SortedRun)] {
     var runs: [(relation: TableDescriptor, run: SortedRun)] = []
     var entries = VersionRun.Entries(of: bytes)
     var isValid = try entries.next()

@@ -6,13 +6,13 @@ import Values
 /// A schema that a node has created by itself. While it holds no data, a restore into an empty cluster replaces it.
 package struct UnusedSchema: Sendable {
   /// The schema, and all that is in it.
-  let objects: [TableID]
+  package let objects: [TableID]
   private let anyData: TableRead
 
   /// - Parameter anyData: yields a row if the schema holds data.
   package init(objects: [TableID], anyData: TableRead) { (self.objects, self.anyData) = (objects, anyData) }
 
-  func isEmpty(at gateway: Gateway) async throws -> Bool {
+  package func isEmpty(at gateway: Gateway) async throws -> Bool {
     try await gateway.read(anyData, deadline: nil).next() == nil
   }
 

@@ -44,7 +44,7 @@ package final class NodeCore: Sendable {
   let mover: ReplicaMover
   private let balancer: LoadBalancer
   package let gateway: Gateway
-  let logger: Logger
+  package let logger: Logger
   private let fatal: @Sendable (String) -> Void
   private let stopped = Mutex(false)
   private let hasCaughtUp = Mutex(false)

@@ -112,6 +112,24 @@ package final class PostgresConnection {
     return try lastResult(timeout)
   }
 
+  /// Calls a function from `bytea` to `bytea`. The argument is a parameter, so no log and no view of statements has it.
+  package func call(_ function: String, _ argument: [UInt8], timeout: Duration? = nil) throws(PostgresError) -> [UInt8]
+  {
+    let sent = (argument + [0]).withUnsafeBytes { bytes in
+      let value = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
+      return PQsendQueryParams(handle, "SELECT \(function)($1)", 1, nil, [value], [Int32(argument.count)], [1], 1)
+    }
+    guard sent == 1 else { throw connectionError() }
+    try waitForResult(timeout)
+    guard let result = PQgetResult(handle) else { throw connectionError() }
+    defer { PQclear(result) }
+    _ = try? lastResult(timeout)
+    guard PQresultStatus(result) == PGRES_TUPLES_OK, PQntuples(result) == 1 else {
+      throw PostgresError(result, encoding)
+    }
+    return Array(UnsafeRawBufferPointer(start: PQgetvalue(result, 0, 0), count: Int(PQgetlength(result, 0, 0))))
+  }
+
   /// Sends statements; ``nextResult(timeout:)`` gives their results one after the other.
   package func send(_ sql: String) throws(PostgresError) {
     guard PQsendQuery(handle, sql) == 1 else { throw connectionError() }

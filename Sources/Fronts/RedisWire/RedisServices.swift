@@ -41,6 +41,7 @@ final class RedisServices: Sendable {
     case .statementCompletionUnknown:
       counters.add(.unknownOutcomes)
       return .error("UNKNOWN the command may or may not have taken effect: \(error.message)")
+    case SQLError.writeOnStandby.state: return CommandError.readOnly.reply
     case .outOfMemory, .diskFull: return .error("OOM \(error.message); nothing was changed")
     default:
       let mayPass = error.isTransient || [.cannotConnectNow, .lockNotAvailable, .queryCanceled].contains(error.state)

@@ -40,50 +40,78 @@ extension CatalogPlanner {
     if !adoption.defersPlacement {
       planner.catalog = catalog.applying(Plan(putting: plan.puts + objects.map { .table($0) }))
     }
-    let splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
-    let byID = Dictionary(objects.map { ($0.id, $0) }) { first, _ in first }
-    var made: [TableID: TableDescriptor] = [:]
-    var groups: [ColocationKey: [TabletDescriptor]] = [:]
-    let originals = Dictionary(adoption.objects.map { (ids[$0.id] ?? $0.id, $0) }) { first, _ in first }
-    for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
-      if object.isStored, let old = originals[object.id] {
-        let table = object.indexedTable.flatMap { byID[$0] ?? catalog.tables[$0] } ?? object
-        let links = adoption.linked.filter { old.holds($0.lower) }
-        let own = links.isEmpty ? splits[object.id] : []
-        let group = !object.isIndex || table.isColocated(with: object) ? table.colocationKey : nil
-        let shares = table.partitioning == nil && own == nil && group == nil && !adoption.defersPlacement
-        let indexed = object.indexedTable.flatMap { made[$0] }
-        object.storage = counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: indexed?.storage)
-        // A scan meets the partitions of the copy in the same order.
-        let partitions = object.partitionStorages.all.sorted { $0.storage.id < $1.storage.id }
-        object.partitionStorages = PartitionStorages()
-        for (number, storage) in partitions {
-          let id = counters.drawStorage(sharing: nil, behind: indexed?.storage(ofPartition: number))
-          object.partitionStorages[number] = PartitionStorage(id, columns: storage.columns)
-        }
-        made[object.id] = object
-        var placed = object
-        if adoption.defersPlacement { placed.tablespace = TablespaceDescriptor.clusterID }
-        // The relations of a colocation group have tablets of their own, however few.
-        let isWhole = group != nil && own == nil
-        let start = plan.puts.count
-        try planner.addTablets(
-          for: placed, of: table, isWhole ? .hash(tabletCount: 1) : .range(splits: own ?? []),
-          beside: group.flatMap { groups[$0] } ?? [], to: &plan, counters: &counters)
-        if let group, groups[group]?.isEmpty ?? true {
-          for case .tablet(let tablet) in plan.puts[start...] where tablet.table != nil {
-            groups[group, default: []].append(tablet)
-          }
-        }
-        for range in links {
-          link(object.storage(like: range.lower, of: old), of: object.id, to: range, in: &plan, counters: &counters)
-        }
-      }
-      plan.puts.append(.table(object))
-    }
+    var order = StorageOrder(
+      originals: Dictionary(adoption.objects.map { (ids[$0.id] ?? $0.id, $0) }) { first, _ in first })
+    order.splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
+    (order.linked, order.defersPlacement) = (adoption.linked, adoption.defersPlacement)
+    try planner.put(objects, withStorages: order, in: &plan, counters: &counters)
     // Last, as each relation searches the plan from its start for the shared tablet.
     plan.puts += positions
     return plan
+  }
+
+  /// Says which storages the copies of relations get. The fields are those of `Adoption`, by the ids of the copies.
+  struct StorageOrder {
+    var originals: [TableID: TableDescriptor]
+    var splits: [TableID: [[UInt8]]] = [:]
+    var linked: [KeyRange] = []
+    var defersPlacement = false
+    /// The copies of storages that are there already.
+    var kept: [StorageID: StorageID] = [:]
+  }
+
+  /// Puts objects from elsewhere, and gives the relations among them their storages and tablets.
+  func put(
+    _ objects: [TableDescriptor], withStorages order: StorageOrder, in plan: inout Plan, counters: inout CatalogCounters
+  ) throws(SQLError) {
+    let byID = Dictionary(objects.map { ($0.id, $0) }) { first, _ in first }
+    var made: [TableID: TableDescriptor] = [:]
+    var groups: [ColocationKey: [TabletDescriptor]] = [:]
+    for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
+      defer { plan.puts.append(.table(object)) }
+      guard object.isStored, let old = order.originals[object.id] else { continue }
+      let table = object.indexedTable.flatMap { byID[$0] ?? catalog.tables[$0] } ?? object
+      let links = order.linked.filter { old.holds($0.lower) }
+      let own = links.isEmpty ? order.splits[object.id] : []
+      let group = !object.isIndex || table.isColocated(with: object) ? table.colocationKey : nil
+      let shares = table.partitioning == nil && own == nil && group == nil && !order.defersPlacement
+      let indexed = object.indexedTable.flatMap { made[$0] ?? catalog.tables[$0] }
+      object.storage =
+        order.kept[old.storage]
+        ?? counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: indexed?.storage)
+      // A scan meets the partitions of the copy in the same order.
+      let partitions = object.partitionStorages.all.sorted { $0.storage.id < $1.storage.id }
+      object.partitionStorages = PartitionStorages()
+      for (number, storage) in partitions {
+        let id =
+          order.kept[storage.id] ?? counters.drawStorage(sharing: nil, behind: indexed?.storage(ofPartition: number))
+        object.partitionStorages[number] = PartitionStorage(id, columns: storage.columns)
+      }
+      made[object.id] = object
+      if old.storages.contains(where: { order.kept[$0] != nil }) {
+        let added = catalog.partitions(of: table).filter { partition in
+          partition.partition.map { order.kept[old.storage(ofPartition: $0.number)] == nil } ?? false
+        }
+        try addTablets(of: added, for: object, to: &plan, counters: &counters)
+        continue
+      }
+      var placed = object
+      if order.defersPlacement { placed.tablespace = TablespaceDescriptor.clusterID }
+      // The relations of a colocation group have tablets of their own, however few.
+      let isWhole = group != nil && own == nil
+      let start = plan.puts.count
+      try addTablets(
+        for: placed, of: table, isWhole ? .hash(tabletCount: 1) : .range(splits: own ?? []),
+        beside: group.flatMap { groups[$0] } ?? [], to: &plan, counters: &counters)
+      if let group, groups[group]?.isEmpty ?? true {
+        for case .tablet(let tablet) in plan.puts[start...] where tablet.table != nil {
+          groups[group, default: []].append(tablet)
+        }
+      }
+      for range in links {
+        link(object.storage(like: range.lower, of: old), of: object.id, to: range, in: &plan, counters: &counters)
+      }
+    }
   }
 
   /// The new id of each old one. Built-in objects have the same id in every cluster.

@@ -30,6 +30,7 @@ extension CatalogPlanner {
       if let blocker = blocker(ofNamesIn: change, besides: owner?.transaction) { return .blocked(blocker) }
       throw error
     }
+    try requirePrimary(for: change, planned: plan)
     if let blocker = blocker(of: plan, besides: owner?.transaction) { return .blocked(blocker) }
     if let conflict = conflicts.of(plan) { return try conflict.decision() }
     // A definition names the catalog that it was made from (`made`), so this is `setval`.
@@ -90,6 +91,7 @@ extension CatalogPlanner {
     case .createTable(let table, _):
       blocker(ofNames: [table.name, TableName(schema: "", name: table.name.schema)], besides: owner)
     case .made(let change, _): blocker(ofNamesIn: change, besides: owner)
+    case .standby: nil
     case .dropTables(let names, _, _): blocker(ofNames: Set(names), besides: owner)
     case .createIndex(let index, let id, _):
       blocker(
@@ -125,7 +127,9 @@ extension CatalogPlanner {
     for (id, table) in changed {
       var entry =
         catalog.pending[id]
-        ?? PendingTable(owner: owner.transaction, states: [], lastVersion: catalog.tables[id]?.version ?? 0)
+        ?? PendingTable(
+          owner: owner.transaction, states: [],
+          lastVersion: catalog.tables[id]?.version ?? (catalog.isStandby ? unusedVersion : 0))
       if let position = table.flatMap(replacedPosition) {
         entry.formerValues.append(PendingTable.FormerValue(position: position, statement: owner.statement))
       }

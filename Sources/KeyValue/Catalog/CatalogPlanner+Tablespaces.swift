@@ -16,11 +16,7 @@ extension CatalogPlanner {
     let known = catalog.tablespace(named: name)
     guard let new = try change.applied(to: name, newID: TableID(counters.table + 1), in: catalog) else {
       guard let known else { return plan }
-      plan.removals = [.tablespace(known.id)]
-      // Its shared tablets go, with the rows that they have kept for readers of earlier times.
-      if known.id != TablespaceDescriptor.clusterID {
-        plan.removals += catalog.retiredKeys(in: known.id).map { .retired($0) }
-      }
+      plan.removals = removals(ofTablespace: known.id)
       return plan
     }
     if new == known { return plan }
@@ -31,6 +27,11 @@ extension CatalogPlanner {
     }
     plan.puts = [.tablespace(new)]
     return plan
+  }
+
+  /// Its shared tablets go, with the rows that they have kept for readers of earlier times.
+  func removals(ofTablespace id: TableID) -> [CatalogRecord.Key] {
+    [.tablespace(id)] + (id == TablespaceDescriptor.clusterID ? [] : catalog.retiredKeys(in: id).map { .retired($0) })
   }
 
   /// Puts a table into another tablespace, and the indexes that lay where it did. `separate` and `ReplicaMover` do the rest.

@@ -94,6 +94,7 @@ package struct CatalogPlanner: Sendable {
     case .describe(let id, let statistics): plan = describe(id, statistics)
     case .setAccess(let objects): plan = try setAccess(objects)
     case .adopt(let adoption): plan = try adopt(adoption, counters: &counters)
+    case .standby(let change): return try self.plan(change)
     case .openLinked(let tablets): plan = try open(linked: tablets)
     case .note(let note, let bytes): return bytes.map { Plan(puts: [.note(note, $0)]) } ?? Plan(removals: [.note(note)])
     case .slot(let old, let new): return try replace(old, by: new)

@@ -258,6 +258,7 @@ package actor CatalogService {
     guard let object = catalog.counting(request.sequence), let sequence = object.sequence else {
       return .failed(SQLError(.undefinedTable, "the sequence was dropped"))
     }
+    if catalog.isStandby, request.count > 0 || request.unused != nil { return .failed(.writeOnStandby) }
     var position = replica.position(of: object.id) ?? .before(sequence.start)
     if request.counter != object.storage {
       guard request.count == 0 else { return .failed(.changedMeanwhile(object.name)) }
@@ -545,6 +546,7 @@ extension CatalogChange {
     }
     return switch unwrapped {
     case .adopt(let adoption): adoption.objects.count
+    case .standby(.mirror(let mirror)): mirror.objects.count + mirror.dropped.count
     case .dropObjects(let ids, _): ids.reduce(0) { $0 + count($1) }
     case .redefine(let object) where object.isSchema && catalog.tables[object.id]?.name != object.name: count(object.id)
     case .setAccess(let objects): objects.count

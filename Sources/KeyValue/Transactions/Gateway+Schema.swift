@@ -77,7 +77,7 @@ extension Gateway {
     switch change {
     case .made(let change, _): tablesWritten(under: change, in: catalog)
     case .createIndex(_, let table, _): [table]
-    case .alterTable(_, .setTablespace): []
+    case .alterTable(_, .setTablespace), .standby: []
     case .alterTable(let table, let alteration):
       Set([table] + (catalog.tables[table].flatMap { alteration.otherTable(of: $0) }.map { [$0] } ?? []))
     case .createTable(let table, _): Set(table.foreignKeys.compactMap(\.referencedTable))

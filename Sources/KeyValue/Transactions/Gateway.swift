@@ -125,6 +125,7 @@ package final class Gateway: DataPlane, Sendable {
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     let catalog = self.catalog
     if case .lock = write.step { return nil }
+    guard !catalog.isStandby else { throw .writeOnStandby }
     guard let route = WriteRoute(write, in: catalog), let tablet = catalog.tablets[route.tablet],
       blocker(ofWritesTo: route.table.id, by: nil) == nil
     else { return nil }

@@ -42,6 +42,10 @@ extension GatewayTransaction {
     let ticket = gateway.commits.enter()
     defer { gateway.commits.leave(ticket) }
     do throws(SQLError) {
+      // On a standby only the follower commits, and it records its position each time.
+      if changesSchema || !written.isEmpty, written[.standbyPosition] == nil, gateway.catalog.isStandby {
+        throw .writeOnStandby
+      }
       try requireUnchanged(written)
       if !participants.isEmpty { try requireReadPartitions() }
     } catch {

@@ -11,6 +11,7 @@ import RedisWire
 import Runtime
 import SQL
 import Security
+import Standby
 import Storage
 import Subscriptions
 
@@ -31,10 +32,12 @@ package final class ApusNode: Sendable {
   private let subscriptions: SubscriptionService
   private let passwords: PasswordChecker?
   private let files: SecurityFiles?
+  private let standby: StandbyService
   private let backups: BackupService
   private let changes: ChangeService
 
   private init(
+    standby: StandbyService,
     core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
     files: SecurityFiles?, backups: BackupService, changes: ChangeService, subscriptions: SubscriptionService,
     runtime: Runtime
@@ -42,6 +45,7 @@ package final class ApusNode: Sendable {
     self.changes = changes
     self.backups = backups
     self.keyValues = keyValues
+    self.standby = standby
     self.passwords = passwords
     self.files = files
     self.core = core
@@ -58,7 +62,8 @@ package final class ApusNode: Sendable {
   /// - Parameter absoluteDataDirectory: where its data is; the directory is made if it does not exist.
   /// - Throws: `NodeStartError` and `ConfigurationError` with what to do; anything else with what happened.
   package static func start(
-    _ configuration: NodeConfiguration, absoluteDataDirectory: String, logger: Logger, log: NodeLog
+    _ configuration: NodeConfiguration, absoluteDataDirectory: String, logger: Logger, log: NodeLog,
+    sourceLink: @escaping @Sendable (_ connection: [String: String], Runtime) -> any SourceLink
   ) async throws -> ApusNode {
     guard let cluster = configuration.clusterID else { throw ConfigurationError("cluster is not an id") }
     let files = try configuration.securityFiles()
@@ -153,6 +158,14 @@ package final class ApusNode: Sendable {
     backupSettings.automaticSchemas = { RedisFront.databases(in: $0).map(UnusedSchema.init) }
     let backups = BackupService(
       on: node, settings: backupSettings, logger: logger, open: BackupAccess.opener(files: runtime.files))
+    var standbySettings = StandbyService.Settings()
+    standbySettings.automaticSchemas = backupSettings.automaticSchemas
+    standbySettings.willPromote = { try await backups.endChains() }
+    let standby = StandbyService(on: node, settings: standbySettings, logger: logger) {
+      sourceLink($0, node.runtime)
+    }
+    standby.start()
+    limits.standby = standby
     backups.start()
     limits.backups = backups
     let changes = ChangeService(on: node, logger: logger)
@@ -184,7 +197,7 @@ package final class ApusNode: Sendable {
     let status = StatusPages(
       node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
-      backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
+      standby: standby, backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
       alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep), started: runtime.clock.wallMicroseconds()
     )
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
@@ -201,6 +214,7 @@ package final class ApusNode: Sendable {
         "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
     return ApusNode(
+      standby: standby,
       core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
       changes: changes, subscriptions: subscriptions, runtime: runtime)
   }
@@ -225,6 +239,7 @@ package final class ApusNode: Sendable {
 
   /// Ends clients' sessions, flushes, closes.
   package func stop() async {
+    standby.stop()
     backups.stop()
     changes.upkeep.stop()
     await keyValues.stop()

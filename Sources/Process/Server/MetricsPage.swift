@@ -5,6 +5,7 @@ import Node
 import PostgresWire
 import RedisWire
 import SessionState
+import Standby
 import Tablet
 
 /// `/metrics` in Prometheus' text format (version 0.0.4). Per node; tablets only where asked for, and with a limit, since
@@ -17,6 +18,7 @@ struct MetricsPage {
   var droppedLogLines: Int
   var standstills: (count: Int, nanoseconds: UInt64)
   var security: SecurityStatus
+  var standby: StandbyStatus?
   var backups: BackupStatus
   /// Microseconds since the Unix epoch.
   var started: UInt64
@@ -85,6 +87,10 @@ struct MetricsPage {
       page.counter(
         "apus_logins_refused_total", "Logins, handshakes and joins that were refused.",
         Double(gatekeeper.audit.refusalCount))
+    }
+    page.gauge("apus_standby", "Whether the cluster is a standby.", node.catalog.current.isStandby ? 1 : 0)
+    if let lag = standby?.lagSeconds {
+      page.gauge("apus_standby_lag_seconds", "How far a standby is behind its source.", lag)
     }
     page.gauge(
       "apus_backup_interval_seconds", "Between two scheduled backups; 0 without a schedule.",

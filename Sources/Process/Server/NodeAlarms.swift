@@ -3,6 +3,7 @@ import Coding
 import Keys
 import Mutants
 import Node
+import Standby
 import Tablet
 import Transactions
 import Subscriptions
@@ -53,6 +54,7 @@ struct NodeAlarms: Sendable {
     var alarms: [String] = []
     if node.tablets.isDiskStalled { alarms.append("the disk has stalled: \(stall)") }
     if await node.tablets.isDiskFull { alarms.append("the disk is full") }
+    alarms += await node.standbyAlarms()
     if let other = node.nodeOfFormerCluster {
       alarms.append(
         "it is a cluster of its own, but node \(other.rawValue) calls it as a member; start it with join and an empty directory"

@@ -7,6 +7,7 @@ import PostgresWire
 import RedisWire
 import Schema
 import SessionState
+import Standby
 import Tablet
 
 /// What operators and their tools ask of a node over HTTP. The page at `/` lists the others.
@@ -19,6 +20,7 @@ struct StatusPages: Sendable {
   var spillSpace: SpillSpace?
   var faultSwitches: [String]
   var security: SecurityStatus
+  var standby: StandbyService
   var backups: BackupService
   var log: NodeLog
   var recent: RecentActivity
@@ -40,7 +42,7 @@ struct StatusPages: Sendable {
         body: await MetricsPage(
           node: node, sql: sql, keyValues: keyValues, sessions: sessions, droppedLogLines: log.droppedCount,
           standstills: standstills.counts,
-          security: security, backups: backups.status,
+          security: security, standby: await standbyStatus(), backups: backups.status,
           started: started
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
@@ -53,6 +55,12 @@ struct StatusPages: Sendable {
     case "/": return HTTPResponse(status: 200, contentType: "text/html; charset=utf-8", body: ClusterPage.html)
     default: return HTTPResponse(status: 404, body: "no such page; see /\n")
     }
+  }
+
+  /// Nil where the standby's position cannot be read soon.
+  private func standbyStatus() async -> StandbyStatus? {
+    try? await standby.status(
+      deadline: Deadline(nanoseconds: node.runtime.clock.monotonicNanoseconds() + 1_000_000_000))
   }
 
   private func readiness(verbose: Bool) async -> HTTPResponse {

@@ -237,4 +237,6 @@ package enum NodeFunction: Sendable {
   case check
   /// A request of the commands for backups and branches.
   case backup
+  /// A request of `apus standby`, or of a standby to its source.
+  case standby
 }

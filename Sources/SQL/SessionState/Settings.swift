@@ -54,6 +54,10 @@ package struct Settings: Sendable {
   package var generation: Int { bindings.number &+ functionNumber }
   private var bindings = RecentValues<Binding>()
   private var functionNumber = 0
+  /// Whether the cluster was a standby when the transaction began.
+  package var isOnStandby = false {
+    didSet { if isOnStandby != oldValue { changeCount += 1 } }
+  }
   /// Counts all changes.
   package private(set) var changeCount = 0
   /// `session_user`.
@@ -92,6 +96,7 @@ package struct Settings: Sendable {
   package static func isBuiltIn(_ name: String) -> Bool { SettingCatalog.byName[name.lowercased()] != nil }
 
   private func shown(_ key: String) -> String? {
+    if isOnStandby, key == "in_hot_standby" || key == "transaction_read_only" { return "on" }
     if let name = TransactionCharacteristics.Name(rawValue: key) { return currentCharacteristics.shown(name) }
     return values[key] ?? SettingCatalog.byName[key]?.initial
   }
@@ -100,7 +105,7 @@ package struct Settings: Sendable {
   private func resetValue(_ key: String) -> String { initial[key] ?? SettingCatalog.byName[key]?.initial ?? "" }
 
   package var currentCharacteristics: TransactionCharacteristics { characteristics ?? defaultCharacteristics }
-  package var isReadOnly: Bool { currentCharacteristics.isReadOnly }
+  package var isReadOnly: Bool { isOnStandby || currentCharacteristics.isReadOnly }
 
   /// Equal for two sessions whose settings give the same plans.
   package var planningValues: [String] {
@@ -109,7 +114,7 @@ package struct Settings: Sendable {
   }
 
   package var reported: [(name: String, value: String)] {
-    Self.reportedNames.map { ($0.name, current($0.key)) }
+    Self.reportedNames.map { ($0.name, shown($0.key) ?? "") }
   }
 
   private static let reportedNames = SettingCatalog.own.filter(\.isReported).map {

@@ -7,6 +7,7 @@ package struct Campaign: Sendable {
   package var nodes: Int
   package var scale: Int
   package var backsUp = false
+  package var hasStandby = false
   package var readsChanges = false
   /// Whether each seed also has a `ProgressRun`.
   package var checksProgress = false
@@ -56,6 +57,7 @@ package struct Campaign: Sendable {
     settings.scale = scale
     settings.logLevel = logLevel
     settings.backsUp = backsUp
+    settings.hasStandby = hasStandby
     settings.readsChanges = readsChanges
     settings.families = families
     return try SimulationRun.run(seed: seed, settings: settings)

@@ -20,8 +20,9 @@ import Values
 package final class SimulatedCluster {
   package let world: SimulatedWorld
   package let seed: UInt64
-  /// The nodes that the cluster began with are 1 to this.
-  package let founderCount: Int
+  /// The nodes that the cluster began with.
+  private let founders: Range<Int>
+  package var founderCount: Int { founders.count }
   /// The nodes that belong to the cluster, running or not; others come and go (`NodeChanges`).
   package private(set) var members: [Int]
   package var size: Int { members.count }
@@ -52,7 +53,7 @@ package final class SimulatedCluster {
     logLevel: Logger.Level = standardLogLevel
   ) {
     self.seed = seed
-    founderCount = size
+    founders = 1..<1 + size
     members = Array(1...size)
     world = SimulatedWorld(seed: seed, settings: settings)
     var logger = Logger(label: "simulation") { label -> any LogHandler in
@@ -64,6 +65,16 @@ package final class SimulatedCluster {
     for node in 1...size { engines[node] = MemoryStorageEngine() }
   }
 
+  /// A second cluster in the same world.
+  init(beside other: SimulatedCluster, size: Int) {
+    (seed, world, logger) = (other.seed, other.world, other.logger)
+    founders = Self.firstNodeBeside..<Self.firstNodeBeside + size
+    members = Array(founders)
+    tuneTablets = other.tuneTablets
+    for node in founders { engines[node] = MemoryStorageEngine() }
+  }
+
+  static let firstNodeBeside = 501
   package static let dataDirectory = "/data"
 
   package static func address(of node: Int) -> Address { Address(host: "node\(node)", port: 7433) }
@@ -79,7 +90,7 @@ package final class SimulatedCluster {
   private func configuration(of node: Int) -> NodeCoreConfiguration {
     var members = introductions[node] ?? [:]
     if members.isEmpty {
-      for founder in 1...founderCount { members[NodeID(UInt32(founder))] = Self.address(of: founder) }
+      for founder in founders { members[NodeID(UInt32(founder))] = Self.address(of: founder) }
     }
     var configuration = NodeCoreConfiguration(
       node: NodeID(UInt32(node)), cluster: ClusterID(high: 1, low: 2), cloud: "sim", region: regions[node] ?? "r",

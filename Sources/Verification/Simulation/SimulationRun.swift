@@ -23,6 +23,8 @@ package struct SimulationRun {
     package var families: [FaultPlan.Family]?
     /// Whether backups and branches are made beside the workload, and compared with it.
     package var backsUp = false
+    /// Whether a standby cluster follows the workload, and is compared with it.
+    package var hasStandby = false
     /// Whether a replication slot is read beside the workload, and compared with it.
     package var readsChanges = false
     /// One in so many messages between nodes is delivered twice; 0 for none.
@@ -124,6 +126,7 @@ package struct SimulationRun {
     }
 
     let changes = settings.readsChanges ? try ChangeWatch(cluster) : nil
+    let standby = settings.hasStandby ? try StandbyWatch(cluster) : nil
     let done = DoneCount()
     for number in 0..<workload.clientCount {
       let client = SimulatedClient(number, of: cluster)
@@ -145,9 +148,11 @@ package struct SimulationRun {
       if let failure = cluster.registry.firstFailure { throw cluster.failed(failure) }
       try watch.look()
       if !isDone { nemesis.step(cluster) }
+      try standby?.step()
       if cluster.world.nowNanoseconds > end { throw cluster.failed("clients hang (L-QUIESCE)") }
     }
     try nemesis.healAll(cluster)
+    try standby?.failOver()
     if faults.families.contains(.drain) { try cluster.undrainAll() }
     // A node leaves only when no slot holds its dropped tablets.
     try cluster.awaitChanges()
@@ -160,6 +165,7 @@ package struct SimulationRun {
     try check(cluster, watch, workload)
     try changes?.check(cluster)
     try backups?.check(cluster)
+    try standby?.switchOver()
 
     var report = Report(seed: cluster.seed, workload: settings.workload)
     (report.operations, report.unknown) = workload.tally
@@ -197,7 +203,7 @@ package struct SimulationRun {
   }
 
   /// What `apus check` finds.
-  @Sendable private static func inconsistencies(at core: NodeCore) async throws -> [String] {
+  @Sendable static func inconsistencies(at core: NodeCore) async throws -> [String] {
     var found: [String] = []
     for table in core.catalog.current.tables.values.sorted(by: { $0.id < $1.id }) where table.isStored && !table.isIndex
     {

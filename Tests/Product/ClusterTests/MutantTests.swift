@@ -15,7 +15,7 @@ struct MutantTests {
     /// A script of `IsolationTests`, on real nodes.
     case isolation(String)
     /// Some seed of a workload.
-    case simulation(String)
+    case simulation(String, flags: [String] = [])
   }
 
   private static func finder(of rule: Rule) -> Finder {
@@ -39,6 +39,8 @@ struct MutantTests {
     case .inquiriesEndOpenTransactions, .participantsKeepDecisions, .boundAnchorsStayPending, .recoveryTakesLatestTime,
       .bindingPreparesRunOnce:
       .test("BindingPrepareTests")
+    case .standbysDeleteRows: .simulation("index", flags: ["--standby"])
+    case .standbysCopyNewStorages: .simulation("load", flags: ["--standby"])
     case .splitsEndBinding: .test("CommitCoordinatorTests/splitOfBinding")
     case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")
     case .readsAwaitDecisions: .simulation("bank")
@@ -97,9 +99,9 @@ struct MutantTests {
     let filter: String
     var program = [tests]
     switch Self.finder(of: rule) {
-    case .simulation(let workload):
+    case .simulation(let workload, let flags):
       let output = try Program.run(
-        apus, ["simulate", "--workload", workload, "--seed", "1", "--seeds", "100", "--jobs", "1"])
+        apus, ["simulate", "--workload", workload, "--seed", "1", "--seeds", "100", "--jobs", "1"] + flags)
       #expect(output.status == 1 && output.text.contains("--seed "), "\(output.text.suffix(500))")
       return
     case .test(let name):

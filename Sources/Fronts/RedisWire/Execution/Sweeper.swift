@@ -33,7 +33,9 @@ struct Sweeper: Sendable {
   /// - Returns: how many rows it has deleted.
   func sweep(_ database: Int) async throws -> Int {
     let catalog = services.plane.catalog
-    guard let table = try services.databases.known.table(of: database, in: catalog) else { return 0 }
+    guard !catalog.isStandby, let table = try services.databases.known.table(of: database, in: catalog) else {
+      return 0
+    }
     var count = 0
     for part in catalog.parts(of: table.relation) where await tablets.host(of: part.tablet.id).leads(part.tablet.id) {
       count += try await sweep(part.range, of: table)

@@ -47,7 +47,8 @@ final class TransactionRun: @unchecked Sendable {
     var walked = Set(requests.flatMap(\.calls).filter(\.command.walksKeys).map(\.database))
     var (expiries, staleCount) = (ExpiryCheck(services.plane), 0)
     while true {
-      let locks = writes || staleCount == snapshotsMax
+      // A lock may be a write. A script that only reads runs on a standby, too.
+      let locks = (writes || staleCount == snapshotsMax) && !services.plane.catalog.isStandby
       let run = TransactionRun(tables, locks: locks, expiries, role, services, loop)
       do {
         return try await run.run(requests, keys: keys, holding: locks ? walked : [], thread)
@@ -134,6 +135,8 @@ final class TransactionRun: @unchecked Sendable {
 
   /// Starts a command again and again, until it has all its rows.
   func reply(to call: Call, mode: Request.Mode) async throws -> Reply {
+    // The cluster may have been promoted since this run began without locks.
+    guard fetcher.locks || call.command.access == .reads else { return CommandError.readOnly.reply }
     if space.buffer.byteCount > FetchedRows.changedBytesMax {
       try await perform { try await self.fetcher.write(self.space.buffer) }
     }

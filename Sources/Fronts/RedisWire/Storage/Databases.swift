@@ -31,6 +31,9 @@ final class Databases: Sendable {
       let catalog = plane.catalog
       if let table = try table(database, in: catalog, for: role, needing: privileges) { return table }
       guard Self.rights(of: role, in: catalog).isSuperuser else { throw Self.absent(database) }
+      guard !catalog.isStandby else {
+        throw privileges == .select ? CommandError("the primary has not used database \(database) yet") : .readOnly
+      }
       try await create(database)
     }
   }
@@ -40,6 +43,7 @@ final class Databases: Sendable {
   {
     guard let table = try known.table(of: database, in: catalog) else { return nil }
     try require(privileges, on: table, of: role, in: catalog)
+    guard privileges == .select || !catalog.isStandby else { throw CommandError.readOnly }
     return table
   }
 
@@ -74,6 +78,7 @@ final class Databases: Sendable {
   func empty(_ databases: Range<Int>, for role: RoleID) async throws {
     try await plane.requireCurrentCatalog(deadline: nil)
     let catalog = plane.catalog
+    guard !catalog.isStandby else { throw CommandError.readOnly }
     var filled: [TableID] = []
     var hasRows = false
     for database in databases {

@@ -21,10 +21,16 @@ package struct Adoption: Sendable {
   package init() {}
 }
 
-/// What the catalog keeps for backups, as bytes that only their service reads. A change of one is no new version of the catalog.
+/// What the catalog keeps for backups and standbys, as bytes that only their service reads. A change of one is no new version of the catalog.
 package enum BackupNote: UInt8, Sendable {
   case schedule = 1
   case status = 2
+  /// The source of a standby, with its secrets. This one and the next two need `ClusterVersion.standby`.
+  case source = 3
+  /// Why the last attempt to follow it has failed.
+  case sourceFailure = 4
+  /// Where the cluster has last taken over from its source.
+  case takeover = 5
 }
 
 extension TableDescriptor {

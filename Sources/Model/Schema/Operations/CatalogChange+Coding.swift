@@ -126,6 +126,9 @@ extension ByteWriter {
     case .adopt(let adoption):
       write(UInt8(200))
       write(adoption)
+    case .standby(let change):
+      write(UInt8(220))
+      write(change)
     case .openLinked(let tablets):
       write(UInt8(202))
       writeArray(tablets) { $0.writeVarint($1.rawValue) }
@@ -264,6 +267,7 @@ extension ByteReader {
     case 24: return .mergeTablets(.finish(TabletID(try readVarint())))
     case 25: return .mergeTablets(.giveUp(TabletID(try readVarint())))
     case 200: return .adopt(try readAdoption())
+    case 220: return .standby(try readStandbyChange())
     case 202: return .openLinked(try readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) })
     case 201:
       guard let note = BackupNote(rawValue: try readByte()) else { throw .malformed(what: "kind of a note") }

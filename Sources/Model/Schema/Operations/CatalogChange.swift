@@ -61,6 +61,7 @@ package enum CatalogChange: Sendable {
   case setAccess([TableID: ObjectAccess])
   /// Takes in objects from elsewhere, all of them or none. They keep their ids unless one of these was drawn here.
   case adopt(Adoption)
+  case standby(StandbyChange)
   /// Has the nodes open tablets that have awaited their links: most replicas of each are made.
   case openLinked([TabletID])
   /// Sets a note, or with nil removes it.
@@ -83,6 +84,7 @@ package enum CatalogChange: Sendable {
     case .redefine(let table): table.id
     case .made(let change, _): change.changedTable
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
+    case .standby: nil
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
       .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .openLinked,
       .note, .slot, .inheritIDs, .transferStorage:

@@ -37,6 +37,8 @@ package struct ReplicationSlot: Hashable, Sendable {
   package var loss: String?
 
   package static let countMax = 100
+  /// Stands for the plugin in the slot of a standby cluster, which needs the history of all keys.
+  package static let standbyPlugin = "apus_standby"
   /// The plugin that sends published tables only.
   package static let publishingPlugin = "pgoutput"
 
@@ -56,6 +58,7 @@ package struct ReplicationSlot: Hashable, Sendable {
 
   /// The keys whose history it needs.
   package func heldRanges(in catalog: CatalogSnapshot) -> [KeyRange] {
+    if plugin == Self.standbyPlugin { return [.everything] }
     let prefix = (database.flatMap { catalog.tables[$0]?.name } ?? "").utf8
     func isOwn(_ object: TableDescriptor) -> Bool {
       prefix.isEmpty ? !object.schema.utf8.contains(0x1f) : object.schema.utf8.starts(with: prefix)

@@ -91,7 +91,7 @@ extension ExpressionBinder {
       // So that GROUP BY finds it in the output.
       subqueries?[number].writing = Array(name.utf8)
       return value
-    case ("pg_is_in_recovery", 0): return .constant(.bool(false), .boolean)
+    case ("pg_is_in_recovery", 0): return .constant(.bool(context.catalog.isStandby), .boolean)
     case ("current_user", 0), ("session_user", 0): return try user(isOfSession: name == "session_user")
     case ("pg_sleep", 1):
       let seconds = try argument(call, 0, .float8)
@@ -162,6 +162,7 @@ extension ExpressionBinder {
     case ("apus_check", 1):
       return try slot(.node(.check, [try argument(call, 0, SQLType(.regclass))]), .textArray, call)
     case ("apus_backup", 1): return try slot(.node(.backup, [try argument(call, 0, .bytea)]), .bytea, call)
+    case ("apus_standby", 1): return try slot(.node(.standby, [try argument(call, 0, .bytea)]), .bytea, call)
     case ("apus_finalize_upgrade", 1): return try slot(.node(.upgrade, [try argument(call, 0, .int4)]), .int4, call)
     case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
     case ("apus_join_node", 2):

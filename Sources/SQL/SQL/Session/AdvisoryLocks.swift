@@ -205,6 +205,7 @@ extension SQLSession {
       }
       return .bool(wasHeld)
     }
+    guard !settings.isOnStandby else { throw .unsupported("an advisory lock on a standby") }
     let options = TransactionOptions(
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
     let isHeld = try await advisoryLocks.take(

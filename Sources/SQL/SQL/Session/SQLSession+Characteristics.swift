@@ -14,6 +14,9 @@ extension SQLSession {
     let old = settings.currentCharacteristics
     var new = old
     new.set(name, to: kept)
+    if name == .readOnly, !new.isReadOnly, settings.isOnStandby {
+      throw SQLError(.featureNotSupported, "cannot set transaction read-write mode during recovery")
+    }
     let hasQueried = transaction?.hasQueried ?? false
     let isNested = !(transaction?.savepoints.isEmpty ?? true)
     switch name {

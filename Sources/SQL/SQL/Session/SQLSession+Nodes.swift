@@ -10,8 +10,13 @@ extension SQLSession {
   /// - Parameter arguments: the node's number, or the tablet's; before it, to join, the address where other nodes reach it.
   func call(_ function: NodeFunction, _ arguments: [Datum]) async throws(SQLError) -> Datum {
     if case .check = function { return try await check(arguments[0]) }
-    try requireWritable("a change of a node")
+    // A standby has nodes and tablets of its own.
+    if !settings.isOnStandby || settings.currentCharacteristics.isReadOnly { try requireWritable("a change of a node") }
     switch (function, arguments.last) {
+    case (.standby, .bytes(let request)?):
+      try requireNoBlock("apus_standby")
+      guard let standby = limits.standby else { throw .unsupported("a standby without a cluster") }
+      return .bytes(try await standby.answer(request))
     case (.splitTablet, .int8(let tablet)?):
       try requireNoBlock("apus_split_tablet")
       return try await TabletSplits(dataPlane: dataPlane, loop: loop, deadline: statementDeadline()).splitTablet(tablet)
@@ -26,7 +31,8 @@ extension SQLSession {
     case (.upgrade, .int4(let version)?):
       try await make(.upgrade(to: UInt32(clamping: version)))
       return .int4(version)
-    case (.splitTablet, _), (.balance, _), (.upgrade, _), (.mergeTablet, _), (.mergeTablets, _), (.backup, _):
+    case (.splitTablet, _), (.balance, _), (.upgrade, _), (.mergeTablet, _), (.mergeTablets, _), (.backup, _),
+      (.standby, _):
       return .null
     default: break
     }
@@ -43,7 +49,7 @@ extension SQLSession {
     }
     guard let number else { return .null }
     switch function {
-    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check, .backup: break
+    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check, .backup, .standby: break
     case .drain: try await make(.node(number, isLeaving: true))
     case .recommission: try await make(.node(number, isLeaving: false))
     case .decommission:

@@ -15,6 +15,7 @@ extension SQLSession {
   /// Every statement runs in a transaction; where there is none, it gets an implicit one.
   func beginImplicitTransaction() {
     guard transaction == nil else { return }
+    settings.isOnStandby = dataPlane.catalog.isStandby
     transaction = SessionTransaction(
       startTime: statementTime, startNanoseconds: clock.monotonicNanoseconds(), settingsBefore: settings)
     settings.beginTransaction()
@@ -207,7 +208,7 @@ extension SQLSession {
   private func transactionOptions() throws(SQLError) -> TransactionOptions {
     let characteristics = settings.currentCharacteristics
     // One that a savepoint made read-only may write again when that is gone.
-    let staysReadOnly = characteristics.isReadOnly && transaction?.savepoints.allSatisfy(\.settings.isReadOnly) ?? true
+    let staysReadOnly = settings.isReadOnly && transaction?.savepoints.allSatisfy(\.settings.isReadOnly) ?? true
     var options = TransactionOptions(
       isolation: characteristics.level.isolation, isReadOnly: staysReadOnly,
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)

@@ -96,6 +96,8 @@ package actor SQLSession: Session {
     self.random = random
     self.limits = limits.forOneSession(countingIn: spills)
     keptMemory = MemoryShare(of: self.limits.execution.memory)
+    var settings = settings
+    settings.isOnStandby = dataPlane.catalog.isStandby
     self.settings = settings
     self.facts = facts
     self.loop = loop

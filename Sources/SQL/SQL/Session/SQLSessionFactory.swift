@@ -27,6 +27,8 @@ package struct SessionLimits: Sendable {
   /// The node's `log_min_duration_statement`, with which sessions begin.
   package var logMinDurationMilliseconds = -1
   package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
+  /// Nil without a cluster.
+  package var standby: (any StandbyPlane)?
   /// Half of the cluster's id, for `pg_control_system`.
   package var clusterNumber: UInt64 = 0
   /// Nil without a cluster.

@@ -19,6 +19,17 @@ final class BackupWatch: Sendable {
     var time: HybridTime
     var tables: [String: [String]]
     var catalog: CatalogSnapshot
+
+    /// Nil where both have the same rows, in any order.
+    func difference(from expected: Sample) -> String? {
+      for name in Set(expected.tables.keys).union(tables.keys).sorted()
+      where expected.tables[name]?.sorted() != tables[name]?.sorted() {
+        let (wanted, found) = (Set(expected.tables[name] ?? ["no table"]), Set(tables[name] ?? ["no table"]))
+        return "\(name) lacks \(wanted.subtracting(found).sorted().prefix(3)), "
+          + "and has \(found.subtracting(wanted).sorted().prefix(3))"
+      }
+      return nil
+    }
   }
 
   private struct State {
@@ -93,13 +104,7 @@ final class BackupWatch: Sendable {
     guard let found = try await Self.sample(of: database, at: core) else {
       throw SQLError(.serializationFailure, "the catalog has changed")
     }
-    for name in Set(sample.tables.keys).union(found.tables.keys).sorted()
-    where sample.tables[name] != found.tables[name] {
-      let (expected, copied) = (Set(sample.tables[name] ?? ["no table"]), Set(found.tables[name] ?? ["no table"]))
-      note(
-        "\(database.name) as of \(sample.time): \(name) lacks \(expected.subtracting(copied).sorted().prefix(3)), "
-          + "and has \(copied.subtracting(expected).sorted().prefix(3))")
-    }
+    if let difference = found.difference(from: sample) { note("\(database.name) as of \(sample.time): \(difference)") }
     for table in Self.tables(of: database, in: core.catalog.current) {
       for finding in try await core.gateway.inconsistencies(of: table.id, deadline: nil)
       where !finding.contains("did not answer") {
@@ -143,7 +148,7 @@ final class BackupWatch: Sendable {
   }
 
   private static func tables(of database: DatabaseName?, in catalog: CatalogSnapshot) -> [TableDescriptor] {
-    catalog.objects(in: database?.outer("public") ?? "public").filter(\.isTable)
+    ["public", "kv0"].flatMap { catalog.objects(in: database?.outer($0) ?? $0) }.filter(\.isTable)
   }
 
   /// - Returns: nil where an object has changed meanwhile, so that the tables may not be those of that time.

@@ -81,7 +81,9 @@ final class ChangeWatch: Sendable {
       core.runtime.faults.probe("a consumer begins anew with a snapshot")
     }
     state.withLock { if after.time > $0.sample.time { $0.sample = after } }
-    guard let old = core.catalogReplica.slots.values.first, old.confirmed.time < after.time else { return }
+    guard let old = core.catalogReplica.slots.values.first(where: { $0.name == "watch" }),
+      old.confirmed.time < after.time
+    else { return }
     var new = old
     new.confirmed = StreamPosition(after: after.time)
     _ = try await core.gateway.change(.slot(from: old, to: new), deadline: nil)

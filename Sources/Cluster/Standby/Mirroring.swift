@@ -1,0 +1,98 @@
+import Backups
+import Catalog
+import Coding
+import Keys
+import PlacementRules
+import Schema
+import Values
+
+// What a standby has to change in its catalog, as pure functions of the source's catalog at two times and of its own.
+
+extension CatalogImage {
+  var objects: [TableDescriptor] { catalog.tables.values.sorted { $0.id < $1.id }.map(\.versionless) }
+
+  func position(of object: TableDescriptor) -> SequencePosition? {
+    object.sequence.map { positions[object.id] ?? .before($0.start) }
+  }
+}
+
+extension StandbyChange.Mirror {
+  /// - Parameter before: what the standby has; nil where it has to copy everything.
+  init(from before: CatalogImage?, to after: CatalogImage, in own: CatalogSnapshot) {
+    self.init()
+    // Both have the same objects and partitions, so the standby needs no record of which storage is which.
+    for theirs in before?.catalog.tables.values ?? [] where theirs.isStored {
+      guard let ours = own.tables[theirs.id] else { continue }
+      storages[theirs.storage] = ours.storage
+      for (number, storage) in theirs.partitionStorages.all {
+        storages[storage.id] = ours.partitionStorages[number]?.id
+      }
+    }
+    objects = after.objects.filter { before?.catalog.tables[$0.id]?.versionless.encoded != $0.encoded }
+    for object in objects {
+      positions[object.id] = after.position(of: object)
+      if object.isStored, storages[object.storage] == nil { splits[object.id] = after.splits(of: object) }
+    }
+    dropped = own.tables.values.map(\.id).filter { $0 != .standbyPosition && after.catalog.tables[$0] == nil }.sorted()
+  }
+}
+
+extension TableDescriptor {
+  /// The standby counts its own versions. The first one of a schema `public` stands for a comment.
+  fileprivate var versionless: TableDescriptor {
+    var object = self
+    if isSchema, version == 1, comments.isEmpty, name.split(separator: "\u{1f}").last == "public" {
+      object.comments[.whole] = "standard public schema"
+    }
+    object.version = 0
+    return object
+  }
+
+  fileprivate var encoded: [UInt8] {
+    var writer = ByteWriter()
+    writer.write(self)
+    return writer.bytes
+  }
+}
+
+extension SourceSettings {
+  private func options(of name: String) -> [TablespaceOption]? {
+    tablespaces[name]?.map { TablespaceOption(name: $0.name, value: $0.value) }
+  }
+
+  /// The tablespaces that the standby has to make or change. One keeps its rule here until the source changes its own.
+  /// - Throws: 55000 for a rule that the standby's nodes cannot keep.
+  func tablespaces(from before: CatalogImage?, to after: CatalogImage, in own: CatalogSnapshot) throws(SQLError)
+    -> [TablespaceDescriptor]
+  {
+    var changed: [TablespaceDescriptor] = []
+    for id in Set(after.catalog.tablespaces.keys).union([TablespaceDescriptor.clusterID]).sorted() {
+      let theirs = after.catalog.tablespaces[id]
+      let name = theirs?.name ?? TablespaceDescriptor.clusterName
+      let isUnchanged = before.map { $0.catalog.tablespaces[id] == theirs } ?? false
+      guard let options = options(of: name) ?? (isUnchanged ? own.tablespaces[id]?.options : nil) ?? theirs?.options
+      else { continue }
+      var wanted = try TablespaceDescriptor(id: id, name: name, options: options)
+      var obstacle: PlacementObstacle? { VoterChoice(rule: wanted.rule, nodes: own.placementNodes).impossibility }
+      if wanted != own.tablespaces[id], obstacle != nil, let fallback = self.options(of: Self.anyTablespace) {
+        wanted = try TablespaceDescriptor(id: id, name: name, options: fallback)
+      }
+      if wanted == own.tablespaces[id] { continue }
+      if let obstacle {
+        throw .refusal(
+          "the standby cannot keep the rule of tablespace \"\(name)\": \(obstacle)",
+          hint: "Add nodes, or give it another rule with apus standby follow --placement.")
+      }
+      // The rows of the other one would follow this rule until the copy ends.
+      if before == nil, let other = own.tablespaces[id], other.name != name, other.rule.confines,
+        own.tables.values.contains(where: { $0.tablespace == id })
+      {
+        throw .refusal(
+          "tablespace \"\(other.name)\" has the OID that \"\(name)\" has on the source",
+          hint: "Follow with a new cluster.")
+      }
+      changed.append(wanted)
+    }
+    return changed
+  }
+}

@@ -1,0 +1,159 @@
+import BackupFiles
+import Coding
+import Keys
+import Schema
+import Values
+
+/// What a standby asks of its source. Clusters go by their lineage.
+struct SourceRequest: Sendable {
+  enum Question: Sendable {
+    /// Answers an `Introduction`.
+    case introduce
+    /// Has the source hold history for the standby from now on.
+    case register
+    /// Gives up the history before a time, and answers the `Window` that begins there; nil for the first copy.
+    case window(since: HybridTime?)
+    /// Answers the catalog's definitions, as a `VersionRun`.
+    case catalog(at: HybridTime)
+    /// Answers `Rows`: those as of a time, or what has changed since another one.
+    case rows([KeyRange], since: HybridTime?, at: HybridTime)
+    /// Ends the source's writes, and answers a `Stop`.
+    case stop
+  }
+
+  var standby: UInt64
+  /// Nil for any cluster.
+  var source: UInt64?
+  var question: Question
+
+  /// Begins each request. The JSON of a command begins otherwise.
+  static let version: UInt8 = 1
+
+  var encoded: [UInt8] {
+    var writer = ByteWriter()
+    writer.write(Self.version)
+    writer.writeFixed(standby)
+    writer.writeOptional(source) { $0.writeFixed($1) }
+    switch question {
+    case .introduce: writer.write(UInt8(1))
+    case .register: writer.write(UInt8(2))
+    case .window(let since):
+      writer.write(UInt8(3))
+      writer.writeOptional(since) { $0.writeFixed($1.rawValue) }
+    case .catalog(let time):
+      writer.write(UInt8(4))
+      writer.writeFixed(time.rawValue)
+    case .rows(let ranges, let since, let time):
+      writer.write(UInt8(5))
+      writer.writeArray(ranges) { $0.write($1) }
+      writer.writeOptional(since) { $0.writeFixed($1.rawValue) }
+      writer.writeFixed(time.rawValue)
+    case .stop: writer.write(UInt8(6))
+    }
+    return writer.bytes
+  }
+}
+
+extension SourceRequest {
+  init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    func time() throws(CodingError) -> HybridTime { HybridTime(rawValue: try reader.readFixed()) }
+    func optionalTime() throws(CodingError) -> HybridTime? { try reader.readBool() ? try time() : nil }
+    guard try reader.readByte() == Self.version else { throw .malformed(what: "version of a standby's request") }
+    standby = try reader.readFixed()
+    source = try reader.readBool() ? try reader.readFixed() as UInt64 : nil
+    switch try reader.readByte() {
+    case 1: question = .introduce
+    case 2: question = .register
+    case 3: question = .window(since: try optionalTime())
+    case 4: question = .catalog(at: try time())
+    case 5: question = .rows(try reader.readKeyRanges().merged, since: try optionalTime(), at: try time())
+    case 6: question = .stop
+    default: throw .malformed(what: "request of a standby")
+    }
+  }
+}
+
+/// JSON. Times are raw hybrid times.
+struct Introduction: Codable, Sendable {
+  var lineage: UInt64
+  var clusterVersion: UInt32
+  var isStandby: Bool
+  var time: UInt64
+  var takeover: Takeover?
+}
+
+/// JSON. The source has no write after this time.
+struct Stop: Codable, Sendable, Equatable {
+  /// Tells this stop from the source's other ones.
+  var id: UInt64
+  var time: UInt64
+  /// The greatest id of an object that the source has allocated.
+  var lastID: UInt32
+}
+
+/// Where a promoted cluster has left its source. The catalog stores it, as JSON.
+struct Takeover: Codable, Sendable, Equatable {
+  var source: UInt64
+  /// The source's state at its time is this cluster's at its own.
+  var sourceTime: UInt64
+  var ownTime: UInt64
+  /// Nil for a failover.
+  var stop: Stop?
+}
+
+/// An interval of the source's time. It ends after every commit that a client was told of.
+struct Window: Sendable {
+  var end: HybridTime
+  var clusterVersion: UInt32
+  /// The greatest id of an object that the source has allocated.
+  var lastID: UInt32
+  /// The versions of the catalog's definitions in it, as a `VersionRun`; or all definitions as of its end.
+  var catalog: [UInt8]
+  var isCatalogWhole: Bool
+
+  var encoded: [UInt8] {
+    var writer = ByteWriter()
+    writer.writeFixed(end.rawValue)
+    writer.writeFixed(clusterVersion)
+    writer.writeFixed(lastID)
+    writer.write(catalog)
+    writer.write(isCatalogWhole)
+    return writer.bytes
+  }
+}
+
+extension Window {
+  init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    self.init(
+      end: HybridTime(rawValue: try reader.readFixed()), clusterVersion: try reader.readFixed(),
+      lastID: try reader.readFixed(), catalog: try reader.readBytes(), isCatalogWhole: try reader.readBool())
+  }
+}
+
+/// The net effect of an interval on the beginning of some ranges. Both runs are `VersionRun`s with one entry for each key.
+struct Rows: Sendable {
+  var written: [UInt8] = []
+  /// With a row that each key had: the key of an index entry may depend on its values (`Rekeyer`).
+  var deleted: [UInt8] = []
+  /// The first key that it does not cover; nil at the end.
+  var resume: [UInt8]?
+
+  var encoded: [UInt8] {
+    var writer = ByteWriter()
+    writer.write(written)
+    writer.write(deleted)
+    writer.writeOptional(resume) { $0.write($1) }
+    return writer.bytes
+  }
+}
+
+extension Rows {
+  init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    self.init(
+      written: try reader.readBytes(), deleted: try reader.readBytes(),
+      resume: try reader.readOptional { reader throws(CodingError) in try reader.readBytes() })
+  }
+}

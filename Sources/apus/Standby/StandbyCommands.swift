@@ -1,0 +1,105 @@
+import ArgumentParser
+import Backups
+import Foundation
+import PostgresClient
+import Standby
+
+/// `apus standby`: a second cluster that follows this one, and can take its place.
+struct StandbyCommands: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "standby", abstract: "Have a cluster follow another one, and take its place.",
+    subcommands: [Follow.self, Status.self, Promote.self])
+
+  struct Follow: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Make this cluster a read-only copy of another one.",
+      discussion: "  apus standby follow -H standby1 --from 'postgresql://apus@db1:5433,db2:5433,db3:5433/apus'")
+
+    @Option(help: ArgumentHelp("How this cluster's nodes reach those of the primary.", valueName: "connection string"))
+    var from: String
+    @Option(
+      help: ArgumentHelp(
+        "The replica_placement that a tablespace has here; * for each rule that this cluster cannot keep.",
+        valueName: "name=json"))
+    var placement: [String] = []
+    @Flag(help: "Follow also where this cluster has data. It loses all of it.") var replace = false
+    @Flag(help: "Return when the first copy has ended.") var wait = false
+    @OptionGroup var server: ConnectionOptions
+
+    func run() throws {
+      // The parser's own message may quote a password.
+      guard from.contains("host") || from.contains("service") || from.contains(/^postgres(ql)?:\/\/[^\/?]/),
+        let target = try? PostgresConnection.Target(options: ["dbname": from], environment: [:])
+      else { throw ValidationError("--from is a connection string or a postgresql:// address that names a host") }
+      var given = SourceSettings(connection: target.parameters)
+      for rule in placement {
+        let halves = rule.split(separator: "=", maxSplits: 1).map(String.init)
+        guard halves.count == 2 else { throw ValidationError("--placement is a tablespace's name, =, and its rule") }
+        given.tablespaces[halves[0]] = [SourceSettings.Option(name: "replica_placement", value: halves[1])]
+      }
+      let client = try StandbyClient(server)
+      var status = try client.ask(.follow(given, replaces: replace))
+      while wait, status.state == .copying {
+        Thread.sleep(forTimeInterval: 0.2)
+        let next = try client.ask(.status)
+        if let failure = next.failure, failure != status.failure { print("warning: \(failure)") }
+        status = next
+      }
+      status.show()
+    }
+  }
+
+  struct Status: ParsableCommand {
+    static let configuration = CommandConfiguration(abstract: "Say whether this cluster follows, and how far behind.")
+
+    @Flag(help: "Print JSON.") var json = false
+    @OptionGroup var server: ConnectionOptions
+
+    func run() throws {
+      let status = try StandbyClient(server).ask(.status)
+      if json { print(String(decoding: try status.json, as: UTF8.self)) } else { status.show() }
+    }
+  }
+
+  struct Promote: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Let this standby take writes.",
+      discussion: "Without --planned the primary is not asked. Nothing stops it, and its latest writes may be lost.")
+
+    @Flag(help: "First make the primary read-only, and wait for its last changes.") var planned = false
+    @OptionGroup var server: ConnectionOptions
+
+    func run() throws { try StandbyClient(server).ask(.promote(isPlanned: planned)).show() }
+  }
+}
+
+private struct StandbyClient {
+  private let connection: PostgresConnection
+
+  init(_ options: ConnectionOptions) throws {
+    connection = try Self.reporting {
+      let connection = try PostgresConnection(try options.targetWithPassword())
+      try connection.execute("SET statement_timeout = 0")
+      return connection
+    }
+  }
+
+  func ask(_ command: StandbyCommand) throws -> StandbyStatus {
+    try Self.reporting { try StandbyStatus(json: try connection.call("apus_standby", try command.json)) }
+  }
+
+  private static func reporting<T>(_ work: () throws -> T) throws -> T {
+    do { return try work() } catch let error as PostgresError {
+      throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
+    }
+  }
+}
+
+extension StandbyStatus {
+  fileprivate func show() {
+    print("state: \(state.rawValue)")
+    if let time { print("\(state == .primary ? "took over" : "has its source") as of: \(utc(time))") }
+    if let lagSeconds { print("lag: \(String(format: "%.1f", lagSeconds)) s") }
+    if let failure { print("failure: \(failure)") }
+  }
+}

@@ -1,0 +1,104 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import RedisClient
+import Testing
+
+extension ClusterTests {
+  @Suite("A standby cluster")
+  struct StandbyTests {
+    /// A cluster of one node.
+    private struct Side {
+      let cluster: LocalCluster
+      let sql: PostgresConnection
+      let redis: RedisConnection
+
+      init(_ name: String) throws {
+        var cluster = try SharedCluster.scratch(name)
+        cluster.nodes = 1
+        try cluster.start()
+        self.cluster = cluster
+        (sql, redis) = (try PostgresConnection(cluster.targets[0]), try RedisConnection(port: cluster.redisPort(of: 1)))
+      }
+
+      func apus(_ arguments: String...) throws -> Program.Output {
+        try Program.run(
+          "/usr/bin/timeout", ["120", cluster.binary.path] + arguments + ["--port", "\(cluster.sqlPort)"])
+      }
+
+      func follow(_ other: Side, _ option: String = "--wait") throws -> Program.Output {
+        try apus("standby", "follow", "--from", "host=127.0.0.1 port=\(other.cluster.sqlPort) password=secret", option)
+      }
+
+      func state(of statement: String) -> String? {
+        do throws(PostgresError) { try sql.execute(statement) } catch { return error.sqlState }
+        return nil
+      }
+
+      func awaitRows(of other: Side) throws {
+        let query =
+          "SELECT (SELECT array_agg(o ORDER BY id) FROM orders o), (SELECT array_agg(e ORDER BY e) FROM events e)"
+        let expected = try other.sql.execute(query).rows
+        try Wait.until("the same rows", seconds: 60) { (try? sql.execute(query).rows) == expected }
+      }
+    }
+
+    @Test("follows rows, definitions and keys, refuses writes, switches over and back, and survives its primary")
+    func life() throws {
+      let a = try Side("primary")
+      defer { _ = try? a.cluster.destroy() }
+      let b = try Side("standby")
+      defer { _ = try? b.cluster.destroy() }
+      try a.sql.execute(
+        """
+        CREATE TABLE orders (id serial PRIMARY KEY, code int UNIQUE); INSERT INTO orders (code) VALUES (1), (NULL), (NULL);
+        CREATE TABLE events (day int, note text) PARTITION BY LIST (day); CREATE TABLE day1 PARTITION OF events FOR VALUES IN (1);
+        CREATE TABLE day2 (day int, note text); INSERT INTO day1 VALUES (1, 'one'); INSERT INTO day2 VALUES (2, 'two')
+        """)
+      _ = try a.redis.call("SET", "key", "first")
+      #expect(try a.follow(b).text.contains("is not empty"))
+      #expect(try b.follow(a).text.contains("state: following"))
+      try b.awaitRows(of: a)
+
+      for statement in [
+        "CREATE ROLE reader", "ALTER TABLE events ATTACH PARTITION day2 FOR VALUES IN (2)", "TRUNCATE day1",
+        "CREATE INDEX ON events (note)", "DELETE FROM orders WHERE id = 2", "ALTER TABLE orders ALTER code TYPE bigint",
+      ] { try a.sql.execute(statement) }
+      _ = try a.redis.call("SET", "key", "second")
+      try a.sql.execute("INSERT INTO orders (code) VALUES (4)")
+      try b.awaitRows(of: a)
+      #expect(try b.redis.call("GET", "key").brief == a.redis.call("GET", "key").brief)
+      #expect(try b.redis.call("DEL", "key").errorCode == "READONLY")
+      for write in ["DELETE FROM orders", "DROP ROLE reader", "SELECT nextval('orders_id_seq')"] {
+        #expect(b.state(of: write) == "25006", "\(write)")
+      }
+      let role =
+        "SELECT pg_is_in_recovery(), current_setting('in_hot_standby'), current_setting('transaction_read_only')"
+      #expect(try b.sql.execute(role).rows == [["t", "on", "on"]])
+      #expect(try b.cluster.metric("apus_standby_lag_seconds", of: 1) >= 0)
+
+      for (old, new, code) in [(a, b, 5), (b, a, 7)] {
+        try old.sql.execute("INSERT INTO orders (code) VALUES (\(code))")
+        #expect(try new.apus("standby", "promote", "--planned").text.contains("state: primary"))
+        #expect(old.state(of: "DELETE FROM orders") == "25006")
+        #expect(try new.sql.execute("SELECT max(code) FROM orders").rows == [["\(code)"]])
+        #expect(try new.sql.execute(role).rows == [["f", "off", "off"]])
+        try new.sql.execute("INSERT INTO orders (code) VALUES (\(code + 1)), (NULL); DELETE FROM orders WHERE id = 3")
+        #expect(try old.follow(new).status == 0)
+        try old.awaitRows(of: new)
+      }
+
+      a.cluster.killAll()
+      #expect(try b.apus("standby", "promote").status == 0)
+      #expect(try b.sql.execute("INSERT INTO orders DEFAULT VALUES RETURNING id > 10000").rows == [["t"]])
+      #expect(try b.apus("check").status == 0)
+      try a.cluster.start()
+      #expect(try a.follow(b).text.contains("has taken over from this cluster"))
+      #expect(try a.follow(b, "--replace").status == 0)
+      let copy = try PostgresConnection(a.cluster.targets[0])
+      try Wait.until("the new copy", seconds: 60) {
+        (try? copy.execute("SELECT FROM orders WHERE id > 10000").rows.count) == 1
+      }
+    }
+  }
+}
