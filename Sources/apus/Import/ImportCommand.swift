@@ -44,17 +44,22 @@ struct ImportCommand: AsyncParsableCommand {
 
   private func runStep(_ target: PostgresConnection.Target) throws {
     let database = try ImportDatabase(target)
-    var running = database.exists ? try RunningImport(in: try database.connect(), from: step == .check ? nil : source) : nil
-    if running == nil {
+    var running = database.exists ? try RunningImport(in: database.server, from: step == .check ? nil : source) : nil
+    if running == nil || running?.isDefining == true && step != .abandon {
       guard step != .finish, step != .abandon else {
-        throw PostgresError("database \"\(target.database)\" has no import", hint: "Name its database with --database.")
+        if step == .abandon { try database.dropTrial() }
+        throw PostgresError(
+          "database \"\(target.database)\" follows no source",
+          hint: "Name the import's database, or run apus import first.")
       }
-      guard let source else { throw PostgresError("the source is missing", hint: "Write apus import postgresql://user@host/database.") }
-      var trial = ImportTrial(of: try ImportSource(source), into: database)
-      let dump = rowsOnly ? nil : SourceDump(program: pgDump)
-      try trial.run(dump, skipsRefused: skipRefused, keeps: step != .check)
+      guard let source = try running?.source ?? source.map({ try ImportSource($0) }) else {
+        throw PostgresError("the source is missing", hint: "Write apus import postgresql://user@host/database.")
+      }
+      var trial = ImportTrial(of: source, into: database)
+      let dump = rowsOnly && running == nil ? nil : SourceDump(program: pgDump)
+      try trial.run(dump, skipsRefused: skipRefused, keeps: step != .check, resumes: running != nil)
       if step == .check { return }
-      running = try RunningImport(in: try database.connect(), from: source)
+      running = try RunningImport(in: try database.connect(), from: nil)
     }
     guard let running else { return }
     switch step {
@@ -69,7 +74,7 @@ struct ImportCommand: AsyncParsableCommand {
         "To switch: stop all that writes to the source, run apus import --finish with the same options, and connect to Apus."
       )
     case .finish:
-      if try !running.isEnding { try ImportEnd(running, skipsMissing: skipRefused).run() }
+      if !running.isEnding { try ImportEnd(running, skipsMissing: skipRefused).run() }
       try running.remove()
       say("The import is finished, and the source has nothing of it any more. Connect the application to Apus.")
     }
@@ -78,6 +83,17 @@ struct ImportCommand: AsyncParsableCommand {
 
 /// Unbuffered, so that progress shows in a pipe, too.
 func say(_ line: String) { FileHandle.standardOutput.write(Data((line + "\n").utf8)) }
+
+/// Prints a line at most every two seconds, and none twice.
+struct ProgressLines {
+  private var (time, last): (ContinuousClock.Instant, String) = (.now, "")
+
+  mutating func say(_ line: String) {
+    guard line != last, .now - time > .seconds(2) else { return }
+    apus.say(line)
+    (time, last) = (.now, line)
+  }
+}
 
 extension PostgresError {
   init(_ message: String, detail: String? = nil, hint: String?) {

@@ -1,22 +1,22 @@
 import PostgresClient
 import Values
 
-/// The database of Apus that an import fills. It need not exist yet.
+/// The database of Apus that an import fills, which need not exist yet, and the one in which it tries the definitions.
 struct ImportDatabase {
   private let target: PostgresConnection.Target
-  /// A session of the cluster's own database, where this one was missing.
-  private var other: PostgresConnection?
+  /// A session of that database, or of the cluster's own one.
+  let server: PostgresConnection
+  let exists: Bool
 
   init(_ target: PostgresConnection.Target) throws(PostgresError) {
     self.target = target
-    let server: PostgresConnection
-    do throws(PostgresError) { server = try .forImport(target) } catch {
+    do throws(PostgresError) { (server, exists) = (try .forImport(target), true) } catch {
       var own = target
       own.database = "apus"
       guard let other = try? PostgresConnection.forImport(own),
         try other.value("SELECT 1 FROM pg_database WHERE datname = $1", target.database) == nil
       else { throw error }
-      (server, self.other) = (other, other)
+      (server, exists) = (other, false)
     }
     guard try server.value("SELECT version()")?.contains("Apus") == true else {
       throw PostgresError(
@@ -27,18 +27,42 @@ struct ImportDatabase {
     }
   }
 
-  var exists: Bool { other == nil }
   var name: String { target.database }
 
   func connect() throws(PostgresError) -> PostgresConnection { try .forImport(target) }
 
-  func create(collate: String, characters: String) throws(PostgresError) {
-    let locale = "LC_COLLATE \(SQLText.literal(collate)) LC_CTYPE \(SQLText.literal(characters))"
-    let statement = "CREATE DATABASE \(SQLText.quotedIdentifier(name)) TEMPLATE template0"
-    // The trial says so where the locale differs.
-    if (try? other?.execute("\(statement) \(locale)")) == nil { try other?.execute(statement) }
+  // MARK: The trial's database
+
+  private var trial: PostgresConnection.Target {
+    var trial = target
+    trial.database = "apus_trial_of_\(name)"
+    while trial.database.utf8.count > 63 { trial.database.removeLast() }
+    return trial
   }
 
-  /// Leaves one alone that existed before.
-  func dropIfNew() throws(PostgresError) { try other?.execute("DROP DATABASE \(SQLText.quotedIdentifier(name))") }
+  private var trialName: String { SQLText.quotedIdentifier(trial.database) }
+
+  /// Takes the place of one that an interrupted run has left.
+  /// - Parameter locale: `LC_COLLATE` and `LC_CTYPE`, which it gets if Apus has them.
+  func beginTrial(locale: [String]) throws(PostgresError) -> PostgresConnection {
+    try dropTrial()
+    let (statement, literals) = ("CREATE DATABASE \(trialName) TEMPLATE template0", locale.map(SQLText.literal))
+    if (try? server.execute("\(statement) LC_COLLATE \(literals[0]) LC_CTYPE \(literals[1])")) == nil {
+      try server.execute(statement)
+    }
+    return try .forImport(trial)
+  }
+
+  func dropTrial() throws(PostgresError) {
+    guard try server.value("SELECT 1 FROM pg_database WHERE datname = $1", trial.database) != nil else { return }
+    // Its subscription has no slot yet.
+    _ = try? PostgresConnection.forImport(trial).execute(
+      "ALTER SUBSCRIPTION \(RunningImport.name) SET (slot_name = NONE)")
+    try server.execute("DROP DATABASE \(trialName)")
+  }
+
+  /// Makes it the import's database. It must have no sessions.
+  func keepTrial() throws(PostgresError) {
+    try server.execute("ALTER DATABASE \(trialName) RENAME TO \(SQLText.quotedIdentifier(name))")
+  }
 }

@@ -1,41 +1,44 @@
 import PostgresClient
 import Values
 
-/// The first step of an import. It makes the definitions and a disabled subscription in one transaction, and reports all that stands
-/// in the way. So it leaves nothing behind unless it commits, and the subscription tells a later run that this step is done.
+/// The first step of an import. It reports all that stands in the way, and tries the definitions in a database of its own.
+///
+/// Then it makes them and a disabled subscription, which tells a later run how far the import has got.
 struct ImportTrial {
   private let source: ImportSource
   private let database: ImportDatabase
   private let slot = "\(RunningImport.name)_\(String(UInt32.random(in: .min ... .max), radix: 16))"
   /// What has to be mended, what `--skip-refused` leaves out, and what the user should know.
   private var (obstacles, refusals, notes): ([String], [String], [String]) = ([], [], [])
+  private var madeRoles: [String] = []
 
   init(of source: ImportSource, into database: ImportDatabase) { (self.source, self.database) = (source, database) }
 
   private static let locale = "SELECT datcollate, datctype FROM pg_database WHERE datname = current_database()"
 
-  /// - Parameter dump: nil where the tables exist.
-  mutating func run(_ dump: SourceDump?, skipsRefused: Bool, keeps: Bool) throws {
+  /// - Parameters:
+  ///   - dump: nil where the tables exist.
+  ///   - resumes: whether an interrupted run has made the subscription and some definitions.
+  mutating func run(_ dump: SourceDump?, skipsRefused: Bool, keeps: Bool, resumes: Bool) throws {
     guard source.release >= 12 else {
       throw PostgresError("the source has release \(source.release)", hint: "An import needs PostgreSQL 12 or later.")
     }
-    let statements = try dump?.statements(of: source) ?? []
-    let (tables, locale) = (try source.tables(), try source.server.execute(Self.locale).rows[0].map { $0 ?? "C" })
-    say("The source has \(tables.count) tables. Trying its definitions in database \"\(database.name)\" of Apus.")
+    guard dump != nil || database.exists else {
+      throw PostgresError("database \"\(database.name)\" does not exist", hint: nil)
+    }
+    let (statements, tables) = (try dump?.statements(of: source), try source.tables())
+    say("The source has \(tables.count) tables. Looking for what stands in the way.")
     try inspectServer()
     try inspect(tables)
-    if !database.exists { try database.create(collate: locale[0], characters: locale[1]) }
-    var isKept = false
-    defer { if !isKept { try? database.dropIfNew() } }
-    let apus = try database.connect()
-    defer { if apus.transactionStatus != .idle { _ = try? apus.execute("ROLLBACK") } }
-    if let own = try apus.value(Self.locale), own != locale[0], ![own, locale[0]].allSatisfy(\.isOrderOfBytes) {
-      notes.append("The source sorts text as \(locale[0]), and this database as \(own).")
+    if !resumes { try inspectDestination(for: tables, mustHaveThem: dump == nil) }
+    var keepsRoles = false
+    defer {
+      try? database.dropTrial()
+      for role in keepsRoles ? [] : madeRoles {
+        _ = try? database.server.execute("DROP ROLE \(SQLText.quotedIdentifier(role))")
+      }
     }
-    try apus.execute("BEGIN")
-    try subscribe(in: apus)
-    try define(statements, in: apus)
-    try inspect(tables, in: apus, mustExist: dump == nil)
+    let definitions = ImportDefinitions(statements: try statements.map { try accepted(of: $0) } ?? [])
     report()
     guard obstacles.isEmpty, refusals.isEmpty || skipsRefused else {
       throw PostgresError(
@@ -44,10 +47,10 @@ struct ImportTrial {
           ? "--skip-refused goes on without what is refused. Or make the tables yourself, and use --rows-only." : nil)
     }
     guard keeps else { return say("Nothing stands in the way of the import. Nothing was changed.") }
-    // Also where the outcome stays unknown.
-    isKept = true
-    try apus.execute("COMMIT")
-    if dump != nil { say("The definitions are copied.") }
+    keepsRoles = true
+    guard database.exists else { return try database.keepTrial() }
+    if !resumes { try database.server.execute("\(subscription); \(definitions.note(0))") }
+    try definitions.make(in: try database.connect())
   }
 
   private func report() {
@@ -116,73 +119,89 @@ struct ImportTrial {
 
   // MARK: Apus
 
+  /// A node connects for it, as its worker will.
+  private var subscription: String {
+    """
+    CREATE SUBSCRIPTION \(RunningImport.name) CONNECTION \(SQLText.literal(source.target.connectionString))
+    PUBLICATION \(Self.list(ImportSource.publications(of: slot))) WITH (enabled = false, create_slot = false, slot_name = \(slot))
+    """
+  }
+
   /// - Returns: why Apus refuses the statement.
   private func attempt(_ statement: String, in apus: PostgresConnection) throws(PostgresError) -> PostgresError? {
-    try apus.execute("SAVEPOINT trial")
     do throws(PostgresError) {
-      try apus.execute("\(statement); RELEASE trial")
+      try apus.execute(statement)
       return nil
     } catch {
-      guard apus.isUsable, error.sqlState?.hasPrefix("40") == false else { throw error }
-      try apus.execute("ROLLBACK TO trial; RELEASE trial")
+      guard apus.isUsable, let state = error.sqlState, !["40", "57"].contains(state.prefix(2)) else { throw error }
       return error
     }
   }
 
-  /// A node connects for it, as its worker will.
-  private mutating func subscribe(in apus: PostgresConnection) throws(PostgresError) {
-    let statement = """
-      CREATE SUBSCRIPTION \(RunningImport.name) CONNECTION \(SQLText.literal(source.target.connectionString))
-      PUBLICATION \(Self.list(ImportSource.publications(of: slot))) WITH (enabled = false, create_slot = false, slot_name = \(slot))
-      """
-    if let error = try attempt(statement, in: apus) {
-      obstacles.append(
-        "Apus cannot subscribe to the source: "
-          + [error.message, error.detail].compactMap(\.self).joined(separator: "\n"))
+  private mutating func inspectDestination(for tables: [ImportSource.Table], mustHaveThem: Bool) throws(PostgresError) {
+    let apus = database.server
+    // The cluster's own database, which stands in for a missing one, may have an import itself.
+    let other = subscription.replacing(
+      "SUBSCRIPTION \(RunningImport.name)", with: "SUBSCRIPTION \(slot)", maxReplacements: 1)
+    if let error = try attempt("BEGIN; \(other)", in: apus) {
+      let reason = [error.message, error.detail].compactMap(\.self).joined(separator: "\n")
+      obstacles.append("Apus cannot subscribe to the source: \(reason)")
     }
-    _ = apus.takeNotices()
+    try apus.execute("ROLLBACK")
+    var taken: [String] = []
+    for table in database.exists ? tables : [] {
+      if try !apus.has(relation: table.name) {
+        if mustHaveThem { refusals.append("table \(table.name)\nIt does not exist in Apus.") }
+      } else if !mustHaveThem {
+        taken.append(table.name)
+      } else if try apus.value("SELECT 1 FROM \(table.name) LIMIT 1") != nil {
+        taken.append(table.name)
+      }
+    }
+    if taken.isEmpty { return }
+    let what =
+      mustHaveThem ? "have rows in Apus already" : "exist in Apus already. Name a new database, or use --rows-only"
+    obstacles.append("These tables \(what):\n\(Self.list(taken))")
   }
 
-  private mutating func define(_ statements: [String], in apus: PostgresConnection) throws(PostgresError) {
+  /// Makes the trial's database.
+  private mutating func accepted(of statements: [String]) throws(PostgresError) -> [String] {
+    let locale = try source.server.execute(Self.locale).rows[0].map { $0 ?? "C" }
+    let apus = try database.beginTrial(locale: locale)
+    if let own = try (database.exists ? database.server : apus).value(Self.locale), own != locale[0],
+      ![own, locale[0]].allSatisfy(\.isOrderOfBytes)
+    {
+      notes.append("The source sorts text as \(locale[0]), and this database as \(own).")
+    }
     let known = try source.server.values("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'")
-    var made: [String] = []
-    for statement in statements {
+    var (accepted, progress): ([String], ProgressLines) = ([], ProgressLines())
+    for (place, statement) in statements.enumerated() {
       var failure = try attempt(statement, in: apus)
-      while let role = known.first(where: { failure?.message == "role \"\($0)\" does not exist" }), !made.contains(role)
-      {
-        made.append(role)
-        failure = try attempt("CREATE ROLE \(SQLText.quotedIdentifier(role))", in: apus)
-        if failure == nil { failure = try attempt(statement, in: apus) }
+      while let role = known.first(where: { failure?.message == "role \"\($0)\" does not exist" }) {
+        try apus.execute("CREATE ROLE \(SQLText.quotedIdentifier(role))")
+        madeRoles.append(role)
+        failure = try attempt(statement, in: apus)
       }
       let subject = Self.subject(of: statement)
       if let failure {
         refusals.append([subject, failure.message, failure.hint].compactMap(\.self).joined(separator: "\n"))
+      } else {
+        accepted.append(statement)
       }
       notes += apus.takeNotices().map { "\(subject)\n\($0.message)" }
+      progress.say("Trying the definitions: \(place + 1) of \(statements.count)")
     }
     note(
-      made,
+      madeRoles,
       "These roles own objects or have privileges. They are created without LOGIN, passwords, other attributes and members; "
         + "use ALTER ROLE, or load pg_dumpall --roles-only")
+    if !database.exists, obstacles.isEmpty { try apus.execute(subscription) }
+    return accepted
   }
 
-  private static func subject(of statement: String) -> String {
+  static func subject(of statement: String) -> String {
     let line = statement.prefix(400).split(whereSeparator: \.isWhitespace).joined(separator: " ")
     return line.count > 120 ? line.prefix(120) + " …" : line
-  }
-
-  private mutating func inspect(_ tables: [ImportSource.Table], in apus: PostgresConnection, mustExist: Bool)
-    throws(PostgresError)
-  {
-    var filled: [String] = []
-    for table in tables {
-      if try apus.has(relation: table.name) {
-        if try apus.value("SELECT 1 FROM \(table.name) LIMIT 1") != nil { filled.append(table.name) }
-      } else if mustExist {
-        refusals.append("table \(table.name)\nIt does not exist in Apus.")
-      }
-    }
-    if !filled.isEmpty { obstacles.append("These tables have rows in Apus already: \(Self.list(filled))") }
   }
 }
 

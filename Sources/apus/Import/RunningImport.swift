@@ -2,11 +2,14 @@ import Foundation
 import PostgresClient
 import Values
 
-/// An import whose definitions are made. Its subscription holds all its state, and each of its steps can run again.
+/// An import that has passed its trial. Its subscription holds all its state, and each of its steps can run again.
 struct RunningImport {
   let apus: PostgresConnection
   let source: ImportSource
   private let slot: String
+  /// Whether an interrupted run was making the definitions, or removing the import.
+  let isDefining: Bool
+  let isEnding: Bool
 
   /// Of the subscription.
   static let name = "apus_import"
@@ -23,7 +26,9 @@ struct RunningImport {
       let stored = row[0], let slot = row[1]
     else { return nil }
     (self.apus, self.slot) = (apus, slot)
-    guard row[2] != nil || (try? Self.isEnding(in: apus)) == true else {
+    let comment = try Self.comment(in: apus)
+    (isDefining, isEnding) = (comment?.hasPrefix(ImportDefinitions.commentPrefix) == true, comment == Self.ending)
+    guard row[2] != nil else {
       throw PostgresError(
         "this database is a copy of one that was being imported", hint: "Run DROP SUBSCRIPTION \(Self.name).")
     }
@@ -37,11 +42,9 @@ struct RunningImport {
     try alter("CONNECTION \(SQLText.literal(source.target.connectionString))")
   }
 
-  private static func isEnding(in apus: PostgresConnection) throws(PostgresError) -> Bool {
-    try apus.value("SELECT obj_description(oid, 'pg_subscription') \(own)") == ending
+  static func comment(in apus: PostgresConnection) throws(PostgresError) -> String? {
+    try apus.value("SELECT obj_description(oid, 'pg_subscription') \(own)")
   }
-
-  var isEnding: Bool { get throws(PostgresError) { try Self.isEnding(in: apus) } }
 
   private func alter(_ change: String) throws(PostgresError) {
     try apus.execute("ALTER SUBSCRIPTION \(Self.name) \(change)")
@@ -49,7 +52,7 @@ struct RunningImport {
 
   /// Subscribes to the source's tables that Apus has, and returns when their rows are there.
   func follow() throws(PostgresError) {
-    guard try !isEnding else {
+    guard !isEnding else {
       throw PostgresError("this import was being removed", hint: "Run apus import with --finish or --abandon again.")
     }
     let (state, hasSlot) = (try state(), try source.has(slot: slot))
@@ -140,7 +143,7 @@ struct RunningImport {
 
   /// - Parameter progress: nil at the end.
   private func wait(_ progress: (State) throws(PostgresError) -> String?) throws(PostgresError) {
-    var (said, last, failures): (ContinuousClock.Instant, String?, Set<String?>) = (.now, nil, [])
+    var (lines, failures): (ProgressLines, Set<String?>) = (ProgressLines(), [])
     while case let state = try state(), let line = try progress(state) {
       guard state.isEnabled else {
         throw PostgresError("the subscription was disabled", hint: "Run apus import again.")
@@ -150,10 +153,7 @@ struct RunningImport {
           error.message, detail: error.detail,
           hint: "The cluster keeps trying. Mend the cause, and run apus import again.")
       }
-      if line != last, .now - said > .seconds(2) {
-        say(line)
-        (said, last) = (.now, line)
-      }
+      lines.say(line)
       usleep(200_000)
     }
   }
