@@ -132,7 +132,9 @@ package enum TextFormat {
     case .int8(let value): writeInteger(value, into: &bytes)
     case .oid(let value):
       if type.kind.isObjectName {
-        var name = value == 0 ? "-" : settings.names?.name(of: value, as: type.kind)
+        // `-` is the name of an operator.
+        let none = type.kind == .regoper || type.kind == .regoperator ? "0" : "-"
+        var name = value == 0 ? none : settings.names?.name(of: value, as: type.kind)
         if name == nil, type.kind.isSearchName, let language = SearchLanguage.with(oid: value, as: type.kind) {
           name = language.name(as: type.kind)
         }

@@ -36,7 +36,7 @@ struct ColumnConversion {
     if syntax.names.count == 1, TypeCatalog.isSerial(syntax.names[0]) {
       throw SQLError(.undefinedObject, "type \"\(syntax.names[0])\" does not exist", at: syntax.location)
     }
-    let (type, oid) = try context.collate(try context.type(syntax), by: collation, at: syntax.location)
+    let (type, oid) = try context.collate(column: syntax, by: collation, at: syntax.location)
     try context.catalog.requireNestable(type, in: table)
     try TableBuilder.requireStorable(type, in: old.name, at: syntax.location)
     (self.position, name, self.type, domain) = (position, old.name, type, context.domain(syntax))

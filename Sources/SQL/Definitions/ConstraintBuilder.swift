@@ -378,7 +378,7 @@ struct ConstraintBuilder {
       throw SQLError(.duplicateObject, "\(what) already exists", at: constraint.location)
     }
     let name = constraint.name ?? freeName(middle.map { [$0] } ?? [], "check", isTaken: isTaken)
-    let sql = binder.checkText(of: condition, boundAs: bound, by: deparser)
+    let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
     if bound.needsSession { try context.catalog.requireUpgrade(for: "checks that read the catalog or settings") }
     return CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
   }

@@ -310,7 +310,7 @@ struct TableBuilder {
       isNotNull: isSerial, defaultValue: nil)
     descriptor.domain = context.domain(column.type)
     (descriptor.type, descriptor.collation) = try context.collate(
-      descriptor.type, by: column.collation, at: column.location)
+      column: column.type, by: column.collation, at: column.location)
     try Self.requireStorable(descriptor.type, in: column.name, at: column.location)
     if isSerial {
       descriptor.defaultValue = .nextValue(of: TableID(0))

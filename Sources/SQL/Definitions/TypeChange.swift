@@ -105,7 +105,6 @@ struct TypeChange {
       let syntax = try context.syntax(of: sql)
       let bound = isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
       let deparser = Deparser(columns: table.columns.map(\.name))
-      if isCondition { return (bound, binder.checkText(of: syntax, boundAs: bound, by: deparser)) }
       return (bound, binder.storedText(of: syntax, boundAs: bound, by: deparser))
     } catch {
       // A place in that SQL is none in the statement.

@@ -145,23 +145,29 @@ extension CatalogNames {
     guard case .text(let text)? = arguments.first else { return .null }
     let absent: [SQLState] =
       switch type {
-      case .regclass: [.undefinedTable, SQLState(code: "3F000")]
+      case .regclass: [.undefinedTable]
       case .regproc, .regprocedure, .regoper, .regoperator: [.undefinedFunction, .ambiguousFunction]
       // Programs ask in this way for the types of extensions, also for those that are refused here.
-      case .regtype: [.undefinedObject, SQLState(code: "3F000"), .featureNotSupported]
-      default: [.undefinedObject, SQLState(code: "3F000")]
+      case .regtype: [.undefinedObject, .featureNotSupported]
+      default: [.undefinedObject]
       }
     let name = String(text.prefix { $0 != "(" })
     let isQualified =
       SQLText.names(in: name, separator: ".")?.count ?? 0 > 1 && type != .regrole && type != .regnamespace
-    let schema = isQualified ? try QualifiedNameText.parts(of: name, in: facts.database).first : nil
-    let oid: UInt32
-    do throws(SQLError) { oid = try objectID(of: text, as: type) } catch {
-      guard absent.contains(error.state) else { throw error }
+    let parts = isQualified ? try QualifiedNameText.parts(of: name, in: facts.database) : []
+    do throws(SQLError) {
+      let oid = try objectID(of: text, as: type)
+      // PostgreSQL does not search the temporary schema for a function.
+      let own = type == .regproc || type == .regprocedure ? catalog.tables[TableID(oid)] : nil
+      return !isQualified && own?.isTemporary == true ? .null : .oid(oid)
+    } catch {
+      // The missing schema of an argument's type is an error.
+      let hasArguments = type == .regprocedure || type == .regoperator
+      let lacksSchema =
+        error.state.code == "3F000" && (!hasArguments || isQualified && (try? reachableSchema(of: parts)) == nil)
+      guard lacksSchema || absent.contains(error.state) else { throw error }
       return .null
     }
-    if let schema { try requireUsable(schema: schema) }
-    return .oid(oid)
   }
 
   /// Without a modifier, the type's plain name: `character`, where −1 gives `bpchar`.

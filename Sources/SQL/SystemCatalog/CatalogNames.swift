@@ -113,10 +113,15 @@ package final class CatalogNames: ObjectNames.Source {
       {
         return domain.oid
       }
+      let syntax = try Self.syntax(ofType: name)
+      // The parser leaves a database out.
+      let parts = SQLText.names(in: name, separator: ".").flatMap { $0.count > 2 ? $0 : nil } ?? syntax.names
+      let schema = try reachableSchema(of: try QualifiedNameText.inOwnDatabase(parts, facts.database))
       do throws(SQLError) {
-        let (type, declared) = try self.type(named: name)
+        let (type, declared) = try bindingContext.valueType(syntax)
         return declared.map(catalog.oid) ?? type.kind.oid
       } catch {
+        if error.state == .undefinedObject, let array = arrayType(syntax, in: schema) { return array }
         guard error.state == .featureNotSupported, let refused = try builtInType(named: name) else { throw error }
         return refused.oid
       }
@@ -134,6 +139,7 @@ package final class CatalogNames: ObjectNames.Source {
       return try facts.role(named: try Self.onlyPart(of: name), in: catalog).rawValue
     case .regcollation:
       let parts = try QualifiedNameText.parts(of: name, in: facts.database)
+      _ = try reachableSchema(of: parts)
       return ListedCollation.oid(ofStored: try bindingContext.collation(named: parts, at: nil).oid)
     case _ where type.enumeration != nil:
       let labels = labels(of: type)
@@ -158,8 +164,7 @@ package final class CatalogNames: ObjectNames.Source {
   private func relationID(named parts: [String]) throws(SQLError) -> UInt32 {
     let name = parts.last ?? ""
     let searched = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
-    let given = parts.dropLast().last.map { self.schema(named: $0) }
-    if let given { try requireUsable(schema: given) }
+    let given = try reachableSchema(of: parts)
     for schema in given.map({ [$0] }) ?? searched {
       if let view = views.table(schema: schema, name: name) { return view.oid }
       if let table = catalog.relation(schema: schema, name: name), table.isRelation { return table.id.rawValue }
@@ -167,20 +172,22 @@ package final class CatalogNames: ObjectNames.Source {
       if let key = catalog.tables.objects(.primaryKey(qualified)).last?.partIDs[.primaryKeyIndex] { return key }
       if let index = catalog.partitionPartIndex.indexes[qualified] { return index }
     }
-    if let given, RelationCatalog.schemaOID(given, in: catalog) == 0, given != "pg_toast",
+    throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
+  }
+
+  /// The schema that a name begins with; nil where it has none. Stored SQL has the ids of objects, so it needs no privilege.
+  /// - Throws: 3F000 where that does not exist, 42501 where the role may not use it.
+  func reachableSchema(of parts: [String]) throws(SQLError) -> String? {
+    guard let given = parts.dropLast().last.map({ schema(named: $0) }) else { return nil }
+    if roles.current != .superuser, facts.rights(of: roles.current, in: catalog).usable([given], in: catalog).isEmpty {
+      throw SQLError(.insufficientPrivilege, "permission denied for schema \(given)")
+    }
+    if RelationCatalog.schemaOID(given, in: catalog) == 0, given != "pg_toast",
       TemporarySchema.processID(of: given) == nil
     {
       throw SQLError(SQLState(code: "3F000"), "schema \"\(given)\" does not exist")
     }
-    throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
-  }
-
-  /// Stored SQL has the ids of relations, so it needs no privilege on their schemas.
-  func requireUsable(schema: String) throws(SQLError) {
-    guard roles.current != .superuser,
-      facts.rights(of: roles.current, in: catalog).usable([schema], in: catalog).isEmpty
-    else { return }
-    throw SQLError(.insufficientPrivilege, "permission denied for schema \(schema)")
+    return given
   }
 
   /// A table or view that a function names.
@@ -191,6 +198,15 @@ package final class CatalogNames: ObjectNames.Source {
   /// A type as SQL writes it: `timestamp(3) with time zone`, `int[]`.
   package func type(named text: String) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
     try bindingContext.valueType(try Self.syntax(ofType: text))
+  }
+
+  /// The array of a user's type by the name that `pg_type` has for it: `_mood`.
+  private func arrayType(_ syntax: TypeNameSyntax, in schema: String?) -> UInt32? {
+    guard let name = syntax.names.last, name.hasPrefix("_"), !syntax.isArray else { return nil }
+    var element = syntax
+    (element.names, element.isArray) = ((schema.map { [$0] } ?? []) + [String(name.dropFirst())], true)
+    guard let (type, declared) = try? bindingContext.valueType(element) else { return nil }
+    return declared.map(catalog.oid) ?? type.kind.oid
   }
 
   /// Also finds a type that no value can have here.

@@ -25,6 +25,7 @@ enum ConstraintCatalog {
   ) { input in
     input.listedIndexes.map { listed in
       let keys = listed.keys
+      let collations = KeyCollations(table: listed.table, catalog: input.catalog, facts: input.facts)
       let expressions = keys.filter { $0.column == nil }.map(\.sql)
       let state = listed.index?.state ?? .ready
       var numbers: [Int] = keys.map { key in key.column.map { $0 + 1 } ?? 0 }
@@ -36,7 +37,7 @@ enum ConstraintCatalog {
         .bool(state.isReadable && listed.coversPartitions),
         .bool(state.addsEntries), .bool(true),
         vector(numbers),
-        oids(keys.map { listed.collation(of: $0, in: input.catalog) }),
+        oids(keys.map { collations.oid(of: $0.expression, sql: $0.sql) }),
         oids(
           listed.index?.method?.keys.map(\.operatorClass)
             ?? keys.map { OperatorClass.standard(for: $0.type.kind)?.oid ?? 0 }),

@@ -45,7 +45,7 @@ extension CatalogNames {
   private func reached(_ all: [Overload], in schema: String?) -> [Overload] {
     let path = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
     var seen: Set<[UInt32]> = []
-    return (schema.map { [self.schema(named: $0)] } ?? path).flatMap { place in all.filter { $0.schema == place } }
+    return (schema.map { [$0] } ?? path).flatMap { place in all.filter { $0.schema == place } }
       .filter { seen.insert($0.types).inserted }
   }
 
@@ -54,7 +54,8 @@ extension CatalogNames {
   /// With the schema where the search path does not lead to it, or the name alone does not say which one it is.
   private func shown(_ oid: UInt32, named name: String, among all: [Overload], withTypes: Bool) -> String? {
     guard let own = all.first(where: { $0.oid == oid }) else { return nil }
-    let visible = reached(all, in: nil).map(\.oid)
+    // PostgreSQL does not search the temporary schema for these.
+    let visible = reached(all, in: nil).filter { TemporarySchema.processID(of: $0.schema) == nil }.map(\.oid)
     let schema = (withTypes ? visible.contains(oid) : visible == [oid]) ? "" : Deparser.quoted(own.schema) + "."
     guard withTypes else { return schema + name }
     let types = own.types.map { $0 == 0 ? "NONE" : self.name(of: $0, as: .regtype) ?? "???" }
@@ -81,7 +82,7 @@ extension CatalogNames {
     let wanted = hasArguments ? try signature(text) : (name: text, types: [])
     if wanted.types.contains(0) { throw SQLError(.syntaxError, "invalid type name \"none\"") }
     let parts = try QualifiedNameText.parts(of: wanted.name, in: facts.database)
-    let found = reached(functions(named: parts.last ?? ""), in: parts.dropLast().last).filter {
+    let found = reached(functions(named: parts.last ?? ""), in: try reachableSchema(of: parts)).filter {
       !hasArguments || $0.types == wanted.types
     }
     guard let only = found.first else { throw SQLError(.undefinedFunction, "function \"\(text)\" does not exist") }
@@ -96,7 +97,12 @@ extension CatalogNames {
       throw wanted.types.count < 2 ? SQLError("42P02", "missing argument") : SQLError("54023", "too many arguments")
     }
     let parts = try QualifiedNameText.parts(of: wanted.name, in: facts.database)
-    let found = reached(operators(named: parts.last ?? ""), in: parts.dropLast().last).filter {
+    let schema: String?
+    do throws(SQLError) { schema = try reachableSchema(of: parts) } catch {
+      guard hasOperands, error.state.code == "3F000" else { throw error }
+      throw SQLError(.undefinedFunction, "operator does not exist: \(text)")
+    }
+    let found = reached(operators(named: parts.last ?? ""), in: schema).filter {
       !hasOperands || $0.types == wanted.types
     }
     guard let only = found.first else { throw SQLError(.undefinedFunction, "operator does not exist: \(text)") }

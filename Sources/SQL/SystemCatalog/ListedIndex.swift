@@ -29,7 +29,8 @@ package struct ListedIndex {
   package struct Key {
     /// The position of the column; nil for an expression.
     package var column: Int?
-    package var type: SQLType
+    var expression: Expression
+    package var type: SQLType { expression.type }
     package var sql: String
     package var isDescending: Bool
     package var nullsFirst: Bool
@@ -38,11 +39,6 @@ package struct ListedIndex {
       isDescending ? (nullsFirst ? " DESC" : " DESC NULLS LAST") : nullsFirst ? " NULLS FIRST" : ""
     }
     func shown(isPretty: Bool) -> String { column == nil ? (isPretty ? sql.pretty : sql).asIndexKey : sql }
-    /// The collation of the key's own `COLLATE`, if that changes no order or gives that of bytes. Only the SQL keeps it.
-    var namedByteOrder: UInt32? {
-      let end = column == nil ? ")" : ""
-      return PredefinedCollation.byteOrders.first { sql.hasSuffix(" COLLATE \(Deparser.quoted($0.name))\(end)") }?.oid
-    }
     /// `pg_index.indoption`.
     var option: Int { (isDescending ? 1 : 0) | (nullsFirst ? 2 : 0) }
   }
@@ -51,7 +47,7 @@ package struct ListedIndex {
     if let index {
       return index.userKeys(of: table).map {
         Key(
-          column: $0.column, type: $0.expression.type, sql: $0.sql, isDescending: $0.isDescending,
+          column: $0.column, expression: $0.expression, sql: $0.sql, isDescending: $0.isDescending,
           nullsFirst: $0.nullsFirst)
       }
     }
@@ -59,15 +55,10 @@ package struct ListedIndex {
     return table.declaredKeyPositions.compactMap { position in stored.first { $0.column == position } }.map { key in
       let column = table.columns[key.column]
       return Key(
-        column: key.column, type: column.type, sql: Deparser.quoted(column.name), isDescending: key.descending,
+        column: key.column, expression: .column(key.column, column.type), sql: Deparser.quoted(column.name),
+        isDescending: key.descending,
         nullsFirst: key.descending)
     }
-  }
-
-  func collation(of key: Key, in catalog: CatalogSnapshot) -> UInt32 {
-    if let named = key.namedByteOrder { return named }
-    return key.column.map { table.columns[$0] }.flatMap { $0.collation ?? catalog.collation(of: $0.domain) }
-      ?? key.type.kind.order?.oid ?? TypeCatalog.entry(key.type.kind).collation
   }
 
   /// As `pg_get_indexdef`. PostgreSQL has no word for the columns that are hashed: they have YugabyteDB's.

@@ -33,9 +33,10 @@ enum PartitionCatalog {
       let shape = catalog.columns(of: object)
       let numbers = partitioning.columns.map { Datum.int2(Int16(clamping: (shape.position(ofColumn: $0) ?? -1) + 1)) }
       let expressions = partitioning.expressions.map(\.sql).joined(separator: ", ")
-      let kinds: [TypeKind] = table.keys(of: partitioning).map(\.expression.type.kind)
-      let classes: [Datum] = kinds.map { .oid(OperatorClass.standard(for: $0)?.oid ?? 0) }
-      let collations: [Datum] = kinds.map { .collation($0.order?.oid ?? TypeCatalog.entry($0).collation) }
+      let keys = table.keys(of: partitioning)
+      let classes: [Datum] = keys.map { .oid(OperatorClass.standard(for: $0.expression.type.kind)?.oid ?? 0) }
+      let derived = KeyCollations(table: table, catalog: catalog, facts: input.facts)
+      let collations: [Datum] = keys.map { .collation(derived.oid(of: $0.expression, sql: $0.sql)) }
       return [
         .oid(object.id.rawValue), .text(partitioning.strategy.letter), .int2(Int16(clamping: numbers.count)),
         .oid(others?.id.rawValue ?? 0), .array(ArrayValue(numbers, of: .int2, lowerBound: 0)),

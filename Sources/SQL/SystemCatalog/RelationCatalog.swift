@@ -2,6 +2,7 @@ import Keys
 import Plan
 import Planner
 import Schema
+import Syntax
 import Values
 
 /// The relations of `pg_catalog` about schemas, relations and their columns.
@@ -221,14 +222,16 @@ enum RelationCatalog {
         addSystemColumns(of: object.id.rawValue)
       }
       for index in table.isTable ? input.catalog.listedIndexes(of: object) : [] {
+        let collations = KeyCollations(table: index.table, catalog: input.catalog, facts: input.facts)
         var taken: Set<String> = []
         for (place, key) in index.keys.enumerated() {
-          let function = key.sql.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
-          let isCall = !function.isEmpty && key.sql.dropFirst(function.count).first == "("
-          let stem = key.column.map { table.columns[$0].name } ?? (isCall ? function.lowercased() : "expr")
+          let stem =
+            key.column.map { table.columns[$0].name }
+            ?? (try? StoredQuery.parse("SELECT " + key.sql))?.items.first?.value.columnName ?? "expr"
           var (name, number) = (stem, 1)
           while !taken.insert(name).inserted { (name, number) = ("\(stem)\(number)", number + 1) }
-          rows.append(row(index.oid, name, key.type, place + 1, collation: index.collation(of: key, in: input.catalog)))
+          rows.append(
+            row(index.oid, name, key.type, place + 1, collation: collations.oid(of: key.expression, sql: key.sql)))
         }
         for (place, position) in index.includes.enumerated() {
           let column = table.columns[position]

@@ -45,6 +45,18 @@ import Testing
     #expect(await session.transcript("SELECT lower(w) FROM t") == "lower:text\nÉ\nSELECT 1")
   }
 
+  @Test("An index on lower with COLLATE \"C\" still serves statements")
+  func caseWithCollation() async throws {
+    let session = try await upgraded(
+      after: #"CREATE TABLE t (w text); CREATE UNIQUE INDEX i ON t (lower(w COLLATE "C")); INSERT INTO t VALUES ('É')"#)
+    let upsert = #"INSERT INTO t VALUES ('É') ON CONFLICT (lower(w COLLATE "C")) DO NOTHING"#
+    #expect(await session.transcript(upsert) == "INSERT 0 0")
+    let query = #"SELECT w FROM t WHERE lower(w COLLATE "C") = "#
+    #expect(await session.transcript("EXPLAIN \(query) 'É'").contains("using i on t"))
+    #expect(await session.transcript("\(query) 'É'") == "w:text\nÉ\nSELECT 1")
+    #expect(await session.transcript("\(query) 'é'") == "w:text\nSELECT 0")
+  }
+
   @Test("Only its owner puts a distributed table into a group")
   func colocation() async throws {
     let session = try await upgraded(

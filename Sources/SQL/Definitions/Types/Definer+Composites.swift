@@ -81,7 +81,7 @@ extension Definer {
     if syntax.names.count == 1, TypeCatalog.isSerial(syntax.names[0]) {
       throw SQLError(.undefinedObject, "type \"\(syntax.names[0])\" does not exist")
     }
-    (column.type, column.collation) = try context.collate(try context.type(syntax), by: collation, at: nil)
+    (column.type, column.collation) = try context.collate(column: syntax, by: collation, at: nil)
     column.domain = context.domain(syntax)
     try TableBuilder.requireStorable(column.type, in: column.name, at: nil)
     try catalog.requireNestable(column.type, in: owner)

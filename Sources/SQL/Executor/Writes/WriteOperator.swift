@@ -36,6 +36,7 @@ final class WrittenRows {
   }
 
   var cursor: any RowCursor { Reader(self) }
+  var changedCount: Int { output.count }
 
   func complete() async throws(SQLError) {
     while write != nil { try await advance() }

@@ -92,18 +92,18 @@ package final class WritingStatement: @unchecked Sendable {
     }
     for table in plan.changes.reversed() { try await parts[ObjectIdentifier(table)]?.complete() }
     try await executor.endStatement()
-    return WriteOutcome(affectedCount: output.count, returned: output.rows.pieces)
+    return WriteOutcome(
+      affectedCount: output.count, countInWith: parts.values.reduce(0) { $0 + $1.changedCount },
+      returned: output.rows.pieces)
   }
 }
 
 /// What a statement that changes rows has done.
 package struct WriteOutcome: Sendable {
   package var affectedCount: Int
+  /// The rows that the changes of WITH have changed.
+  package var countInWith: Int
   package var returned: [KeptRows]
-
-  package init(affectedCount: Int, returned: [KeptRows]) {
-    (self.affectedCount, self.returned) = (affectedCount, returned)
-  }
 
   package var cursor: any RowCursor { ChainedCursor(returned.map(\.cursor)) }
 }

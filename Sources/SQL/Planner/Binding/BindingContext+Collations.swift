@@ -42,6 +42,15 @@ extension BindingContext {
     return value.collated(byDefault: collation)
   }
 
+  /// A text keeps the database's language when it is cast to `name`. A literal beside it becomes a `name` too, and brings the
+  /// collation `C` of that type, to which the default one yields.
+  /// - Parameter type: the one that all operands take on.
+  func withCollationOfLiterals(_ type: SQLType, among operands: [SQLType]) throws(SQLError) -> SQLType {
+    guard type.kind.hasDatabaseLanguage, type.kind.holdsNames, operands.contains(where: { $0.kind == .unknown })
+    else { return type }
+    return SQLType(type.kind.collated(by: try defaultCollation(of: .name)), type.modifier)
+  }
+
   /// The function that does the work of another one in the database's locale, and for the collations of its arguments.
   func localized(_ id: FunctionID, over arguments: @autoclosure () -> [SQLType]) -> FunctionID {
     guard catalog.clusterVersion >= ClusterVersion.databaseLocales else { return id }
@@ -91,6 +100,22 @@ extension BindingContext {
     return .call(.plainJSON, [chosen(ordered)], type)
   }
 
+  /// The type of a column, which without `COLLATE` has the collation of its domain.
+  package func collate(column type: TypeNameSyntax, by names: [String]?, at location: Int?) throws(SQLError) -> (
+    SQLType, oid: UInt32?
+  ) {
+    let inherited = catalog.collation(of: domain(type)).flatMap(PredefinedCollation.with).map { [$0.name] }
+    return try collate(try self.type(type), by: names ?? inherited, at: location)
+  }
+
+  /// A value that is cast to a domain with a collation that orders by bytes, which the domain's type does not keep.
+  func withCollation(of declared: DeclaredType, _ value: Expression) throws(SQLError) -> Expression {
+    guard let oid = catalog.tables[declared.id]?.domain?.collation, !value.type.kind.hasExplicitCollation,
+      (value.type.kind.element ?? value.type.kind) != .citext
+    else { return value }
+    return value.collated(like: TypeKind.text.collated(by: try Collation.of(Collation.Definition(oid: oid))))
+  }
+
   /// A type as a column or a domain has it with `COLLATE`.
   /// - Returns: also the collation's id; nil for the default one. The type itself keeps only a collation of ICU.
   /// - Throws: 42804 for a type without collations.
@@ -124,6 +149,13 @@ extension CatalogSnapshot {
       .objectNotInPrerequisiteState, "\(what) need cluster version \(version)",
       hint: "Upgrade all nodes, then run apus upgrade finalize.")
   }
+}
+
+extension TypeKind {
+  var holdsNames: Bool { (element ?? self) == .name }
+
+  /// Whether it has the language of its database, and no `COLLATE` has asked for that.
+  fileprivate var hasDatabaseLanguage: Bool { order?.oid == PredefinedCollation.defaultOID && !hasExplicitCollation }
 }
 
 extension SQLType {
@@ -196,19 +228,19 @@ extension ExpressionBinder {
     return value.collated(like: TypeKind.text.collated(by: collation, isExplicit: true))
   }
 
-  /// A text keeps the database's language when it is cast to `name`. A literal beside it becomes a `name` too, and brings the
-  /// collation `C` of that type, to which the default one yields.
-  /// - Returns: the two operands, the literal with its type; nil for any other operation.
-  mutating func namesInByteOrder(
-    _ given: [Expression], comparedBy name: String, _ call: ResolvedCall, at location: Int?
-  ) throws(SQLError) -> [Expression]? {
-    guard given.count == 2, let place = given.firstIndex(where: { $0.type.kind == .unknown }),
-      given[1 - place].type.kind.order?.oid == PredefinedCollation.defaultOID, call.argumentTypes[place].kind == .name,
-      ["<", "<=", ">", ">="].contains(name.withoutSchema), let bytes = try context.defaultCollation(of: .name)
-    else { return nil }
+  /// The operands of a call, where one has the database's language and a literal beside it becomes a `name`.
+  /// - Returns: the literals with their type and its collation `C`; nil for any other call.
+  mutating func namesInByteOrder(_ given: [Expression], takenAs wanted: [SQLType]) throws(SQLError) -> [Expression]? {
+    guard given.contains(where: { $0.type.kind != .unknown && $0.type.kind.hasDatabaseLanguage }) else { return nil }
+    let places = zip(given.indices, wanted).filter { place, type in
+      given[place].type.kind == .unknown && !given[place].type.kind.hasExplicitCollation && type.kind.holdsNames
+    }
+    guard !places.isEmpty, let bytes = try context.defaultCollation(of: .name) else { return nil }
     var names = given
-    names[place] = try coerce(given[place], to: .name, .implicit, at: location).collated(byDefault: bytes)
-    return names[place].type.kind == .name ? names : nil
+    for (place, type) in places {
+      names[place] = try coerce(given[place], to: type, .implicit, at: nil).collated(byDefault: bytes)
+    }
+    return names
   }
 
   /// `COLLATION FOR (value)`.

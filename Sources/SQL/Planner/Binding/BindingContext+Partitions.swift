@@ -26,6 +26,20 @@ extension BindingContext {
     return (view, ViewDefinition(sql: sql, dependencies: []))
   }
 
+  /// The partition that an entry of FROM names, and the places of its primary key there; nil for any other entry, or without a key.
+  func keyedPartition(_ scope: Scope) -> (TableID, key: [Int])? {
+    guard let first = scope.columns.first, let object = catalog.tables[TableID(first.tableOID)],
+      let table = object.partition.flatMap({ catalog.tables[$0.table] }),
+      // A join has the columns of several entries.
+      scope.columns.enumerated().allSatisfy({
+        $1.value == nil && $1.tableOID == first.tableOID && $1.attributeNumber == $0 + 1
+      }), let key = catalog.presentedInTableOrder(object).immediateKeyPositions
+    else { return nil }
+    let shown = table.visiblePositions(in: object)
+    let places = key.compactMap(shown.firstIndex)
+    return places.count == key.count ? (object.id, places) : nil
+  }
+
   /// Of the partitions that have a partition's rows.
   package func numbers(of object: TableDescriptor) -> [Int16] {
     let numbers = catalog.leaves(of: object).compactMap(\.partition?.number).sorted()

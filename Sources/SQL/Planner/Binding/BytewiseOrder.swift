@@ -28,9 +28,10 @@ extension ExpressionBinder {
     let types = given.map { SQLType($0.type.kind.collated(by: nil)) }
     let wanted = try context.resolveOperator(plain, left: types[0], right: types[1], at: location).argumentTypes
     var texts: [Expression] = []
-    for (operand, type) in zip(given, wanted) {
+    for (place, type) in wanted.enumerated() {
       // A literal beside a name is a text here, which keeps its length.
-      let text = try coerce(operand, to: type.kind == .name ? .text : type, .implicit, at: location)
+      let at = syntax.dropFirst(place).first?.location
+      let text = try coerce(given[place], to: type.kind == .name ? .text : type, .implicit, at: at)
       texts.append(try BytewiseOrder.applied(to: text))
     }
     let comparison = try context.resolveOperator(plain, left: texts[0].type, right: texts[1].type, at: location)

@@ -31,12 +31,14 @@ extension ExpressionBinder {
     if elements.isEmpty { return .constant(.array(ArrayValue([], of: wanted.kind)), type) }
     // Beside an array, a string is one, too.
     let hasArrays = bound.contains { $0.type.kind.element != nil }
+    let given = bound.map(\.type)
     for (index, element) in elements.enumerated() {
       let isArray = bound[index].type.kind.element != nil || hasArrays && bound[index].type.kind == .unknown
       bound[index] = try coerce(
         bound[index], to: isArray ? type : SQLType(wanted.kind, shape), .explicit, at: element.location)
     }
-    return .call(.array, bound, type)
+    let collated = type.collated(like: try? FunctionCatalog.collation(among: given))
+    return .call(.array, bound, try context.withCollationOfLiterals(collated, among: given))
   }
 
   /// Arrays of arrays are of the same type, with a dimension more.
@@ -54,9 +56,9 @@ extension ExpressionBinder {
   mutating func compared(
     _ name: String, _ operand: ExpressionSyntax, withEachOf array: ExpressionSyntax, isAll: Bool, at location: Int?
   ) throws(SQLError) -> Expression {
-    let value = try bindUnsettled(operand)
-    let elements = try bindUnsettled(array)
-    let element: SQLType
+    var value = try bindUnsettled(operand)
+    var elements = try bindUnsettled(array)
+    var element: SQLType
     if elements.type.kind == .unknown {
       element = .unknown
     } else if let kind = elements.type.kind.element {
@@ -65,7 +67,13 @@ extension ExpressionBinder {
       throw SQLError(.wrongObjectType, "op ANY/ALL (array) requires array on right side", at: location)
     }
     try context.requireBuiltInOperator(name, [value.type, element], in: "ANY or ALL", at: location)
-    let resolved = try context.resolveOperator(name, left: value.type, right: element, at: location)
+    var resolved = try context.resolveOperator(name, left: value.type, right: element, at: location)
+    let wanted = [resolved.argumentTypes[0], SQLType(resolved.argumentTypes[1].kind.array ?? .unknown)]
+    if let names = try namesInByteOrder([value, elements], takenAs: wanted) {
+      (value, elements) = (names[0], names[1])
+      element = elements.type.kind.element.map { SQLType($0) } ?? element
+      resolved = try context.resolveOperator(name, left: value.type, right: element, at: location)
+    }
     guard resolved.resultType == .boolean, let function = resolved.function else {
       throw SQLError(.wrongObjectType, "op ANY/ALL (array) requires operator to yield boolean", at: location)
     }

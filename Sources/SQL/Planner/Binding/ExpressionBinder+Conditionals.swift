@@ -94,7 +94,9 @@ extension ExpressionBinder {
     try context.requireBuiltInOperator("=", operands.map(\.type), in: "NULLIF", at: location)
     return try naming(operands, of: "NULLIF", at: location) { binder, named throws(SQLError) in
       let equality = try binder.operation("=", left: named[0], right: named[1], operands: [left, right], at: location)
-      return try binder.bounded(nulling(equality), at: location)
+      let value = nulling(equality)
+      let type = try binder.context.withCollationOfLiterals(value.type, among: operands.map(\.type))
+      return try binder.bounded(value.collated(like: type.kind), at: location)
     }
   }
 
@@ -109,7 +111,9 @@ extension ExpressionBinder {
   ) throws(SQLError) -> ([Expression], SQLType) {
     let type: SQLType
     do {
-      type = try FunctionCatalog.commonType(of: bound.map(\.type), context: construct).shaped(like: bound)
+      let given = bound.map(\.type)
+      let common = try FunctionCatalog.commonType(of: given, context: construct).shaped(like: bound)
+      type = try context.withCollationOfLiterals(common, among: given)
     } catch {
       // PostgreSQL points at the first that does not fit.
       let first = bound.first { $0.type.kind != .unknown }?.type

@@ -89,13 +89,19 @@ extension ExpressionBinder {
   ) throws(SQLError) -> (ResolvedCall, Expression) {
     var call = call
     if !call.argumentNames.isEmpty { try putInOrder(name, &call) }
-    let arguments = try unsettled(call.arguments)
+    var arguments = try unsettled(call.arguments)
     let takesElements = call.isVariadic && FunctionCatalog.functions(named: name).contains { $0.variadicType == .any }
-    let resolved: ResolvedCall
-    do {
-      resolved = try FunctionCatalog.resolveFunction(
-        name, arguments.map(\.type), hasArrayOfRest: call.isVariadic && !takesElements, casts: context.implicitCasts)
-    } catch { throw error.at(call.location) }
+    let (hasArrayOfRest, casts, location) = (call.isVariadic && !takesElements, context.implicitCasts, call.location)
+    func resolve(_ given: [Expression]) throws(SQLError) -> ResolvedCall {
+      do {
+        return try FunctionCatalog.resolveFunction(
+          name, given.map(\.type), hasArrayOfRest: hasArrayOfRest, casts: casts)
+      } catch { throw error.at(location) }
+    }
+    var resolved = try resolve(arguments)
+    if let names = try namesInByteOrder(arguments, takenAs: resolved.argumentTypes) {
+      (arguments, resolved) = (names, try resolve(names))
+    }
     if let names = context.names, let id = resolved.function, Extension.owning(id.rawValue) != nil {
       names.note(operator: id, at: call.location)
     }

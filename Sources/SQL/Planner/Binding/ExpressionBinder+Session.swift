@@ -172,7 +172,7 @@ extension ExpressionBinder {
     }
   }
 
-  /// The domain or row type that a cast or a column of a table names.
+  /// The domain or row type that a cast, a function or a column of a table names.
   private func declaredType(of syntax: ExpressionSyntax) -> DeclaredType? {
     if case .cast(_, let type, _) = syntax { return (try? context.valueType(type))?.declared }
     /// A choice among values keeps a domain only if all of them have it.
@@ -184,15 +184,19 @@ extension ExpressionBinder {
     case .coalesce(let values, _), .extremum(let values, _, _): return common(values)
     case .caseWhen(_, let branches, let otherwise?, _): return common(branches.map(\.1) + [otherwise])
     case .collate(let value, _, _): return declaredType(of: value)
+    case .call(let call):
+      var binder = self
+      return (try? binder.resolvedOwnFunction(call))?.function.declaredResult
     case .array(let values, _): return common(values).flatMap { $0.isArray ? nil : DeclaredType($0.id, isArray: true) }
     case .subscripts(let array, let subscripts, _):
       guard let type = declaredType(of: array), type.isArray else { return nil }
       return DeclaredType(type.id, isArray: subscripts.contains(where: \.isSlice))
     default: break
     }
-    guard let column = scopes.column(of: syntax), column.attributeNumber > 0 else { return nil }
-    return context.catalog.tables[TableID(column.tableOID)]?.columns.dropFirst(Int(column.attributeNumber) - 1).first?
-      .domain?.type
+    guard let column = scopes.column(of: syntax),
+      case let (table, number) = column.shown ?? (column.tableOID, column.attributeNumber), number > 0
+    else { return nil }
+    return context.catalog.tables[TableID(table)]?.columns.dropFirst(Int(number) - 1).first?.domain?.type
   }
 
   /// The first argument of `nextval` and its kin, which is a name or an object id, as a name.

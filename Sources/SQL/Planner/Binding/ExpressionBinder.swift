@@ -297,10 +297,11 @@ package struct ExpressionBinder {
     var value = try coerce(
       bound, to: target, .explicit, at: isLiteral(operand) ? operand.location : location ?? type.location)
     // A literal has the collation of its type, which for `name` is not the database's.
-    if isLiteral(operand), target.kind == .name, let own = try context.defaultCollation(of: target.kind) {
+    if isLiteral(operand), target.kind.holdsNames, let own = try context.defaultCollation(of: target.kind) {
       value = value.collated(byDefault: own)
     }
-    return declared == nil ? value : try bounded(checked(value, as: declared), at: location)
+    guard let declared else { return value }
+    return try context.withCollation(of: declared, try bounded(checked(value, as: declared), at: location))
   }
 
   /// Notes the columns that a name stands for, which a grouping has to cover.
@@ -356,12 +357,13 @@ package struct ExpressionBinder {
   package mutating func operation(
     _ name: String, left: Expression?, right: Expression, operands: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression {
-    let given = (left.map { [$0] } ?? []) + [right]
+    var given = (left.map { [$0] } ?? []) + [right]
     if let own = try ownOperation(name, given, syntax: operands, at: location) { return own }
     if let comparison = try bytewiseComparison(name, given, syntax: operands, at: location) { return comparison }
-    let call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
-    if let names = try namesInByteOrder(given, comparedBy: name, call, at: location) {
-      return try operation(name, left: names[0], right: names[1], operands: operands, at: location)
+    var call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
+    if left != nil, name != "=", let names = try namesInByteOrder(given, takenAs: call.argumentTypes) {
+      given = names
+      call = try context.resolveOperator(name, left: names[0].type, right: names[1].type, at: location)
     }
     if call.resultType == .boolean, right.type.kind.element != nil { try right.type.requireOrder(at: location) }
     if let left, right.type.holdsRows, call.resultType == .boolean {

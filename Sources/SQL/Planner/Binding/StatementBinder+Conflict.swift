@@ -107,13 +107,21 @@ extension StatementBinder {
         && keys.allSatisfy { key in others.contains { $0.isSame(as: key) } }
     }
     let planner = AccessPlanner(table: table, catalog: context.catalog)
-    let arbiter = ConflictArbiter(
-      hasPrimaryKey: table.hasUserKey && isMeant(table.userKeyPositions.map { .column($0, table.columns[$0].type) }),
-      indexes: indexes.filter {
-        $0.isUnique && isMeant($0.userKeys(of: table).map(\.expression.withoutRecord))
-          && planner.impliesPredicate(of: $0, condition)
-      },
-      isNamed: true)
+    func inferred() -> ConflictArbiter {
+      ConflictArbiter(
+        hasPrimaryKey: table.hasUserKey && isMeant(table.userKeyPositions.map { .column($0, table.columns[$0].type) }),
+        indexes: indexes.filter {
+          $0.isUnique && isMeant($0.userKeys(of: table).map(\.expression.withoutRecord))
+            && planner.impliesPredicate(of: $0, condition)
+        },
+        isNamed: true)
+    }
+    var arbiter = inferred()
+    if !arbiter.hasPrimaryKey, arbiter.indexes.isEmpty {
+      // An index from before cluster version 12 may be meant.
+      (keys, condition) = (keys.map(\.changingAllLetters), condition?.changingAllLetters)
+      arbiter = inferred()
+    }
     guard arbiter.hasPrimaryKey || !arbiter.indexes.isEmpty else {
       throw SQLError(
         .invalidColumnReference,

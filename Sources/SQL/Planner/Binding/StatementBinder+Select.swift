@@ -132,6 +132,12 @@ extension StatementBinder {
           context.names?.note(groupedByKey: table.id)
         }
       }
+      for scope in binder.scopes.list {
+        guard let (partition, key) = context.keyedPartition(scope) else { continue }
+        if grouping.addDependentKeys(at: scope.offset, primaryKey: key, types: scope.columns.map(\.type)) {
+          context.names?.note(groupedByKey: partition)
+        }
+      }
       try grouping.checkAllGrouped()
       shape = .grouped(
         by: grouping.keys, aggregates: grouping.aggregates, having: having.map { grouping.settled($0) },

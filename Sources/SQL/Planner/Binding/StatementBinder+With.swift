@@ -72,13 +72,14 @@ extension StatementBinder {
       // Of two queries after the other, as PostgreSQL does: two literals are texts, whatever follows.
       var type = branches[0].columns[column].type
       for branch in branches.dropFirst() {
-        let next = branch.columns[column].type
+        let (former, next) = (type, branch.columns[column].type)
         // A modifier stays where all have it.
         if next != type {
           type = try FunctionCatalog.commonType(of: [type.unmodified, next.unmodified], context: name)
         }
         if type.kind == .unknown { type = .text }
         type = type.collated(like: try FunctionCatalog.collation(among: [type, next]))
+        type = try context.withCollationOfLiterals(type, among: [former, next])
       }
       if operation.kind != .union || !operation.isAll {
         try context.shapes.requireComparable(branches.map { $0.columns[column].type })
@@ -130,7 +131,11 @@ extension SelectPlan {
 
   /// The same rows with columns of these types.
   package func converted(to types: [SQLType], _ binder: ExpressionBinder) throws(SQLError) -> SelectPlan {
-    if zip(columns, types).allSatisfy({ $0.type == $1 }) { return self }
+    func fits(_ column: ResultColumn, _ type: SQLType) -> Bool {
+      let hasOrder = (try? FunctionCatalog.requireCollation(of: type.kind)) != nil
+      return column.type == type && (!hasOrder || column.type.kind.hasSameOrder(as: type.kind))
+    }
+    if zip(columns, types).allSatisfy(fits) { return self }
     var binder = binder
     var output: [Expression] = []
     for (position, type) in types.enumerated() {

@@ -83,7 +83,7 @@ package struct WrittenView {
 extension StatementBinder {
   /// Notes how a change comes to its table. If it names a view, its targets become columns of the table.
   mutating func beginWrite(_ change: StatementSyntax) throws(SQLError) -> StatementSyntax {
-    written = WrittenRelation(change)
+    written = WrittenRelation(change, context)
     switch change {
     case .insert(var insert):
       guard let top = try openViews(insert.relation, action: "insert into") else { return change }

@@ -199,7 +199,8 @@ struct AccessPlanner {
   ) -> IndexPath {
     let conjuncts = condition?.conjuncts ?? []
     let known = conjuncts.compactMap { translation($0) }
-    var (keys, filter) = KeyPlanner(table: relation).plan(Expression.conjunction(known))
+    let implied = conjuncts.compactMap(\.impliedForAllLetters).compactMap { translation($0) }
+    var (keys, filter) = KeyPlanner(table: relation).plan(Expression.conjunction(known + implied))
     // The tie of a unique index is empty where no key is NULL, and no NULL is equal to anything.
     // Entries of a deferrable constraint may have another one until their transaction commits.
     if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints,

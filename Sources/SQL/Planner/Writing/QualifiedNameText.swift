@@ -9,6 +9,12 @@ package enum QualifiedNameText {
     guard let parts = SQLText.names(in: text, separator: "."), !parts.isEmpty else {
       throw SQLError("42602", "invalid name syntax")
     }
+    return try inOwnDatabase(parts, database)
+  }
+
+  /// A name without the database before its schema.
+  /// - Throws: 42601 for too many parts, 0A000 for a name in another database.
+  package static func inOwnDatabase(_ parts: [String], _ database: String) throws(SQLError) -> [String] {
     guard parts.count <= 3 else {
       throw SQLError(.syntaxError, "improper qualified name (too many dotted names): \(parts.joined(separator: "."))")
     }

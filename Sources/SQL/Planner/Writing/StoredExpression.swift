@@ -35,7 +35,7 @@ extension ExpressionBinder {
     var deparser = deparser
     deparser.marksOperators = true
     let text = deparser.text(bound)
-    if findings.collations.isEmpty, !bound.functions.contains(.withElements),
+    if !syntax.choosesCollation, findings.collations.isEmpty, !bound.functions.contains(.withElements),
       findings.needed.allSatisfy({ context.catalog.tables[$0]?.auxiliary == nil }),
       findings.objects.values.allSatisfy({ context.catalog.tables[$0].map { $0.hasOwnType } ?? true }),
       let again = (try? context.syntax(of: text)).flatMap({ rebound($0, noting: nil) }),
@@ -44,20 +44,6 @@ extension ExpressionBinder {
       return text
     }
     return resolvedText(of: syntax, findings)
-  }
-
-  /// The same for the condition of a check. It keeps `COLLATE` and the operators of `BytewiseOrder` also where they change
-  /// nothing here, since a dump may go to a server with another default collation.
-  package func checkText(of syntax: ExpressionSyntax, boundAs bound: Expression, by deparser: Deparser) -> String {
-    var left = [syntax]
-    while let part = left.popLast() {
-      if case .collate = part { return resolvedText(of: syntax) }
-      if case .operation(let name, _, _) = part, BytewiseOrder.comparison(for: name, over: []) != nil {
-        return resolvedText(of: syntax)
-      }
-      left += part.parts
-    }
-    return storedText(of: syntax, boundAs: bound, by: deparser)
   }
 
   /// What the user wrote, with its names resolved.
@@ -77,6 +63,20 @@ extension ExpressionBinder {
     var binder = ExpressionBinder(context: context, scopes: scopes, parameters: ParameterTypes(count: 0, given: []))
     binder.storesRoutines = storesRoutines
     return try? binder.bindUnsettled(syntax)
+  }
+}
+
+extension ExpressionSyntax {
+  /// Whether it has `COLLATE` or an operator of `BytewiseOrder`. Stored SQL keeps these also where they change nothing here, since
+  /// a dump may go to a server with another default collation.
+  fileprivate var choosesCollation: Bool {
+    var left = [self]
+    while let part = left.popLast() {
+      if case .collate = part { return true }
+      if case .operation(let name, _, _) = part, BytewiseOrder.comparison(for: name, over: []) != nil { return true }
+      left += part.parts
+    }
+    return false
   }
 }
 

@@ -25,7 +25,9 @@ extension SQLSession {
       let options = try CopyOptions(copy.options, isFrom: copy.isFrom, clientEncoding: settings.clientEncoding)
       if copy.isFrom {
         try requireWritable("COPY FROM")
-        return try await copyIn(copy, options, execution, sink: sink)
+        let count = try await copyIn(copy, options, execution, sink: sink)
+        transaction?.noteWrite(of: count)
+        return count
       }
       return try await copyOut(copy, options, execution, sink: sink)
     } catch { throw error.located(in: execution.statement.text) }

@@ -195,7 +195,9 @@ extension SQLSession {
     if let scan = plan.scan { count(scan) }
     transaction.hasQueried = true
     transaction.writes.begun += 1
-    transaction.noteWrite(plan.tag, of: result.affectedCount, in: plan.table)
+    if result.affectedCount == 0, let whole = portal.statement.plan {
+      transaction.noteWrite(of: result.returned.count, by: whole)
+    }
     transaction.statementCount += 1
     if plan.tag == .select {
       portal.rows = PortalRows(cursor: ListCursor([]), tagName: .select, count: nil, memory: nil)

@@ -84,7 +84,9 @@ extension SQLSession {
     let cursor: any RowCursor
     if plan.changesRows {
       try requireWritable(plan.body.command)
-      cursor = try await execute(PlanScope(of: plan), executor, isCheap: false, sink: sink).cursor
+      let outcome = try await execute(PlanScope(of: plan), executor, isCheap: false, sink: sink)
+      transaction?.noteWrite(of: outcome.affectedCount, inWith: outcome.countInWith, by: plan)
+      cursor = outcome.cursor
     } else if case .select(let select) = plan.body {
       cursor = QueryThreadCursor(QueryStart(select, preparedAs: query), executor, on: queryLoop)
     } else {

@@ -254,10 +254,15 @@ extension SQLSession {
     switch execution.plan.body {
     case .select(let plan):
       if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
-      let rows: any RowCursor =
-        if case .done(let locked) = try await send(execution) { ListCursor(locked.returned) } else {
-          try await open(plan, of: execution)
-        }
+      let rows: any RowCursor
+      if case .done(let locked) = try await send(execution) {
+        transaction?.noteWrite(of: locked.returned.count)
+        rows = ListCursor(locked.returned)
+      } else if plan.locking != nil || !plan.joinLocks.isEmpty, plan.offset == nil {
+        rows = LockedRowsCursor(try await open(plan, of: execution), in: transaction)
+      } else {
+        rows = try await open(plan, of: execution)
+      }
       return .rows(rows, columns: execution.plan.columns, .select, count: nil)
     case .explain(let plan):
       let lines = try await explain(plan, execution, sink: sink)

@@ -14,6 +14,7 @@ extension SQLSession {
     let plan = execution.plan
     try requireWritable(plan.body.command)
     let (count, rows): (Int, any RowCursor)
+    var countInWith = 0
     switch try await send(execution) {
     case .done(let result): (count, rows) = (result.affectedCount, ListCursor(result.returned))
     case .declined(let declined):
@@ -27,12 +28,12 @@ extension SQLSession {
       let outcome = try await execute(
         execution.statement.scope(of: plan), executor, declined: declined, isCheap: execution.statement.isCheap,
         sink: sink)
-      (count, rows) = (outcome.affectedCount, outcome.cursor)
+      (count, countInWith, rows) = (outcome.affectedCount, outcome.countInWith, outcome.cursor)
     }
+    transaction?.noteWrite(of: count, inWith: countInWith, by: plan)
     guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }
     guard let tag = plan.body.tag else { return .command(tag: "MERGE \(count)") }
     transaction?.rowsChanged[table.id, default: RowChanges()].add(count, by: tag)
-    if plan.changes.isEmpty { transaction?.noteWrite(tag, of: count, in: table) }
     guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
     return .rows(rows, columns: columns, tag, count: count)
   }

@@ -1,5 +1,6 @@
 import Executor
 import Keys
+import Plan
 import Schema
 import SessionState
 import Values
@@ -96,10 +97,47 @@ final class SessionTransaction {
   /// Whether PostgreSQL would have given it an id.
   var hasID: Bool { hasShownID || writes.begun > writes.idle }
 
-  /// Notes the end of a statement that has changed no other table than this one.
-  func noteWrite(_ tag: CommandTag, of count: Int, in table: TableDescriptor) {
-    // `ON CONFLICT` and triggers lock rows that the count leaves out.
-    if count == 0, tag == .update || tag == .delete, table.triggers.isEmpty { writes.idle += 1 }
+  /// Notes the end of a statement that has written or locked no other rows than it counts.
+  func noteWrite(of count: Int) {
+    if count == 0 { writes.idle += 1 }
+  }
+
+  /// Notes the end of a statement that changes or locks rows.
+  /// - Parameter inWith: the rows that the changes of WITH have changed.
+  func noteWrite(of count: Int, inWith: Int = 0, by plan: StatementPlan) {
+    let onlyReads = if case .select(let query) = plan.body { query.innermostLocking == nil } else { false }
+    guard count == 0 || onlyReads, inWith == 0 else { return }
+    // The other tables of `changes` lock rows.
+    let parts = plan.parts
+    if parts.count == plan.changes.count + 1, !parts.contains(where: \.mayLockUncountedRows) { noteWrite(of: 0) }
+  }
+}
+
+/// The rows of a query that locks those which it yields. Its transaction learns whether there were any.
+final class LockedRowsCursor: RowCursor {
+  private let rows: any RowCursor
+  /// Nil behind the first batch.
+  private var transaction: SessionTransaction?
+
+  init(_ rows: any RowCursor, in transaction: SessionTransaction?) {
+    (self.rows, self.transaction) = (rows, transaction)
+  }
+
+  func next() async throws(SQLError) -> [Row]? {
+    let batch = try await rows.next()
+    transaction.take()?.noteWrite(of: batch?.count ?? 0)
+    return batch
+  }
+}
+
+extension StatementPlan.Body {
+  /// Whether a trigger, or the condition of `DO UPDATE`, may keep it from changing a row that it has locked.
+  fileprivate var mayLockUncountedRows: Bool {
+    if case .insert(let plan) = self {
+      guard case .update(_, let filter) = plan.onConflict else { return false }
+      if filter != nil { return true }
+    }
+    return changedTable?.triggers.contains { $0.timing == .before && $0.isForEachRow } ?? false
   }
 }
 

@@ -17,24 +17,35 @@ struct WrittenRelation {
   /// The partition below these views, or that of `MERGE`: the statement finds no other rows.
   var partition: TableDescriptor?
 
+  private static let systemColumns = ["tableoid", "ctid", "xmin", "xmax"]
+
   init() {}
 
-  init(_ change: StatementSyntax) {
+  init(_ change: StatementSyntax, _ context: BindingContext) {
     var read: [ExpressionSyntax?] = []
+    let target: RelationSyntax
     switch change {
     case .insert(let insert):
-      command = .insert
+      (command, target) = (.insert, insert.relation)
       read = insert.returning.map(\.value)
       readsRows = insert.onConflict.map { $0.elements != nil || $0.constraint != nil } ?? false
     case .update(let update):
-      command = .update
+      (command, target) = (.update, update.relation)
       read = [update.filter] + (update.assignments + update.returning).map(\.value)
     case .delete(let delete):
-      command = .delete
+      (command, target) = (.delete, delete.relation)
       read = [delete.filter] + delete.returning.map(\.value)
-    default: break
+    default: return
     }
-    readsRows = readsRows || read.contains { $0?.mayReadRow ?? false }
+    let object = context.object(target)
+    let columns = (object?.partition.flatMap { context.catalog.tables[$0.table] } ?? object)?.columns
+    func mayBeTarget(_ names: [String]) -> Bool {
+      guard !context.isStored, let columns, let first = names.first, !names.contains(target.alias ?? target.name) else {
+        return true
+      }
+      return columns.contains { $0.name == first } || Self.systemColumns.contains(first)
+    }
+    readsRows = readsRows || read.contains { $0?.mayReadRow(mayBeTarget) ?? false }
   }
 }
 
@@ -177,10 +188,12 @@ extension StatementBinder {
 }
 
 extension ExpressionSyntax {
-  fileprivate var mayReadRow: Bool {
+  /// - Parameter mayBeTarget: whether a name may stand for the row or a part of it, and not for a variable or another table's column.
+  fileprivate func mayReadRow(_ mayBeTarget: ([String]) -> Bool) -> Bool {
     switch self {
-    case .column, .star, .subquery: true
-    default: parts.contains(where: \.mayReadRow)
+    case .column(let names, _), .star(let names, _): mayBeTarget(names)
+    case .starColumn, .subquery: true
+    default: parts.contains { $0.mayReadRow(mayBeTarget) }
     }
   }
 }

@@ -143,3 +143,31 @@ UPDATE untouched SET n = 2 WHERE id = 1
 DELETE FROM untouched WHERE id = 5
 SELECT txid_current_if_assigned() IS NOT NULL
 COMMIT
+BEGIN
+INSERT INTO untouched SELECT 2, 2 WHERE false
+INSERT INTO untouched VALUES (1, 1) ON CONFLICT DO NOTHING
+INSERT INTO untouched SELECT 2, 2 WHERE false ON CONFLICT (id) DO UPDATE SET n = 3
+MERGE INTO untouched USING (SELECT 1 AS wanted) given ON id = wanted WHEN MATCHED AND n = 5 THEN DELETE
+SELECT id FROM untouched WHERE id = 5 FOR UPDATE
+SELECT a.id FROM untouched a JOIN untouched b ON a.n = b.id + 7 ORDER BY a.n FOR UPDATE
+WITH gone AS (DELETE FROM untouched WHERE id = 5 RETURNING id) SELECT count(*) FROM gone
+SELECT txid_current_if_assigned()
+INSERT INTO untouched VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = 3 WHERE untouched.n = 5
+SELECT txid_current_if_assigned() IS NOT NULL
+COMMIT
+BEGIN
+SELECT id FROM untouched WHERE id = 1 FOR UPDATE
+SELECT txid_current_if_assigned() IS NOT NULL
+COMMIT
+BEGIN
+WITH changed AS (UPDATE untouched SET n = 2) DELETE FROM untouched WHERE id = 5
+SELECT txid_current_if_assigned() IS NOT NULL
+COMMIT
+CREATE FUNCTION diverted() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF NEW.n > 0 THEN INSERT INTO items VALUES (NEW.id); END IF; RETURN NULL; END $$
+CREATE TRIGGER diverted BEFORE INSERT ON untouched FOR EACH ROW EXECUTE FUNCTION diverted()
+BEGIN
+INSERT INTO untouched VALUES (20, 0)
+SELECT txid_current_if_assigned()
+INSERT INTO untouched VALUES (20, 1)
+SELECT txid_current_if_assigned() IS NOT NULL
+COMMIT

@@ -71,3 +71,28 @@ CREATE TABLE checked (a text, b text, CHECK (a ~<~ b), CHECK (a COLLATE "C" < b)
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'checked'::regclass
 INSERT INTO checked VALUES ('B', 'a')
 INSERT INTO checked VALUES ('a', 'B') -- fails
+-- A literal that becomes a name brings the collation C, wherever it stands.
+SELECT id, word::name < ANY ('{B}'), word::name < ALL ('{B}'::name[]), word::name < ANY (ARRAY['B']), 'B' > ANY (ARRAY[word::name]), word < ANY ('{B}'::name[]), word::name BETWEEN 'B' AND 'z', (word::name, 1) < ('B', 1), word::name < 'B' COLLATE "en-x-icu" FROM words
+SELECT id, greatest(word::name, 'B'), least(word::name, 'B'), greatest(word::name, 'B'::text), greatest(word::name, NULL, upper('b')::name), ARRAY[word::name] < '{B}', ARRAY[word]::name[] < ARRAY['B'::text::name] FROM words
+SELECT id, CASE WHEN id > 0 THEN word::name END < 'B'::text, coalesce(word::name, 'x') < 'B'::text, nullif(word::name, 'x') < 'B'::text, ARRAY[word::name, 'x'] < ARRAY['B'::text::name], array_append(ARRAY[word::name], 'x') < ARRAY['B'::text::name], ARRAY[word COLLATE "en-x-icu"]::varchar[] < '{B}' FROM words
+SELECT word::name FROM words UNION SELECT 'Z' ORDER BY 1 -- ordered
+SELECT word FROM words UNION SELECT 'Z' COLLATE "C" ORDER BY 1 -- ordered
+SELECT * FROM (SELECT word FROM words UNION ALL SELECT 'Z' COLLATE "sv-x-icu") together WHERE word > 'b' ORDER BY 1 -- ordered
+SELECT * FROM (VALUES ('a'::text::name), ('B')) given ORDER BY 1 -- ordered
+-- Indexes, generated columns and defaults say it too, and the catalog has the collations of their keys.
+CREATE DOMAIN code AS text COLLATE "POSIX"
+CREATE TABLE derived (a text, b text COLLATE "C", c code, n name, g boolean GENERATED ALWAYS AS (a ~<~ 'x') STORED, h boolean GENERATED ALWAYS AS (a COLLATE "C" < b) STORED, d boolean DEFAULT 'a'::text ~>~ 'B'::text)
+CREATE INDEX derived_parts ON derived ((a ~>=~ 'x'), (a COLLATE "C" || 'x')) WHERE a ~<~ 'x' AND b < a COLLATE "C"
+CREATE INDEX derived_keys ON derived (lower(b), lower(a), md5(c), lower(n), (a || b), coalesce(a, b), (b::varchar), (a::name), length(b), (length(b)::text), lower(a COLLATE "C"), lower(b) COLLATE "default", b COLLATE "default", a COLLATE "POSIX")
+INSERT INTO derived (a, c) VALUES ('a', 'aÉ')
+SELECT c < 'B', lower(c), a::code < 'B', lower('É'::code), collation for (c) FROM derived
+ALTER TABLE derived ALTER n TYPE name COLLATE "C"
+SELECT pg_get_indexdef(indexrelid), pg_get_expr(indpred, indrelid) FROM pg_index WHERE indexrelid = 'derived_parts'::regclass
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'derived'::regclass
+SELECT attname, attcollation::regcollation, indcollation[attnum - 1]::regcollation FROM pg_attribute JOIN pg_index ON indexrelid = attrelid WHERE indrelid = 'derived'::regclass
+CREATE TABLE divided (a text, b text COLLATE "C") PARTITION BY RANGE (a, b, lower(b), a COLLATE "POSIX")
+SELECT unnest(partcollation)::regcollation FROM pg_partitioned_table WHERE partrelid = 'divided'::regclass
+-- An index over all letters leads to more rows than a condition over ASCII wants.
+CREATE INDEX ON words (lower(word))
+SELECT id FROM words WHERE lower(word COLLATE "C") = 'É'
+SELECT id FROM words WHERE lower(word COLLATE "C") IN ('é', 'a', 'B')

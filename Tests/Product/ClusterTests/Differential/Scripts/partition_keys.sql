@@ -132,3 +132,17 @@ DROP TABLE users_1 CASCADE
 INSERT INTO posts VALUES (2, 8)
 DROP TABLE mails, users_2
 SELECT count(*) FROM users
+-- The primary key of a partition decides its other columns in a group.
+CREATE TABLE sales (gone int, region int, id int, note text) PARTITION BY LIST (region)
+ALTER TABLE sales DROP gone
+CREATE TABLE sales_1 (note text, id int PRIMARY KEY, region int)
+ALTER TABLE sales ATTACH PARTITION sales_1 FOR VALUES IN (1)
+CREATE TABLE sales_2 PARTITION OF sales FOR VALUES IN (2)
+CREATE TABLE sales_3 PARTITION OF sales (PRIMARY KEY (id)) FOR VALUES IN (3)
+INSERT INTO sales VALUES (1, 1, 'a'), (1, 2, 'a'), (2, 1, 'b'), (3, 1, 'c')
+SELECT s.*, count(*) FROM sales JOIN sales_1 s USING (id) GROUP BY s.id
+SELECT id, note FROM sales_3 GROUP BY id
+SELECT id, note FROM sales_1 GROUP BY note -- fails
+SELECT id, note FROM sales_2 GROUP BY id -- fails
+SELECT id, note FROM sales GROUP BY id -- fails
+SELECT id, note FROM (TABLE sales_3) s GROUP BY id -- fails

@@ -187,6 +187,19 @@ ALTER TABLE notes DROP COLUMN n CASCADE
 DROP POLICY nothing ON notes -- fails
 DROP POLICY IF EXISTS nothing ON notes
 DROP POLICY staff_reads ON notes
+-- The policies for SELECT limit a change only where it reads its table.
+CREATE TABLE blind (id int PRIMARY KEY, n int)
+INSERT INTO blind VALUES (1, 0), (2, 0)
+ALTER TABLE blind ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY
+CREATE POLICY sees ON blind FOR SELECT USING (id = 1)
+CREATE POLICY changes ON blind FOR UPDATE USING (true)
+CREATE FUNCTION set_all(wanted int) RETURNS int LANGUAGE plpgsql AS $$ DECLARE total int; BEGIN UPDATE blind SET n = wanted; GET DIAGNOSTICS total = ROW_COUNT; RETURN total; END $$
+SELECT set_all(1)
+UPDATE blind SET n = given.n FROM (VALUES (2)) given (n) RETURNING given.*
+UPDATE blind SET n = wanted FROM (VALUES (3)) given (wanted) WHERE id > 0 RETURNING wanted
+UPDATE blind b SET n = 4 WHERE b IS NOT NULL RETURNING 1
+UPDATE blind SET n = 5 WHERE tableoid > 0 RETURNING 1
+UPDATE blind SET n = 6 FROM (VALUES (3)) given (wanted) RETURNING *
 RESET ROLE
 DROP ROLE rs_bob -- fails
 DROP OWNED BY rs_bob

@@ -83,3 +83,39 @@ CREATE TEMP TABLE passing ()
 SELECT 'pg_temp.passing'::regclass, to_regclass('pg_temp.passing'), to_regclass('pg_temp.nothing'), has_table_privilege('pg_temp.passing', 'SELECT')
 DROP TABLE passing
 SELECT pg_size_pretty('NaN'::numeric)
+-- All reg types look at the schema of a name first.
+SELECT 'nowhere.t'::regtype -- fails
+SELECT 'elsewhere.public.t'::regtype -- fails
+SELECT 'a.b.c.d'::regtype -- fails
+SELECT 'nowhere.f'::regproc -- fails
+SELECT 'nowhere.f(int)'::regprocedure -- fails
+SELECT 'nowhere.+'::regoper -- fails
+SELECT 'nowhere.c'::regcollation -- fails
+SELECT to_regprocedure('abs(nowhere.t)') -- fails
+SELECT to_regproc('nowhere.f'), to_regoperator('nowhere.+(int,int)'), 0::regoper, 0::regoperator, 0::regproc
+SELECT 'nowhere.+(int,int)'::regoperator -- fails
+BEGIN
+CREATE FUNCTION pg_temp.passing() RETURNS int LANGUAGE sql AS 'SELECT 1'
+SELECT to_regproc('passing'), to_regprocedure('pg_temp.passing()')::text LIKE 'pg_temp%'
+CREATE SCHEMA closed
+CREATE TYPE closed.mood AS ENUM ()
+SELECT 'closed._mood'::regtype, to_regtype('closed._nothing')
+CREATE ROLE outsider
+SET LOCAL ROLE outsider
+SAVEPOINT refused
+SELECT 'closed.mood[]'::regtype -- fails
+ROLLBACK TO refused
+SELECT to_regtype('closed.nothing') -- fails
+ROLLBACK TO refused
+SELECT to_regproc('closed.nothing') -- fails
+ROLLBACK TO refused
+SELECT 'abs(closed.mood)'::regprocedure -- fails
+ROLLBACK TO refused
+SELECT has_type_privilege('closed.mood', 'USAGE') -- fails
+ROLLBACK
+-- pg_typeof knows the domain of a function's result, and of a table's column behind a subquery.
+CREATE DOMAIN amount AS int
+CREATE TABLE amounts (n amount)
+INSERT INTO amounts VALUES (1)
+CREATE FUNCTION least_amount() RETURNS amount LANGUAGE sql AS 'SELECT 1'
+WITH given AS (TABLE amounts) SELECT pg_typeof(least_amount()), pg_typeof(inner_query.n), pg_typeof(abs(given.n)) FROM (SELECT n FROM amounts) inner_query, given
