@@ -57,14 +57,17 @@ final class ProgressRow {
       "INSERT INTO \(Self.table) (subscription, number, lsn) VALUES (\(id), \(number), '\(position)')")
   }
 
+  /// Within a transaction block. The texts are parameters, which neither a log nor `pg_stat_activity` shows.
   func store(_ error: SQLError, countedAs counter: SubscriptionProgress.Column?) async throws(SQLError) {
-    let detail = [error.detail, error.hint].compactMap(\.self).joined(separator: " ")
-    var assignments = [
-      "error = \(SQLText.literal("\(error.message) (\(error.state.code))"))", "error_time = now()",
-      "error_detail = \(detail.isEmpty ? "NULL" : SQLText.literal(detail))",
+    try await update((["error_time = now()"] + (counter.map { ["\($0.rawValue) = \($0.rawValue) + 1"] } ?? [])).commas)
+    let texts = [
+      "\(error.message) (\(error.state.code))", [error.detail, error.hint].compactMap(\.self).joined(separator: " "),
     ]
-    if let name = counter?.rawValue { assignments.append("\(name) = \(name) + 1") }
-    try await update(assignments.commas)
+    let statement = LocalSession.Statement(
+      text:
+        "UPDATE \(Self.table) SET error = $1, error_detail = nullif($2, '') WHERE subscription = \(id) AND number = 0",
+      parameterTypes: [SQLType.text.oid, SQLType.text.oid])
+    try await session.run(statement, texts.map { .text(ArraySlice($0.utf8)) })
   }
 
   func endError() async throws(SQLError) { try await update(Self.noError) }

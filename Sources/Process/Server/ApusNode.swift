@@ -192,13 +192,13 @@ package final class ApusNode: Sendable {
     }
     SessionServices.serve(sessions.registry, of: sql, on: node)
     subscriptions.start(sessions, sql.cancelKeys)
-    NodeAlarms.subscriptions = subscriptions
     StatementServices.serve(sessions.registry.statements, on: node)
     let status = StatusPages(
       node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       standby: standby, backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
-      alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep), started: runtime.clock.wallMicroseconds()
+      alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep, subscriptions: subscriptions),
+      started: runtime.clock.wallMicroseconds()
     )
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {

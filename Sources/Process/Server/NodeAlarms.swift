@@ -4,9 +4,9 @@ import Keys
 import Mutants
 import Node
 import Standby
+import Subscriptions
 import Tablet
 import Transactions
-import Subscriptions
 
 /// What only a node itself knows of its health. Any node asks the others for it, so one status has the alarms of all.
 struct NodeAlarms: Sendable {
@@ -22,9 +22,10 @@ struct NodeAlarms: Sendable {
   private let node: NodeCore
   private let security: SecurityStatus
   private let slots: SlotUpkeep
-  nonisolated(unsafe) static var subscriptions: SubscriptionService?
+  private let subscriptions: SubscriptionService
 
-  init(of node: NodeCore, security: SecurityStatus, slots: SlotUpkeep) {
+  init(of node: NodeCore, security: SecurityStatus, slots: SlotUpkeep, subscriptions: SubscriptionService) {
+    self.subscriptions = subscriptions
     self.slots = slots
     self.node = node
     self.security = security
@@ -66,7 +67,7 @@ struct NodeAlarms: Sendable {
     }
     alarms += security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
     alarms += await slots.alarms()
-    alarms += await Self.subscriptions?.alarms() ?? []
+    alarms += await subscriptions.alarms()
     let counters = node.tablets.hosts.map(\.counters)
     return Report(
       node: node.configuration.node, alarms: alarms,

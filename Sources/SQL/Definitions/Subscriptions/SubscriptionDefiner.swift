@@ -71,8 +71,6 @@ struct SubscriptionDefiner {
     let object = TableDescriptor(Auxiliary(name: syntax.name, .subscription(own)), schema: "pg_catalog")
     try await beginChanges().change(.createObject(object))
     let id = try definer.subscription(named: syntax.name).id
-    // A restore may have used the id before.
-    try await session.runPart(SubscriptionProgress.removal(of: id))
     try await session.runPart(SubscriptionProgress.fence(id, revision: own.revision))
     guard let publisher else {
       let advice = "you will have to run ALTER SUBSCRIPTION ... REFRESH PUBLICATION to subscribe the tables"
