@@ -65,7 +65,7 @@ struct ImportCommand: AsyncParsableCommand {
     switch step {
     case .check: say("This database has an import already. Run apus import without --check to see its progress.")
     case .abandon:
-      try running.remove()
+      try running.remove(as: .abandoned)
       say("The import is abandoned, and the source has nothing of it any more. The tables in Apus stay as they are.")
     case nil:
       try running.follow()
@@ -74,8 +74,8 @@ struct ImportCommand: AsyncParsableCommand {
         "To switch: stop all that writes to the source, run apus import --finish with the same options, and connect to Apus."
       )
     case .finish:
-      if !running.isEnding { try ImportEnd(running, skipsMissing: skipRefused).run() }
-      try running.remove()
+      if running.ending != .finished { try ImportEnd(running, skipsMissing: skipRefused).run() }
+      try running.remove(as: .finished)
       say("The import is finished, and the source has nothing of it any more. Connect the application to Apus.")
     }
   }

@@ -6,6 +6,7 @@ struct ImportSource {
     /// Qualified and quoted.
     var name: String
     /// Without a replica identity, the source refuses the updates and deletes that a publication would send.
+    /// One with a generated column counts as none, since that column is not sent.
     var hasIdentity: Bool
     /// A publication cannot have it.
     var isUnlogged: Bool
@@ -50,7 +51,9 @@ struct ImportSource {
   func tables() throws(PostgresError) -> [Table] {
     let columns = """
       , relreplident = 'f' OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid AND indimmediate
-        AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END), relpersistence = 'u'
+        AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
+        AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey) AND attgenerated <> '')),
+        relpersistence = 'u'
       """
     return try server.execute(Self.relations(columns, where: "relkind = 'r'")).rows.map {
       Table(name: $0[0] ?? "", hasIdentity: $0[1] == "t", isUnlogged: $0[2] == "t")
@@ -63,6 +66,28 @@ struct ImportSource {
     try server.values(Self.relations(where: "relkind = 'm' AND relispopulated"))
   }
 
+  /// Those that fire for the rows of a subscription.
+  func replicaTriggers() throws(PostgresError) -> [String] {
+    try server.values(
+      "SELECT format('%I on %s', tgname, tgrelid::regclass) FROM pg_trigger WHERE tgenabled IN ('A', 'R') AND NOT tgisinternal"
+    )
+  }
+
+  /// The checks that are `NOT VALID`, and that some rows violate.
+  func violatedChecks() throws(PostgresError) -> [String] {
+    let checks = try server.execute(
+      """
+      SELECT format('%I on %s', conname, conrelid::regclass), conrelid::regclass, pg_get_expr(conbin, conrelid)
+      FROM pg_constraint WHERE contype = 'c' AND NOT convalidated AND conrelid <> 0
+      """
+    ).rows.map { $0.map { $0 ?? "" } }
+    var violated: [String] = []
+    for check in checks where try server.value("SELECT 1 FROM \(check[1]) WHERE NOT (\(check[2])) LIMIT 1") != nil {
+      violated.append(check[0])
+    }
+    return violated
+  }
+
   /// Quoted, and without generated ones.
   func columns(of table: Table) throws(PostgresError) -> [String] {
     try server.values(
@@ -73,7 +98,8 @@ struct ImportSource {
   }
 
   func has(slot: String) throws(PostgresError) -> Bool {
-    try server.value("SELECT 1 FROM pg_replication_slots WHERE slot_name = $1", slot) != nil
+    try server.value("SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND database = current_database()", slot)
+      != nil
   }
 
   // MARK: Publications

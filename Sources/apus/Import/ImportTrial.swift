@@ -30,6 +30,7 @@ struct ImportTrial {
     say("The source has \(tables.count) tables. Looking for what stands in the way.")
     try inspectServer()
     try inspect(tables)
+    if dump != nil { try inspectRules() }
     if !resumes { try inspectDestination(for: tables, mustHaveThem: dump == nil) }
     var keepsRoles = false
     defer {
@@ -107,6 +108,19 @@ struct ImportTrial {
       obstacles.append("The source cannot publish its tables: \(error.message)")
     }
     try source.server.execute("ROLLBACK")
+  }
+
+  /// The rows arrive after all definitions.
+  private mutating func inspectRules() throws(PostgresError) {
+    let advice = "Change them at the source, or make the tables without them and use --rows-only"
+    let found = [
+      (
+        "These triggers are enabled ALWAYS or REPLICA, and would fire again for each imported row",
+        try source.replicaTriggers()
+      ),
+      ("These checks are NOT VALID, and would refuse rows that the source has", try source.violatedChecks()),
+    ]
+    for (reason, names) in found where !names.isEmpty { obstacles.append("\(reason). \(advice):\n\(Self.list(names))") }
   }
 
   private static let isReadable = "SELECT has_table_privilege($1::text, 'SELECT') AND NOT row_security_active($1::text)"

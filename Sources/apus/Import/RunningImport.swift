@@ -7,14 +7,19 @@ struct RunningImport {
   let apus: PostgresConnection
   let source: ImportSource
   private let slot: String
-  /// Whether an interrupted run was making the definitions, or removing the import.
+  /// Whether an interrupted run was making the definitions.
   let isDefining: Bool
-  let isEnding: Bool
+  /// Set where an interrupted run was removing the import.
+  let ending: Ending?
+
+  /// The subscription's comment once its slot may be gone.
+  enum Ending: String {
+    case finished = "The import is finished, and is being removed."
+    case abandoned = "The import is abandoned, and is being removed."
+  }
 
   /// Of the subscription.
   static let name = "apus_import"
-  /// The subscription's comment once its slot may be gone.
-  private static let ending = "The import is being removed."
   private static let own = """
     FROM pg_subscription WHERE subname = '\(name)' AND subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())
     """
@@ -27,7 +32,7 @@ struct RunningImport {
     else { return nil }
     (self.apus, self.slot) = (apus, slot)
     let comment = try Self.comment(in: apus)
-    (isDefining, isEnding) = (comment?.hasPrefix(ImportDefinitions.commentPrefix) == true, comment == Self.ending)
+    (isDefining, ending) = (comment?.hasPrefix(ImportDefinitions.commentPrefix) == true, comment.flatMap(Ending.init))
     guard row[2] != nil else {
       throw PostgresError(
         "this database is a copy of one that was being imported", hint: "Run DROP SUBSCRIPTION \(Self.name).")
@@ -52,8 +57,10 @@ struct RunningImport {
 
   /// Subscribes to the source's tables that Apus has, and returns when their rows are there.
   func follow() throws(PostgresError) {
-    guard !isEnding else {
-      throw PostgresError("this import was being removed", hint: "Run apus import with --finish or --abandon again.")
+    if let ending {
+      throw PostgresError(
+        "this import was being removed",
+        hint: "Run apus import with \(ending == .finished ? "--finish" : "--abandon") again.")
     }
     let (state, hasSlot) = (try state(), try source.has(slot: slot))
     guard hasSlot || state.tables == 0 else {
@@ -100,8 +107,8 @@ struct RunningImport {
     return try state().changeCount
   }
 
-  func remove() throws(PostgresError) {
-    try apus.execute("COMMENT ON SUBSCRIPTION \(Self.name) IS '\(Self.ending)'")
+  func remove(as ending: Ending) throws(PostgresError) {
+    try apus.execute("COMMENT ON SUBSCRIPTION \(Self.name) IS '\(ending.rawValue)'")
     try alter("DISABLE")
     for left in (0..<150).reversed() where try source.has(slot: slot) {
       do throws(PostgresError) { try source.server.execute("SELECT pg_drop_replication_slot($1)", [slot]) } catch {

@@ -122,16 +122,22 @@ final class Applier {
     changeCount += 1
     try await flush()
     try await begin()
-    if names.count == ids.count {
+    try await session.run("SET CONSTRAINTS ALL IMMEDIATE; SAVEPOINT whole")
+    do throws(SQLError) {
       try await session.run("TRUNCATE \(names.commas)\(restartsIdentity ? " RESTART IDENTITY" : "")")
-    } else {
-      // The foreign key of a table that is left out would refuse TRUNCATE.
+    } catch  where error.state == .featureNotSupported {
+      // A table that is left out has a foreign key to one of them.
+      try await session.run("ROLLBACK TO whole")
       for name in names { try await session.run("DELETE FROM \(name)") }
     }
+    try await session.run("RELEASE whole; \(Self.deferral)")
   }
 
+  /// One statement of the publisher may be several here.
+  private static let deferral = "SET CONSTRAINTS ALL DEFERRED"
+
   private func begin() async throws(SQLError) {
-    if !isOpen { try await session.run("BEGIN") }
+    if !isOpen { try await session.run("BEGIN; \(Self.deferral)") }
     isOpen = true
   }
 

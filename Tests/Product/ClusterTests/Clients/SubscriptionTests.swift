@@ -137,7 +137,7 @@ extension ClusterTests {
         try apus.execute("UPDATE codes SET note = 'other' WHERE code = 'D'")
         try move(["--finish"], succeeds: false, saying: "public.codes has 2 rows")
         try apus.execute("UPDATE codes SET note = 'x' WHERE code = 'D'")
-        try move(["--finish"], succeeds: true, saying: "All 8 tables are equal")
+        try move(["--finish"], succeeds: true, saying: "All 11 tables are equal")
         let next = "SELECT nextval('orders_id_seq'), (SELECT count(*) FROM carts), (SELECT count(*) FROM totals)"
         #expect(try apus.execute(next).rows == source.execute(next).rows)
         let left = "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication"

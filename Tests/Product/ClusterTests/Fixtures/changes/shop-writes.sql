@@ -18,3 +18,7 @@ INSERT INTO codes VALUES ('d', 'x'), ('e', 'y');
 UPDATE codes SET code = upper(code);
 COMMIT;
 DELETE FROM log WHERE line = 'DELETE';
+UPDATE shelves SET place = place + 1;
+TRUNCATE aisles CASCADE;
+INSERT INTO carts VALUES (1);
+UPDATE labels SET name = 'B';
