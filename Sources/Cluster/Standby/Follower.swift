@@ -122,7 +122,7 @@ struct Follower {
         : try await source.image(at: window.end, in: job)
       let own = gateway.catalog
       let layout = try await job.perform { RowCopy.Layout(of: image) }
-      mirror = try await job.perform { StandbyChange.Mirror(from: before, to: image, in: own) }
+      mirror = try await job.perform { try StandbyChange.Mirror(from: before, to: image, in: own) }
       mirror.lastID = window.lastID
       (after, new) = ((image, layout), layout.ranges(besides: mirror.storages))
       positions = image.positions.filter { mirror.positions[$0.key] == nil && image.catalog.tables[$0.key] != nil }

@@ -18,14 +18,18 @@ extension CatalogImage {
 
 extension StandbyChange.Mirror {
   /// - Parameter before: what the standby has; nil where it has to copy everything.
-  init(from before: CatalogImage?, to after: CatalogImage, in own: CatalogSnapshot) {
+  /// - Throws: 40001 where another follower has gone on. A storage without its pair would be loaded into a relation that readers see.
+  init(from before: CatalogImage?, to after: CatalogImage, in own: CatalogSnapshot) throws(SQLError) {
     self.init()
     // Both have the same objects and partitions, so the standby needs no record of which storage is which.
     for theirs in before?.catalog.tables.values ?? [] where theirs.isStored {
-      guard let ours = own.tables[theirs.id] else { continue }
-      storages[theirs.storage] = ours.storage
+      let ours = own.tables[theirs.id]
+      storages[theirs.storage] = ours?.storage
       for (number, storage) in theirs.partitionStorages.all {
-        storages[storage.id] = ours.partitionStorages[number]?.id
+        storages[storage.id] = ours?.partitionStorages[number]?.id
+      }
+      guard theirs.storages.allSatisfy({ storages[$0] != nil }) else {
+        throw SQLError(.serializationFailure, "the standby's \"\(theirs.name)\" is not that of its position")
       }
     }
     objects = after.objects.filter { before?.catalog.tables[$0.id]?.versionless.encoded != $0.encoded }
@@ -70,8 +74,9 @@ extension SourceSettings {
       let theirs = after.catalog.tablespaces[id]
       let name = theirs?.name ?? TablespaceDescriptor.clusterName
       let isUnchanged = before.map { $0.catalog.tablespaces[id] == theirs } ?? false
-      guard let options = options(of: name) ?? (isUnchanged ? own.tablespaces[id]?.options : nil) ?? theirs?.options
-      else { continue }
+      // The cluster's own tablespace is there without a rule, too.
+      let isKept = isUnchanged && own.hasTablespace(id)
+      guard let options = options(of: name) ?? (isKept ? own.tablespaces[id] : theirs)?.options else { continue }
       var wanted = try TablespaceDescriptor(id: id, name: name, options: options)
       var obstacle: PlacementObstacle? { VoterChoice(rule: wanted.rule, nodes: own.placementNodes).impossibility }
       if wanted != own.tablespaces[id], obstacle != nil, let fallback = self.options(of: Self.anyTablespace) {

@@ -168,7 +168,7 @@ final class SourceService: Sendable {
     let (run, own) = (try await gateway.exportCatalog(since: nil, at: time).run, try await node.catalog(asNewAs: time))
     let mirror = try await Job(on: node.runtime).perform {
       let image = try CatalogImage(at: time, from: [run])
-      var mirror = StandbyChange.Mirror(from: image, to: image, in: own)
+      var mirror = try StandbyChange.Mirror(from: image, to: image, in: own)
       mirror.objects = image.objects
       return mirror
     }
