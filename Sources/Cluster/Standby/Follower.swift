@@ -113,7 +113,7 @@ struct Follower {
 
     let before = known.source?.image
     var (after, positions) = (known.source, try Self.positions(in: window))
-    var (mirror, new) = (StandbyChange.Mirror(), [KeyRange]())
+    var (mirror, new) = (StandbyChange.Mirror(), RowCopy.NewKeys())
     let isRedefined = before == nil || positions == nil
     if isRedefined {
       let image =
@@ -124,7 +124,7 @@ struct Follower {
       let layout = try await job.perform { RowCopy.Layout(of: image) }
       mirror = try await job.perform { try StandbyChange.Mirror(from: before, to: image, in: own) }
       mirror.lastID = window.lastID
-      (after, new) = ((image, layout), layout.ranges(besides: mirror.storages))
+      (after, new) = ((image, layout), layout.newKeys(besides: mirror.storages))
       positions = image.positions.filter { mirror.positions[$0.key] == nil && image.catalog.tables[$0.key] != nil }
     }
     guard let after else { return }

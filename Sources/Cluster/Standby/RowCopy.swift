@@ -27,10 +27,20 @@ struct RowCopy: Sendable {
       }
     }
 
-    /// The keys of the storages that the standby does not have.
-    func ranges(besides kept: [StorageID: StorageID]) -> [KeyRange] {
-      relations.keys.filter { kept[$0] == nil }.map(\.wholeRange).merged
+    func newKeys(besides kept: [StorageID: StorageID]) -> NewKeys {
+      let new = relations.filter { kept[$0.key] == nil }
+      return NewKeys(
+        all: new.keys.map(\.wholeRange).merged,
+        hidden: new.filter { kept[$0.value.storage] == nil }.keys.map(\.wholeRange).merged)
     }
+  }
+
+  /// The keys of the storages that the standby does not have. They are copied whole.
+  struct NewKeys: Sendable {
+    var all: [KeyRange] = []
+    /// Those that no snapshot from before the commit can read, so they are written in bulk. Such a snapshot does read a new partition
+    /// of an old table.
+    var hidden: [KeyRange] = []
   }
 
   let source: Source
@@ -41,17 +51,16 @@ struct RowCopy: Sendable {
   private static let runBytesMax = 4 << 20
   private var node: NodeCore { source.node }
 
-  /// - Parameter new: keys that are copied whole. No reader sees them before the commit, so they are written in bulk.
-  func run(since: HybridTime?, at time: HybridTime, new: [KeyRange]) async throws {
+  func run(since: HybridTime?, at time: HybridTime, new: NewKeys) async throws {
     for (tablespace, all) in layout.ranges {
       try node.requireAllowed(
         rowsOf: tablespace, side: "standby", hint: "One node of a standby has to be allowed by all its rules.")
-      var changed = all.subtracting(new)
-      var whole = all.subtracting(changed)
-      while !whole.isEmpty {
-        let start = Rule.standbysCopyNewStorages.holds ? nil : since
-        try await load(try await source.rows(firstOf: &whole, since: start, at: time).written)
-      }
+      var (changed, visible) = (all.subtracting(new.all), all.subtracting(new.hidden))
+      var hidden = all.subtracting(visible)
+      visible = visible.subtracting(changed)
+      let start = Rule.standbysCopyNewStorages.holds ? nil : since
+      while !hidden.isEmpty { try await load(try await source.rows(firstOf: &hidden, since: start, at: time).written) }
+      while !visible.isEmpty { try await write(try await source.rows(firstOf: &visible, since: start, at: time)) }
       while !changed.isEmpty { try await write(try await source.rows(firstOf: &changed, since: since, at: time)) }
     }
   }

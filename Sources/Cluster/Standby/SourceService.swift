@@ -139,6 +139,12 @@ final class SourceService: Sendable {
 
   /// Makes this cluster a standby without a source. A request that comes again goes on where the first one has failed.
   private func stop(for standby: UInt64) async throws -> Stop {
+    // The standby has neither its slot nor its progress, and `fenceWriters` takes them from this cluster, too.
+    if let busy = gateway.catalog.tables.objects(.subscription).first(where: { $0.subscription?.slot != nil }) {
+      throw SQLError.refusal(
+        "subscription \"\(busy.plainName)\" of the source would lose its position", detail: "Nothing was changed.",
+        hint: "Finish or drop it first.")
+    }
     _ = try await gateway.change(.standby(.begin), deadline: nil)
     let store = PositionStore(node: node)
     var position = try await store.read()
@@ -170,6 +176,8 @@ final class SourceService: Sendable {
       let image = try CatalogImage(at: time, from: [run])
       var mirror = try StandbyChange.Mirror(from: image, to: image, in: own)
       mirror.objects = image.objects
+      // New counters: otherwise the nodes would use their cached values after a later promotion.
+      for object in mirror.objects { mirror.positions[object.id] = image.position(of: object) }
       return mirror
     }
     try await node.transact { transaction in

@@ -79,7 +79,7 @@ private struct StandbyClient {
   init(_ options: ConnectionOptions) throws {
     connection = try Self.reporting {
       let connection = try PostgresConnection(try options.targetWithPassword())
-      try connection.execute("SET statement_timeout = 0")
+      try connection.execute("SET statement_timeout = 0; SET default_transaction_read_only = off")
       return connection
     }
   }

@@ -62,7 +62,9 @@ extension ClusterTests {
 
       for statement in [
         "CREATE ROLE reader", "ALTER TABLE events ATTACH PARTITION day2 FOR VALUES IN (2)", "TRUNCATE day1",
-        "CREATE INDEX ON events (note)", "DELETE FROM orders WHERE id = 2", "ALTER TABLE orders ALTER code TYPE bigint",
+        "CREATE INDEX ON events (note)", "DELETE FROM orders WHERE id = 2",
+        "CREATE TABLE day3 PARTITION OF events FOR VALUES IN (3); INSERT INTO events VALUES (3, 'three')",
+        "ALTER TABLE orders ALTER code TYPE bigint",
       ] { try a.sql.execute(statement) }
       _ = try a.redis.call("SET", "key", "second")
       try a.sql.execute("INSERT INTO orders (code) VALUES (4)")
