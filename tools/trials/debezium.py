@@ -78,6 +78,7 @@ class Debezium:
             "offset.storage.file.filename": "offsets",
             "offset.flush.interval.ms": 0,
             "max.batch.size": 200,
+            "poll.interval.ms": 20,
             "retriable.restart.connector.wait.ms": 1000,
             "slot.retry.delay.ms": 1000,
             "slot.max.retries": 60,
