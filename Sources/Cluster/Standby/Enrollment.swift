@@ -34,6 +34,7 @@ struct Enrollment {
 
     try await source.register()
     _ = try await gateway.change(.standby(.begin), deadline: nil)
+    try await invalidateSlots()
     try await node.set(.sourceFailure, to: nil)
     try await node.set(.source, to: try given.json)
     try await store.change { current in
@@ -42,6 +43,16 @@ struct Enrollment {
     }
     // The source may have been this cluster's standby.
     try await StandbySlot(of: other.lineage, on: node).drop()
+  }
+
+  /// A stream tells changes from the steps of their statements, and a standby has only their net effect.
+  private func invalidateSlots() async throws {
+    for slot in await gateway.replicationSlots() where slot.plugin != ReplicationSlot.standbyPlugin && slot.loss == nil
+    {
+      var lost = slot
+      lost.loss = "the cluster has become a standby"
+      _ = try await gateway.change(.slot(from: slot, to: lost), deadline: nil)
+    }
   }
 
   /// The position from which the cluster goes on; nil where its data says nothing of that source.

@@ -71,7 +71,7 @@ extension ClusterTests {
       try b.awaitRows(of: a)
       #expect(try b.redis.call("GET", "key").brief == a.redis.call("GET", "key").brief)
       #expect(try b.redis.call("DEL", "key").errorCode == "READONLY")
-      for write in ["DELETE FROM orders", "DROP ROLE reader", "SELECT nextval('orders_id_seq')"] {
+      for write in ["DELETE FROM orders", "DROP ROLE reader", "LISTEN news", "SELECT nextval('orders_id_seq')"] {
         #expect(b.state(of: write) == "25006", "\(write)")
       }
       let role =

@@ -129,7 +129,8 @@ final class ClientIdentity {
     publish()
     let items: [(String, Reply)] = [
       ("server", .text("redis")), ("version", .text(ServerCommands.redisVersion)), ("proto", .integer(version)),
-      ("id", .integer(id)), ("mode", .text("standalone")), ("role", .text("master")), ("modules", .array([])),
+      ("id", .integer(id)), ("mode", .text("standalone")),
+      ("role", .text(server.services.plane.catalog.isStandby ? "replica" : "master")), ("modules", .array([])),
     ]
     return .map(items.flatMap { [.text($0.0), $0.1] })
   }

@@ -33,6 +33,9 @@ struct ServerCommands {
       return .text(info(wanted, keyspace: wanted.contains("keyspace") ? try await keyspace() : nil))
     case .config: return try server.parameters.reply(to: &args, mayChange: client.role == .superuser)
     case .command: return try CommandDescriptions.reply(to: &args)
+    // A standby follows no Redis port, and has no offset.
+    case .role where services.plane.catalog.isStandby:
+      return .array([.text("slave"), .text(""), .integer(0), .text("unknown"), .integer(-1)])
     case .role: return .array([.text("master"), .integer(0), .array([])])
     case .wait:
       // A write is answered only when a majority has it.
@@ -142,7 +145,7 @@ struct ServerCommands {
           "total_commands_processed:\(counters[.commands])", "rejected_connections:\(counters[.refusedConnections])",
         ]
       ),
-      ("Replication", ["role:master", "connected_slaves:0"]),
+      ("Replication", [services.plane.catalog.isStandby ? "role:slave" : "role:master", "connected_slaves:0"]),
       ("Cluster", ["cluster_enabled:0"]),
     ]
     let isAll = wanted.isEmpty || !wanted.isDisjoint(with: ["all", "default", "everything"])

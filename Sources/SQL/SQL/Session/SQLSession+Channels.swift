@@ -34,6 +34,7 @@ extension SQLSession {
   func listen(_ change: ChannelChanges.Listening) { transaction?.channels.listening.append(change) }
 
   func notify(channel: String, payload: String) throws(SQLError) {
+    guard !settings.isOnStandby else { throw SQLError("25006", "cannot execute NOTIFY during recovery") }
     guard !channel.isEmpty else { throw SQLError(.invalidParameterValue, "channel name cannot be empty") }
     guard channel.utf8.count < 64 else { throw SQLError(.invalidParameterValue, "channel name too long") }
     guard payload.utf8.count < 8000 else { throw SQLError(.invalidParameterValue, "payload string too long") }

@@ -88,6 +88,7 @@ extension SQLSession {
       if let text { try await notice(SQLError("00000", text), .notice, sink) }
       return .command(tag: command)
     case .listen(let channel):
+      guard !settings.isOnStandby else { throw SQLError("25006", "cannot execute LISTEN during recovery") }
       listen(.begin(channel))
       return .command(tag: "LISTEN")
     case .unlisten(let channel):
