@@ -69,7 +69,7 @@ struct ImportCommand: AsyncParsableCommand {
       say("The import is abandoned, and the source has nothing of it any more. The tables in Apus stay as they are.")
     case nil:
       try running.follow()
-      say("Apus has all rows, and follows the source by itself. Change no definitions at the source from now on.")
+      say("The copy is done, and Apus follows the source by itself. Change no definitions at the source from now on.")
       say(
         "To switch: stop all that writes to the source, run apus import --finish with the same options, and connect to Apus."
       )
@@ -117,6 +117,8 @@ extension PostgresConnection {
       """)
     return server
   }
+
+  var release: Int { Int(parameter("server_version")?.prefix(while: \.isNumber) ?? "") ?? 0 }
 
   /// Of the first row and column.
   func value(_ query: String, _ parameters: String?...) throws(PostgresError) -> String? {

@@ -43,11 +43,11 @@ struct ImportDatabase {
   private var trialName: String { SQLText.quotedIdentifier(trial.database) }
 
   /// Takes the place of one that an interrupted run has left.
-  /// - Parameter locale: `LC_COLLATE` and `LC_CTYPE`, which it gets if Apus has them.
-  func beginTrial(locale: [String]) throws(PostgresError) -> PostgresConnection {
+  /// - Parameter options: it gets the first ones that Apus takes, or none.
+  func beginTrial(options: [String]) throws(PostgresError) -> PostgresConnection {
     try dropTrial()
-    let (statement, literals) = ("CREATE DATABASE \(trialName) TEMPLATE template0", locale.map(SQLText.literal))
-    if (try? server.execute("\(statement) LC_COLLATE \(literals[0]) LC_CTYPE \(literals[1])")) == nil {
+    let statement = "CREATE DATABASE \(trialName) TEMPLATE template0"
+    if !options.contains(where: { (try? server.execute("\(statement) \($0)")) != nil }) {
       try server.execute(statement)
     }
     return try .forImport(trial)

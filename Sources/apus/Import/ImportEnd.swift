@@ -21,9 +21,9 @@ struct ImportEnd {
     let tables = all.filter { names.contains($0.name) }
     try setSequences()
     var different: [String] = []
-    for table in tables where table.hasIdentity && !table.isUnlogged { different += try difference(in: table) }
+    for table in tables where table.hasIdentity && !table.isCopiedAtEnd { different += try difference(in: table) }
     // Only now: rows that an application has written to Apus too early would be lost.
-    for table in tables where different.isEmpty && (!table.hasIdentity || table.isUnlogged) {
+    for table in tables where different.isEmpty && (!table.hasIdentity || table.isCopiedAtEnd) {
       if try difference(in: table).isEmpty { continue }
       try copy(table)
       different += try difference(in: table)

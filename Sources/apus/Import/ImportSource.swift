@@ -8,8 +8,8 @@ struct ImportSource {
     /// Without a replica identity, the source refuses the updates and deletes that a publication would send.
     /// One with a generated column counts as none, since that column is not sent.
     var hasIdentity: Bool
-    /// A publication cannot have it.
-    var isUnlogged: Bool
+    /// A publication cannot have an unlogged table. And without its deletes, the inserts of a table would break its unique indexes.
+    var isCopiedAtEnd: Bool
   }
 
   let server: PostgresConnection
@@ -35,7 +35,7 @@ struct ImportSource {
     }
   }
 
-  var release: Int { Int(server.parameter("server_version")?.prefix(while: \.isNumber) ?? "") ?? 0 }
+  var release: Int { server.release }
 
   /// What pg_dump dumps, too.
   private static func relations(_ columns: String = "", where condition: String) -> String {
@@ -53,10 +53,10 @@ struct ImportSource {
       , relreplident = 'f' OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid AND indimmediate
         AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
         AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey) AND attgenerated <> '')),
-        relpersistence = 'u'
+        relpersistence = 'u', EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion))
       """
     return try server.execute(Self.relations(columns, where: "relkind = 'r'")).rows.map {
-      Table(name: $0[0] ?? "", hasIdentity: $0[1] == "t", isUnlogged: $0[2] == "t")
+      Table(name: $0[0] ?? "", hasIdentity: $0[1] == "t", isCopiedAtEnd: $0[2] == "t" || $0[1] != "t" && $0[3] == "t")
     }
   }
 
@@ -116,7 +116,7 @@ struct ImportSource {
       if try server.value("SELECT 1 FROM pg_publication WHERE pubname = $1", name) == nil {
         statements.append("CREATE PUBLICATION \(name)" + (hasIdentity ? "" : " WITH (publish = 'insert, truncate')"))
       }
-      let wanted = Set(tables.filter { $0.hasIdentity == hasIdentity && !$0.isUnlogged }.map(\.name))
+      let wanted = Set(tables.filter { $0.hasIdentity == hasIdentity && !$0.isCopiedAtEnd }.map(\.name))
       let present = try server.values(
         "SELECT format('%I.%I', schemaname, tablename) FROM pg_publication_tables WHERE pubname = $1", name)
       for (action, names) in [("DROP", Set(present).subtracting(wanted)), ("ADD", wanted.subtracting(present))]

@@ -14,8 +14,6 @@ struct ImportTrial {
 
   init(of source: ImportSource, into database: ImportDatabase) { (self.source, self.database) = (source, database) }
 
-  private static let locale = "SELECT datcollate, datctype FROM pg_database WHERE datname = current_database()"
-
   /// - Parameters:
   ///   - dump: nil where the tables exist.
   ///   - resumes: whether an interrupted run has made the subscription and some definitions.
@@ -89,13 +87,21 @@ struct ImportTrial {
       """
     ).map { String($0.prefix { $0 != "=" }) }
     note(settings, "The database's own settings are not copied; use ALTER DATABASE … SET")
+    note(
+      try server.values(
+        "SELECT format('%I of %s', conname, contypid::regtype) FROM pg_constraint WHERE contypid <> 0 AND NOT convalidated"
+      ),
+      "These checks of domains are NOT VALID. A value that violates one stops the import")
     note(try source.filledViews(), "Materialized views stay empty until --finish refreshes them")
   }
 
   private mutating func inspect(_ tables: [ImportSource.Table]) throws(PostgresError) {
-    note(tables.filter(\.isUnlogged).map(\.name), "Unlogged tables cannot be followed, so --finish copies them")
     note(
-      tables.filter { !$0.hasIdentity && !$0.isUnlogged }.map(\.name),
+      tables.filter(\.isCopiedAtEnd).map(\.name),
+      "Unlogged tables, and tables with a unique index but no replica identity, cannot be followed. So --finish copies them"
+    )
+    note(
+      tables.filter { !$0.hasIdentity && !$0.isCopiedAtEnd }.map(\.name),
       "Tables without a primary key or replica identity would refuse UPDATE and DELETE at the source if those were published. "
         + "So only their inserts are followed, and --finish copies such a table again if it differs")
     var unreadable: [String] = []
@@ -180,12 +186,11 @@ struct ImportTrial {
 
   /// Makes the trial's database.
   private mutating func accepted(of statements: [String]) throws(PostgresError) -> [String] {
-    let locale = try source.server.execute(Self.locale).rows[0].map { $0 ?? "C" }
-    let apus = try database.beginTrial(locale: locale)
-    if let own = try (database.exists ? database.server : apus).value(Self.locale), own != locale[0],
-      ![own, locale[0]].allSatisfy(\.isOrderOfBytes)
-    {
-      notes.append("The source sorts text as \(locale[0]), and this database as \(own).")
+    let locale = try ImportLocale(of: source.server)
+    let apus = try database.beginTrial(options: locale.options)
+    let own = try ImportLocale(of: database.exists ? database.server : apus)
+    if own.order != locale.order {
+      notes.append("The source sorts text by \(locale.order), and this database by \(own.order).")
     }
     let known = try source.server.values("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'")
     var (accepted, progress): ([String], ProgressLines) = ([], ProgressLines())
@@ -219,6 +224,23 @@ struct ImportTrial {
   }
 }
 
-extension String {
-  fileprivate var isOrderOfBytes: Bool { self == "C" || self == "POSIX" || hasPrefix("C.") }
+private struct ImportLocale {
+  /// Those of `CREATE DATABASE`, the most faithful first.
+  let options: [String]
+  let order: String
+
+  init(of server: PostgresConnection) throws(PostgresError) {
+    let icu =
+      server.release < 15
+      ? "NULL" : "CASE datlocprovider WHEN 'i' THEN \(server.release < 17 ? "daticulocale" : "datlocale") END"
+    let row = try server.execute(
+      "SELECT datcollate, datctype, \(icu) FROM pg_database WHERE datname = current_database()"
+    ).rows[0]
+    let collate = row[0] ?? "C"
+    let names = "LC_COLLATE \(SQLText.literal(collate)) LC_CTYPE \(SQLText.literal(row[1] ?? "C"))"
+    let provider = row[2].map { "LOCALE_PROVIDER icu ICU_LOCALE \(SQLText.literal($0))" }
+    options = provider.map { ["\($0) \(names)", $0] } ?? [names]
+    let isOfBytes = collate == "C" || collate == "POSIX" || collate.hasPrefix("C.")
+    order = row[2].map { "ICU's locale \($0)" } ?? (isOfBytes ? "its bytes" : "the locale \(collate)")
+  }
 }

@@ -69,8 +69,12 @@ struct RunningImport {
         hint: "Run apus import --abandon, and import into a new database.")
     }
     var tables: [ImportSource.Table] = []
-    for table in try source.tables() where !table.isUnlogged {
-      if try apus.has(relation: table.name) { tables.append(table) }
+    for table in try source.tables() where !table.isCopiedAtEnd {
+      if try apus.has(relation: table.name) {
+        tables.append(table)
+      } else {
+        say("Apus lacks \(table.name), so its rows are left out. Create the table, and run apus import again.")
+      }
     }
     try source.server.execute("BEGIN")
     let hasChanged = try source.publish(tables, for: slot)

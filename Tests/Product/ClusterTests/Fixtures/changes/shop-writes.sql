@@ -22,3 +22,5 @@ UPDATE shelves SET place = place + 1;
 TRUNCATE aisles CASCADE;
 INSERT INTO carts VALUES (1);
 UPDATE labels SET name = 'B';
+DELETE FROM labels;
+INSERT INTO labels VALUES ('A');
