@@ -1,7 +1,6 @@
+import Subscriptions
 import TestSupport
 import Testing
-
-@testable import Subscriptions
 
 @Suite("A batch of changes")
 struct ChangeBatchTests {

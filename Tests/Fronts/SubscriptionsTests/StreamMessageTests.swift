@@ -1,8 +1,7 @@
 import Schema
+import Subscriptions
 import Testing
 import Values
-
-@testable import Subscriptions
 
 @Suite("The messages of pgoutput")
 struct StreamMessageTests {

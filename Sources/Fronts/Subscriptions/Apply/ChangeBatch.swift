@@ -1,22 +1,26 @@
 /// A change of one row, in the terms of its `TargetTable`.
-struct RowChange: Equatable {
+package struct RowChange: Equatable, Sendable {
   /// In the order of a batch's stages.
-  enum Kind: Int { case delete, update, insert }
+  package enum Kind: Int, Sendable { case delete, update, insert }
 
-  var kind: Kind
+  package var kind: Kind
   /// What finds the row. Empty in a table without a key.
-  var key: [Field]
+  package var key: [Field]
   /// The key afterwards, where an update changes it.
-  var newKey: [Field]?
+  package var newKey: [Field]?
   /// Of the table's columns; those that an update does not assign are `unchanged`. Empty for a delete.
-  var values: [Field]
+  package var values: [Field]
+
+  package init(kind: Kind, key: [Field], newKey: [Field]? = nil, values: [Field]) {
+    (self.kind, self.key, self.newKey, self.values) = (kind, key, newKey, values)
+  }
 }
 
 /// Puts the changes of one table into few statements that have the effect of all in their order.
 ///
 /// Stages take turns: deletes, updates, inserts, deletes again. A change goes into the first stage of its kind behind the last change
 /// of its key. An update of a row that is still waiting to be inserted or updated becomes part of that change.
-struct ChangeBatch {
+package struct ChangeBatch: Sendable {
   private var stages: [[RowChange]] = []
   private var last: [[Field]: (stage: Int, place: Int)] = [:]
   /// Whether rows compete for more than their keys.
@@ -24,9 +28,9 @@ struct ChangeBatch {
   /// The last stage that may have freed such a value.
   private var floor = 0
 
-  init(hasOtherKeys: Bool) { self.hasOtherKeys = hasOtherKeys }
+  package init(hasOtherKeys: Bool) { self.hasOtherKeys = hasOtherKeys }
 
-  mutating func add(_ change: RowChange) {
+  package mutating func add(_ change: RowChange) {
     if change.kind == .update, change.newKey == nil, let (stage, place) = last[change.key], stage >= floor,
       stages[stage][place].kind != .delete, stages[stage][place].newKey == nil
     {
@@ -46,7 +50,7 @@ struct ChangeBatch {
   }
 
   /// In their order. The changes of one group are of one kind, assign the same columns, and have different keys.
-  var groups: [[RowChange]] {
+  package var groups: [[RowChange]] {
     stages.flatMap { stage -> [[RowChange]] in
       var (groups, places): ([[RowChange]], [[Bool]: Int]) = ([], [:])
       for change in stage {

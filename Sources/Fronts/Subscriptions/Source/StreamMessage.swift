@@ -2,7 +2,7 @@ import Schema
 import Values
 
 /// One value of a row.
-enum Field: Hashable, Sendable {
+package enum Field: Hashable, Sendable {
   case null
   /// A long value that an update has left as it is, and that the publisher does not send.
   case unchanged
@@ -11,11 +11,15 @@ enum Field: Hashable, Sendable {
 }
 
 /// A table as the publisher describes it before its first change, and again when it has changed.
-struct SourceRelation: Equatable, Sendable {
-  struct Column: Equatable, Sendable {
+package struct SourceRelation: Equatable, Sendable {
+  package struct Column: Equatable, Sendable {
     var name: String
     var type: UInt32
     var isInIdentity: Bool
+
+    package init(name: String, type: UInt32, isInIdentity: Bool) {
+      (self.name, self.type, self.isInIdentity) = (name, type, isInIdentity)
+    }
   }
 
   var id: UInt32
@@ -23,10 +27,14 @@ struct SourceRelation: Equatable, Sendable {
   /// `REPLICA IDENTITY FULL`: several rows may have the same identity.
   var isFull: Bool
   var columns: [Column]
+
+  package init(id: UInt32, name: TableName, isFull: Bool, columns: [Column]) {
+    (self.id, self.name, self.isFull, self.columns) = (id, name, isFull, columns)
+  }
 }
 
 /// What a publisher sends after `START_REPLICATION`: version 1 of `pgoutput` (PostgreSQL manual, 55.4 and 55.9).
-enum StreamMessage: Equatable, Sendable {
+package enum StreamMessage: Equatable, Sendable {
   /// All transactions before the position have been sent.
   case keepalive(StreamPosition, time: Int64, wantsAnswer: Bool)
   case begin(commit: StreamPosition)
@@ -40,7 +48,7 @@ enum StreamMessage: Equatable, Sendable {
 
   /// Nil for a message that says nothing to a subscriber.
   /// - Throws: 08P01 for anything malformed.
-  init?(_ bytes: [UInt8]) throws(SQLError) {
+  package init?(_ bytes: [UInt8]) throws(SQLError) {
     var input = Input(rest: bytes[...])
     switch try input.letter() {
     case "k":
