@@ -8,9 +8,18 @@ import Values
 
 /// Built-in functions that are made of other ones.
 extension ExpressionBinder {
+  private static let replayFunctions: Set = [
+    "pg_last_xact_replay_timestamp", "pg_last_wal_replay_lsn", "pg_last_wal_receive_lsn", "pg_is_wal_replay_paused",
+    "pg_get_wal_replay_pause_state", "pg_wal_replay_pause", "pg_wal_replay_resume",
+  ]
+
   /// - Returns: nil for a call of any function but a `ComposedFunction` or a `ReplicationFunction`.
   mutating func composedCall(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
     if let own = try replicationCall(call) { return own }
+    // A check of the lag would take their NULL for none.
+    if let name = call.name.last, context.catalog.isStandby, Self.replayFunctions.contains(name) {
+      throw .unsupported("\(name)() on a standby", hint: "apus standby status prints the lag.")
+    }
     guard let name = call.name.last, ComposedFunction.exists(named: name) else { return nil }
     guard
       let builtIn = FunctionCatalog.functions(named: name).first(where: {

@@ -92,12 +92,6 @@ extension ExpressionBinder {
       subqueries?[number].writing = Array(name.utf8)
       return value
     case ("pg_is_in_recovery", 0): return .constant(.bool(context.catalog.isStandby), .boolean)
-    case ("pg_last_xact_replay_timestamp", 0), ("pg_last_wal_replay_lsn", 0), ("pg_last_wal_receive_lsn", 0),
-      ("pg_is_wal_replay_paused", 0), ("pg_get_wal_replay_pause_state", 0), ("pg_wal_replay_pause", 0),
-      ("pg_wal_replay_resume", 0):
-      // A check of the lag would take NULL for none.
-      guard context.catalog.isStandby else { return nil }
-      throw .unsupported("\(name)() on a standby", hint: "apus standby status prints the lag.")
     case ("current_user", 0), ("session_user", 0): return try user(isOfSession: name == "session_user")
     case ("pg_sleep", 1):
       let seconds = try argument(call, 0, .float8)
