@@ -39,7 +39,18 @@ extension ExpressionBinder {
     return sources.count == 1 ? sources[0] : nil
   }
 
-  /// The same among the tables of `pg_catalog`.
+  /// Whether the name may mean a system column of a table, a partition or a table of `pg_catalog` in this query's FROM.
+  func hasStoredRelation(without column: String, _ names: [String]) -> Bool {
+    entries(without: column, names).contains { scope in
+      guard let oid = scope.columns.first?.tableOID else { return false }
+      guard let object = context.catalog.tables[TableID(oid)] else { return systemTable(of: column, names) != nil }
+      // The columns of a subquery name their tables too, but none of them is hidden.
+      if object.partition != nil { return scope.columns.contains(where: \.isHidden) }
+      return object.isTable && object.columns.count == scope.columns.count
+    }
+  }
+
+  /// The table of `pg_catalog` of which a name is a system column.
   private func systemTable(of column: String, _ names: [String]) -> Scope? {
     let found = entries(without: column, names).filter { scope in
       guard let table = scope.columns.first.flatMap({ context.virtualTables.table(oid: $0.tableOID) }) else {

@@ -28,6 +28,8 @@ extension ExpressionBinder {
     guard let source = tableSource(of: "ctid", names) else {
       var outer = self
       for level in scopes.outer {
+        // PostgreSQL would take the column of this level, or find it ambiguous.
+        if outer.hasStoredRelation(without: "ctid", names) { return nil }
         outer.scopes = Scopes(level)
         if outer.tableSource(of: "ctid", names) != nil { return parameters.outerColumn(names, .text, at: location) }
       }

@@ -434,6 +434,13 @@ count:bigint
 SELECT 1
 
 # It would have no rows.
+# The name must not mean the outer row's address.
+DELETE FROM logs_2 WHERE ctid = (SELECT ctid FROM logs_2 LIMIT 1);
+----
+ERROR: 0A000: the system column "ctid" here is not supported
+HINT: Identify rows by their primary key.
+POSITION: 41
+
 SELECT * FROM ONLY users;
 ----
 ERROR: 0A000: ONLY for the partitioned table "users" is not supported
