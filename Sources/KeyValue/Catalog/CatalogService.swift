@@ -422,8 +422,17 @@ package actor CatalogService {
     let gone = drained.filter { id in catalog.tablets[id].map { !catalog.isCurrent($0) } ?? false }
     if gone.isEmpty { return }
     let version = CatalogRecord.version(catalog.version + 1).document
+    // The shared tablets of a dropped tablespace may have relations that were retired before they had left.
+    let stranded = gone.compactMap { catalog.tablets[$0] }.flatMap { tablet -> [StorageID] in
+      guard let home = tablet.home, !tablet.isMerged else { return [] }
+      let bounds = KeyRange(lower: tablet.lower, upper: tablet.upper)
+      return catalog.retiredKeys(in: home).filter { key in
+        catalog.retired[key]?.storages.contains { !$0.wholeRange.intersection(bounds).isEmpty } == true
+      }
+    }
+    if waitsForSlots(CatalogPlanner.Plan(removing: stranded.map { .retired($0) })) { return }
     // In the same write: a reader would look for their rows in a shared tablet, and find none.
-    let storages = Set(gone.flatMap { catalog.retiredKeys(needing: $0) }).sorted()
+    let storages = Set(stranded + gone.flatMap { catalog.retiredKeys(needing: $0) }).sorted()
     let keys: [CatalogRecord.Key] = gone.map { .tablet($0) } + storages.map { .retired($0) }
     guard passesCheck(CatalogPlanner.Plan(removing: keys)) else { return }
     let documents = keys.map { DocumentWrite(documentKey: $0.encoded, packedRow: nil) }

@@ -47,6 +47,15 @@ struct ChangeTests {
     #expect(try slot.changes() == ["insert 1", "truncate"])
   }
 
+  @Test("a stream says that its history is gone where that went with a tablespace")
+  func goneWithTablespace() throws {
+    let slot = try Slot(after: "CREATE TABLESPACE first WITH (survive = 'zone')")
+    try slot.run("CREATE TABLE t (k int PRIMARY KEY) TABLESPACE first; INSERT INTO t VALUES (1)")
+    try slot.run("DROP TABLE t")
+    try slot.run("DROP TABLESPACE first", thenWait: 10)
+    #expect(try slot.changes() == [SQLError.snapshotTooOld.message])
+  }
+
   @Test("a new column is not the dropped one of its name, also where the table is rewritten")
   func namesake() throws {
     let slot = try Slot(after: "CREATE TABLE t (k int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 8)")

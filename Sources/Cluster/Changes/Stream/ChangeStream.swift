@@ -57,7 +57,11 @@ package final class ChangeStream {
       try requirePlace(for: known.epoch)
       let (epochs, last, history) = try epochs(after: known, through: end)
       let window = Window(epochs, through: last, order.limits)
-      try await fill(window)
+      do throws(SQLError) { try await fill(window) } catch {
+        // No later attempt finds the tablets of a relation that the catalog has forgotten.
+        if error.mayPassInStream { try await requireKept(epochs) }
+        throw error
+      }
       guard window.isFull else {
         try await requireKept(epochs)
         windowMicroseconds = last == limit ? nil : windowMicroseconds.map { $0 + $0 / 4 + 1 }
