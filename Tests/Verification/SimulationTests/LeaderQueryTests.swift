@@ -117,7 +117,8 @@ struct LeaderQueryTests {
       }
     }
     let changes = cluster.world.faults.probeCount("rows of a stopped query have changed")
-    #expect(changes > 0 && cluster.world.faults.probeCount("a query goes on at the gateway") > changes)
+    let stops = cluster.world.faults.probeCount("a query goes on at the gateway")
+    #expect(changes > 0 && stops > changes, "\(stops) stops, \(changes) with changed rows")
   }
 
   @Test("lets a serializable transaction fail whose rows another one has changed")

@@ -42,14 +42,14 @@ struct SeveralLoopsTests {
       ($0.scanThreads, $0.scanPartBytesMin) = (4, 1_000)
     }
     let session = try OpenSession(on: 1, of: cluster)
-    let rows = "SELECT g::int8 AS k, g::int8 * 7 % 100 AS v FROM generate_series(1, 3000) g"
+    let rows = "SELECT g::int8 AS k, g::int8 * 7 % 100 AS v FROM generate_series(1, 9000) g"
     try session.run("CREATE TABLE s (k int8 PRIMARY KEY, v int8); INSERT INTO s \(rows)")
     for query in [
       "SELECT count(*), sum(k * v)::int8, count(DISTINCT v) FROM @",
       "SELECT v, min(k), count(*) FROM @ GROUP BY v ORDER BY v",
       "SELECT k FROM @ ORDER BY v DESC, k LIMIT 40", "SELECT k FROM @ WHERE v = 3 ORDER BY k",
       "SELECT k FROM @ WHERE v > 3 OR k > 2000 ORDER BY k",
-      "SELECT count(*) FROM @ WHERE k BETWEEN 100 AND 2900 AND v::text ~ '1'",
+      "SELECT count(*) FROM @ WHERE k BETWEEN 100 AND 8900 AND v::text ~ '1'",
     ] {
       let before = count(of: "a scan runs in parts", in: cluster)
       let found = try session.run(query.replacing("@", with: "s"))

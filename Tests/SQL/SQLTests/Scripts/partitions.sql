@@ -434,13 +434,6 @@ count:bigint
 SELECT 1
 
 # It would have no rows.
-# The name must not mean the outer row's address.
-DELETE FROM logs_2 WHERE ctid = (SELECT ctid FROM logs_2 LIMIT 1);
-----
-ERROR: 0A000: the system column "ctid" here is not supported
-HINT: Identify rows by their primary key.
-POSITION: 41
-
 SELECT * FROM ONLY users;
 ----
 ERROR: 0A000: ONLY for the partitioned table "users" is not supported
@@ -1024,6 +1017,13 @@ SELECT * FROM ONLY logs;
 ----
 ERROR: 0A000: ONLY for the partitioned table "logs" is not supported
 POSITION: 20
+
+# The name must not mean the outer row's address.
+DELETE FROM logs_2 WHERE ctid = (SELECT ctid FROM logs_2 LIMIT 1);
+----
+ERROR: 0A000: the system column "ctid" here is not supported
+HINT: Identify rows by their primary key.
+POSITION: 41
 
 DELETE FROM ONLY logs_2 WHERE day = 77;
 ----
