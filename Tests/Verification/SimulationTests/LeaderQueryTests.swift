@@ -96,24 +96,28 @@ struct LeaderQueryTests {
   func continued() throws {
     let cluster = try begin(seed: 1)
     cluster.world.faults.set("stop a query at its node", probability: 0.25)
-    for from in cluster.members {
-      for to in cluster.members where to != from {
-        cluster.world.network.setLatency(from: from, to: to, 1_000_000...20_000_000)
-      }
-    }
-    let writer = try cluster.run(on: 1) { core in
-      core.runtime.loops[0].spawn {
-        while !Task.isCancelled {
-          _ = try? await core.run("UPDATE a SET v = v + 1; UPDATE b SET v = v + 1", timeout: "20s")
+    let write =
+      "UPDATE a SET v = v + 1 WHERE k IN (1, 2, 18, 19); UPDATE b SET v = v + 1 WHERE owner IN (2, 18, 19, 20)"
+    for reader in cluster.members {
+      let (session, writer) = (
+        try OpenSession(on: reader, of: cluster), try OpenSession(on: reader % 3 + 1, of: cluster)
+      )
+      // The reader is far away, so a commit fits between the leader's run and the snapshot.
+      for from in cluster.members {
+        for to in cluster.members where to != from {
+          let oneWay: UInt64 = from == reader || to == reader ? 80_000_000 : 200_000
+          cluster.world.network.setLatency(from: from, to: to, oneWay...oneWay)
         }
       }
-    }
-    defer { writer.cancel() }
-    let sessions = try cluster.members.map { try OpenSession(on: $0, of: cluster) }
-    for round in 0..<60 {
-      for sql in Self.queries {
-        let text = round % 2 == 0 ? sql : "BEGIN; \(sql); COMMIT"
-        #expect(try sessions[round % 3].run(text) == "1", "\(text)")
+      for round in 0..<12 {
+        for sql in Self.queries {
+          let text = round % 2 == 0 ? sql : "BEGIN; \(sql); COMMIT"
+          let read = try session.start(text)
+          cluster.world.advance(nanoseconds: 90_000_000)
+          // A leader that is far away may be replaced meanwhile.
+          _ = try? writer.run(write)
+          #expect(try read() == "1", "\(text)")
+        }
       }
     }
     let changes = cluster.world.faults.probeCount("rows of a stopped query have changed")
