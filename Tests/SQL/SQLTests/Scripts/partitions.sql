@@ -1022,8 +1022,8 @@ POSITION: 20
 DELETE FROM logs_2 WHERE ctid = (SELECT ctid FROM logs_2 LIMIT 1);
 ----
 ERROR: 0A000: the system column "ctid" here is not supported
-HINT: Identify rows by their primary key.
 POSITION: 41
+HINT: Identify rows by their primary key.
 
 DELETE FROM ONLY logs_2 WHERE day = 77;
 ----
