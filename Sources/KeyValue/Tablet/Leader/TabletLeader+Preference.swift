@@ -27,8 +27,12 @@ extension TabletLeader {
 
   /// Hands leadership to a preferred replica if one is well and has nearly everything. Returns whether it began to.
   func preferLeader() -> Bool {
-    guard tablet.raft.role == .leader, !hasTriedPreference, case let preferred = preferred, !preferred.isEmpty,
-      fitsHandOver,
+    guard tablet.raft.role == .leader, !hasTriedPreference, case let preferred = preferred, !preferred.isEmpty else {
+      return false
+    }
+    // A suspicion lapses only while the group ticks.
+    if tablet.isResting, preferred.contains(where: lag.isSuspect) { tablet.wake() }
+    guard fitsHandOver,
       case let progress = tablet.raft.progress(),
       let heir = preferred.first(where: { wanted in
         progress.contains {
