@@ -46,8 +46,12 @@ let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
 /// The module in `Sources/PATH`, named after its folder.
-func module(_ path: String, _ dependencies: [Target.Dependency] = [], settings: [SwiftSetting] = strict) -> Target {
-  .target(name: name(in: path), dependencies: dependencies, path: "Sources/\(path)", swiftSettings: settings)
+func module(
+  _ path: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [], settings: [SwiftSetting] = strict
+) -> Target {
+  .target(
+    name: name(in: path), dependencies: dependencies, path: "Sources/\(path)", exclude: exclude, swiftSettings: settings
+  )
 }
 
 /// The tests in `Tests/PATH`, named after their folder.
@@ -94,6 +98,7 @@ let libraries: [Target] = [
     name: "CLua", path: "Sources/Base/C/CLua",
     linkerSettings: [":liblua5.1-cjson.a", ":liblua5.1-bitop.a", ":liblua5.1.a"].map { .linkedLibrary($0) }),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
+  .target(name: "CConsoleFiles", path: "Sources/Base/C/CConsoleFiles"),
 ]
 
 let modules: [Target] = [
@@ -167,8 +172,8 @@ let modules: [Target] = [
   module(
     "SQL/SystemCatalog",
     [
-      "Encodings", "Expressions", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState", "Syntax",
-      "Values",
+      "Encodings", "Expressions", "Histograms", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState",
+      "Syntax", "Values",
     ]),
   module(
     "SQL/Definitions",
@@ -241,12 +246,15 @@ let modules: [Target] = [
 
   // Process: settings, sockets and HTTP pages around a node.
   module(
+    "Process/Console", ["CConsoleFiles", "Keys", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "Values"],
+    exclude: ["Web"], settings: cold),
+  module(
     "Process/Server",
     [
       "BackupFiles", "Backups", "Catalog", "Changes", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node",
       "Passwords", "Subscriptions",
       "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
-      "Tablet",
+      "Tablet", "Console",
       "Standby",
       "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
     ], settings: cold),
@@ -319,7 +327,7 @@ let suites: [Target] = [
   suite("Fronts/RedisWireTests", ["RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Fronts/SubscriptionsTests", ["Schema", "Subscriptions", "TestSupport", "Values"]),
-  suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server"]),
+  suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionState"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(
     "Verification/SimulationTests",

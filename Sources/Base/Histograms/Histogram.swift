@@ -10,7 +10,16 @@ package struct Histogram: Hashable, Sendable {
 
   package init() {}
 
+  /// - Parameter counts: of the first buckets.
+  package init(counts: [UInt64], sumNanoseconds: UInt64) {
+    for (bucket, count) in zip(self.counts.indices, counts) { self.counts[bucket] = count }
+    self.sumNanoseconds = sumNanoseconds
+  }
+
   package var count: UInt64 { counts.reduce(0, &+) }
+
+  /// Nil for an empty histogram.
+  package var meanSeconds: Double? { count == 0 ? nil : Double(sumNanoseconds) / 1e9 / Double(count) }
 
   /// The longest duration that a bucket counts.
   package static func upperBoundSeconds(of bucket: Int) -> Double { Double(firstBound << bucket) / 1e9 }

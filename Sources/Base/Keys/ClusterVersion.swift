@@ -27,6 +27,8 @@ package enum ClusterVersion {
   package static let bindingPrepares: UInt32 = 12
   /// From here on a query at a leader may read all tablets that its node leads.
   package static let nodeReads: UInt32 = 12
+  /// From here on nodes tell each other the round trips of statements.
+  package static let roundTrips: UInt32 = 12
   /// From here on a mutation may be blind.
   package static let blindWrites: UInt32 = 12
   /// A lock request can ask which version of each row it has found, and a version says that it follows a deleted row.

@@ -11,7 +11,7 @@ extension BackupService {
   package func restore(
     _ scope: RestoreScope, from access: BackupAccess, at time: HybridTime?, defersPlacement: Bool = false
   ) async throws -> RestoreOutcome {
-    try await withJob { job in
+    try await withJob(.restore) { job in
       job.begin("reading the manifests")
       let repository = repository(access)
       let live = gateway.catalog
@@ -94,7 +94,7 @@ extension BackupService {
   package func branch(
     _ name: String, from origin: DatabaseName?, at past: HybridTime?, record: TableDescriptor?
   ) async throws -> RestoreOutcome {
-    try await withJob { job in
+    try await withJob(.branch) { job in
       guard let target = database(named: name) else { throw SQLError("42P04", "database \"\(name)\" already exists") }
       let now = try await gateway.timeForBackup()
       let time = past ?? now

@@ -34,7 +34,7 @@ package final class BackupService: BackupPlane {
   let settings: Settings
   let logger: Logger
   private let open: BackupAccess.Opener
-  private let jobs = Mutex<[Job]>([])
+  private let jobs = Mutex<[(job: Job, kind: BackupWork.Kind, start: UInt64)]>([])
   /// The task that keeps the schedule.
   let scheduler = Mutex<Task<Void, Never>?>(nil)
 
@@ -74,7 +74,16 @@ package final class BackupService: BackupPlane {
     }
   }
 
-  var progress: [JobProgress] { jobs.withLock { $0.map { $0.progress.withLock { $0 } } } }
+  var progress: [JobProgress] { jobs.withLock { $0.map { $0.job.progress.withLock { $0 } } } }
+
+  /// The jobs that this node coordinates.
+  package var work: [BackupWork] {
+    jobs.withLock { $0 }.map { job, kind, start in
+      let progress = job.progress.withLock { $0 }
+      return BackupWork(
+        kind: kind, phase: progress.phase, start: start, doneBytes: progress.doneBytes, totalBytes: progress.totalBytes)
+    }
+  }
 
   /// Nil for the cluster's own.
   func database(named name: String) -> DatabaseName? {
@@ -83,12 +92,12 @@ package final class BackupService: BackupPlane {
 
   func repository(_ access: BackupAccess) -> Repository { Repository(access, open: open) }
 
-  func withJob<T>(_ body: (Job) async throws -> T) async throws -> T {
+  func withJob<T>(_ kind: BackupWork.Kind = .backup, _ body: (Job) async throws -> T) async throws -> T {
     try await gateway.requireCurrentCatalog(deadline: nil)
     guard gateway.catalog.clusterVersion >= ClusterVersion.backups else { throw SQLError.backupsNeedUpgrade }
     let job = Job(on: runtime)
-    jobs.withLock { $0.append(job) }
-    defer { jobs.withLock { $0.removeAll { $0 === job } } }
+    jobs.withLock { $0.append((job, kind, runtime.clock.wallMicroseconds())) }
+    defer { jobs.withLock { $0.removeAll { $0.job === job } } }
     return try await body(job)
   }
 

@@ -1,6 +1,7 @@
 import BackupFiles
 import Backups
 import Changes
+import Console
 import Executor
 import Keys
 import Logging
@@ -10,7 +11,9 @@ import PostgresWire
 import RedisWire
 import Runtime
 import SQL
+import Schema
 import Security
+import SessionState
 import Standby
 import Storage
 import Subscriptions
@@ -193,12 +196,19 @@ package final class ApusNode: Sendable {
     SessionServices.serve(sessions.registry, of: sql, on: node)
     subscriptions.start(sessions, sql.cancelKeys)
     StatementServices.serve(sessions.registry.statements, on: node)
+    let recent = RecentActivity(of: node, sessions.registry.statements)
+    sessions.registry.connect(
+      NodeMonitor(
+        of: node, sessions: sessions.registry, sql: sql, backups: backups, activity: recent, events: log.recent))
+    let console = Console(sessions: sessions, node: node.configuration.node, loop: runtime.loops[0]) {
+      node.gateway.databaseNames(besides: [DatabaseDescriptor.ownName])
+    }
     let status = StatusPages(
       node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
-      standby: standby, backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
+      standby: standby, backups: backups, log: log, recent: recent,
       alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep, subscriptions: subscriptions),
-      started: runtime.clock.wallMicroseconds()
+      console: console, started: runtime.clock.wallMicroseconds()
     )
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {

@@ -2,7 +2,7 @@ import Keys
 import PlacementRules
 import Schema
 
-/// The JSON of `/cluster`: the cluster at a glance. The page at `/` shows just these figures.
+/// The JSON of `/cluster`: the cluster at a glance. The console draws its map and its alarms from it.
 package struct ClusterDocument: Codable, Sendable {
   package struct Region: Codable, Sendable {
     package var cloud: String

@@ -1,3 +1,5 @@
+import Console
+import Foundation
 import Logging
 import NIOCore
 import NIOHTTP1
@@ -27,7 +29,8 @@ package struct HTTPRequest: Sendable {
     guard parts.count == 2 else { return }
     for item in parts[1].split(separator: "&") {
       let pair = item.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-      query[String(pair[0])] = pair.count == 2 ? String(pair[1]) : ""
+      let value = pair.count == 2 ? pair[1].replacing("+", with: " ") : ""
+      query[String(pair[0])] = value.removingPercentEncoding ?? String(value)
     }
   }
 }
@@ -146,6 +149,8 @@ private final class HTTPHandler: ChannelInboundHandler {
     headers.add(name: "Content-Length", value: "\(response.body.utf8.count)")
     headers.add(name: "Cache-Control", value: "no-store")
     headers.add(name: "X-Content-Type-Options", value: "nosniff")
+    headers.add(name: "Content-Security-Policy", value: Console.securityPolicy)
+    headers.add(name: "Referrer-Policy", value: "no-referrer")
     if response.status == 401 {
       headers.add(name: "WWW-Authenticate", value: "Basic realm=\"Apus\", charset=\"UTF-8\"")
     }

@@ -17,6 +17,7 @@ package final class NodeLog: @unchecked Sendable {
   // `@unchecked`: `condition` guards all that changes.
   package static let queueBytesMax = 4 << 20
 
+  let recent = RecentEvents()
   private let format: LogFormat
   private let descriptor: Int32
   private let clock: any Clock
@@ -116,6 +117,7 @@ package final class NodeLog: @unchecked Sendable {
     func log(event: LogEvent) {
       let fields = metadata.merging(event.metadata ?? [:]) { $1 }
       log.add(log.text(event.level, event.source, event.message.description, fields))
+      log.recent.add(event, at: log.clock.wallMicroseconds())
       // The node ends itself behind such a line.
       if event.level == .critical { log.flush() }
     }

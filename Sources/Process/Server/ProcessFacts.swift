@@ -14,6 +14,12 @@ struct ProcessFacts {
     ControlGroup.own.coreCount(of: ControlGroup.allowedCoreCount ?? Int(sysconf(Int32(_SC_NPROCESSORS_ONLN))))
   }
 
+  /// The size of the file system with this path; nil where it does not tell.
+  static func diskBytes(at path: String) -> UInt64? {
+    var status = statvfs()
+    return statvfs(path, &status) == 0 && status.f_blocks > 0 ? UInt64(status.f_blocks) * UInt64(status.f_frsize) : nil
+  }
+
   /// What the kernel has counted of the calling thread and of the machine; zero for what it does not tell.
   @Sendable static func processorTimes() -> ProcessorTimes {
     func nanoseconds(_ fields: ArraySlice<Substring>?) -> UInt64 {

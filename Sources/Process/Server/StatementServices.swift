@@ -1,5 +1,6 @@
 import Coding
 import Executor
+import Keys
 import Node
 import Runtime
 import SessionState
@@ -20,7 +21,11 @@ struct StatementServices: StatementPeers {
       let limit = Int(clamping: try reader.readVarint())
       return try await loop.compute {
         var writer = ByteWriter()
-        writer.writeArray(statistics.ownTotals(limit: limit)) { $1.write(to: &$0) }
+        let totals = statistics.ownTotals(limit: limit)
+        writer.writeArray(totals) { $1.write(to: &$0) }
+        if node.catalog.current.clusterVersion >= ClusterVersion.roundTrips {
+          for row in totals { row.roundTrips.write(to: &writer) }
+        }
         return writer.bytes
       }
     }
@@ -34,8 +39,13 @@ struct StatementServices: StatementPeers {
   func totals(limit: Int) async -> [StatementTotals] {
     var writer = ByteWriter()
     writer.writeCount(limit)
-    let answers = await gateway.askOthers(.statements, writer.bytes) { reader throws(CodingError) in
-      try reader.readArray(minimumSize: 38) { reader throws(CodingError) in try StatementTotals(from: &reader) }
+    let answers = await gateway.askOthers(.statements, writer.bytes) {
+      reader throws(CodingError) -> [StatementTotals] in
+      var totals = try reader.readArray(minimumSize: 38) { reader throws(CodingError) in
+        try StatementTotals(from: &reader)
+      }
+      for row in totals.indices where !reader.isAtEnd { totals[row].roundTrips = try RoundTripSample(from: &reader) }
+      return totals
     }
     return Array(answers.joined())
   }

@@ -1,16 +1,18 @@
 import Backups
+import Console
 import Executor
 import Foundation
 import Keys
 import Node
 import PostgresWire
 import RedisWire
+import Runtime
 import Schema
 import SessionState
 import Standby
 import Tablet
 
-/// What operators and their tools ask of a node over HTTP. The page at `/` lists the others.
+/// What operators and their tools ask of a node over HTTP. The console at `/` links to the other pages.
 struct StatusPages: Sendable {
   var node: NodeCore
   var sql: PostgresServer
@@ -25,10 +27,11 @@ struct StatusPages: Sendable {
   var log: NodeLog
   var recent: RecentActivity
   var alarms: NodeAlarms
+  var console: Console
   /// Microseconds since the Unix epoch.
   var started: UInt64
 
-  func respond(to request: HTTPRequest) async -> HTTPResponse {
+  func respond(to request: HTTPRequest, of visitor: Visitor?) async -> HTTPResponse {
     switch request.path {
     case "/livez", "/healthz":
       // Only that the process makes progress: no quorum, no disk. A supervisor kills nodes that fail here.
@@ -46,15 +49,23 @@ struct StatusPages: Sendable {
           started: started
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
-    case "/status": return json(await statusDocument())
+    case "/status": return await onQueryThread { json(await statusDocument()) }
     case "/transactions": return await transactions()
     case "/activity": return json(await activity())
     case "/upgrade": return json(node.upgradeStatus)
-    case "/cluster": return json(ClusterDocument(await statusDocument()))
+    case "/cluster": return await onQueryThread { json(ClusterDocument(await statusDocument())) }
     case "/folder": return json(await FolderDocument.read(of: node, spillSpace: spillSpace))
-    case "/": return HTTPResponse(status: 200, contentType: "text/html; charset=utf-8", body: ClusterPage.html)
-    default: return HTTPResponse(status: 404, body: "no such page; see /\n")
+    default:
+      guard let visitor, let page = await console.page(at: request.path, request.query, for: visitor) else {
+        return HTTPResponse(status: 404, body: "no such page; see /\n")
+      }
+      return HTTPResponse(status: page.status, contentType: page.contentType, body: page.body)
     }
+  }
+
+  /// Work that grows with the number of tables would stall the clients of an event loop.
+  private func onQueryThread(_ page: @escaping @Sendable () async -> HTTPResponse) async -> HTTPResponse {
+    await Task(executorPreference: node.runtime.queries.first ?? node.runtime.loops[0]) { await page() }.value
   }
 
   /// Nil where the standby's position cannot be read soon.

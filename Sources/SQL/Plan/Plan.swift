@@ -219,6 +219,8 @@ package struct ExplainPlan: Sendable {
   package var showsTiming: Bool
   package var showsSummary: Bool
   package var showsBuffers: Bool
+  /// `GENERIC_PLAN`: the plan for parameters whose values are not known. Nothing is computed for it.
+  package var isGeneric = false
 
   package init(
     statement: StatementPlan, format: Format, isAnalyze: Bool, isVerbose: Bool, showsCosts: Bool, showsTiming: Bool,
@@ -368,4 +370,8 @@ extension RowChoice {
     case .index(let path): path.isOneRead ? .search : .several
     }
   }
+}
+
+extension StatementPlan {
+  package var explainsGenericPlan: Bool { if case .explain(let plan) = body { plan.isGeneric } else { false } }
 }

@@ -93,6 +93,9 @@ package final class ChangedRows: Sendable {
 
   package func endCompleting(_ database: String) { completions.withLock { $0[database]?.isRunning = false } }
 
+  /// The rows that were inserted, updated or deleted since the node started.
+  package var written: [TableID: Int] { tables.withLock { $0 }.mapValues { $0.total.count - $0.total.transferred } }
+
   /// All changes since the node started, and how many came after the last analysis.
   package func counts(of table: TableID) -> (total: RowChanges, recent: Int) {
     tables.withLock { $0[table].map { ($0.total, $0.count) } ?? (RowChanges(), 0) }

@@ -36,5 +36,12 @@ package final class ScanCounts: Sendable {
     share.counts.withLock { $0 = $0.filter { tables[$0.key.relation] != nil } }
   }
 
+  /// Of both kinds.
+  package var byRelation: [TableID: Int] {
+    shares.reduce(into: [:]) { sums, share in
+      for (scan, count) in share.counts.withLock({ $0 }) { sums[scan.relation, default: 0] += count }
+    }
+  }
+
   package subscript(scan: Scan) -> Int { shares.reduce(0) { $0 + $1.counts.withLock { $0[scan] ?? 0 } } }
 }

@@ -67,9 +67,15 @@ extension Rights {
     switch (schema, name) {
     case ("pg_catalog", "pg_authid"), ("pg_catalog", "pg_shadow"), ("sys", "subscriptions"): isSuperuser
     case ("sys", "transactions"), ("sys", "history_holds"): hasPrivileges(of: .readAllStats)
+    case ("sys", _) where Self.monitoringViews.contains(name): hasPrivileges(of: .readAllStats)
     default: true
     }
   }
+
+  private static let monitoringViews: Set = [
+    "node_metrics", "node_links", "activity_history", "events", "databases", "table_sizes", "table_load", "statements",
+    "sessions", "jobs", "slots",
+  ]
 
   /// Of a relation that the role may read.
   package func allowsReading(column: String, ofSystemRelation name: String) -> Bool {

@@ -19,6 +19,8 @@ package struct SessionFacts: Sendable {
   package var isForReplication = false
   /// Whether it applies the changes of a subscription.
   package var isSubscriber = false
+  /// Whether it only watches the cluster. Such a session is in no list of sessions, and its statements in no statistics.
+  package var isObserver = false
 
   package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
   {

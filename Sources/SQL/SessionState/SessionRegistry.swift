@@ -139,10 +139,16 @@ package final class SessionRegistry: Sendable {
   package let scans = ScanCounts()
   /// The statements that they have run.
   package let statements = StatementStatistics()
+  private let connectedMonitor = Mutex<(any MonitorPlane)?>(nil)
   private let lifted = Atomic<UInt64>(0)
   private let restarts = Atomic<UInt64>(0)
 
   package init() {}
+
+  /// Nil without a cluster.
+  package var monitor: (any MonitorPlane)? { connectedMonitor.withLock { $0 } }
+
+  package func connect(_ monitor: any MonitorPlane) { connectedMonitor.withLock { $0 = monitor } }
 
   /// Statements that lost against another transaction and ran again without their clients noticing, since the start.
   package var statementRestarts: UInt64 { restarts.load(ordering: .relaxed) }

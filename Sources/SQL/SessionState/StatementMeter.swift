@@ -36,8 +36,9 @@ package final class StatementMeter: Sendable {
     /// Grows with each call and decays at each eviction, so that a statement that is no longer used goes some day.
     var usage = 0.0
 
-    mutating func add(nanoseconds: UInt64, rows: Int, isNewCall: Bool) {
+    mutating func add(nanoseconds: UInt64, rows: Int, roundTrips: Int?, isNewCall: Bool) {
       totals.add(nanoseconds: nanoseconds, rows: rows, isNewCall: isNewCall)
+      if let roundTrips { totals.roundTrips.add(UInt64(roundTrips), calls: 1) }
       usage += 1
     }
   }
@@ -65,18 +66,21 @@ package final class StatementMeter: Sendable {
   package init() {}
 
   /// Counts a statement that has succeeded.
-  /// - Parameter isNewCall: false for a further Execute of a portal.
+  /// - Parameters:
+  ///   - roundTrips: nil where they were not counted.
+  ///   - isNewCall: false for a further Execute of a portal.
   package func count(
-    _ kind: StatementKind, _ key: StatementTotals.Key, text: String, nanoseconds: UInt64, rows: Int, isNewCall: Bool
+    _ kind: StatementKind, _ key: StatementTotals.Key, text: String, nanoseconds: UInt64, rows: Int,
+    roundTrips: Int? = nil, isNewCall: Bool
   ) {
     state.withLock { state in
       if isNewCall { state.metrics.durations[kind.rawValue].add(nanoseconds: nanoseconds) }
       if let index = state.rows.index(forKey: key) {
-        state.rows.values[index].add(nanoseconds: nanoseconds, rows: rows, isNewCall: isNewCall)
+        state.rows.values[index].add(nanoseconds: nanoseconds, rows: rows, roundTrips: roundTrips, isNewCall: isNewCall)
       } else if isNewCall {
         if state.rows.count >= Self.rowCountMax || state.textBytes >= Self.textBytesMax { state.evict() }
         var row = Row(totals: StatementTotals(key: key, text: text))
-        row.add(nanoseconds: nanoseconds, rows: rows, isNewCall: true)
+        row.add(nanoseconds: nanoseconds, rows: rows, roundTrips: roundTrips, isNewCall: true)
         state.rows[key] = row
         state.textBytes += text.utf8.count
       }

@@ -32,6 +32,8 @@ package struct StatementTotals: Hashable, Sendable {
   package private(set) var minimum = Double.infinity
   package private(set) var maximum = 0.0
   private var sumOfSquares = 0.0
+  /// Not a part of what `write` writes, which earlier releases read.
+  package var roundTrips = RoundTripSample()
 
   package init(key: Key, text: String) {
     self.key = key
@@ -59,6 +61,7 @@ package struct StatementTotals: Hashable, Sendable {
       (sum.calls, sum.rows, sum.total) = (one.calls &+ other.calls, one.rows &+ other.rows, one.total + other.total)
       (sum.minimum, sum.maximum) = (min(one.minimum, other.minimum), max(one.maximum, other.maximum))
       sum.sumOfSquares += other.sumOfSquares
+      sum.roundTrips.add(other.roundTrips.count, calls: other.roundTrips.calls)
       return sum
     }
     return byKey.values.sorted { ($1.total, $0.key.id) < ($0.total, $1.key.id) }
@@ -78,6 +81,28 @@ package struct StatementTotals: Hashable, Sendable {
     (calls, rows) = (try reader.readVarint(), try reader.readVarint())
     (total, minimum) = (try reader.readDouble(), try reader.readDouble())
     (maximum, sumOfSquares) = (try reader.readDouble(), try reader.readDouble())
+  }
+}
+
+/// The round trips of some calls of a statement.
+package struct RoundTripSample: Hashable, Sendable {
+  package private(set) var calls: UInt64 = 0
+  package private(set) var count: UInt64 = 0
+
+  package init() {}
+
+  /// Nil without calls.
+  package var mean: Double? { calls == 0 ? nil : Double(count) / Double(calls) }
+
+  package mutating func add(_ count: UInt64, calls: UInt64) {
+    self.count &+= count
+    self.calls &+= calls
+  }
+
+  package func write(to writer: inout ByteWriter) { for number in [calls, count] { writer.writeVarint(number) } }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    (calls, count) = (try reader.readVarint(), try reader.readVarint())
   }
 }
 

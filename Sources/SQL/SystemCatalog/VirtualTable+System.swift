@@ -12,7 +12,7 @@ extension VirtualTables {
     ]
     return VirtualTables(
       relations + SearchCatalog.all + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all
-        + ClusterViews.all
+        + ClusterViews.all + NodeViews.all + TableViews.all + WorkViews.all
         + TablespaceViews.all + ReplicationCatalog.all + SubscriptionCatalog.all)
   }()
 }

@@ -233,7 +233,18 @@ extension Sample {
     counts.statements.add(nanoseconds: 20_000)
     counts.commits.add(nanoseconds: 300_000)
     counts.errors = 2
+    var (trips, load, report) = (RoundTripSample(), RelationLoad(), NodeReport(node: NodeID(2)))
+    trips.add(5, calls: 2)
+    (load.scansPerSecond, load.rowsWrittenPerSecond) = (1.5, 2)
+    (report.release, report.start, report.diskBytes, report.lastMinute.counts) = ("1", 7, 300, counts)
+    report.links = [.init(peer: NodeID(3), isConnected: true, roundTripNanoseconds: 9, clockOffsetMicroseconds: -4)]
+    report.backups = [BackupWork(kind: .restore, phase: "p", start: 1, doneBytes: 2, totalBytes: 3)]
+    let event = NodeEvent(node: NodeID(2), time: 7, level: "info", message: "m", fields: ["tablet": "1"])
     return try [
+      Sample("round trips", trips, write: { $1.write(to: &$0) }, read: { try RoundTripSample(from: &$0) }),
+      Sample("relation load", load, write: { $1.write(to: &$0) }, read: { try RelationLoad(from: &$0) }),
+      Sample("node report", report, write: { $1.write(to: &$0) }, read: { try NodeReport(from: &$0) }),
+      Sample("node event", event, write: { $1.write(to: &$0) }, read: { try NodeEvent(from: &$0) }),
       Sample("statement totals", totals, write: { $1.write(to: &$0) }, read: { try StatementTotals(from: &$0) }),
       Sample("statement filter", filter, write: { $1.write(to: &$0) }, read: { try StatementFilter(from: &$0) }),
       Sample("activity counts", counts, write: { $1.write(to: &$0) }, read: { try ActivityCounts(from: &$0) }),

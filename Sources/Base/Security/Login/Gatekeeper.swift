@@ -117,6 +117,18 @@ package final class Gatekeeper: Sendable {
     }
   }
 
+  /// Whether a client that has logged in over HTTP has also proved what the host rule for a database demands.
+  package func extends(_ login: LoginAttempt, to database: String) -> Bool {
+    guard let rules = files.current.hostRules else { return true }
+    func rule(for database: String?) -> HostRules.Rule? {
+      rules.rule(user: login.user, database: database, address: IPAddress(login.address), hasTLS: true) {
+        roles.isMember(login.user, of: $0)
+      }
+    }
+    guard let met = rule(for: nil), let wanted = rule(for: database), wanted.method != .reject else { return false }
+    return [.trust, met.method].contains(wanted.method) && [.none, met.certificate].contains(wanted.certificate)
+  }
+
   /// Bounds the guessing of cancel keys, which have 32 bits.
   package func mayCancel(from address: String) -> Bool {
     let (second, origin) = (clock.monotonicNanoseconds() / 1_000_000_000, IPAddress(address)?.origin ?? [])

@@ -201,7 +201,7 @@ package final class Salvage: @unchecked Sendable {
 extension BackupService {
   /// Takes all that has survived into this cluster, which has to be new. Tablespaces keep their rules, and wait for nodes.
   package func restore(_ salvage: Salvage) async throws -> RestoreOutcome {
-    try await withJob { job in
+    try await withJob(.restore) { job in
       var selection = try Selection(cluster: salvage.image, into: gateway.catalog)
       selection.adoption.defersPlacement = true
       return try await adopt(selection, in: job) { task, _ in

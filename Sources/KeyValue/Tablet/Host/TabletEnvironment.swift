@@ -320,10 +320,12 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case statements = 50
   /// `pg_stat_statements_reset`.
   case resetStatements = 51
-  /// The figures of a node's last hour, for the charts of the web page.
+  /// The figures of a node's last hour, for `/activity`.
   case recentActivity = 52
   /// A node's alarms about its disk, its clock and its certificates, and its repairs.
   case alarms = 53
+  /// What a node has measured of itself, for the views of schema `sys`.
+  case monitor = 57
   /// Stored versions of some keys, from their tablet's leader.
   case export = 60
   /// A part of a backup or a restore, for a node that may hold its rows.

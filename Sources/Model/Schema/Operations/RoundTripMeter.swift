@@ -1,6 +1,6 @@
 import Synchronization
 
-/// Counts how often a statement waits for tablets or other nodes, for EXPLAIN ANALYZE.
+/// Counts how often a statement waits for tablets or other nodes, for EXPLAIN ANALYZE and `sys.statements`.
 ///
 /// The statement's task carries the meter. So it also counts what triggers, functions, foreign keys and the commit ask for.
 package final class RoundTripMeter: Sendable {

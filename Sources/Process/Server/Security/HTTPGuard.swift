@@ -1,3 +1,4 @@
+import Console
 import Foundation
 import Passwords
 import Runtime
@@ -19,44 +20,66 @@ final class HTTPGuard: Sendable {
     self.passwords = passwords
   }
 
-  func respond(to request: HTTPRequest, page: (HTTPRequest) async -> HTTPResponse) async -> HTTPResponse {
+  /// - Parameter page: gets no visitor for a probe, which needs no login.
+  func respond(to request: HTTPRequest, page: (HTTPRequest, Visitor?) async -> HTTPResponse) async -> HTTPResponse {
     guard ["/livez", "/healthz", "/readyz"].contains(request.path) else {
-      if let refusal = await refusal(of: request) { return refusal }
-      return await page(request)
+      switch await admit(request) {
+      case .success(let visitor): return await page(request, visitor)
+      case .failure(let refusal): return HTTPResponse(status: refusal.status, body: refusal.text + "\n")
+      }
     }
-    var response = await page(request)
+    var response = await page(request, nil)
     // A probe learns whether the node is ready. Why it is not may name other nodes.
-    if request.path == "/readyz", gatekeeper != nil, await refusal(of: request) != nil {
+    if request.path == "/readyz", gatekeeper != nil, case .failure = await admit(request) {
       response.body = response.status == 200 ? "ready\n" : "not ready\n"
     }
     return response
   }
 
-  private func refusal(of request: HTTPRequest) async -> HTTPResponse? {
+  private struct Refusal: Error {
+    var status: Int
+    var text: String
+  }
+
+  private func admit(_ request: HTTPRequest) async -> Result<Visitor, Refusal> {
     guard request.host.map(isOwn) ?? true else {
-      return HTTPResponse(status: 421, body: "this node does not answer under that name; see its setting http_names\n")
+      return .failure(
+        Refusal(status: 421, text: "this node does not answer under that name; see its setting http_names"))
     }
-    guard let gatekeeper else { return nil }
-    guard let tls = request.tls else { return HTTPResponse(status: 426, body: "this page is served over HTTPS\n") }
+    guard let gatekeeper else {
+      // As on the SQL port.
+      let isLocal = IPAddress(request.address)?.isLoopback == true
+      return .success(
+        Visitor(role: Gatekeeper.admin) { _ in
+          isLocal ? nil : "a node without certificates serves SQL to its own machine only"
+        })
+    }
+    guard let tls = request.tls else { return .failure(Refusal(status: 426, text: "this page is served over HTTPS")) }
     let login = request.authorization.flatMap(Self.basicLogin)
-    guard let user = login?.user ?? tls.certificate?.commonName else { return Self.unauthorized }
+    guard let user = login?.user ?? tls.certificate?.commonName else { return .failure(Self.unauthorized) }
     let attempt = LoginAttempt(user: user, database: nil, address: request.address, tls: tls)
     switch gatekeeper.verdict(on: attempt) {
     case .admit: break
-    case .refuse: return Self.unauthorized
+    case .refuse: return .failure(Self.unauthorized)
     case .ask(let verifier):
-      guard let password = login?.password, let passwords else { return Self.unauthorized }
+      guard let password = login?.password, let passwords else { return .failure(Self.unauthorized) }
       switch await passwords.check(password, of: attempt, against: verifier) {
       case nil: break
       case .tooManyFailures:
-        return HTTPResponse(status: 429, body: "too many logins have failed; try again in a minute\n")
-      case .some: return Self.unauthorized
+        return .failure(Refusal(status: 429, text: "too many logins have failed; try again in a minute"))
+      case .some: return .failure(Self.unauthorized)
       }
     }
-    return roles.mayMonitor(user) ? nil : HTTPResponse(status: 403, body: "this page needs the role pg_monitor\n")
+    guard roles.mayMonitor(user) else {
+      return .failure(Refusal(status: 403, text: "this page needs the role pg_monitor"))
+    }
+    return .success(
+      Visitor(role: user) { database in
+        gatekeeper.extends(attempt, to: database) ? nil : "the host rules keep this login from database \"\(database)\""
+      })
   }
 
-  private static let unauthorized = HTTPResponse(status: 401, body: "this page needs a login\n")
+  private static let unauthorized = Refusal(status: 401, text: "this page needs a login")
 
   /// A web page of another site can give its own name this node's address, and then read what the browser gets from here.
   private func isOwn(_ header: String) -> Bool {

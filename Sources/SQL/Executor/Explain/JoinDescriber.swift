@@ -98,7 +98,8 @@ struct JoinDescriber {
           JoinKey(condition, left: Set(join.leftPlaces), right: join.right.places)?.right.isSame(as: key.right) == true
         })
       else { continue }
-      let parameter = (inner.outerNames.keys.max() ?? 0) + executor.evaluation.parameters.count + 1
+      // A number that no parameter of the statement has.
+      let parameter = max(inner.outerNames.keys.max() ?? 0, Int(Int32.max)) + 1
       inner.outerNames[parameter] = describer.deparser(verbatim: names).text(key.left)
       let sides = [Expression.column(place - leaf.offset, type), .parameter(parameter, type)]
       let test = Expression.call(equals, sides, .boolean)

@@ -31,6 +31,22 @@ extension PlanDescriber {
     return tree.describe(attempt.program.tree.root)
   }
 
+  /// The plan for parameters whose values are not known.
+  package func describeGeneric(_ plan: StatementPlan, _ query: PreparedQuery?) -> ExplainNode {
+    var describer = self
+    describer.isGeneric = true
+    // A tree is planned around the values of patterns and searches.
+    guard query != nil, case let planned?? = TreePlanner.tree(for: plan, in: executor.catalog, executor.evaluation),
+      planned.patterns.isEmpty, planned.searchValues.isEmpty, planned.choosesTablet || !planned.tablets.isEmpty
+    else { return describer.describe(plan) }
+    var tree = TreeDescriber(describer, part: "", isAtGateway: false)
+    var root = tree.describe(planned.root)
+    let tablet = planned.choosesTablet ? "its first key's tablet" : "tablet \(planned.tablets[0].rawValue)"
+    let others = planned.readsSeveralTablets ? ", if its node leads the others" : ""
+    root.details.append(.init(name: "Runs At", value: .text("leader of \(tablet)\(others)")))
+    return root
+  }
+
   /// The plan of a statement that the gateway runs.
   /// - Parameter tree: nil where it is planned with the values of the execution.
   package func describeAtGateway(_ plan: StatementPlan, _ tree: PreparedQuery.Attempt?) -> ExplainNode {

@@ -12,6 +12,8 @@ package struct PlanDescriber {
   /// How expressions call the values of subqueries, and what these read of the rows around them.
   var subqueryNames: [Int: String] = [:]
   var outerNames: [Int: String] = [:]
+  /// Whether the parameters have no values.
+  var isGeneric = false
   package let numbers = SubqueryNumbers()
 
   package init(executor: Executor, isVerbose: Bool) {
@@ -284,7 +286,7 @@ package struct PlanDescriber {
 
   /// How many of the table's tablets are asked; in a subquery that may depend on the row around it.
   private func addReach(of selection: KeySelection?, _ table: TableDescriptor, to node: inout ExplainNode) {
-    if selection == nil, !outerNames.isEmpty {
+    if selection == nil, isGeneric || !outerNames.isEmpty {
       node.remoteReads += reachesOtherRegion(table.allKeys) ? 1 : 0
       return
     }

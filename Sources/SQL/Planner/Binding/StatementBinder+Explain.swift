@@ -23,7 +23,7 @@ extension StatementBinder {
             .invalidParameterValue, "unrecognized value for EXPLAIN option \"format\": \"\(name)\"", at: option.location
           )
         }
-      case "analyze", "verbose", "costs", "timing", "summary", "buffers", "settings", "wal", "dist":
+      case "analyze", "verbose", "costs", "timing", "summary", "buffers", "settings", "wal", "dist", "generic_plan":
         switches[option.name] = try Self.isOn(option)
       default:
         throw SQLError(.syntaxError, "unrecognized EXPLAIN option \"\(option.name)\"", at: option.location)
@@ -45,10 +45,15 @@ extension StatementBinder {
     for name in ["wal", "timing"] where switches[name] == true && !isAnalyze {
       throw SQLError(.invalidParameterValue, "EXPLAIN option \(name.uppercased()) requires ANALYZE")
     }
-    let plan = ExplainPlan(
+    let isGeneric = switches["generic_plan"] ?? false
+    if isGeneric, isAnalyze {
+      throw SQLError(.invalidParameterValue, "EXPLAIN options ANALYZE and GENERIC_PLAN cannot be used together")
+    }
+    var plan = ExplainPlan(
       statement: statement, format: format, isAnalyze: isAnalyze, isVerbose: switches["verbose"] ?? false,
       showsCosts: switches["costs"] ?? true, showsTiming: switches["timing"] ?? isAnalyze,
       showsSummary: switches["summary"] ?? isAnalyze, showsBuffers: switches["buffers"] ?? false)
+    plan.isGeneric = isGeneric
     return (plan, columns)
   }
 

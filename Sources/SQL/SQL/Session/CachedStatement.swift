@@ -41,6 +41,8 @@ final class CachedStatement {
   /// When that was, in microseconds since 2000, and whether it was by PREPARE.
   var preparedAt: Int64 = 0
   var isOfSQL = false
+  /// The calls that have succeeded.
+  var callCount = 0
   /// Whether it is the whole text of a Parse message.
   var isOfParse = false
   private var catalogVersion: UInt64 = 0

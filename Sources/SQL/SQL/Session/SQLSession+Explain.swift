@@ -15,11 +15,12 @@ extension SQLSession {
     func describe(_ executor: Executor, _ attempt: PreparedQuery.Attempt?) async throws(SQLError) -> ExplainNode {
       try await queryLoop.compute {
         let describer = PlanDescriber(executor: executor, isVerbose: plan.isVerbose)
+        if plan.isGeneric { return describer.describeGeneric(plan.statement, query) }
         return attempt.map(describer.describe)
           ?? describer.describeAtGateway(plan.statement, query?.atGateway(executor))
       }
     }
-    var attempt = query?.attempt(executor.evaluation, in: executor.catalog)
+    var attempt = plan.isGeneric ? nil : query?.attempt(executor.evaluation, in: executor.catalog)
     var root: ExplainNode
     var summary: [ExplainNode.Detail] = [
       .init(name: "Planning Time", value: .milliseconds(Double(execution.statement.planningNanoseconds) / 1e6))
@@ -30,7 +31,7 @@ extension SQLSession {
       counted.counters = counters
       counted.limits.spillSpace?.meter = counters.spills
       let start = clock.monotonicNanoseconds()
-      let rows = try await counters.countingRoundTrips { () throws(SQLError) -> Int in
+      let rows = try await counters.roundTrips.counting { () throws(SQLError) -> Int in
         if let attempt,
           case .rows(let figures)? = try await query?.run(
             attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
@@ -71,7 +72,7 @@ extension SQLSession {
   private func commitIfAlone(_ counters: ExecutionCounters) async throws(SQLError) -> [ExplainNode.Detail] {
     guard routines.frames.isEmpty, runsAlone, transaction?.data != nil else { return [] }
     let (start, before) = (clock.monotonicNanoseconds(), counters.roundTrips.count)
-    try await counters.countingRoundTrips { () throws(SQLError) in try await commitStep() }
+    try await counters.roundTrips.counting { () throws(SQLError) in try await commitStep() }
     return [
       .init(name: "Commit Round Trips", value: .number(counters.roundTrips.count - before)),
       .init(name: "Commit Time", value: .milliseconds(Double(clock.monotonicNanoseconds() &- start) / 1e6)),
@@ -99,14 +100,6 @@ extension SQLSession {
 }
 
 extension ExecutionCounters {
-  fileprivate func countingRoundTrips<Value: Sendable>(
-    _ work: () async throws(SQLError) -> Value
-  ) async throws(SQLError) -> Value {
-    try await RoundTripMeter.$current.withValue(roundTrips) { () -> Result<Value, SQLError> in
-      do throws(SQLError) { return .success(try await work()) } catch { return .failure(error) }
-    }.get()
-  }
-
   /// The figures of the whole statement.
   fileprivate var totals: [ExplainNode.Detail] {
     let others = [("Storage Write Requests", writeCount), ("Spilled Bytes", spills.written.load(ordering: .relaxed))]

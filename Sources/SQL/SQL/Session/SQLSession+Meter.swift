@@ -28,13 +28,22 @@ struct StatementRun {
   var beganNanoseconds: UInt64
   /// False for a further Execute of a portal.
   var isNewCall: Bool
+  /// Nil for most runs: counting costs a short statement some per cent of its time.
+  var roundTrips: RoundTripMeter?
+
+  /// A prepared statement counts its round trips at its first call, and at one in so many.
+  static let sampledCalls = 16
 }
 
 // Counts statements for the metrics and `pg_stat_statements`, and logs slow ones.
 extension SQLSession {
   func beginRun(of statement: CachedStatement, isNewCall: Bool = true) -> StatementRun {
-    StatementRun(
+    var run = StatementRun(
       statement: statement, role: settings.role, beganNanoseconds: clock.monotonicNanoseconds(), isNewCall: isNewCall)
+    guard isNewCall, statement.callCount % StatementRun.sampledCalls == 0 else { return run }
+    // EXPLAIN ANALYZE has a meter of its own.
+    if case .explain = statement.statement.syntax {} else { run.roundTrips = RoundTripMeter() }
+    return run
   }
 
   func beginRun(of portal: Portal) -> StatementRun {
@@ -50,7 +59,12 @@ extension SQLSession {
     _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> Outcome
   ) async throws(SQLError) -> Outcome {
     do throws(SQLError) {
-      let outcome = try await run(work)
+      let outcome =
+        if let meter = started.roundTrips {
+          try await meter.counting { () throws(SQLError) in try await run(work) }
+        } else {
+          try await run(work)
+        }
       end(started, rows: rows(outcome))
       return outcome
     } catch {
@@ -66,7 +80,8 @@ extension SQLSession {
     stoppedQuery = nil
     var started = beginRun(of: statement)
     started.sentText = sentText
-    guard let result = answer() else { return nil }
+    let result = started.roundTrips.map { RoundTripMeter.$current.withValue($0, operation: answer) } ?? answer()
+    guard let result else { return nil }
     end(started, rows: CommandTag.count(in: result.tag))
     return result
   }
@@ -87,8 +102,10 @@ extension SQLSession {
     let normalized = counted.normalized
     let key = StatementTotals.Key(id: normalized.id, role: run.role, database: facts.database)
     if hasRow {
+      if run.isNewCall { run.statement.callCount &+= 1 }
       meter.count(
-        counted.kind, key, text: normalized.text, nanoseconds: nanoseconds, rows: rows, isNewCall: run.isNewCall)
+        counted.kind, key, text: normalized.text, nanoseconds: nanoseconds, rows: rows,
+        roundTrips: run.roundTrips?.count, isNewCall: run.isNewCall)
     } else if run.isNewCall {
       meter.count(counted.kind, nanoseconds: nanoseconds)
     }
@@ -139,6 +156,14 @@ extension SQLSession {
       return
     }
     meter.countCommit(nanoseconds: clock.monotonicNanoseconds() &- (began ?? ending.startNanoseconds))
+  }
+}
+
+extension RoundTripMeter {
+  func counting<Value: Sendable>(_ work: () async throws(SQLError) -> Value) async throws(SQLError) -> Value {
+    try await Self.$current.withValue(self) { () -> Result<Value, SQLError> in
+      do throws(SQLError) { return .success(try await work()) } catch { return .failure(error) }
+    }.get()
   }
 }
 

@@ -151,7 +151,8 @@ extension SQLSession {
     let plan = try plan(of: statement)
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
     if plan.rowAccess != .none { try requireLockedNames() }
-    guard parameters.count >= plan.userParameterCount else {
+    let parameters = plan.explainsGenericPlan ? [] : parameters
+    guard parameters.count >= plan.userParameterCount || plan.explainsGenericPlan else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
     var execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
@@ -215,7 +216,7 @@ extension SQLSession {
     var execution = begun
     passOnLockTimeout()
     var hasSnapshot = false
-    if !execution.plan.slots.isEmpty {
+    if !execution.plan.slots.isEmpty, !execution.plan.explainsGenericPlan {
       let (lends, reads) = (!routines.keepsSnapshot && execution.plan.beginsWithStableCalls, routines.sharedReadCount)
       if lends {
         try await keepOpenRows(from: execution.plan)

@@ -107,10 +107,10 @@ package actor SQLSession: Session {
     self.sharedPlans = sharedPlans
     reported = (settings.changeCount, settings.reported)
     self.registry = registry
-    meter = registry.statements.meter(of: loop)
+    meter = facts.isObserver ? StatementMeter() : registry.statements.meter(of: loop)
     activity = SessionActivity(facts: facts, startMicroseconds: clock.wallMicroseconds())
     advisoryLocks = AdvisoryLocks(shownIn: activity)
-    registry.add(activity, cancel: { [running] in running.cancel($0) })
+    if !facts.isObserver { registry.add(activity, cancel: { [running] in running.cancel($0) }) }
   }
 
   package func reportedSettings() -> [(name: String, value: String)] { settings.reported }

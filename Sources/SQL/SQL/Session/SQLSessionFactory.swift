@@ -66,6 +66,8 @@ package struct SQLSessionFactory: SessionFactory {
   package let registry = SessionRegistry()
   /// Whether its sessions apply the changes of subscriptions.
   package var makesSubscribers = false
+  /// Whether its sessions only watch the cluster (`SessionFacts.isObserver`).
+  package var makesObservers = false
 
   package init(dataPlane: any DataPlane, runtime: Runtime, limits: SessionLimits = SessionLimits()) {
     var limits = limits
@@ -147,7 +149,7 @@ package struct SQLSessionFactory: SessionFactory {
     var facts = SessionFacts(
       user: user, database: database, processID: processID, clusterDatabases: limits.databases.sorted(),
       nodeStart: start)
-    facts.isSubscriber = makesSubscribers
+    (facts.isSubscriber, facts.isObserver) = (makesSubscribers, makesObservers)
     try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
     var given: [(name: String, value: String)] = []
     facts.isForReplication = settings.contains { $0.name == "replication" }

@@ -1,0 +1,67 @@
+extension Listing {
+  /// They read only schema `sys`, which answers while a majority of the nodes is away.
+  static let named: [String: Listing] = [
+    "nodes": Listing(
+      query: """
+        SELECT * FROM sys.nodes LEFT JOIN sys.node_metrics USING (node)
+        """, order: "node", rowsMax: 2_048),
+    "links": Listing(query: "SELECT * FROM sys.node_links", order: "node, peer", rowsMax: 10_000),
+    "databases": Listing(query: "SELECT * FROM sys.databases", searched: ["database"], order: "database"),
+    "tables": Listing(
+      query: """
+        SELECT s.*, scans_per_second, rows_written_per_second, scans_per_second + rows_written_per_second AS load
+        FROM sys.table_sizes s LEFT JOIN sys.table_load l USING (table_id)
+        WHERE kind <> 'index' AND $1 IN ('', s.database)
+        """, arguments: ["database"], searched: ["schema_name || '.' || table_name"],
+      order: "schema_name, table_name, table_id"),
+    "hot-tables": Listing(
+      query: "SELECT *, scans_per_second + rows_written_per_second AS load FROM sys.table_load",
+      order: "load DESC, table_id"),
+    "table": Listing(
+      query: """
+        SELECT s.*, scans_per_second, rows_written_per_second
+        FROM sys.table_sizes s LEFT JOIN sys.table_load l USING (table_id)
+        WHERE $1::oid IN (s.table_id, part_of)
+        """, arguments: ["table"], order: "part_of NULLS FIRST, kind, table_name, table_id"),
+    "table-tablets": Listing(
+      query: """
+        SELECT * FROM sys.tablets WHERE table_id IN (SELECT table_id FROM sys.table_sizes WHERE $1::oid IN (table_id, part_of))
+        """, arguments: ["table"], order: "table_id, tablet_id"),
+    "hot-tablets": Listing(
+      query: """
+        SELECT DISTINCT ON (tablet_id) *, count(table_id) OVER (PARTITION BY tablet_id) AS relations
+        FROM sys.tablets WHERE requests_per_second > 0 ORDER BY tablet_id, table_id
+        """, order: "requests_per_second DESC, tablet_id"),
+    // JavaScript's numbers have too few digits for an id.
+    "statements": Listing(
+      query: """
+        SELECT query_id::text, role_name, database, query, calls, rows, total_seconds, mean_seconds, max_seconds, mean_round_trips
+        FROM sys.statements WHERE $1 IN ('', query_id::text)
+        """, arguments: ["id"], searched: ["query", "role_name", "database"],
+      order: "total_seconds DESC, query_id, role_name, database"),
+    "sessions": Listing(
+      query: """
+        SELECT *, date_part('epoch', now() - state_change) AS state_seconds,
+          date_part('epoch', now() - transaction_start) AS transaction_seconds
+        FROM sys.sessions WHERE $1 = '' OR $1 = 'busy' AND state <> 'idle' OR $1 = 'locks' AND (waits_for IS NOT NULL OR blocks > 0)
+        """, arguments: ["only"],
+      searched: ["pid", "role_name", "database", "application_name", "client_address", "state", "query"],
+      order: "blocks DESC, transaction_start, pid"),
+    "jobs": Listing(
+      query: "SELECT *, date_part('epoch', now() - start) AS seconds FROM sys.jobs", order: "start, node, pid"),
+    "slots": Listing(
+      query: "SELECT *, date_part('epoch', now() - confirmed_time) AS lag_seconds FROM sys.slots", order: "slot_name"),
+    "subscriptions": Listing(query: "SELECT * FROM sys.subscriptions", order: "database, name"),
+    "events": Listing(
+      query: """
+        SELECT * FROM sys.events
+        WHERE $1 = '' OR $1 = 'notices' AND level <> 'info' OR $1 = 'warnings' AND level NOT IN ('info', 'notice')
+        """, arguments: ["only"], searched: ["'node ' || node", "level", "message", "details"],
+      order: "\"time\" DESC, node"),
+    "history": Listing(
+      query: """
+        SELECT *, now() FROM sys.activity_history
+        WHERE step_seconds = $1::int8 AND start > now() - $2::int * interval '1 second' AND (node IS NULL OR $3 = 'nodes')
+        """, arguments: ["step", "seconds", "with"], order: "start DESC, node", rowsMax: 20_000),
+  ]
+}

@@ -1,0 +1,93 @@
+import Keys
+import Runtime
+import SQL
+import Schema
+import SessionState
+import Synchronization
+import Values
+
+/// Runs each statement of the console in a read-only session of its own, as the visitor's role.
+struct VisitorSessions: Sendable {
+  private var factory: SQLSessionFactory
+  private let processID: Int32
+  private let loop: any Loop
+  private let databases: @Sendable () -> [String]
+
+  /// These override what is stored for the role or the database.
+  private static let settings = [
+    ("statement_timeout", "20s"), ("default_transaction_read_only", "on"),
+    ("default_transaction_isolation", "read committed"), ("client_encoding", "UTF8"),
+    ("standard_conforming_strings", "on"), ("apus.read_staleness", "0"),
+  ]
+
+  init(_ factory: SQLSessionFactory, node: NodeID, loop: any Loop, databases: @escaping @Sendable () -> [String]) {
+    (self.factory, self.loop, self.databases) = (factory, loop, databases)
+    self.factory.makesObservers = true
+    // No client has the number 0 of a node.
+    processID = Int32(truncatingIfNeeded: node.rawValue) << ProcessID.connectionBits
+  }
+
+  /// Reads views of schema `sys`.
+  /// - Parameter database: nil for the first one that lets the visitor in.
+  func read(_ sql: String, _ values: [String], in database: String?, for visitor: Visitor) async throws(SQLError)
+    -> ResultRows
+  {
+    // No function or operator of a user may stand in for a built-in one.
+    let settings = [("search_path", "pg_catalog")]
+    var refusal: SQLError?
+    for name in database.map({ [$0] }) ?? databases() {
+      let session: any Session
+      do throws(SQLError) {
+        session = try await open(name, settings: settings, for: visitor)
+      } catch {
+        refusal = refusal ?? error
+        continue
+      }
+      return try await Self.run(sql, values, in: session)
+    }
+    throw refusal ?? SQLError(.invalidCatalogName, "there is no database")
+  }
+
+  func open(_ database: String, settings: [(String, String)], for visitor: Visitor) async throws(SQLError)
+    -> any Session
+  {
+    if let obstacle = visitor.obstacle(database) { throw SQLError("28000", obstacle) }
+    return try await factory.makeSession(
+      user: visitor.role, database: database, settings: Self.settings + settings, processID: processID, loop: loop)
+  }
+
+  /// Runs one statement, and ends the session. The extended protocol refuses a text with several.
+  /// - Parameter values: further parameters are NULL.
+  static func run(_ sql: String, _ values: [String], in session: any Session) async throws(SQLError) -> ResultRows {
+    let collector = RowCollector()
+    do throws(SQLError) {
+      try await session.parse(name: "console", sql: sql, parameterTypes: [])
+      let description = try await session.describe(statement: "console")
+      let parameters = description.parameterTypes.indices.map { $0 < values.count ? ArraySlice(values[$0].utf8) : nil }
+      try await session.bind(
+        portal: "", statement: "console", parameters: parameters, parameterFormats: [], resultFormats: [])
+      _ = try await session.execute(portal: "", maxRows: 0, syncFollows: true, sink: collector)
+      await session.terminate()
+      return ResultRows(columns: description.columns ?? [], rows: collector.collected.withLock { $0 })
+    } catch {
+      await session.terminate()
+      throw error
+    }
+  }
+}
+
+private final class RowCollector: ResultSink {
+  let collected = Mutex<[Row]>([])
+
+  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) { collected.withLock { $0 += rows } }
+  func columns(_ columns: [ResultColumn]) {}
+  func complete(tag: String) {}
+  func emptyQuery() {}
+  func notice(_ notice: SQLError, severity: NoticeSeverity) {}
+  func parameterStatus(name: String, value: String) {}
+  func copyInBegin(format: DataFormat, columnCount: Int) {}
+  func copyData() -> [UInt8]? { nil }
+  func copyOutBegin(format: DataFormat, columnCount: Int) {}
+  func copyOut(_ bytes: [UInt8], rowEnds: [Int]) {}
+  func copyOutEnd() {}
+}

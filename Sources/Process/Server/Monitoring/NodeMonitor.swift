@@ -1,0 +1,136 @@
+import Backups
+import Coding
+import Executor
+import Keys
+import Node
+import PostgresWire
+import Runtime
+import Schema
+import SessionState
+import Synchronization
+import Tablet
+import Transactions
+import Transport
+import WriteAheadLog
+
+/// Tells other nodes what this one has measured of itself, and collects the same from them. Earlier releases do not answer.
+final class NodeMonitor: MonitorPlane {
+  /// The first byte of a request. A step's length follows.
+  private enum Topic: UInt8 { case report, history, events, load }
+
+  private let node: NodeCore
+  private let sql: PostgresServer
+  private let backups: BackupService
+  private let activity: RecentActivity
+  private let recentEvents: RecentEvents
+  private let recentLoad: RecentLoad
+  private let start: UInt64
+  private let sizes = Mutex<(measuring: Task<[TableID: UInt64], Never>?, expiry: UInt64)>((nil, 0))
+  /// Answers grow with the number of tables: no loop that serves clients makes them.
+  private let thread: any Loop
+
+  init(
+    of node: NodeCore, sessions: SessionRegistry, sql: PostgresServer, backups: BackupService, activity: RecentActivity,
+    events: RecentEvents
+  ) {
+    (self.node, self.sql, self.backups, self.activity, recentEvents) = (node, sql, backups, activity, events)
+    (start, thread) = (node.runtime.clock.wallMicroseconds(), node.runtime.queries.first ?? node.runtime.loops[0])
+    recentLoad = RecentLoad(of: sessions, clock: node.runtime.clock, loop: thread)
+    node.transport.handle(NodeService.monitor.rawValue, on: node.runtime.loops[0]) { [self] _, bytes, _ in
+      var reader = ByteReader(bytes)
+      guard let topic = Topic(rawValue: try reader.readNarrow()) else { throw CodingError.malformed(what: "topic") }
+      let seconds = try reader.readVarint()
+      return try await thread.compute { await self.answer(topic, stepSeconds: seconds) }
+    }
+  }
+
+  var stepLengths: [UInt64] { ActivityHistory.stepLengths }
+
+  func reports() async -> [NodeReport] {
+    await collect(.report) { reader throws(CodingError) in try NodeReport(from: &reader) }
+  }
+
+  func history(stepSeconds: UInt64) async -> [ActivityStep] {
+    await collect(.history, stepSeconds: stepSeconds) { reader throws(CodingError) in try ActivityStep(from: &reader) }
+  }
+
+  func events() async -> [NodeEvent] {
+    await collect(.events) { reader throws(CodingError) in try NodeEvent(from: &reader) }
+  }
+
+  func load() async -> [TableID: RelationLoad] {
+    let all = await collect(.load) { reader throws(CodingError) in
+      (TableID(try reader.readNarrow()), try RelationLoad(from: &reader))
+    }
+    return Dictionary(all, uniquingKeysWith: +)
+  }
+
+  /// The leaders look at every relation for this. Readers share one measurement, and leave them a twentieth of the time at most.
+  func relationSizes() async -> [TableID: UInt64] {
+    let clock = node.runtime.clock
+    let measuring = sizes.withLock { sizes in
+      let began = clock.monotonicNanoseconds()
+      if let task = sizes.measuring, began < sizes.expiry { return task }
+      let task = Task(executorPreference: thread) { [self] in
+        let measured = await node.gateway.relationSizes()
+        let now = clock.monotonicNanoseconds()
+        self.sizes.withLock { $0.expiry = now + min(max(20 * (now - began), 1_000_000_000), 60_000_000_000) }
+        return measured
+      }
+      sizes = (task, .max)
+      return task
+    }
+    return await measuring.value
+  }
+
+  private func collect<Item: Sendable>(
+    _ topic: Topic, stepSeconds: UInt64 = 0, _ read: @escaping @Sendable (inout ByteReader) throws(CodingError) -> Item
+  ) async -> [Item] {
+    var request = ByteWriter()
+    for number in [UInt64(topic.rawValue), stepSeconds] { request.writeVarint(number) }
+    let others = await node.gateway.askOthers(.monitor, request.bytes) { reader throws(CodingError) in
+      try reader.readArray(read)
+    }
+    var own = ByteReader(await answer(topic, stepSeconds: stepSeconds))
+    return ((try? own.readArray(read)) ?? []) + others.joined()
+  }
+
+  private func answer(_ topic: Topic, stepSeconds: UInt64) async -> [UInt8] {
+    var writer = ByteWriter()
+    switch topic {
+    case .report: writer.writeArray([await report()]) { $1.write(to: &$0) }
+    case .history: writer.writeArray(activity.steps(of: stepSeconds)) { $1.write(to: &$0) }
+    case .events: writer.writeArray(recentEvents.all(of: node.configuration.node)) { $1.write(to: &$0) }
+    case .load:
+      writer.writeArray(Array(recentLoad.rates)) { writer, relation in
+        writer.writeVarint(UInt64(relation.key.rawValue))
+        relation.value.write(to: &writer)
+      }
+    }
+    return writer.bytes
+  }
+
+  private func report() async -> NodeReport {
+    var report = NodeReport(node: node.configuration.node)
+    (report.release, report.start) = (ApusVersion.text, start)
+    (report.coreCount, report.connectionCount) = (
+      UInt64(ProcessFacts.coreCount), UInt64(clamping: sql.counters.connectionsOpen)
+    )
+    report.residentBytes = UInt64(ProcessFacts.read().residentBytes)
+    report.memoryBytes = UInt64(ProcessFacts.memoryBytesMax)
+    report.storeBytes = await node.tablets.status().reduce(0) { $0 + $1.sizeBytes }
+    // The newest step is not over.
+    for step in activity.steps(of: RecentActivity.stepSeconds).suffix(7) { report.lastMinute.extend(by: step) }
+    report.diskFreeBytes = report.lastMinute.diskFreeBytes
+    report.diskBytes = ProcessFacts.diskBytes(at: node.configuration.dataDirectory)
+    report.stallNanoseconds = node.log.stallNanoseconds
+    report.links = node.transport.peerStatus().sorted { $0.key < $1.key }.map { peer, status in
+      NodeReport.Link(
+        peer: peer, isConnected: status.isConnected,
+        roundTripNanoseconds: status.isConnected ? status.roundTripNanoseconds : nil,
+        clockOffsetMicroseconds: status.isConnected ? status.clockOffsetMicroseconds : nil)
+    }
+    report.backups = backups.work
+    return report
+  }
+}
