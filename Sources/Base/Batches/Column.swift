@@ -132,7 +132,8 @@ extension Datum {
   /// Bytes outside of the value itself, roughly.
   fileprivate var sizeOutside: Int {
     switch self {
-    case .text(let text), .json(let text), .jsonb(let text): text.utf8.count > 15 ? text.utf8.count + 32 : 0
+    case .text(let text), .json(let text): text.utf8.count > 15 ? text.utf8.count + 32 : 0
+    case .jsonb(let document): document.byteCount + 32
     case .bytes(let bytes): bytes.count + 32
     case .array(let array): array.elements.reduce(96) { $0 + MemoryLayout<Datum>.stride + $1.sizeOutside }
     default: 0

@@ -1,6 +1,8 @@
 /// Appends values to a growing byte array: little-endian fixed widths, LEB128 variable widths, length-prefixed bytes.
 public struct ByteWriter: Sendable {
   public var bytes: [UInt8]
+  /// Whether a `jsonb` is written in its binary form, and not as text. Every reader must know that form (`ClusterVersion.binaryJSON`).
+  public var writesBinaryJSON = false
 
   @inlinable public init(reservingCapacity capacity: Int = 0) {
     bytes = []

@@ -43,6 +43,8 @@ package enum ClusterVersion {
   package static let databaseLocales: UInt32 = 12
   /// From here on a cluster may be a standby, or have one.
   package static let standby: UInt32 = 12
+  /// From here on rows and messages may hold a `jsonb` in its binary form.
+  package static let binaryJSON: UInt32 = 12
   /// From here on nodes know the type `point`.
   package static let points: UInt32 = 12
   /// From here on a grant may have the privilege `MAINTAIN`.
@@ -51,4 +53,12 @@ package enum ClusterVersion {
   package static let changes: UInt32 = 12
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
+}
+
+extension ByteWriter {
+  /// It writes each value in the best form that all nodes of such a cluster read.
+  package init(reservingCapacity capacity: Int = 0, clusterVersion: UInt32) {
+    self.init(reservingCapacity: capacity)
+    writesBinaryJSON = clusterVersion >= ClusterVersion.binaryJSON
+  }
 }

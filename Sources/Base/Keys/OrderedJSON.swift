@@ -15,71 +15,67 @@ enum OrderedJSON {
     static let object: UInt8 = 7
   }
 
-  /// - Parameter text: canonical, as `Datum.jsonb` holds it.
-  static func append(_ text: String, into key: inout [UInt8]) throws(SQLError) {
-    let value = try JSONValue.parse(text)
-    if case .array(let elements) = value, elements.isEmpty {
-      key.append(Rank.loneEmptyArray)
-    } else {
-      try append(value, into: &key)
-    }
+  /// - Throws: 54001 beyond `JSONValue.depthMax`.
+  static func append(_ document: JSONB, into key: inout [UInt8]) throws(SQLError) {
+    if document.root.kind == .array, document.root.count == 0 { return key.append(Rank.loneEmptyArray) }
+    try append(document.root, depth: 1, into: &key)
   }
 
-  private static func append(_ value: JSONValue, into key: inout [UInt8]) throws(SQLError) {
-    switch value {
+  private static func append(_ value: JSONB.Part, depth: Int, into key: inout [UInt8]) throws(SQLError) {
+    switch value.kind {
     case .null: key.append(Rank.null)
-    case .string(let text):
+    case .string:
       key.append(Rank.string)
-      KeyEncoder.appendEscaped(text.utf8, into: &key)
-    case .number(let text):
+      KeyEncoder.appendEscaped(value.utf8, into: &key)
+    case .number:
       key.append(Rank.number)
-      OrderedNumeric.append(try Numeric.parse(text), into: &key)
-    case .bool(let value):
+      OrderedNumeric.append(value.number ?? .zero, into: &key)
+    case .boolean:
       key.append(Rank.bool)
-      key.append(value ? 1 : 0)
-    case .array(let elements):
-      key.append(Rank.array)
-      KeyEncoder.appendBigEndian(UInt32(elements.count), into: &key)
-      for element in elements { try append(element, into: &key) }
-    case .object(let members):
-      key.append(Rank.object)
-      KeyEncoder.appendBigEndian(UInt32(members.count), into: &key)
-      for member in members {
-        KeyEncoder.appendEscaped(member.name.utf8, into: &key)
-        try append(member.value, into: &key)
+      key.append(value.boolean == true ? 1 : 0)
+    case .array, .object:
+      guard depth <= JSONValue.depthMax else { throw .jsonTooDeep(JSONValue.depthMax) }
+      key.append(value.kind == .array ? Rank.array : Rank.object)
+      KeyEncoder.appendBigEndian(UInt32(value.count), into: &key)
+      var names = value.names
+      for part in value.values {
+        if let name = names.next() { KeyEncoder.appendEscaped(name.utf8, into: &key) }
+        try append(part, depth: depth + 1, into: &key)
       }
     }
   }
 
-  /// Canonical text of an equal value; numbers come with as few digits as show them.
-  static func read(from reader: inout KeyReader) throws(CodingError) -> String {
-    let rank = try reader.readByte()
-    return rank == Rank.loneEmptyArray ? "[]" : try read(rank: rank, depth: 1, from: &reader).description
+  /// An equal value; numbers come with as few digits as show them.
+  static func read(from reader: inout KeyReader) throws(CodingError) -> JSONB {
+    var builder = JSONB.Builder(isStored: true)
+    try read(depth: 1, from: &reader, into: &builder)
+    do { return try builder.finish() } catch { throw .malformed(what: "jsonb key") }
   }
 
   private static func read(
-    rank: UInt8, depth: Int, from reader: inout KeyReader
-  ) throws(CodingError) -> JSONValue {
-    guard depth <= JSONValue.depthMax else { throw .malformed(what: "depth of a jsonb key") }
+    depth: Int, from reader: inout KeyReader, into builder: inout JSONB.Builder
+  ) throws(CodingError) {
+    let rank = try reader.readByte()
     switch rank {
-    case Rank.null: return .null
-    case Rank.string: return .string(try reader.readText())
-    case Rank.number: return .number(try OrderedNumeric.read(from: &reader).description)
-    case Rank.bool: return .bool(try reader.readByte() != 0)
-    case Rank.array:
-      var elements: [JSONValue] = []
-      for _ in 0..<(try reader.readBigEndian(UInt32.self)) {
-        elements.append(try read(rank: reader.readByte(), depth: depth + 1, from: &reader))
+    case Rank.loneEmptyArray where depth == 1:
+      builder.beginArray()
+      builder.end()
+    case Rank.null: builder.addNull()
+    case Rank.string: builder.add(string: try reader.readText())
+    case Rank.number:
+      guard case let number = try OrderedNumeric.read(from: &reader), number.isFinite else {
+        throw .malformed(what: "number of a jsonb key")
       }
-      return .array(elements)
-    case Rank.object:
-      var members: [JSONValue.Member] = []
+      builder.add(number)
+    case Rank.bool: builder.add(try reader.readByte() != 0)
+    case Rank.array, Rank.object:
+      guard depth <= JSONValue.depthMax else { throw .malformed(what: "depth of a jsonb key") }
+      if rank == Rank.array { builder.beginArray() } else { builder.beginObject() }
       for _ in 0..<(try reader.readBigEndian(UInt32.self)) {
-        let name = try reader.readText()
-        members.append(
-          JSONValue.Member(name: name, value: try read(rank: reader.readByte(), depth: depth + 1, from: &reader)))
+        if rank == Rank.object { builder.add(string: try reader.readText()) }
+        try read(depth: depth + 1, from: &reader, into: &builder)
       }
-      return .object(members)
+      builder.end()
     default: throw .malformed(what: "jsonb key")
     }
   }

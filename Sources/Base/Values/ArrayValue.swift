@@ -50,6 +50,18 @@ public final class ArrayValue: Sendable {
     return place
   }
 
+  /// Whether an element equals the value. NULL equals none.
+  package func contains(_ value: Datum) -> Bool {
+    switch value {
+    case .null: return false
+    case .int4(let wanted): return elements.contains { if case .int4(wanted) = $0 { true } else { false } }
+    case .int8(let wanted): return elements.contains { if case .int8(wanted) = $0 { true } else { false } }
+    default:
+      let type = SQLType(elementType)
+      return elements.contains { !$0.isNull && Datum.compare($0, value, as: type) == 0 }
+    }
+  }
+
   /// Checks what text or bytes say of an array before elements are read.
   /// - Throws: 54000 for too many elements, or subscripts beyond an integer.
   package static func requireFeasible(_ dimensions: [Dimension]) throws(SQLError) {

@@ -63,7 +63,7 @@ package enum BinaryFormat {
     case .jsonb:
       let version: UInt8 = try reader.read()
       guard version == 1 else { throw SQLError(.internalError, "unsupported jsonb version number \(version)") }
-      return .jsonb(try JSONB.canonical(try reader.readRestAsText()))
+      return .jsonb(try JSONB(parsing: try reader.readRestAsText()))
     case .oid where type.kind.enumeration != nil:
       return try TextFormat.parse(try reader.readRestAsText(), as: type, settings: settings, now: 0)
     case .oid: return .oid(try reader.read())
@@ -248,7 +248,7 @@ package enum BinaryFormat {
       bytes.appendBigEndian(value.months)
     case .jsonb(let value):
       bytes.append(1)
-      bytes.append(contentsOf: value.utf8)
+      value.root.write(into: &bytes)
     case .oid where type.kind.enumeration != nil: TextFormat.write(datum, as: type, settings: settings, into: &bytes)
     case .oid(let value): bytes.appendBigEndian(value)
     case .array(let value): write(value, of: type.element(value.elementType), settings, into: &bytes)

@@ -147,7 +147,7 @@ extension ByteReader {
     case 16:
       .interval(Interval(months: try readInteger(), days: try readInteger(), microseconds: try readSigned()))
     case 17: .json(try readText())
-    case 18: .jsonb(try readText())
+    case 18: .jsonb(try readJSONB())
     case 19: .oid(try readOID())
     case Self.arrayTag: .array(try readArrayValue(isElement: false, depth: depth))
     case 21: .range(try readRangeValue())
@@ -202,8 +202,8 @@ extension ByteReader {
     guard (try? ArrayValue.requireFeasible(dimensions)) != nil else { throw .malformed(what: "array dimensions") }
     var elements: [Datum] = []
     if !dimensions.isEmpty {
-      elements.reserveCapacity(count)
-      for _ in 0..<count {
+      elements = readIntegers(upTo: count)
+      for _ in elements.count..<count {
         guard position < end, bytes[position] == Self.arrayTag else {
           elements.append(try readDatum(depth: depth))
           continue
@@ -214,6 +214,27 @@ extension ByteReader {
       }
     }
     return ArrayValue(elements, of: elementType, dimensions: dimensions)
+  }
+
+  /// The `integer` or `bigint` values that come next, in a loop without calls. It leaves long and malformed ones to `readDatum`.
+  private mutating func readIntegers(upTo count: Int) -> [Datum] {
+    let (bytes, end) = (bytes, end)
+    var position = position
+    defer { self.position = position }
+    return [Datum](unsafeUninitializedCapacity: count) { elements, read in
+      while read < count, position + 1 < end, case let tag = bytes[position], tag == 4 || tag == 5 {
+        var (next, raw, shift): (Int, UInt64, UInt64) = (position + 1, 0, 0)
+        while next + 1 < end, shift < 56, bytes[next] >= 0x80 {
+          raw |= UInt64(bytes[next] & 0x7f) &<< shift
+          (next, shift) = (next + 1, shift + 7)
+        }
+        raw |= UInt64(bytes[next]) &<< shift
+        guard bytes[next] < 0x80, tag == 5 || raw <= UInt32.max else { break }
+        let value = Int64(bitPattern: raw >> 1) ^ -Int64(bitPattern: raw & 1)
+        elements.initializeElement(at: read, to: tag == 4 ? .int4(Int32(truncatingIfNeeded: value)) : .int8(value))
+        (position, read) = (next + 1, read + 1)
+      }
+    }
   }
 
   package mutating func readTypeKind() throws(CodingError) -> TypeKind {
@@ -312,6 +333,8 @@ extension Datum {
       (.timestampTZ(let a), .timestampTZ(let b)):
       return a == b
     case (.uuid(let a), .uuid(let b)): return a == b
+    case (.jsonb(let a), .jsonb(let b)): return a.bytes == b.bytes
+    case (.null, _), (_, .null): return isNull == other.isNull
     // `==` of strings takes canonically equivalent ones for equal.
     case (.text(let a), .text(let b)): return a.utf8.count == b.utf8.count && a.utf8.elementsEqual(b.utf8)
     default:

@@ -100,7 +100,7 @@ extension Datum {
     x.withUnsafeBytes { x in y.withUnsafeBytes { y in orderBytes(x, y) } }
   }
 
-  private static func orderBytes(_ x: UnsafeRawBufferPointer, _ y: UnsafeRawBufferPointer) -> Int {
+  static func orderBytes(_ x: UnsafeRawBufferPointer, _ y: UnsafeRawBufferPointer) -> Int {
     if let a = x.baseAddress, let b = y.baseAddress {
       let order = memcmp(a, b, min(x.count, y.count))
       if order != 0 { return order < 0 ? -1 : 1 }
@@ -176,7 +176,7 @@ extension Datum {
     case .date(let value): hasher.combine(value)
     case .time(let value), .timestamp(let value), .timestampTZ(let value): hasher.combine(value)
     case .interval(let value): hasher.combine(value.comparisonValue)
-    case .jsonb(let value): JSONB.hash(value, into: &hasher)
+    case .jsonb(let value): value.root.hash(into: &hasher)
     case .oid(let value): hasher.combine(value)
     case .array(let value):
       hasher.combine(value.elements.count)

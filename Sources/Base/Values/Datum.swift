@@ -26,8 +26,7 @@ public enum Datum: Sendable {
   case interval(Interval)
   /// json: the text as it came, checked.
   case json(String)
-  /// jsonb: in canonical text (keys sorted by length then bytes, last of duplicates kept, numbers as numeric).
-  case jsonb(String)
+  case jsonb(JSONB)
   /// Object ids of all kinds (`oid`, `regclass`, …), and `xid`.
   case oid(UInt32)
   case array(ArrayValue)

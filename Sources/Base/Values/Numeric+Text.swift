@@ -10,33 +10,31 @@ extension Numeric: CustomStringConvertible, LosslessStringConvertible {
   /// Reads PostgreSQL's input syntax: spaces around, `NaN`, `±Infinity`, `±inf`, digits with a point and an exponent.
   /// - Throws: 22P02 for bad syntax, 22003 beyond the limits.
   package static func parse(_ text: String) throws(SQLError) -> Numeric {
-    if let small = parseSmall(text) { return small }
+    var text = text
+    if let small = text.withUTF8(parseSmall) { return small }
     var scanner = DecimalScanner(text)
     guard let value = try scanner.scan() else { throw .invalidSyntax("numeric", text) }
     return value
   }
 
   /// The common case at once: a sign, up to 18 digits, a point.
-  private static func parseSmall(_ text: String) -> Numeric? {
-    var text = text
-    return text.withUTF8 { bytes in
-      guard let first = bytes.first, bytes.count <= 20 else { return nil }
-      let start = first == UInt8(ascii: "-") || first == UInt8(ascii: "+") ? 1 : 0
-      var (value, digits, scale, hasPoint) = (Int64(0), 0, 0, false)
-      for byte in bytes[start...] {
-        if byte == UInt8(ascii: "."), !hasPoint {
-          hasPoint = true
-          continue
-        }
-        let digit = byte &- UInt8(ascii: "0")
-        guard digit <= 9, digits < 18 else { return nil }
-        value = value &* 10 &+ Int64(digit)
-        digits += 1
-        if hasPoint { scale += 1 }
+  static func parseSmall(_ bytes: UnsafeBufferPointer<UInt8>) -> Numeric? {
+    guard let first = bytes.first, bytes.count <= 20 else { return nil }
+    let start = first == UInt8(ascii: "-") || first == UInt8(ascii: "+") ? 1 : 0
+    var (value, digits, scale, hasPoint) = (Int64(0), 0, 0, false)
+    for byte in bytes[start...] {
+      if byte == UInt8(ascii: "."), !hasPoint {
+        hasPoint = true
+        continue
       }
-      guard digits > 0 else { return nil }
-      return Numeric(form: .small(first == UInt8(ascii: "-") ? -value : value, scale: UInt8(scale)))
+      let digit = byte &- UInt8(ascii: "0")
+      guard digit <= 9, digits < 18 else { return nil }
+      value = value &* 10 &+ Int64(digit)
+      digits += 1
+      if hasPoint { scale += 1 }
     }
+    guard digits > 0 else { return nil }
+    return Numeric(form: .small(first == UInt8(ascii: "-") ? -value : value, scale: UInt8(scale)))
   }
 
   public var description: String {

@@ -63,7 +63,7 @@ package enum TextFormat {
     case .json:
       try JSONText.validate(text)
       return .json(text)
-    case .jsonb: return .jsonb(try JSONB.canonical(text))
+    case .jsonb: return .jsonb(try JSONB(parsing: text))
     case .oid:
       return .oid(
         type.kind.isObjectName ? try parseObjectName(text, as: type.kind, settings: settings) : try parseOID(text))
@@ -160,7 +160,8 @@ package enum TextFormat {
         ? FloatText.shortest(value) : FloatText.fixedPrecision(value, significantDigits: max(1, 15 + digits))
       bytes.append(contentsOf: text.utf8)
     case .numeric(let value): value.write(into: &bytes)
-    case .text(let value), .json(let value), .jsonb(let value): bytes.append(contentsOf: value.utf8)
+    case .text(let value), .json(let value): bytes.append(contentsOf: value.utf8)
+    case .jsonb(let value): value.root.write(into: &bytes)
     case .bytes(let value):
       switch type.kind {
       case .inet, .cidr:

@@ -22,10 +22,12 @@ package struct Rekeyer: Sendable {
 
   private var targets: [StorageID: Target] = [:]
   private let renumbering: Renumbering
+  private let clusterVersion: UInt32
 
   /// - Parameter catalog: has the copies, under their new ids.
   package init(_ relations: [TableDescriptor], ids: [TableID: TableID], in catalog: CatalogSnapshot) throws(SQLError) {
     renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
+    clusterVersion = catalog.clusterVersion
     let (objectIDs, keepsIDs) = (ObjectIDValues(catalog: catalog), ids.allSatisfy { $0 == $1 })
     for old in relations {
       guard let new = ids[old.id].flatMap(catalog.anyTable), new.columns.count == old.columns.count else {
@@ -140,6 +142,6 @@ package struct Rekeyer: Sendable {
     }
     if !tie.isEmpty || target.changesKeys { key = try target.relation.documentKey(for: values) }
     row.removeAll(keepingCapacity: true)
-    try target.codecs.new.encode(values, into: &row)
+    try target.codecs.new.encode(values, into: &row, clusterVersion: clusterVersion)
   }
 }

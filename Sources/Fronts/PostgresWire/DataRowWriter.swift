@@ -63,7 +63,7 @@ struct DataRowWriter {
     case (.int2(let value), .binary): out.writeMultipleIntegers(2 as Int32, value)
     case (.oid(let value), .binary) where type.kind.enumeration == nil:
       out.writeMultipleIntegers(4 as Int32, value)
-    case (.text(var value), _), (.json(var value), _), (.jsonb(var value), .text):
+    case (.text(var value), _), (.json(var value), _):
       value.withUTF8 { out.writeValue(UnsafeRawBufferPointer($0)) }
     case (.bool(let value), .text):
       out.writeMultipleIntegers(1 as Int32, value ? UInt8(ascii: "t") : UInt8(ascii: "f"))

@@ -32,10 +32,13 @@ package struct MutationEvaluator: Sendable {
   package let bounds: [KeyRange]
   package private(set) var context: EvaluationContext
   package let limits: MutationLimits
+  let clusterVersion: UInt32
 
   package init(
-    codec: RowCodec, bounds: [KeyRange], context: EvaluationContext, limits: MutationLimits = MutationLimits()
+    codec: RowCodec, bounds: [KeyRange], context: EvaluationContext, limits: MutationLimits = MutationLimits(),
+    clusterVersion: UInt32 = ClusterVersion.initial
   ) {
+    self.clusterVersion = clusterVersion
     self.codec = codec
     self.bounds = bounds
     self.context = context

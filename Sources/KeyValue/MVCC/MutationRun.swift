@@ -102,7 +102,7 @@ struct MutationRun {
   mutating func put(_ row: Row, at key: [UInt8], replacing old: Row?) throws(MVCCError) {
     try Self.checking { () throws(SQLError) in
       var packed: [UInt8] = []
-      try evaluator.codec.encode(row, into: &packed)
+      try evaluator.codec.encode(row, into: &packed, clusterVersion: evaluator.clusterVersion)
       try pending.put(DocumentWrite(documentKey: key, packedRow: packed))
       try affected(row, RowChange(old: old, new: row))
     }

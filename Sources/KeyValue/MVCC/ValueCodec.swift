@@ -21,8 +21,8 @@ enum ValueCodec {
     case (.float8, .float8(let value)): writer.write(value)
     case (.numeric, .numeric(let value)): writer.write(value)
     case (.text, .text(let value)) where type.kind == .char: appendPadded(value, type, to: &writer)
-    case (.text, .text(let value)), (.json, .json(let value)), (.jsonb, .jsonb(let value)):
-      writer.bytes.append(contentsOf: value.utf8)
+    case (.text, .text(let value)), (.json, .json(let value)): writer.bytes.append(contentsOf: value.utf8)
+    case (.jsonb, .jsonb(let value)): writer.writeRaw(value)
     case (.bytes, .bytes(let value)): writer.bytes.append(contentsOf: value)
     case (.uuid, .uuid(let value)):
       writer.writeFixed(value.high.byteSwapped)
@@ -105,7 +105,7 @@ enum ValueCodec {
       if range.count >= wholeByteCount { return .text(text) }
       return .text(text + String.blanks(wholeByteCount - text.unicodeScalars.count))
     case .json: return .json(try readText(bytes, in: range))
-    case .jsonb: return .jsonb(try readText(bytes, in: range))
+    case .jsonb: return .jsonb(try JSONB(stored: bytes.extracting(range)))
     case .bytes: return .bytes(copy(bytes, in: range))
     case .uuid:
       guard range.count == 16 else { throw .malformed(what: "uuid of a row") }

@@ -111,12 +111,12 @@ extension Gateway {
       guard let request = try? self.request(decoding: bytes) else { return nil }
       let answer = self.router.tablets.runAtOnce(request, from: origin)
       if case .notReady = answer { return nil }
-      return RemoteLeaderRequest.encoded(answer.map { $0 })
+      return RemoteLeaderRequest.encoded(answer.map { $0 }, clusterVersion: self.catalog.clusterVersion)
     }
     router.transport.handle(NodeService.leaderRead.rawValue, on: router.loop, atOnce: atOnce) { origin, bytes, _ in
       guard let request = try self.request(decoding: bytes) else { return RemoteLeaderRequest.encoded(.done(nil)) }
       let answer = await self.router.tablets.run(request, from: origin)
-      return RemoteLeaderRequest.encoded(answer.map { $0 })
+      return RemoteLeaderRequest.encoded(answer.map { $0 }, clusterVersion: self.catalog.clusterVersion)
     }
   }
 

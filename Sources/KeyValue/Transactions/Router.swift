@@ -244,7 +244,8 @@ package final class Router: Sendable {
     let isLong = request.searchedSelection.map { $0.isRange || !payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).mutate(request)) }
-      return await self.remote(node, leading: tablet.id, .mutate, request.encoded(), timeout: timeout) {
+      let bytes = request.encoded(clusterVersion: self.catalog.current.clusterVersion)
+      return await self.remote(node, leading: tablet.id, .mutate, bytes, timeout: timeout) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readMutateAnswer() }
       }
     }

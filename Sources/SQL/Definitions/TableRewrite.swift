@@ -103,7 +103,7 @@ struct TableRewrite {
     _ rows: any RowBatches, of types: [TypeKind], into target: TableDescriptor, by ingester: any Ingester
   ) async throws(SQLError) {
     changes.limits.spillSpace?.sources?.add(table.allKeys, in: changes.catalog)
-    let writer = BulkWriter(for: target, limits: changes.limits, loop: changes.loop)
+    let writer = BulkWriter(for: target, in: changes.catalog, limits: changes.limits, loop: changes.loop)
     let rules = RowCodec(table: withoutRulesOfKeptValues(target))
     writer.sent = changes.activity.wrote
     func ingest() async throws(SQLError) {

@@ -30,7 +30,7 @@ enum RandomDatum {
     case .timestamp: .timestamp(integer(using: &random))
     case .timestampTZ: .timestampTZ(integer(using: &random))
     case .interval: .interval(interval(using: &random))
-    case .jsonb: .jsonb(json(depth: 0, using: &random).description)
+    case .jsonb: .jsonb((try? JSONB(json(depth: 0, using: &random))) ?? .null)
     case .timeTZ:
       .bytes(
         ZonedTime(
@@ -155,7 +155,7 @@ enum RandomDatum {
       let members = (0..<Int.random(in: 0...2, using: &random)).map { _ in
         JSONValue.Member(name: text(using: &random), value: json(depth: depth + 1, using: &random))
       }
-      return (try? JSONB.canonical(.object(members))) ?? .null
+      return .object(members)
     }
   }
 }

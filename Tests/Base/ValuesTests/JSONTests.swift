@@ -31,17 +31,17 @@ struct JSONTests {
 
   @Test("Parts are found by name, index and path")
   func parts() throws {
-    let value = try JSONValue.parse(#"{"a": [10, {"b": "x"}], "n": null, "a": [1, {"b": "é"}, 2.50]}"#)
+    let value = try JSONB(parsing: #"{"a": [10, {"b": "x"}], "n": null, "a": [1, {"b": "é"}, 2.50]}"#).root
     #expect(value["a"]?[0]?.description == "1")
-    #expect(value["a"]?[-1]?.textValue == "2.50")
-    #expect(value[path: ["a", "1", "b"]]?.textValue == "é")
-    #expect(value[path: ["a", "-3"]]?.textValue == "1")
-    #expect(value["n"]?.textValue == nil && value["n"]?.description == "null")
-    #expect(value["x"] == nil && value["a"]?["b"] == nil && value[path: ["a", "9"]] == nil)
+    #expect(value["a"]?[-1]?.plainText == "2.50")
+    #expect(value[step: "a"]?[step: "1"]?[step: "b"]?.plainText == "é")
+    #expect(value[step: "a"]?[step: "-3"]?.plainText == "1")
+    #expect(value["n"]?.plainText == nil && value["n"]?.description == "null")
+    #expect(value["x"] == nil && value["a"]?["b"] == nil && value["a"]?[step: "9"] == nil)
   }
 
   @Test("jsonb order: object > array > boolean > number > string > null, and the empty array below all scalars")
-  func order() {
+  func order() throws {
     let ascending = [
       "[]", "null", "\"\"", "\"a\"", "\"ab\"", "\"b\"", "-5", "0", "1", "false", "true", "[null]", "[\"a\"]", "[1]",
       "[2]", "[[]]", "[{}]", "[1, 2]", "{}", "{\"a\": null}", "{\"a\": 1}", "{\"a\": 2}", "{\"a\": []}",
@@ -49,9 +49,10 @@ struct JSONTests {
     ]
     for (i, a) in ascending.enumerated() {
       for (j, b) in ascending.enumerated() {
-        #expect(JSONB.compare(a, b) == (i < j ? -1 : i == j ? 0 : 1), "\(a) \(b)")
+        #expect(
+          JSONB.compare(try JSONB(parsing: a), try JSONB(parsing: b)) == (i < j ? -1 : i == j ? 0 : 1), "\(a) \(b)")
       }
     }
-    #expect(JSONB.compare("[1.0]", "[1.00]") == 0)
+    #expect(JSONB.compare(try JSONB(parsing: "[1.0]"), try JSONB(parsing: "[1.00]")) == 0)
   }
 }

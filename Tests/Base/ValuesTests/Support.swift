@@ -70,8 +70,7 @@ extension Datum {
     case .json, .jsonb:
       var text = ""
       JSONValue.random(depth: 3, using: &generator).write(into: &text)
-      let canonical = (try? JSONB.canonical(text)) ?? "null"
-      return kind == .json ? .json(text) : .jsonb(canonical)
+      return kind == .json ? .json(text) : .jsonb((try? JSONB(parsing: text)) ?? .null)
     case .oid: return .oid(generator.next32())
     case .inet:
       let isV6 = Bool.random(using: &generator)

@@ -178,7 +178,7 @@ enum RandomRow {
       .interval(
         Interval(months: integer(using: &random), days: integer(using: &random), microseconds: integer(using: &random)))
     case .json: .json("{ \"a\" : 1 }")
-    case .jsonb: .jsonb("{\"a\": 1}")
+    case .jsonb: .jsonb(JSONB(string: "a"))
     case .range: .range(.init(emptyOf: type.kind.rangeSubtype ?? .int4))
     case .array:
       .array(

@@ -189,7 +189,7 @@ struct ExtremeValues {
         "null", "1e400", "-0.0", "\"\\ud83d\\ude00\"", "{}", "[]", "{\"a\": {\"b\": [1, 2, {\"c\": null}]}, \"a\": 1}",
         String(repeating: "[", count: 900) + String(repeating: "]", count: 900), "[1, \"a\", null, {\"a\": \"b\"}]",
       ])
-      return kind == .json ? .json(text) : .jsonb((try? JSONB.canonical(text)).map { "\($0)" } ?? "null")
+      return kind == .json ? .json(text) : .jsonb((try? JSONB(parsing: text)) ?? .null)
     case .oid: return .oid(UInt32(truncatingIfNeeded: integer))
     case .inet, .cidr, .macaddr, .macaddr8:
       let texts =

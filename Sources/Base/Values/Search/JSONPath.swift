@@ -4,7 +4,7 @@ package struct JSONPath: Sendable {
     case root
     case current
     case last
-    case literal(JSONValue)
+    case literal(JSONB)
     case variable(String)
     case path(Node, [Step])
     case sign(isNegative: Bool, Node)
@@ -94,7 +94,8 @@ extension JSONPath.Node {
     case .path(let start, let steps):
       let isBare =
         switch start {
-        case .literal(.number), .sign, .binary: false
+        case .literal(let value): value.root.kind != .number
+        case .sign, .binary: false
         default: !start.isPredicate
         }
       return (isBare ? start.text() : "(\(start.text()))") + steps.map(\.text).joined()

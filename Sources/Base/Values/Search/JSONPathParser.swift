@@ -61,7 +61,7 @@ struct JSONPathParser {
     if tokens.take(keyword: "starts") {
       guard tokens.take(keyword: "with") else { throw tokens.unexpected }
       let start: Node =
-        if let name = try tokens.takeVariable() { .variable(name) } else { .literal(.string(try string())) }
+        if let name = try tokens.takeVariable() { .variable(name) } else { .literal(JSONB(string: try string())) }
       return .binary(.startsWith, try require(left, isPredicate: false), start)
     }
     guard tokens.take(keyword: "like_regex") else { return nil }
@@ -99,8 +99,10 @@ struct JSONPathParser {
     if case let isNegative = tokens.take("-"), isNegative || tokens.take("+") {
       let operand = try require(try expression(from: .max), isPredicate: false)
       try grow()
-      guard case .literal(.number(let digits)) = operand else { return .sign(isNegative: isNegative, operand) }
-      return isNegative ? .literal(.number((-(try Numeric.parse(digits))).description)) : operand
+      guard case .literal(let value) = operand, let number = value.root.number else {
+        return .sign(isNegative: isNegative, operand)
+      }
+      return isNegative ? .literal(JSONB(-number)) : operand
     }
     var (start, steps): (Node, [JSONPath.Step]) = (try primary(), [])
     if start.isPredicate, tokens.take(keyword: "is") {
@@ -130,13 +132,13 @@ struct JSONPathParser {
       guard isInSubscript else { throw SQLError(.syntaxError, "LAST is allowed only in array subscripts") }
       return .last
     }
-    if let text = try tokens.takeString() { return .literal(.string(text)) }
-    if let number = try tokens.takeNumber() { return .literal(.number(number.description)) }
+    if let text = try tokens.takeString() { return .literal(JSONB(string: text)) }
+    if let number = try tokens.takeNumber() { return .literal(JSONB(number)) }
     let unexpected = tokens.unexpected
     switch try tokens.takeName() {
     case "null": return .literal(.null)
-    case "true": return .literal(.bool(true))
-    case "false": return .literal(.bool(false))
+    case "true": return .literal(JSONB(true))
+    case "false": return .literal(JSONB(false))
     default: throw unexpected
     }
   }

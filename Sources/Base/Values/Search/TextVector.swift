@@ -77,24 +77,11 @@ package struct TextVector: Sendable {
 // MARK: - Bytes
 
 extension TextVector {
-  /// - Parameter isWanted: leaves out the lexemes that the caller has no use for.
-  package init(held bytes: [UInt8], keeping isWanted: (ArraySlice<UInt8>) -> Bool = { _ in true }) throws(SQLError) {
-    var cursor = TextCursor(bytes[...])
-    for _ in 0..<(try cursor.takeBigEndian(4)) {
-      let word = try cursor.takeTerminated()
-      let count = try cursor.takeBigEndian(2)
-      guard isWanted(word) else {
-        cursor.skip(2 * count)
-        continue
-      }
-      var positions: [Position] = []
-      for _ in 0..<count {
-        let bits = try cursor.takeBigEndian(2)
-        positions.append(Position(bits & Self.placeMax, weight: UInt8(bits >> 14)))
-      }
-      lexemes.append(Lexeme(word, positions))
+  package init(held bytes: [UInt8]) throws(SQLError) {
+    let held = try HeldVector(bytes)
+    lexemes = try held.entries().map { entry in
+      Lexeme(held.word(of: entry), (0..<entry.positionCount).map { held.position($0, of: entry) })
     }
-    guard cursor.isAtEnd else { throw .badBinarySearchValue }
   }
 
   /// Reads what a client has sent.

@@ -5,28 +5,67 @@
 package struct KeyValueStore: Sendable {
   package typealias Pair = (key: String, value: String?)
 
-  package let pairs: [Pair]
+  /// Where the texts of a pair lie.
+  private typealias Entry = (key: Range<Int>, value: Range<Int>?)
+
+  package let held: [UInt8]
+  private let entries: [Entry]
 
   /// Of pairs with the same key the first one stays.
   package init(_ given: [Pair]) {
-    var pairs: [Pair] = []
-    for pair in given.sorted(by: { Self.order($0.key, $1.key) < 0 })
-    where pairs.last.map({ Self.order($0.key, pair.key) }) != 0 {
-      pairs.append(pair)
+    func order(_ a: String, _ b: String) -> Int {
+      a.utf8.count == b.utf8.count ? Datum.orderBytes(a, b) : a.utf8.count - b.utf8.count
     }
-    self.pairs = pairs
+    var pairs: [Pair] = []
+    for pair in given.sorted(by: { order($0.key, $1.key) < 0 }) where pairs.last?.key != pair.key { pairs.append(pair) }
+    var bytes: [UInt8] = []
+    func append(_ text: String) -> Range<Int> {
+      bytes.appendBigEndian(Int32(clamping: text.utf8.count))
+      bytes += text.utf8
+      return bytes.count - text.utf8.count..<bytes.count
+    }
+    bytes.appendBigEndian(Int32(clamping: pairs.count))
+    entries = pairs.map { pair in
+      let key = append(pair.key)
+      if pair.value == nil { bytes.appendBigEndian(Int32(-1)) }
+      return (key, pair.value.map(append))
+    }
+    held = bytes
   }
 
-  private static func order(_ a: String, _ b: String) -> Int {
-    a.utf8.count == b.utf8.count ? Datum.orderBytes(a, b) : a.utf8.count - b.utf8.count
+  package var pairs: [Pair] { entries.map(pair) }
+
+  private func pair(_ entry: Entry) -> Pair { (text(entry.key), entry.value.map(text)) }
+
+  private func text(_ range: Range<Int>) -> String { withBytes(range) { String(decoding: $0, as: UTF8.self) } }
+
+  @inline(__always)
+  private func withBytes<Result>(_ range: Range<Int>, _ read: (UnsafeBufferPointer<UInt8>) -> Result) -> Result {
+    held.withUnsafeBufferPointer { read(UnsafeBufferPointer(rebasing: $0[range])) }
   }
+
+  // MARK: - Search
 
   package subscript(key: String) -> Pair? {
-    var (low, high) = (0, pairs.count)
+    var key = key
+    return key.withUTF8(entry).map { (key, $0.value.map(text)) }
+  }
+
+  /// `@>`.
+  package func contains(_ other: KeyValueStore) -> Bool {
+    other.entries.allSatisfy { wanted in
+      guard let found = other.withBytes(wanted.key, entry) else { return false }
+      guard let own = found.value, let value = wanted.value else { return found.value == nil && wanted.value == nil }
+      return held[own] == other.held[value]
+    }
+  }
+
+  private func entry(of key: UnsafeBufferPointer<UInt8>) -> Entry? {
+    var (low, high) = (0, entries.count)
     while low < high {
       let middle = (low + high) / 2
-      let order = Self.order(pairs[middle].key, key)
-      if order == 0 { return pairs[middle] }
+      let order = withBytes(entries[middle].key) { JSONB.Part.orderOfNames($0, key) }
+      if order == 0 { return entries[middle] }
       if order < 0 { low = middle + 1 } else { high = middle }
     }
     return nil
@@ -34,48 +73,46 @@ package struct KeyValueStore: Sendable {
 
   // MARK: - Bytes
 
-  package var held: [UInt8] {
-    var bytes: [UInt8] = []
-    bytes.appendBigEndian(Int32(clamping: pairs.count))
-    for (key, value) in pairs {
-      for text in [key, value] {
-        bytes.appendBigEndian(Int32(clamping: text?.utf8.count ?? -1))
-        bytes += (text ?? "").utf8
-      }
-    }
-    return bytes
-  }
-
+  /// It reads only the lengths.
   package init?(held: [UInt8]) {
-    guard let pairs = try? Self.pairs(in: held) else { return nil }
-    self.pairs = pairs
+    try? self.init(entriesIn: held)
   }
 
-  static func parse(binary bytes: [UInt8]) throws(SQLError) -> KeyValueStore { KeyValueStore(try pairs(in: bytes)) }
-
-  private static func pairs(in bytes: [UInt8]) throws(SQLError) -> [Pair] {
-    var rest = bytes[...]
-    func take(_ count: Int) throws(SQLError) -> ArraySlice<UInt8> {
-      guard (0...rest.count).contains(count) else {
-        throw SQLError(.invalidBinaryRepresentation, "insufficient data left in message")
-      }
-      defer { rest = rest.dropFirst(count) }
-      return rest.prefix(count)
+  static func parse(binary bytes: [UInt8]) throws(SQLError) -> KeyValueStore {
+    let given = try KeyValueStore(entriesIn: bytes)
+    for entry in given.entries {
+      _ = try TextFormat.utf8Text(bytes[entry.key])
+      if let value = entry.value { _ = try TextFormat.utf8Text(bytes[value]) }
     }
-    func number() throws(SQLError) -> Int { Int(try take(4).reduce(Int32(0)) { $0 << 8 | Int32($1) }) }
-    func text() throws(SQLError) -> String? {
-      let count = try number()
-      return count < 0 ? nil : try TextFormat.utf8Text(try take(count))
-    }
-    var pairs: [Pair] = []
-    for _ in 0..<max(0, try number()) {
-      guard let key = try text() else { throw nullKey }
-      pairs.append((key, try text()))
-    }
-    guard rest.isEmpty else { throw SQLError(.invalidBinaryRepresentation, "incorrect binary data format") }
-    return pairs
+    return KeyValueStore(given.pairs)
   }
 
+  private init(entriesIn bytes: [UInt8]) throws(SQLError) {
+    var position = 0
+    @inline(__always)
+    func take(_ count: Int) throws(SQLError) -> Range<Int> {
+      guard count <= bytes.count - position else { throw Self.truncated }
+      position += count
+      return position - count..<position
+    }
+    @inline(__always)
+    func number() throws(SQLError) -> Int {
+      let start = try take(4).lowerBound
+      return Int(Int32(bigEndian: bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: start, as: Int32.self) }))
+    }
+    let count = max(0, try number())
+    var entries: [Entry] = []
+    entries.reserveCapacity(min(count, bytes.count / 8))
+    for _ in 0..<count {
+      guard case let keyCount = try number(), keyCount >= 0 else { throw Self.nullKey }
+      let (key, valueCount) = (try take(keyCount), try number())
+      entries.append((key, valueCount < 0 ? nil : try take(valueCount)))
+    }
+    guard position == bytes.count else { throw SQLError(.invalidBinaryRepresentation, "incorrect binary data format") }
+    (held, self.entries) = (bytes, entries)
+  }
+
+  private static let truncated = SQLError(.invalidBinaryRepresentation, "insufficient data left in message")
   package static let nullKey = SQLError(SQLState(code: "22004"), "null value not allowed for hstore key")
 
   // MARK: - Text

@@ -233,7 +233,8 @@ extension TabletLeader {
     return .success(
       MutationEvaluator(
         codec: held.codec, bounds: held.bounds, context: earlier?.context ?? environment.evaluation.context,
-        limits: transaction == nil ? MutationLimits() : .ofTransaction))
+        limits: transaction == nil ? MutationLimits() : .ofTransaction,
+        clusterVersion: environment.catalog.current.clusterVersion))
   }
 
   // MARK: With the locks

@@ -62,8 +62,10 @@ package struct RemoteLeaderRequest: Sendable {
   }
 
   /// - Parameter answer: nil as its value where the node does not have the plan.
-  package static func encoded(_ answer: TabletAnswer<LeaderAnswer?>) -> [UInt8] {
-    answer.encoded { writer, answer in
+  package static func encoded(
+    _ answer: TabletAnswer<LeaderAnswer?>, clusterVersion: UInt32 = ClusterVersion.initial
+  ) -> [UInt8] {
+    answer.encoded(clusterVersion: clusterVersion) { writer, answer in
       writer.writeOptional(answer) { writer, answer in
         writer.writeFixed(answer.node.rawValue)
         writer.write(answer.rows)

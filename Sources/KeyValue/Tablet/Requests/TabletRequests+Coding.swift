@@ -6,8 +6,8 @@ import Schema
 import Values
 
 extension MutateRequest {
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 256)
+  package func encoded(clusterVersion: UInt32 = ClusterVersion.initial) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 256, clusterVersion: clusterVersion)
     writer.writeVarint(tablet.rawValue)
     writer.writeFixed(id.client)
     writer.writeVarint(id.sequence)
@@ -149,8 +149,10 @@ extension ReadAnswer {
 }
 
 extension TabletAnswer {
-  package func encoded(_ value: (inout ByteWriter, Value) -> Void) -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 128)
+  package func encoded(
+    clusterVersion: UInt32 = ClusterVersion.initial, _ value: (inout ByteWriter, Value) -> Void
+  ) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 128, clusterVersion: clusterVersion)
     switch self {
     case .done(let done):
       writer.write(UInt8(0))

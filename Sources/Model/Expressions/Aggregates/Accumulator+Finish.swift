@@ -65,6 +65,7 @@ extension Accumulator {
       }
       return .array(ArrayValue(values, of: element))
     }
+    if result.kind == .jsonb { return try document(of: values, isObject: kind == .collectJSON(isObject: true)) }
     var texts: [String] = []
     for (place, value) in values.enumerated() {
       guard case .text(let text) = value, kind == .collectJSON(isObject: false) else {
@@ -80,7 +81,22 @@ extension Accumulator {
     } else {
       text = "[\(texts.joined(separator: ", "))]"
     }
-    return result.kind == .json ? .json(text) : .jsonb(try JSONB.canonical(text))
+    return .json(text)
+  }
+
+  private static func document(of values: [Datum], isObject: Bool) throws(SQLError) -> Datum {
+    var builder = JSONB.Builder()
+    if isObject { builder.beginObject() } else { builder.beginArray() }
+    for (place, value) in values.enumerated() {
+      switch value {
+      case _ where isObject && place.isMultiple(of: 2): builder.add(string: try value.jsonMember())
+      case .null: builder.addNull()
+      case .jsonb(let document): builder.add(document.root)
+      default: try builder.add(parsing: try value.jsonMember())
+      }
+    }
+    builder.end()
+    return .jsonb(try builder.finish())
   }
 
   private static func variance(

@@ -186,7 +186,8 @@ extension Datum {
   /// Bytes outside the value itself, roughly.
   package var heapSizeEstimate: Int {
     switch self {
-    case .text(let text), .json(let text), .jsonb(let text): text.utf8.count > 15 ? text.utf8.count + 32 : 0
+    case .text(let text), .json(let text): text.utf8.count > 15 ? text.utf8.count + 32 : 0
+    case .jsonb(let document): document.byteCount + 32
     case .bytes(let bytes): bytes.count + 32
     case .numeric(let value): value.smallForm == nil ? value.baseDigits.count * 2 + 48 : 0
     case .array(let array):

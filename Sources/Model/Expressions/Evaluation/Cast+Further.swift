@@ -21,7 +21,7 @@ extension Cast {
     case (.xid8, .xid): return .oid(UInt32(truncatingIfNeeded: UInt64(held: try datum.byteArray())))
     case (.textArray, .hstore): return try KeyValueStore.value(alternating: try datum.array())
     case (.hstore, .json): return .json(try datum.store().json(isLoose: false))
-    case (.hstore, .jsonb): return .jsonb(try JSONB.canonical(try datum.store().json(isLoose: false)))
+    case (.hstore, .jsonb): return .jsonb(try JSONB(parsing: try datum.store().json(isLoose: false)))
     default: return nil
     }
   }

@@ -38,9 +38,8 @@ package struct Cast: Sendable {
       switch datum {
       case .text(let text): return try parse(text, context)
       case .int4(let value): return .bool(value != 0)
-      case .jsonb(let text):
-        let value = try JSONValue.parse(text)
-        guard case .bool(let flag) = value else { throw jsonMismatch(value) }
+      case .jsonb(let document):
+        guard let flag = document.root.boolean else { throw jsonMismatch(document) }
         return .bool(flag)
       default: throw impossible
       }
@@ -50,13 +49,13 @@ package struct Cast: Sendable {
     case .json:
       switch datum {
       case .text(let text): return try parse(text, context)
-      case .jsonb(let text): return .json(text)
+      case .jsonb(let document): return .json(document.description)
       default: throw impossible
       }
     case .jsonb:
       switch datum {
       case .text(let text): return try parse(text, context)
-      case .json(let text): return .jsonb(try JSONB.canonical(text))
+      case .json(let text): return .jsonb(try JSONB(parsing: text))
       default: throw impossible
       }
     case .bytes:
@@ -162,10 +161,9 @@ extension Cast {
       }
     case .float8(let value): return try fromDouble(value)
     case .numeric(let value): return try fromNumeric(value)
-    case .jsonb(let text):
-      let value = try JSONValue.parse(text)
-      guard case .number(let digits) = value else { throw jsonMismatch(value) }
-      return try fromNumeric(try Numeric.parse(digits))
+    case .jsonb(let document):
+      guard let number = document.root.number else { throw jsonMismatch(document) }
+      return try fromNumeric(number)
     default: throw impossible
     }
   }
@@ -227,11 +225,11 @@ extension Cast {
     }
   }
 
-  private func jsonMismatch(_ value: JSONValue) -> SQLError {
+  private func jsonMismatch(_ document: JSONB) -> SQLError {
     let shown =
-      switch value {
+      switch document.root.kind {
       case .array, .object: "array or object"
-      case .bool: "boolean"
+      case .boolean: "boolean"
       case .null: "null"
       case .number: "numeric"
       case .string: "string"

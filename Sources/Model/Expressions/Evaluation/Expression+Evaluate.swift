@@ -228,11 +228,21 @@ extension BuiltinFunction {
   ) throws(SQLError) -> Datum {
     if array.isNull { return .null }
     let array = try array.array()
-    let types = [type, SQLType(array.elementType)]
     var sawNull = false
-    for element in array.elements {
-      let result = try call([value, element], types: types, context)
-      if result.isNull { sawNull = true } else if try result.boolean() != isAll { return .bool(!isAll) }
+    if case .comparison(let operation, let comparator) = implementation, !value.isNull {
+      for element in array.elements {
+        if element.isNull {
+          sawNull = true
+        } else if operation.holds(try comparator.compare(value, element, context)) != isAll {
+          return .bool(!isAll)
+        }
+      }
+    } else {
+      let types = [type, SQLType(array.elementType)]
+      for element in array.elements {
+        let result = try call([value, element], types: types, context)
+        if result.isNull { sawNull = true } else if try result.boolean() != isAll { return .bool(!isAll) }
+      }
     }
     return sawNull ? .null : .bool(isAll)
   }

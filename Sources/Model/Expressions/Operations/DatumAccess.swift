@@ -90,9 +90,15 @@ extension Datum {
   /// The text of a json or jsonb value.
   package func jsonText() throws(SQLError) -> String {
     switch self {
-    case .json(let text), .jsonb(let text): return text
+    case .json(let text): return text
+    case .jsonb(let document): return document.description
     default: throw Datum.mismatch("json")
     }
+  }
+
+  package func document() throws(SQLError) -> JSONB {
+    guard case .jsonb(let value) = self else { throw Datum.mismatch("jsonb") }
+    return value
   }
 
   /// The type that the value shows by itself; text for all text types, unknown for NULL.

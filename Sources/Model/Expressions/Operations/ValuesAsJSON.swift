@@ -17,7 +17,7 @@ package func jsonText(_ value: Datum, _ type: SQLType, _ context: EvaluationCont
   switch value {
   case .null: return "null"
   case .bool(let flag): return flag ? "true" : "false"
-  case .json(let text), .jsonb(let text): return text
+  case .json, .jsonb: return try value.jsonText()
   case .int8 where type.kind == .money: return quotedJSON(outputText(value, type, context))
   case .bytes where type.kind == .hstore: return try value.store().json(isLoose: false)
   case .int2, .int4, .int8: return outputText(value, type, context)
@@ -47,6 +47,33 @@ private func jsonText(_ array: ArrayValue, _ context: EvaluationContext, separat
     }
   }
   return "[\(texts.joined(separator: separator))]"
+}
+
+extension JSONB.Builder {
+  /// Adds what `jsonText` writes of a value. The common types need no text for that.
+  package mutating func add(_ value: Datum, _ type: SQLType, _ context: EvaluationContext) throws(SQLError) {
+    switch value {
+    case .null: addNull()
+    case .bool(let flag): add(flag)
+    case .jsonb(let document): add(document.root)
+    case .text(let text): add(string: text)
+    case .int2, .int4: add(Numeric(try value.integer()))
+    case .int8(let number) where type.kind != .money: add(Numeric(number))
+    case .numeric(let number) where number.isFinite: add(number)
+    case .array(let array) where array.dimensions.count <= 1:
+      beginArray()
+      for element in array.elements { try add(element, SQLType(array.elementType), context) }
+      end()
+    case .record(let record) where type.kind.rangeOfParts == nil:
+      beginObject()
+      for (value, field) in zip(record.values, record.fields) {
+        add(string: field.name)
+        try add(value, field.type, context)
+      }
+      end()
+    default: try add(parsing: try jsonText(value, type, context))
+    }
+  }
 }
 
 /// The text inside the quotes.

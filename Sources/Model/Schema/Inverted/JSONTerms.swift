@@ -4,43 +4,42 @@ import Values
 enum JSONTerms {
   private static let root = IndexTerm.fnv([])
 
-  private static func path(_ path: UInt64, _ key: String) -> UInt64 {
-    IndexTerm.fnv([0xff], from: IndexTerm.fnv(key.utf8, from: path))
+  private static func path(_ path: UInt64, _ key: some Sequence<UInt8>) -> UInt64 {
+    IndexTerm.fnv(CollectionOfOne(0xff), from: IndexTerm.fnv(key, from: path))
   }
 
-  static func term(ofKey key: String) -> IndexTerm { [2] + Array(key.utf8) }
+  static func term(ofKey key: String) -> IndexTerm { [2] + key.utf8 }
 
-  private static func collect(_ value: JSONValue, at path: UInt64, into terms: inout [IndexTerm]) {
-    func add(_ kind: UInt8, _ text: String) {
-      terms.append([1] + IndexTerm(bigEndian: IndexTerm.fnv(text.utf8, from: IndexTerm.fnv([kind], from: path))))
+  private static func collect(_ value: JSONB.Part, at path: UInt64, into terms: inout [IndexTerm]) {
+    func add(_ kind: UInt8, _ text: some Sequence<UInt8>) {
+      let start = IndexTerm.fnv(CollectionOfOne(kind), from: path)
+      terms.append([1] + IndexTerm(bigEndian: IndexTerm.fnv(text, from: start)))
     }
-    switch value {
-    case .null, .bool: add(0, value.description)
-    case .number(let text): add(1, Numeric(text)?.trimmed.description ?? text)
-    case .string(let text): add(2, text)
-    case .array(let elements): for element in elements { collect(element, at: path, into: &terms) }
-    case .object(let members):
-      for member in members { collect(member.value, at: Self.path(path, member.name), into: &terms) }
+    switch value.kind {
+    case .null, .boolean: add(0, value.description.utf8)
+    case .number: add(1, (value.number ?? .zero).trimmed.description.utf8)
+    case .string: add(2, value.utf8)
+    case .array: for element in value.values { collect(element, at: path, into: &terms) }
+    case .object:
+      for (name, member) in zip(value.names, value.values) {
+        collect(member, at: Self.path(path, name.utf8), into: &terms)
+      }
     }
   }
 
   /// - Parameter withKeys: adds what `?` looks for: the keys of an object, the strings of an array, or a string.
-  static func all(of value: JSONValue, withKeys: Bool) -> [IndexTerm] {
+  static func all(of value: JSONB.Part, withKeys: Bool) -> [IndexTerm] {
     var terms: [IndexTerm] = []
     collect(value, at: root, into: &terms)
-    switch value {
-    case .object(let members) where withKeys: terms += members.map { term(ofKey: $0.name) }
-    case .array(let elements) where withKeys: for case .string(let text) in elements { terms.append(term(ofKey: text)) }
-    case .string(let text) where withKeys: terms.append(term(ofKey: text))
-    default: break
-    }
-    return terms
+    guard withKeys else { return terms }
+    let keys = value.kind == .object ? Array(value.names) : value.kind == .array ? Array(value.values) : [value]
+    return terms + keys.compactMap(\.string).map(term)
   }
 
   static func query(_ name: String, _ value: Datum, withKeys: Bool) throws(SQLError) -> TermQuery {
     switch value {
-    case .jsonb(let text):
-      let contained = try JSONValue.parse(text)
+    case .jsonb(let document):
+      let contained = document.root
       let scalars = all(of: contained, withKeys: false)
       return .and(TermQuery.terms(scalars.isEmpty ? all(of: contained, withKeys: withKeys) : scalars))
     case .text(let key): return .term(term(ofKey: key))
@@ -67,7 +66,7 @@ enum JSONTerms {
     case .binary(.equal, let operand, .literal(let value)), .binary(.equal, .literal(let value), let operand):
       let (path, filters) = follow(operand, current: current)
       var terms: [IndexTerm] = []
-      if let path { collect(value, at: path, into: &terms) }
+      if let path { collect(value.root, at: path, into: &terms) }
       return .and(TermQuery.terms(terms) + [filters])
     case .exists(let operand): return follow(operand, current: current).needed
     default: return .all
@@ -83,7 +82,7 @@ enum JSONTerms {
       var (place, filters) = follow(start, current: current)
       for step in steps {
         switch step {
-        case .member(let key): place = place.map { path($0, key) }
+        case .member(let key): place = place.map { path($0, key.utf8) }
         case .allElements, .elements: break
         case .filter(let condition): filters = .and([filters, needed(by: condition, current: place)])
         case .allMembers, .descendants, .method, .datetime: place = nil

@@ -43,8 +43,8 @@ package enum TermKind: UInt8, Sendable {
     case (.elements, .array(let array)):
       let terms = try Self.elements(of: array)
       return terms.isEmpty ? [[]] : terms
-    case (.json, .jsonb(let text)), (.jsonPaths, .jsonb(let text)):
-      return JSONTerms.all(of: try JSONValue.parse(text), withKeys: self == .json)
+    case (.json, .jsonb(let document)), (.jsonPaths, .jsonb(let document)):
+      return JSONTerms.all(of: document.root, withKeys: self == .json)
     case (.lexemes, .bytes(let held)): return try TextVector(held: held).lexemes.map { Array($0.word) }
     case (.trigrams, .text(let text)): return Trigram.all(of: text).map(\.bytes)
     case (.interval, _): return [IntervalTerms(value)?.term ?? []]

@@ -26,6 +26,7 @@ package final class BulkWriter: @unchecked Sendable {
   }
 
   package let codec: RowCodec
+  private let clusterVersion: UInt32
   private let primaryKey: PrimaryKey
   private let columns: [ColumnDescriptor]
   /// Whether partitions have storages of their own. The key of each record then begins with the partition's number.
@@ -46,8 +47,8 @@ package final class BulkWriter: @unchecked Sendable {
   private static let sendingMax = 2
 
   /// - Parameter loop: where runs are sent from.
-  package init(for relation: TableDescriptor, limits: ExecutionLimits, loop: any Loop) {
-    codec = RowCodec(table: relation)
+  package init(for relation: TableDescriptor, in catalog: CatalogSnapshot, limits: ExecutionLimits, loop: any Loop) {
+    (codec, clusterVersion) = (RowCodec(table: relation), catalog.clusterVersion)
     (primaryKey, columns) = (relation.primaryKey, relation.columns)
     isByPartition = relation.hasPartitionStorages
     self.limits = limits
@@ -58,7 +59,7 @@ package final class BulkWriter: @unchecked Sendable {
   /// The row has to satisfy the rules of its relation.
   package func add(_ row: Row, ordinal: Int = 0) throws(SQLError) {
     packed.removeAll(keepingCapacity: true)
-    try codec.encode(row, into: &packed)
+    try codec.encode(row, into: &packed, clusterVersion: clusterVersion)
     keyValues.removeAll(keepingCapacity: true)
     for column in primaryKey.columns { keyValues.append(row[column.column]) }
     key.removeAll(keepingCapacity: true)

@@ -26,7 +26,7 @@ package struct IndexFill: Sendable {
     else { throw SQLError(.undefinedObject, "the index was dropped by another statement") }
     (self.table, self.index, self.transaction) = (table, index, transaction)
     (self.ingester, self.deadline) = (ingester, deadline)
-    writer = BulkWriter(for: target, limits: limits, loop: loop)
+    writer = BulkWriter(for: target, in: catalog, limits: limits, loop: loop)
     limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
   }
 

@@ -48,7 +48,9 @@ package final class TableLoad: Sendable {
     else { return nil }
     (self.table, self.executor, self.transaction, self.ingester) = (table, executor, transaction, ingester)
     (writer, self.permission) = (
-      BulkWriter(for: table.emptied(in: transaction.catalog), limits: executor.limits, loop: permission.loop),
+      BulkWriter(
+        for: table.emptied(in: transaction.catalog), in: transaction.catalog, limits: executor.limits,
+        loop: permission.loop),
       permission
     )
     guard let tables = emptiedTables() else { return nil }

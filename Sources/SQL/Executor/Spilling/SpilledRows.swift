@@ -31,6 +31,8 @@ final class SpilledRows: RowCursor {
 
   func append(_ rows: [Row]) async throws(SQLError) {
     for row in rows {
+      // Only this process reads the file.
+      writer.writesBinaryJSON = true
       writer.writeArray(row) { $0.write($1) }
       rowsWaiting += 1
       if writer.count >= pieceByteCount { try await writePiece() }

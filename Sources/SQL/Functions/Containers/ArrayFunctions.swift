@@ -32,10 +32,6 @@ extension ArrayValue {
     a.isNull || b.isNull ? a.isNull && b.isNull : Datum.compare(a, b, as: SQLType(elementType)) == 0
   }
 
-  fileprivate func contains(_ element: Datum) -> Bool {
-    !element.isNull && elements.contains { !$0.isNull && isEqual($0, element) }
-  }
-
   /// With other elements in the place of its own; of one dimension, there may be fewer.
   fileprivate func replacing(_ elements: [Datum]) -> ArrayValue {
     dimensions.count == 1

@@ -131,61 +131,55 @@ extension FunctionLibrary {
   }
 
   private mutating func defineJSONRows() {
-    for (name, type) in [("json", TypeKind.json), ("jsonb", .jsonb)] {
-      rows(Routine(name: "\(name)_array_elements")) { (values, _, _) throws(SQLError) in
-        FunctionRows(column: try elements(of: try values.argument(0), type, function: "\(name)_array_elements"))
-      }
-      rows(Routine(name: "\(name)_array_elements_text")) { (values, _, _) throws(SQLError) in
-        var texts: [Datum] = []
-        for element in try elements(of: try values.argument(0), type, function: "\(name)_array_elements_text") {
-          texts.append(try plainText(element))
+    for type in ["json", "jsonb"] {
+      for (ending, isPlain) in [("", false), ("_text", true)] {
+        let (ofArrays, ofObjects) = ("\(type)_array_elements\(ending)", "\(type)_each\(ending)")
+        rows(Routine(name: ofArrays)) { (values, _, _) throws(SQLError) in
+          FunctionRows(try elements(of: try values.argument(0), isPlain: isPlain, function: ofArrays))
         }
-        return FunctionRows(column: texts)
+        rows(Routine(name: ofObjects)) { (values, _, _) throws(SQLError) in
+          FunctionRows(try members(of: try values.argument(0), isPlain: isPlain, function: ofObjects))
+        }
       }
-      rows(Routine(name: "\(name)_object_keys")) { (values, _, _) throws(SQLError) in
-        FunctionRows(
-          column: try members(of: try values.argument(0), type, function: "\(name)_object_keys").map { $0[0] })
-      }
-      rows(Routine(name: "\(name)_each")) { (values, _, _) throws(SQLError) in
-        FunctionRows(try members(of: try values.argument(0), type, function: "\(name)_each"))
-      }
-      rows(Routine(name: "\(name)_each_text")) { (values, _, _) throws(SQLError) in
-        var rows = try members(of: try values.argument(0), type, function: "\(name)_each_text")
-        for index in rows.indices { rows[index][1] = try plainText(rows[index][1]) }
-        return FunctionRows(rows)
+      let name = "\(type)_object_keys"
+      rows(Routine(name: name)) { (values, _, _) throws(SQLError) in
+        if case .jsonb(let document) = try values.argument(0), document.root.kind == .object {
+          return FunctionRows(document.root.names.map { [Datum(plain: $0)] })
+        }
+        return FunctionRows(column: try members(of: values[0], isPlain: false, function: name).map { $0[0] })
       }
     }
   }
 }
 
 /// `json` keeps its parts as they are written.
-private func elements(of value: Datum, _ type: TypeKind, function: String) throws(SQLError) -> [Datum] {
-  if type == .json, let elements = try JSONText.elements(of: try value.jsonText()) { return elements.map { .json($0) } }
-  switch try JSONValue.parse(try value.jsonText()) {
-  case .array(let elements): return elements.map { datum($0, type) }
-  case .object:
-    throw SQLError(
-      .invalidParameterValue,
-      type == .json ? "cannot call \(function) on a non-array" : "cannot extract elements from an object")
-  default:
-    throw SQLError(
-      .invalidParameterValue,
-      type == .json ? "cannot call \(function) on a scalar" : "cannot extract elements from a scalar")
+/// - Parameter isPlain: they come as `->>` gives them.
+private func elements(of value: Datum, isPlain: Bool, function: String) throws(SQLError) -> [Row] {
+  if case .jsonb(let document) = value {
+    guard document.root.kind == .array else {
+      let kind = document.root.kind == .object ? "an object" : "a scalar"
+      throw SQLError(.invalidParameterValue, "cannot extract elements from \(kind)")
+    }
+    return document.root.values.map { [isPlain ? Datum(plain: $0) : Datum($0)] }
   }
+  guard let elements = try JSONText.elements(of: try value.jsonText()) else {
+    let kind = JSONText.typeName(of: try value.jsonText()) == "object" ? "non-array" : "scalar"
+    throw SQLError(.invalidParameterValue, "cannot call \(function) on a \(kind)")
+  }
+  return try elements.map { text throws(SQLError) in [isPlain ? try plainText(.json(text)) : .json(text)] }
 }
 
 /// Names and values.
-private func members(of value: Datum, _ type: TypeKind, function: String) throws(SQLError) -> [Row] {
-  if type == .json, let members = try JSONText.members(of: try value.jsonText()) {
-    return members.map { [.text($0.name), .json($0.value)] }
+private func members(of value: Datum, isPlain: Bool, function: String) throws(SQLError) -> [Row] {
+  if case .jsonb(let document) = value, case let root = document.root, root.kind == .object {
+    return zip(root.names, root.values).map { [Datum(plain: $0), isPlain ? Datum(plain: $1) : Datum($1)] }
   }
-  switch try JSONValue.parse(try value.jsonText()) {
-  case .object(let members): return members.map { [.text($0.name), datum($0.value, type)] }
-  case .array:
-    throw SQLError(
-      .invalidParameterValue, "cannot call \(function) on \(function.hasSuffix("keys") ? "an array" : "a non-object")")
-  default:
-    throw SQLError(
-      .invalidParameterValue, "cannot call \(function) on \(function.hasSuffix("keys") ? "a scalar" : "a non-object")")
+  guard let members = try JSONText.members(of: try value.jsonText()) else {
+    let isArray = JSONText.typeName(of: try value.jsonText()) == "array"
+    let kind = !function.hasSuffix("keys") ? "a non-object" : isArray ? "an array" : "a scalar"
+    throw SQLError(.invalidParameterValue, "cannot call \(function) on \(kind)")
+  }
+  return try members.map { member throws(SQLError) in
+    [.text(member.name), isPlain ? try plainText(.json(member.value)) : .json(member.value)]
   }
 }

@@ -30,10 +30,12 @@ extension FunctionLibrary {
         guard !step.isNull else { throw SQLError("22004", "jsonb subscript in assignment must not be null") }
         if case .text(let name) = step { path.append(name) } else { path.append(String(try step.integer())) }
       }
-      let empty: JSONValue = types.count > 2 && types[2].kind == .int4 ? .array([]) : .object([])
-      let value = target.isNull ? empty : try JSONValue.parse(try target.jsonText())
-      return try canonical(
-        try value.with(new.isNull ? .null : try JSONValue.parse(try new.jsonText()), at: path[...]))
+      // Each step is a level of the result.
+      guard path.count <= JSONValue.depthMax else { throw .jsonTooDeep(JSONValue.depthMax) }
+      let empty = types.count > 2 && types[2].kind == .int4 ? "[]" : "{}"
+      let old = target.isNull ? try JSONB(parsing: empty) : try target.document()
+      let part = new.isNull ? JSONB.null : try new.document()
+      return try .document { builder throws(SQLError) in try builder.add(old.root, with: part.root, at: path[...]) }
     }
   }
 }
@@ -151,53 +153,40 @@ extension ArrayValue {
   }
 }
 
-extension JSONValue {
-  /// With another value at the end of a path, whose missing parts are made: objects for names, arrays for numbers.
+extension JSONB.Builder {
+  /// Adds a value with another one at the end of a path, whose missing parts are made: objects for names, arrays for numbers.
+  /// - Parameter value: nil for a missing part.
   /// - Parameter path: the steps that are left; its first index says how deep this value lies.
-  fileprivate func with(_ new: JSONValue, at path: ArraySlice<String>) throws(SQLError) -> JSONValue {
-    guard let step = path.first else { return new }
+  fileprivate mutating func add(_ value: JSONB.Part?, with new: JSONB.Part, at path: ArraySlice<String>)
+    throws(SQLError)
+  {
+    guard let step = path.first else { return add(new) }
     let rest = path.dropFirst()
-    switch self {
-    case .object(var members):
-      if let place = members.firstIndex(where: { equalBytes($0.name, step) }) {
-        members[place].value = try members[place].value.with(new, at: rest)
-      } else {
-        members.append(Member(name: step, value: try JSONValue.made(for: new, at: rest)))
-      }
-      return .object(members)
-    case .array(var elements):
-      guard let given = Int32(pathStep: step) else {
-        throw SQLError(
-          .invalidTextRepresentation, "path element at position \(path.startIndex + 1) is not an integer: \"\(step)\"")
-      }
-      let place = given < 0 ? Int(given) + elements.count : Int(given)
+    switch value?.kind ?? (Int32(pathStep: step) == nil ? .object : .array) {
+    case .object:
+      beginObject()
+      if let value { add(entriesOf: value) { !$0.equals(step) } }
+      add(string: step)
+      try add(value?[step], with: new, at: rest)
+    case .array:
+      let place = try value?.place(ofStep: step, at: path.startIndex) ?? max(0, Int(Int32(pathStep: step) ?? 0))
+      let count = value?.count ?? 0
       guard place >= 0 else {
         throw SQLError(
-          .invalidParameterValue, "path element at position \(path.startIndex + 1) is out of range: \(given)")
+          .invalidParameterValue, "path element at position \(path.startIndex + 1) is out of range: \(place - count)")
       }
-      if elements.indices.contains(place) {
-        elements[place] = try elements[place].with(new, at: rest)
-      } else {
-        elements += try JSONValue.nulls(place - elements.count)
-        elements.append(try JSONValue.made(for: new, at: rest))
+      guard place - count <= resultBytesMax / MemoryLayout<Datum>.stride else { throw .resultTooLarge }
+      beginArray()
+      var elements = value?.values
+      for index in 0..<max(count, place + 1) {
+        let element = elements?.next()
+        if index == place { try add(element, with: new, at: rest) } else { add(element ?? JSONB.null.root) }
       }
-      return .array(elements)
-    default:
+    case .null, .string, .number, .boolean:
       throw SQLError(
         .invalidParameterValue, "cannot replace existing key",
         detail: "The path assumes key is a composite object, but it is a scalar value.")
     }
-  }
-
-  private static func made(for new: JSONValue, at path: ArraySlice<String>) throws(SQLError) -> JSONValue {
-    guard let step = path.first else { return new }
-    let inner = try made(for: new, at: path.dropFirst())
-    guard let place = Int32(pathStep: step) else { return .object([Member(name: step, value: inner)]) }
-    return .array(try nulls(max(0, Int(place))) + [inner])
-  }
-
-  private static func nulls(_ count: Int) throws(SQLError) -> [JSONValue] {
-    guard count <= resultBytesMax / MemoryLayout<JSONValue>.stride else { throw .resultTooLarge }
-    return Array(repeating: .null, count: count)
+    end()
   }
 }

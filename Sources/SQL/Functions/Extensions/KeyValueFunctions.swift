@@ -27,8 +27,8 @@ extension FunctionLibrary {
       let store = try a.store()
       return .bool(try b.keys().allSatisfy { store[$0] != nil })
     }
-    binary("hstore_contains") { (a, b) throws(SQLError) in .bool(try b.store().pairs.allSatisfy(try a.store().has)) }
-    binary("hstore_contained") { (a, b) throws(SQLError) in .bool(try a.store().pairs.allSatisfy(try b.store().has)) }
+    binary("hstore_contains") { (a, b) throws(SQLError) in .bool(try a.store().contains(try b.store())) }
+    binary("hstore_contained") { (a, b) throws(SQLError) in .bool(try b.store().contains(try a.store())) }
     binary("hstore_slice_to_array") { (a, b) throws(SQLError) in
       let (store, keys) = (try a.store(), try b.array())
       let values = keys.elements.map { key in nullable(key.optionalText.flatMap { store[$0]?.value }) }
@@ -91,7 +91,7 @@ extension FunctionLibrary {
         .json(try a.store().json(isLoose: isLoose))
       }
       unary(Routine(name: "hstore_to_jsonb\(ending)")) { (a) throws(SQLError) in
-        .jsonb(try JSONB.canonical(try a.store().json(isLoose: isLoose)))
+        .jsonb(try JSONB(parsing: try a.store().json(isLoose: isLoose)))
       }
     }
     typed("hstore_from_record") { (values, types, context) throws(SQLError) in

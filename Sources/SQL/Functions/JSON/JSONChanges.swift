@@ -22,7 +22,7 @@ extension FunctionLibrary {
           hint: "To avoid, either change the null_value_treatment argument or ensure that an SQL NULL is not passed.")
       case "return_target": return target
       case "delete_key": return try changed([target, path], .delete)
-      case "use_json_null": return try changed([target, path, .jsonb("null")], change)
+      case "use_json_null": return try changed([target, path, .jsonb(.null)], change)
       default:
         throw SQLError(
           .invalidParameterValue,
@@ -55,71 +55,69 @@ private enum JSONChange {
 
 private func changed(_ arguments: [Datum], _ change: JSONChange) throws(SQLError) -> Datum {
   let target = try arguments.argument(0)
-  let value = try JSONValue.parse(try target.jsonText())
-  let path = try arguments.argument(1).flatElements()
-  switch value {
-  case .object(let members): if members.isEmpty, !change.adds { return target }
-  case .array(let elements): if elements.isEmpty, !change.adds { return target }
-  default:
-    throw SQLError(
-      .invalidParameterValue, "cannot \(change == .delete ? "delete path" : "set path") in scalar")
+  let (root, path) = (try target.document().root, try arguments.argument(1).flatElements())
+  guard root.isContainer else {
+    throw SQLError(.invalidParameterValue, "cannot \(change == .delete ? "delete path" : "set path") in scalar")
   }
-  if path.isEmpty { return target }
-  let new = change == .delete ? JSONValue.null : try JSONValue.parse(try arguments.argument(2).jsonText())
-  return try canonical(try value.changed(at: path[...], to: new, change))
+  if root.count == 0 && !change.adds || path.isEmpty { return target }
+  let new = change == .delete ? JSONB.null : try arguments.argument(2).document()
+  return try .document { builder throws(SQLError) in try builder.add(root, at: path[...], new.root, change) }
 }
 
-extension JSONValue {
-  /// - Parameter path: the steps that are left; its first index says how deep this value lies.
-  fileprivate func changed(
-    at path: ArraySlice<Datum>, to new: JSONValue, _ change: JSONChange
-  ) throws(SQLError) -> JSONValue {
-    guard let first = path.first else { return self }
-    if first.isNull { throw SQLError("22004", "path element at position \(path.startIndex + 1) is null") }
-    let step = try first.string()
-    let isLast = path.count == 1
-    switch self {
-    case .object(var members):
-      guard let place = members.firstIndex(where: { equalBytes($0.name, step) }) else {
-        if isLast, change.adds { members.append(Member(name: step, value: new)) }
-        return .object(members)
-      }
-      guard isLast else {
-        members[place].value = try members[place].value.changed(at: path.dropFirst(), to: new, change)
-        return .object(members)
-      }
-      switch change {
-      case .set, .replace: members[place].value = new
-      case .delete: members.remove(at: place)
-      case .insertBefore, .insertAfter:
+extension JSONB.Builder {
+  /// Adds a value with the change in it.
+  /// - Parameter path: the steps that are left, one at least; its first index says how deep this value lies.
+  fileprivate mutating func add(
+    _ value: JSONB.Part, at path: ArraySlice<Datum>, _ new: JSONB.Part, _ change: JSONChange
+  ) throws(SQLError) {
+    let (position, isLast) = (path.startIndex, path.count == 1)
+    if path[position].isNull { throw SQLError("22004", "path element at position \(position + 1) is null") }
+    let step = try path[position].string()
+    guard value.isContainer else { return add(value) }
+    begin(like: value)
+    defer { end() }
+    if value.kind == .object {
+      add(entriesOf: value) { !$0.equals(step) }
+      switch (value[step], isLast) {
+      case (let old?, false):
+        add(string: step)
+        try add(old, at: path.dropFirst(), new, change)
+      case (_?, true) where change == .insertBefore || change == .insertAfter:
         throw SQLError(
           .invalidParameterValue, "cannot replace existing key",
           hint: "Try using the function jsonb_set to replace key value.")
+      case (let old, true) where change.adds || change == .replace && old != nil:
+        add(string: step)
+        add(new)
+      default: break
       }
-      return .object(members)
-    case .array(var elements):
-      guard let given = Int32(pathStep: step) else {
-        throw SQLError(
-          .invalidTextRepresentation, "path element at position \(path.startIndex + 1) is not an integer: \"\(step)\"")
-      }
-      let place = given < 0 ? Int(given) + elements.count : Int(given)
-      guard elements.indices.contains(place) else {
-        // Beyond either end it becomes the first or the last.
-        if isLast, change.adds { elements.insert(new, at: place < 0 ? 0 : elements.count) }
-        return .array(elements)
-      }
-      guard isLast else {
-        elements[place] = try elements[place].changed(at: path.dropFirst(), to: new, change)
-        return .array(elements)
-      }
-      switch change {
-      case .set, .replace: elements[place] = new
-      case .insertBefore: elements.insert(new, at: place)
-      case .insertAfter: elements.insert(new, at: place + 1)
-      case .delete: elements.remove(at: place)
-      }
-      return .array(elements)
-    default: return self
+      return
     }
+    let place = try value.place(ofStep: step, at: position)
+    // Beyond either end it becomes the first or the last.
+    if place < 0, isLast, change.adds { add(new) }
+    for (index, element) in value.values.enumerated() {
+      switch change {
+      case _ where index != place: add(element)
+      case _ where !isLast: try add(element, at: path.dropFirst(), new, change)
+      case .set, .replace: add(new)
+      case .insertBefore: for part in [new, element] { add(part) }
+      case .insertAfter: for part in [element, new] { add(part) }
+      case .delete: break
+      }
+    }
+    if place >= value.count, isLast, change.adds { add(new) }
+  }
+}
+
+extension JSONB.Part {
+  /// Where a step of a path leads in an array, which may be beyond either end.
+  /// - Parameter position: of the step in its path.
+  func place(ofStep step: String, at position: Int) throws(SQLError) -> Int {
+    guard let given = Int32(pathStep: step) else {
+      throw SQLError(
+        .invalidTextRepresentation, "path element at position \(position + 1) is not an integer: \"\(step)\"")
+    }
+    return given < 0 ? Int(given) + count : Int(given)
   }
 }

@@ -17,19 +17,40 @@ extension FunctionLibrary {
       return .json(try jsonText(values[0], types[0], context, separator: separator))
     }
     typed("to_jsonb") { (values, types, context) throws(SQLError) in
-      .jsonb(try JSONB.canonical(try jsonText(try values.argument(0), types[0], context)))
+      try .document { builder throws(SQLError) in try builder.add(try values.argument(0), types[0], context) }
+    }
+    typed("json_build_object") { (values, types, context) throws(SQLError) in
+      var members: [String] = []
+      try forEachMember(values, types, context) { (name, value, type) throws(SQLError) in
+        members.append("\(quotedJSON(name)) : \(try jsonText(value, type, context))")
+      }
+      return .json("{" + members.joined(separator: ", ") + "}")
+    }
+    typed("jsonb_build_object") { (values, types, context) throws(SQLError) in
+      try .document { builder throws(SQLError) in
+        builder.beginObject()
+        try forEachMember(values, types, context) { (name, value, type) throws(SQLError) in
+          builder.add(string: name)
+          try builder.add(value, type, context)
+        }
+        builder.end()
+      }
+    }
+    typed("json_build_array") { (values, types, context) throws(SQLError) in
+      var elements: [String] = []
+      for (value, type) in zip(values, types) { elements.append(try jsonText(value, type, context)) }
+      return .json("[" + elements.joined(separator: ", ") + "]")
+    }
+    typed("jsonb_build_array") { (values, types, context) throws(SQLError) in
+      try .document { builder throws(SQLError) in
+        builder.beginArray()
+        for (value, type) in zip(values, types) { try builder.add(value, type, context) }
+        builder.end()
+      }
     }
     for (name, type) in [("json", TypeKind.json), ("jsonb", .jsonb)] {
-      typed(Routine(name: "\(name)_build_object")) { (values, types, context) throws(SQLError) in
-        try finished(try objectText(values, types, context), type)
-      }
       typed(Routine(name: "\(name)_build_object_noargs")) { (_, _, _) throws(SQLError) in try finished("{}", type) }
       typed(Routine(name: "\(name)_build_array_noargs")) { (_, _, _) throws(SQLError) in try finished("[]", type) }
-      typed(Routine(name: "\(name)_build_array")) { (values, types, context) throws(SQLError) in
-        var elements: [String] = []
-        for (value, type) in zip(values, types) { elements.append(try jsonText(value, type, context)) }
-        return try finished("[" + elements.joined(separator: ", ") + "]", type)
-      }
       general(Routine(name: "\(name)_object")) { (arguments, _) throws(SQLError) in
         try finished(try objectText(alternating: try arguments.argument(0).array()), type)
       }
@@ -48,19 +69,19 @@ extension FunctionLibrary {
 }
 
 private func finished(_ text: String, _ type: TypeKind) throws(SQLError) -> Datum {
-  type == .json ? .json(text) : .jsonb(try JSONB.canonical(text))
+  type == .json ? .json(text) : .jsonb(try JSONB(parsing: text))
 }
 
-/// Names and values in turn.
-private func objectText(
-  _ values: [Datum], _ types: [SQLType], _ context: EvaluationContext
-) throws(SQLError) -> String {
+/// Of names and values in turn.
+private func forEachMember(
+  _ values: [Datum], _ types: [SQLType], _ context: EvaluationContext,
+  _ add: (String, Datum, SQLType) throws(SQLError) -> Void
+) throws(SQLError) {
   guard values.count.isMultiple(of: 2) else {
     throw SQLError(
       .invalidParameterValue, "argument list must have even number of elements",
       hint: "The arguments of json_build_object() must consist of alternating keys and values.")
   }
-  var members: [String] = []
   for index in stride(from: 0, to: values.count, by: 2) {
     if values[index].isNull {
       throw SQLError(
@@ -68,10 +89,9 @@ private func objectText(
         hint: "Object keys should be text.")
     }
     try requireJSONKey(types[index])
-    let name = quotedJSON(jsonPlainText(values[index], types[index], context))
-    members.append("\(name) : \(try jsonText(values[index + 1], types[index + 1], context))")
+    let name = values[index].optionalText ?? jsonPlainText(values[index], types[index], context)
+    try add(name, values[index + 1], types[index + 1])
   }
-  return "{" + members.joined(separator: ", ") + "}"
 }
 
 /// Of an array of names and values in turn, or of pairs.

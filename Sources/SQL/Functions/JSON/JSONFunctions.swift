@@ -12,99 +12,124 @@ extension FunctionLibrary {
     defineJSONRecords()
   }
 
-  /// `->` and `->>`, by name and by index, for both types.
+  /// `->` and `->>`, by name and by index, and `#>` and `#>>`, for both types. `json` keeps a part as it is written.
   private mutating func defineJSONAccess() {
-    for type in ["json", "jsonb"] {
-      for noun in ["object_field", "array_element"] {
-        binary(Routine(name: "\(type)_\(noun)")) { (a, b) throws(SQLError) -> Datum in try member(of: a, b) ?? .null }
-        binary(Routine(name: "\(type)_\(noun)_text")) { (a, b) throws(SQLError) -> Datum in
-          try plainText(try member(of: a, b))
-        }
+    for noun in ["object_field", "array_element", "extract_path"] {
+      binary(Routine(name: "json_\(noun)")) { (a, b) throws(SQLError) in
+        try writtenPart(of: a, b) ?? .null
       }
-      // `#>` and `#>>` are these functions too.
-      binary(Routine(name: "\(type)_extract_path")) { (a, b) throws(SQLError) -> Datum in
-        try pathSteps(b).flatMap { (steps) throws(SQLError) in try element(of: a, steps) } ?? .null
+      binary(Routine(name: "json_\(noun)_text")) { (a, b) throws(SQLError) in
+        try plainText(try writtenPart(of: a, b))
       }
-      binary(Routine(name: "\(type)_extract_path_text")) { (a, b) throws(SQLError) -> Datum in
-        try plainText(try pathSteps(b).flatMap { (steps) throws(SQLError) in try element(of: a, steps) })
+      binary(Routine(name: "jsonb_\(noun)")) { (a, b) throws(SQLError) in
+        try part(of: try a.document().root, b).map { Datum($0) } ?? .null
+      }
+      binary(Routine(name: "jsonb_\(noun)_text")) { (a, b) throws(SQLError) in
+        try part(of: try a.document().root, b).map(Datum.init(plain:)) ?? .null
       }
     }
   }
 
   private mutating func defineJSONBOperators() {
-    binary("jsonb_contains") {
-      (a, b) throws(SQLError) -> Datum in
-      .bool(contains(try JSONValue.parse(try a.jsonText()), try JSONValue.parse(try b.jsonText()), isTop: true))
-    }
-    binary("jsonb_contained") {
-      (a, b) throws(SQLError) -> Datum in
-      .bool(contains(try JSONValue.parse(try b.jsonText()), try JSONValue.parse(try a.jsonText()), isTop: true))
-    }
-    binary("jsonb_exists") {
-      (a, b) throws(SQLError) -> Datum in
-      .bool(try JSONValue.parse(try a.jsonText()).has(try b.string()))
-    }
+    binary("jsonb_contains") { (a, b) throws(SQLError) in .bool(try a.document().contains(try b.document())) }
+    binary("jsonb_contained") { (a, b) throws(SQLError) in .bool(try b.document().contains(try a.document())) }
+    binary("jsonb_exists") { (a, b) throws(SQLError) in .bool(try a.document().has(try b.string())) }
     for (name, isAll) in [("jsonb_exists_any", false), ("jsonb_exists_all", true)] {
-      binary(Routine(name: name)) {
-        (a, b) throws(SQLError) -> Datum in
-        let value = try JSONValue.parse(try a.jsonText())
+      binary(Routine(name: name)) { (a, b) throws(SQLError) in
+        let document = try a.document()
         for element in try b.array().elements where !element.isNull {
-          if value.has(try element.string()) != isAll { return .bool(!isAll) }
+          if document.has(try element.string()) != isAll { return .bool(!isAll) }
         }
         return .bool(isAll)
       }
     }
-    binary("jsonb_concat") {
-      (a, b) throws(SQLError) -> Datum in
-      let (x, y) = (try JSONValue.parse(try a.jsonText()), try JSONValue.parse(try b.jsonText()))
-      if case .object(let first) = x, case .object(let second) = y { return try canonical(.object(first + second)) }
-      func elements(_ value: JSONValue) -> [JSONValue] {
-        if case .array(let elements) = value { elements } else { [value] }
+    binary("jsonb_concat") { (a, b) throws(SQLError) in try concatenated(try a.document().root, try b.document().root) }
+    binary("jsonb_delete") { (a, b) throws(SQLError) in try removing([b], from: a) }
+    binary("jsonb_delete_array") { (a, b) throws(SQLError) in try removing(try b.flatElements(), from: a) }
+    binary("jsonb_delete_idx") { (a, b) throws(SQLError) in
+      let (root, given) = (try a.document().root, try b.int4())
+      guard root.kind == .array else {
+        let kind = root.kind == .object ? "object using integer index" : "scalar"
+        throw SQLError(.invalidParameterValue, "cannot delete from \(kind)")
       }
-      return try canonical(.array(elements(x) + elements(y)))
-    }
-    binary("jsonb_delete") { (a, b) throws(SQLError) -> Datum in try removing([b], from: a) }
-    binary("jsonb_delete_array") { (a, b) throws(SQLError) -> Datum in try removing(try b.flatElements(), from: a) }
-    binary("jsonb_delete_idx") {
-      (a, b) throws(SQLError) -> Datum in
-      switch try JSONValue.parse(try a.jsonText()) {
-      case .array(var elements):
-        let given = try b.int4()
-        let index = given < 0 ? given + elements.count : given
-        if elements.indices.contains(index) { elements.remove(at: index) }
-        return try canonical(.array(elements))
-      case .object: throw SQLError(.invalidParameterValue, "cannot delete from object using integer index")
-      default: throw SQLError(.invalidParameterValue, "cannot delete from scalar")
+      return try .document { builder in
+        builder.begin(like: root)
+        for (place, element) in root.values.enumerated() where place != (given < 0 ? given + root.count : given) {
+          builder.add(element)
+        }
+        builder.end()
       }
     }
   }
 
   private mutating func defineJSONInspection() {
-    unary("json_typeof", "jsonb_typeof") { (a) throws(SQLError) -> Datum in
-      .text(JSONText.typeName(of: try a.jsonText()))
-    }
-    unary("json_array_length", "jsonb_array_length") { (a) throws(SQLError) -> Datum in
+    unary("json_typeof") { (a) throws(SQLError) in .text(JSONText.typeName(of: try a.jsonText())) }
+    unary("jsonb_typeof") { (a) throws(SQLError) in .text(try a.document().root.kind.name) }
+    unary("json_array_length") { (a) throws(SQLError) in
       if let elements = try JSONText.elements(of: try a.jsonText()) { return .int4(Int32(clamping: elements.count)) }
-      let kind = JSONText.typeName(of: try a.jsonText()) == "object" ? "non-array" : "scalar"
-      throw SQLError(.invalidParameterValue, "cannot get array length of a \(kind)")
+      throw noLength(isObject: JSONText.typeName(of: try a.jsonText()) == "object")
     }
-    unary("json_strip_nulls") { (a) throws(SQLError) -> Datum in
-      .json(compactJSON(try JSONValue.parse(try a.jsonText()).withoutNullMembers))
+    unary("jsonb_array_length") { (a) throws(SQLError) in
+      let root = try a.document().root
+      guard root.kind == .array else { throw noLength(isObject: root.kind == .object) }
+      return .int4(Int32(clamping: root.count))
     }
-    unary("jsonb_strip_nulls") { (a) throws(SQLError) -> Datum in
-      try canonical(try JSONValue.parse(try a.jsonText()).withoutNullMembers)
-    }
-    unary("jsonb_pretty") { (a) throws(SQLError) -> Datum in
-      .text(prettyJSON(try JSONValue.parse(try a.jsonText()), indent: 0))
+    unary("json_strip_nulls") { (a) throws(SQLError) in .json(compactJSON(try a.jsonTree().withoutNullMembers)) }
+    unary("jsonb_strip_nulls") { (a) throws(SQLError) in .jsonb(try JSONB(try a.jsonTree().withoutNullMembers)) }
+    unary("jsonb_pretty") { (a) throws(SQLError) in .text(prettyJSON(try a.jsonTree(), indent: 0)) }
+  }
+}
+
+private func noLength(isObject: Bool) -> SQLError {
+  SQLError(.invalidParameterValue, "cannot get array length of a \(isObject ? "non-array" : "scalar")")
+}
+
+extension JSONB.Kind {
+  var name: String {
+    switch self {
+    case .null: "null"
+    case .string: "string"
+    case .number: "number"
+    case .boolean: "boolean"
+    case .array: "array"
+    case .object: "object"
     }
   }
 }
 
-func datum(_ value: JSONValue, _ type: TypeKind) -> Datum {
-  type == .json ? .json(value.description) : .jsonb(value.description)
+extension JSONB.Builder {
+  /// An object for an object, and an array for any other value.
+  mutating func begin(like part: JSONB.Part) { if part.kind == .object { beginObject() } else { beginArray() } }
+
+  /// The elements or members of a container, without a container of their own.
+  /// - Parameter isKept: gets an element, or the name of a member.
+  mutating func add(entriesOf container: JSONB.Part, where isKept: (JSONB.Part) -> Bool = { _ in true }) {
+    var names = container.names
+    for value in container.values {
+      let name = names.next()
+      guard isKept(name ?? value) else { continue }
+      if let name { add(name) }
+      add(value)
+    }
+  }
 }
 
-func canonical(_ value: JSONValue) throws(SQLError) -> Datum { .jsonb(try JSONB.canonical(value).description) }
+extension Datum {
+  init(_ part: JSONB.Part) { self = .jsonb(JSONB(part)) }
+  /// As `->>` gives it.
+  init(plain part: JSONB.Part) { self = part.plainText.map { .text($0) } ?? .null }
+
+  static func document(_ build: (inout JSONB.Builder) throws(SQLError) -> Void) throws(SQLError) -> Datum {
+    var builder = JSONB.Builder()
+    try build(&builder)
+    return .jsonb(try builder.finish())
+  }
+
+  /// All of a `json` or `jsonb`.
+  func jsonTree() throws(SQLError) -> JSONValue {
+    if case .jsonb(let document) = self { document.root.tree } else { try JSONValue.parse(try jsonText()) }
+  }
+}
 
 extension Datum {
   /// - Throws: 2202E for an array of several dimensions.
@@ -115,43 +140,62 @@ extension Datum {
   }
 }
 
-/// Without the members of these names, or the elements that are these texts.
-private func removing(_ names: [Datum], from value: Datum) throws(SQLError) -> Datum {
-  var removed: Set<[UInt8]> = []
-  for name in names where !name.isNull { removed.insert(Array(try name.string().utf8)) }
-  switch try JSONValue.parse(try value.jsonText()) {
-  case .object(let members): return try canonical(.object(members.filter { !removed.contains(Array($0.name.utf8)) }))
-  case .array(let elements):
-    return try canonical(
-      .array(elements.filter { if case .string(let text) = $0 { !removed.contains(Array(text.utf8)) } else { true } }))
-  default: throw SQLError(.invalidParameterValue, "cannot delete from scalar")
+private func concatenated(_ a: JSONB.Part, _ b: JSONB.Part) throws(SQLError) -> Datum {
+  let kind: JSONB.Kind = a.kind == .object && b.kind == .object ? .object : .array
+  return try .document { builder in
+    if kind == .object { builder.beginObject() } else { builder.beginArray() }
+    for part in [a, b] { if part.kind == kind { builder.add(entriesOf: part) } else { builder.add(part) } }
+    builder.end()
   }
 }
 
-/// The part of a value that a name or a place leads to. `json` keeps it as it is written.
-private func member(of value: Datum, _ key: Datum) throws(SQLError) -> Datum? {
-  if case .json(let text) = value, Rule.jsonStaysAsWritten.holds {
+/// Without the members of these names, or the elements that are these texts.
+private func removing(_ names: [Datum], from value: Datum) throws(SQLError) -> Datum {
+  let root = try value.document().root
+  guard root.isContainer else { throw SQLError(.invalidParameterValue, "cannot delete from scalar") }
+  var removed: Set<ArraySlice<UInt8>> = []
+  for name in names where !name.isNull { removed.insert(ArraySlice(try name.string().utf8)) }
+  return try .document { builder in
+    builder.begin(like: root)
+    builder.add(entriesOf: root) { $0.kind != .string || !removed.contains($0.utf8) }
+    builder.end()
+  }
+}
+
+/// The part of a `jsonb` that a name, an index or a path leads to.
+private func part(of root: JSONB.Part, _ key: Datum) throws(SQLError) -> JSONB.Part? {
+  switch key {
+  case .text(let name): return root[name]
+  case .array(let path):
+    var current = root
+    for step in path.elements {
+      guard !step.isNull, let next = current[step: try step.string()] else { return nil }
+      current = next
+    }
+    return current
+  default:
+    let index = try key.int4()
+    // A scalar that stands by itself is like an array of one, here as in PostgreSQL.
+    return root.isContainer ? root[index] : index == 0 || index == -1 ? root : nil
+  }
+}
+
+/// The same of a `json`.
+private func writtenPart(of value: Datum, _ key: Datum) throws(SQLError) -> Datum? {
+  let text = try value.jsonText()
+  guard Rule.jsonStaysAsWritten.holds else {
+    return try part(of: try JSONB(parsing: text).root, key).map { .json($0.description) }
+  }
+  guard case .array(let path) = key else {
     let step: JSONText.Step = if case .text(let name) = key { .name(name) } else { .index(try key.int4()) }
     return try JSONText.part(of: text, at: step).map { .json($0) }
   }
-  let parsed = try JSONValue.parse(try value.jsonText())
-  // A scalar that stands by itself is like an array of one, here as in PostgreSQL.
-  let isAlone =
-    switch parsed {
-    case .object, .array: false
-    default: true
-    }
-  let values = isAlone ? JSONValue.array([parsed]) : parsed
-  let found = if case .text(let name) = key { parsed[name] } else { values[try key.int4()] }
-  return found.map { datum($0, .jsonb) }
+  let steps = path.elements
+  if steps.contains(where: \.isNull) { return nil }
+  return try JSONText.part(of: text, path: steps.compactMap(\.optionalText)).map { .json($0) }
 }
 
-private func element(of value: Datum, _ path: [String]) throws(SQLError) -> Datum? {
-  if case .json(let text) = value { return try JSONText.part(of: text, path: path).map { .json($0) } }
-  return try JSONValue.parse(try value.jsonText())[path: path].map { datum($0, .jsonb) }
-}
-
-/// `->>`: a string without its quotes, NULL for JSON's null, and other values as they are.
+/// `->>` of a `json`: a string without its quotes, NULL for JSON's null, and other values as they are.
 func plainText(_ value: Datum?) throws(SQLError) -> Datum {
   guard let text = try value?.jsonText() else { return .null }
   switch text.utf8.first {
@@ -160,40 +204,7 @@ func plainText(_ value: Datum?) throws(SQLError) -> Datum {
   }
 }
 
-/// The steps of a path, an array of texts; nil if one of them is NULL, which leads nowhere.
-private func pathSteps(_ path: Datum) throws(SQLError) -> [String]? {
-  var steps: [String] = []
-  for element in try path.array().elements {
-    if element.isNull { return nil }
-    steps.append(try element.string())
-  }
-  return steps
-}
-
-/// jsonb containment (PostgreSQL manual, 8.14.3).
-private func contains(_ a: JSONValue, _ b: JSONValue, isTop: Bool) -> Bool {
-  switch (a, b) {
-  case (.object(let members), .object(let wanted)):
-    let byName = Dictionary(members.map { (Array($0.name.utf8), $0.value) }, uniquingKeysWith: { $1 })
-    return wanted.allSatisfy { member in
-      byName[Array(member.name.utf8)].map { contains($0, member.value, isTop: false) } ?? false
-    }
-  case (.array(let elements), .array(let wanted)):
-    return wanted.allSatisfy { element in elements.contains { contains($0, element, isTop: false) } }
-  // An array may hold a scalar that stands by itself, at the top only.
-  case (.array(let elements), _) where isTop && !b.isObject:
-    return elements.contains { contains($0, b, isTop: false) }
-  case (.null, .null): return true
-  case (.bool(let x), .bool(let y)): return x == y
-  case (.number(let x), .number(let y)): return Numeric(x) == Numeric(y)
-  case (.string(let x), .string(let y)): return equalBytes(x, y)
-  default: return false
-  }
-}
-
 extension JSONValue {
-  fileprivate var isObject: Bool { if case .object = self { true } else { false } }
-
   fileprivate var withoutNullMembers: JSONValue {
     switch self {
     case .object(let members):
@@ -230,18 +241,5 @@ private func prettyJSON(_ value: JSONValue, indent: Int) -> String {
     if elements.isEmpty { return "[\n\(outer)]" }
     return "[\n" + elements.map { inner + prettyJSON($0, indent: indent + 1) }.joined(separator: ",\n") + "\n\(outer)]"
   default: return value.description
-  }
-}
-
-extension JSONValue {
-  /// Whether a name is one of the members', or a text one of the elements, or the value itself.
-  fileprivate func has(_ name: String) -> Bool {
-    switch self {
-    case .object(let members): members.contains { equalBytes($0.name, name) }
-    case .array(let elements):
-      elements.contains { if case .string(let text) = $0 { equalBytes(text, name) } else { false } }
-    case .string(let text): equalBytes(text, name)
-    case .null, .bool, .number: false
-    }
   }
 }

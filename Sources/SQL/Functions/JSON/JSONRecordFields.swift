@@ -24,14 +24,19 @@ extension FunctionLibrary {
       (values, types, context) throws(SQLError) in
       _ = try values.argument(2)
       if values[0].isNull || values[1].isNull { return .null }
-      guard let members = try JSONText.members(of: try values[0].jsonText()) else {
-        throw SQLError(.invalidParameterValue, "cannot make a record of a JSON value that is not an object")
-      }
       let name = try values[1].string()
-      guard let member = members.last(where: { equalBytes($0.name, name) }) else { return .null }
-      return try fieldValue(of: member.value, as: types[2], name: name, context)
+      guard let member = try text(ofMember: name, in: values[0]) else { return .null }
+      return try fieldValue(of: member, as: types[2], name: name, context)
     }
   }
+}
+
+private func text(ofMember name: String, in object: Datum) throws(SQLError) -> String? {
+  if case .jsonb(let document) = object, document.root.kind == .object { return document.root[name]?.description }
+  guard let members = try JSONText.members(of: try object.jsonText()) else {
+    throw SQLError(.invalidParameterValue, "cannot make a record of a JSON value that is not an object")
+  }
+  return members.last { equalBytes($0.name, name) }?.value
 }
 
 /// A JSON array becomes an array, an object a row, and all else is read from its text; a string without its quotes.

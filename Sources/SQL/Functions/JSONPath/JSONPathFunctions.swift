@@ -13,23 +13,28 @@ extension FunctionLibrary {
       general(Routine(name: "jsonb_path_match" + suffix)) { (arguments, context) throws(SQLError) in
         let run = try JSONPathRun(arguments, usesZone: usesZone, context)
         let values = try run.values()
-        if values.count == 1, case .bool(let truth) = values[0] { return .bool(truth) }
-        if values.count == 1, case .null = values[0] { return .null }
+        if values.count == 1, let truth = values[0].boolean { return .bool(truth) }
+        if values.count == 1, values[0].kind == .null { return .null }
         guard run.isSilent else { throw SQLError("22038", "single boolean result is expected") }
         return .null
       }
       if suffix == "_opr" { continue }
       general(Routine(name: "jsonb_path_query_array" + suffix)) { (arguments, context) throws(SQLError) in
-        .jsonb(JSONValue.array(try JSONPathRun(arguments, usesZone: usesZone, context).values()).description)
+        let values = try JSONPathRun(arguments, usesZone: usesZone, context).values()
+        return try .document { builder in
+          builder.beginArray()
+          for value in values { builder.add(value) }
+          builder.end()
+        }
       }
       general(Routine(name: "jsonb_path_query_first" + suffix)) { (arguments, context) throws(SQLError) in
-        try JSONPathRun(arguments, usesZone: usesZone, context).values().first.map { .jsonb($0.description) } ?? .null
+        try JSONPathRun(arguments, usesZone: usesZone, context).values().first.map { Datum($0) } ?? .null
       }
       define(
         Routine(name: "jsonb_path_query" + suffix),
         .rows { (arguments, _, context) throws(SQLError) in
           FunctionRows(
-            column: try JSONPathRun(arguments, usesZone: usesZone, context).values().map { .jsonb($0.description) })
+            column: try JSONPathRun(arguments, usesZone: usesZone, context).values().map { Datum($0) })
         })
     }
   }

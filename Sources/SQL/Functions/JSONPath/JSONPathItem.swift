@@ -3,37 +3,33 @@ import Values
 
 /// A value that a `jsonpath` works on: one of JSON, or a result of `.datetime()`.
 enum JSONPathItem {
-  case json(JSONValue)
+  case json(JSONB.Part)
   /// With the offset that its text had.
   case time(Datum, TypeKind, secondsEast: Int32)
 
-  init(_ number: Numeric) { self = .json(.number(number.description)) }
+  init(_ number: Numeric) { self = .json(JSONB(number).root) }
 
-  var number: Numeric? { if case .json(.number(let text)) = self { Numeric(text) } else { nil } }
-  var string: String? { if case .json(.string(let text)) = self { text } else { nil } }
-  var elements: [JSONValue]? { if case .json(.array(let elements)) = self { elements } else { nil } }
-  var members: [JSONValue.Member]? { if case .json(.object(let members)) = self { members } else { nil } }
+  var number: Numeric? { if case .json(let part) = self { part.number } else { nil } }
+  var string: String? { if case .json(let part) = self { part.string } else { nil } }
+  var array: JSONB.Part? { if case .json(let part) = self, part.kind == .array { part } else { nil } }
+  var object: JSONB.Part? { if case .json(let part) = self, part.kind == .object { part } else { nil } }
+  var isNull: Bool { if case .json(let part) = self { part.kind == .null } else { false } }
 
   var typeName: String {
     switch self {
     case .time(_, let kind, _): TypeCatalog.name(kind)
-    case .json(.null): "null"
-    case .json(.bool): "boolean"
-    case .json(.number): "number"
-    case .json(.string): "string"
-    case .json(.array): "array"
-    case .json(.object): "object"
+    case .json(let part): part.kind.name
     }
   }
 
-  var value: JSONValue {
+  var value: JSONB.Part {
     switch self {
     case .json(let value): return value
     case .time(let time, let kind, let secondsEast):
       let settings = FormatSettings(timeZone: TimeZoneRule(secondsEast: Int(secondsEast)))
       let text = jsonPlainText(
         time, SQLType(kind), EvaluationContext(statementTime: 0, transactionTime: 0, settings: settings))
-      return .string(kind == .timeTZ && text.dropLast(2).last != ":" ? text + ":00" : text)
+      return JSONB(string: kind == .timeTZ && text.dropLast(2).last != ":" ? text + ":00" : text).root
     }
   }
 
@@ -68,9 +64,7 @@ enum JSONPathItem {
   /// - Throws: 0A000 where the comparison needs the session's zone, and may not use it.
   func order(_ other: JSONPathItem, usesZone: Bool, _ context: EvaluationContext) throws(SQLError) -> Int? {
     switch (self, other) {
-    case (.json(.null), .json(.null)): return 0
-    case (.json(.bool(let a)), .json(.bool(let b))): return a == b ? 0 : a ? 1 : -1
-    case (.json(.string(let a)), .json(.string(let b))): return compareBytes(a, b)
+    case (.json(let a), .json(let b)): return a.kind == b.kind && !a.isContainer ? a.order(b) : nil
     case (.time(let a, let first, _), .time(let b, let second, _)):
       let families: [[TypeKind]] = [[.timestampTZ, .timestamp, .date], [.timeTZ, .time]]
       guard let family = families.first(where: { $0.contains(first) && $0.contains(second) }),
@@ -89,9 +83,7 @@ enum JSONPathItem {
       if first == .date, (try? converted(a, from: first)) == nil { return 1 }
       if second == .date, (try? converted(b, from: second)) == nil { return -1 }
       return Datum.compare(try converted(a, from: first), try converted(b, from: second))
-    default:
-      guard let a = number, let b = other.number else { return nil }
-      return Numeric.compare(a, b)
+    default: return nil
     }
   }
 }

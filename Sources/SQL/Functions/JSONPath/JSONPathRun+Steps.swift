@@ -14,60 +14,63 @@ extension JSONPathRun {
       return found.append(item)
     }
     try context.checkCancellation()
-    var behind = scope
-    if case .descendants = step { behind.isLenient = true }
-    let targets = step.unwrapsArrays && !path.isStrict ? item.elements?.map(Item.json) ?? [item] : [item]
-    for target in targets {
-      for result in try take(step, from: target, scope) {
-        try follow(steps.dropFirst(), from: result, behind, into: &found)
-      }
+    guard step.unwrapsArrays, !isStrict, let array = item.array else {
+      return try take(step, then: steps.dropFirst(), from: item, scope, into: &found)
     }
+    for element in array.values { try take(step, then: steps.dropFirst(), from: .json(element), scope, into: &found) }
   }
 
-  private func take(_ step: JSONPath.Step, from item: Item, _ scope: Scope) throws(SQLError) -> [Item] {
-    func misfit(_ state: SQLState, _ message: String) throws(SQLError) -> [Item] {
-      guard scope.isLenient else { throw SQLError(state, message) }
-      return []
+  private func take(
+    _ step: JSONPath.Step, then rest: ArraySlice<JSONPath.Step>, from item: Item, _ scope: Scope,
+    into found: inout [Item]
+  ) throws(SQLError) {
+    func misfit(_ state: SQLState, _ message: @autoclosure () -> String) throws(SQLError) {
+      guard scope.isLenient else { throw SQLError(state, message()) }
     }
+    func yield(_ result: Item) throws(SQLError) { try follow(rest, from: result, scope, into: &found) }
     // In lax mode any value serves as an array of itself.
-    var wrapped: [Item]? { item.elements?.map(Item.json) ?? (path.isStrict ? nil : [item]) }
+    var isArray: Bool { !isStrict || item.array != nil }
     switch step {
     case .member(let name):
-      guard case .json(let object) = item, item.members != nil else {
+      guard let object = item.object else {
         return try misfit("2203A", "jsonpath member accessor can only be applied to an object")
       }
       guard let value = object[name] else { return try misfit("2203A", "JSON object does not contain key \"\(name)\"") }
-      return [.json(value)]
+      try yield(.json(value))
     case .allMembers:
-      if let members = item.members { return members.map { .json($0.value) } }
-      return try misfit("2203C", "jsonpath wildcard member accessor can only be applied to an object")
+      guard let object = item.object else {
+        return try misfit("2203C", "jsonpath wildcard member accessor can only be applied to an object")
+      }
+      for value in object.values { try yield(.json(value)) }
     case .allElements:
-      if let wrapped { return wrapped }
-      return try misfit("22039", "jsonpath wildcard array accessor can only be applied to an array")
+      guard isArray else {
+        return try misfit("22039", "jsonpath wildcard array accessor can only be applied to an array")
+      }
+      guard let array = item.array else { return try yield(item) }
+      for element in array.values { try yield(.json(element)) }
     case .elements(let ranges):
-      guard let wrapped else { return try misfit("22039", "jsonpath array accessor can only be applied to an array") }
-      var (inner, chosen): (Scope, [Item]) = (scope, [])
-      inner.last = wrapped.count - 1
+      guard isArray else { return try misfit("22039", "jsonpath array accessor can only be applied to an array") }
+      var inner = scope
+      inner.last = (item.array?.count ?? 1) - 1
       for range in ranges {
         let from = try index(range.from, inner)
         let to = try range.to.map { node throws(SQLError) in try index(node, inner) } ?? from
-        if from < 0 || from > to || to > inner.last {
-          _ = try misfit("22033", "jsonpath array subscript is out of bounds")
-        }
-        if max(from, 0) <= min(to, inner.last) { chosen += wrapped[max(from, 0)...min(to, inner.last)] }
-        guard chosen.count < Self.itemsMax else {
-          throw SQLError(.programLimitExceeded, "jsonpath yields too many items")
+        if from < 0 || from > to || to > inner.last { try misfit("22033", "jsonpath array subscript is out of bounds") }
+        for place in stride(from: max(from, 0), through: min(to, inner.last), by: 1) {
+          try yield(item.array?[place].map(Item.json) ?? item)
         }
       }
-      return chosen
-    case .descendants(let from, let to): return descendants(of: item, from: from, to: to)
+    case .descendants(let from, let to):
+      var behind = scope
+      behind.isLenient = true
+      for result in descendants(of: item, from: from, to: to) { try follow(rest, from: result, behind, into: &found) }
     case .filter(let condition):
       var inner = scope
       inner.current = item
-      return try test(condition, inner) == true ? [item] : []
-    case .method(.size) where wrapped == nil:
-      return try misfit("22039", "jsonpath item method .size() can only be applied to an array")
-    case .method(let method): return try call(method, on: item)
+      if try test(condition, inner) == true { try yield(item) }
+    case .method(.size) where !isArray:
+      try misfit("22039", "jsonpath item method .size() can only be applied to an array")
+    case .method(let method): for result in try call(method, on: item) { try yield(result) }
     case .datetime(let template):
       guard template == nil else { throw SQLError(.featureNotSupported, "a template in .datetime() is not supported") }
       guard let text = item.string else {
@@ -76,7 +79,7 @@ extension JSONPathRun {
       guard let time = Item(datetime: text) else {
         throw SQLError("22031", "datetime format is not recognized: \"\(text)\"")
       }
-      return [time]
+      try yield(time)
     }
   }
 
@@ -95,7 +98,7 @@ extension JSONPathRun {
   private func descendants(of item: Item, from: Int, to: Int) -> [Item] {
     var (found, pending): ([Item], [(item: Item, level: Int)]) = ([], [(item, 0)])
     while let (item, level) = pending.popLast() {
-      let children = item.elements ?? item.members?.map(\.value)
+      let children = (item.array ?? item.object).map { Array($0.values) }
       if level >= from || from == .max && to == .max && level > 0 && children == nil { found.append(item) }
       if level < to { pending += (children ?? []).reversed().map { (Item.json($0), level + 1) } }
     }
@@ -108,12 +111,18 @@ extension JSONPathRun {
     }
     switch method {
     case .keyvalue:
-      guard let members = item.members else { throw misapplied("2203C", "an object") }
-      let id = JSONValue.Member(name: "id", value: .number(String(objectCount)))
+      guard let object = item.object else { throw misapplied("2203C", "an object") }
+      let id = Numeric(objectCount)
       objectCount += 1
-      return members.map { member in
-        let key = JSONValue.Member(name: "key", value: .string(member.name))
-        return .json(.object([id, key, JSONValue.Member(name: "value", value: member.value)]))
+      return try zip(object.names, object.values).map { name, value throws(SQLError) in
+        var builder = JSONB.Builder()
+        builder.beginObject()
+        for (key, part) in [("id", JSONB(id).root), ("key", name), ("value", value)] {
+          builder.add(string: key)
+          builder.add(part)
+        }
+        builder.end()
+        return .json(try builder.finish().root)
       }
     case .double:
       guard let text = item.string ?? item.number?.description else {
@@ -126,8 +135,8 @@ extension JSONPathRun {
     case .abs, .floor, .ceiling:
       guard let number = item.number else { throw misapplied("22036", "a numeric value") }
       return [Item(method == .abs ? number.magnitude : method == .floor ? number.floor : number.ceiling)]
-    case .size: return [Item(Numeric(Int64(item.elements?.count ?? 1)))]
-    case .type: return [.json(.string(item.typeName))]
+    case .size: return [Item(Numeric(Int64(item.array?.count ?? 1)))]
+    case .type: return [.json(JSONB(string: item.typeName).root)]
     }
   }
 }

@@ -15,56 +15,69 @@ final class JSONPathRun {
     var isLenient: Bool
   }
 
-  let path: JSONPath
+  /// A path with the patterns that its runs have compiled.
+  private final class Parsed {
+    let path: JSONPath
+    var patterns: [(text: String, flags: String, letters: Letters, pattern: Pattern)] = []
+
+    init(_ held: [UInt8]) throws(SQLError) { path = try JSONPath(held: held) }
+  }
+
+  private static let recent = RecentlyParsed<Parsed>()
+  private static let patternsMax = 16
+  private static let truths = (false: JSONB(false), true: JSONB(true))
+
+  private let parsed: Parsed
+  let isStrict: Bool
   let isSilent: Bool
   let context: EvaluationContext
-  private let root: JSONValue
+  private let root: JSONB.Part
   /// Nil for an operator, where all variables are null.
-  private let variables: JSONValue?
+  private let variables: JSONB.Part?
   private let usesZone: Bool
-  private var patterns: [[UInt8]: Pattern] = [:]
   /// The objects that `.keyvalue()` has taken apart.
   var objectCount: Int64 = 0
 
   /// - Parameter arguments: the document and the path; of a function also the variables and whether it is silent.
   init(_ arguments: [Datum], usesZone: Bool, _ context: EvaluationContext) throws(SQLError) {
-    let variables = arguments.count > 2 ? try JSONValue.parse(try arguments[2].jsonText()) : nil
-    if let variables, Item.json(variables).members == nil {
+    let variables = arguments.count > 2 ? try arguments[2].document().root : nil
+    if let variables, variables.kind != .object {
       throw SQLError(
         .invalidParameterValue, "\"vars\" argument is not an object",
         detail: "Jsonpath parameters should be encoded as key-value pairs of \"vars\" object.")
     }
-    root = try JSONValue.parse(try arguments.argument(0).jsonText())
-    path = try JSONPath(held: try arguments.argument(1).byteArray())
+    root = try arguments.argument(0).document().root
+    parsed = try Self.recent.value(of: try arguments.argument(1).byteArray(), parse: Parsed.init)
+    isStrict = parsed.path.isStrict
     isSilent = arguments.count > 3 ? try arguments[3].boolean() : true
     (self.variables, self.usesZone, self.context) = (variables, usesZone, context)
   }
 
-  private var top: Scope { Scope(current: .json(root), isLenient: !path.isStrict) }
+  private var top: Scope { Scope(current: .json(root), isLenient: !isStrict) }
 
-  func values() throws(SQLError) -> [JSONValue] {
+  func values() throws(SQLError) -> [JSONB.Part] {
     var found: [Item] = []
-    do throws(SQLError) { try evaluate(path.node, top, into: &found) } catch {
+    do throws(SQLError) { try evaluate(parsed.path.node, top, into: &found) } catch {
       guard isSilent, error.isOfDocument else { throw error }
     }
     return found.map(\.value)
   }
 
   func exists() throws(SQLError) -> Bool? {
-    do throws(SQLError) { return try exists(path.node, top) } catch {
+    do throws(SQLError) { return try exists(parsed.path.node, top) } catch {
       guard isSilent, error.isOfDocument else { throw error }
     }
     return nil
   }
 
   private func exists(_ node: JSONPath.Node, _ scope: Scope) throws(SQLError) -> Bool {
-    if !path.isStrict, case .sign(_, let operand) = node {
+    if !isStrict, case .sign(_, let operand) = node {
       return try items(operand, scope).contains { $0.number != nil }
     }
     var found: [Item] = []
     // In lax mode the first value decides.
     do throws(SQLError) { try evaluate(node, scope, into: &found) } catch {
-      if path.isStrict || found.isEmpty || !error.isOfDocument { throw error }
+      if isStrict || found.isEmpty || !error.isOfDocument { throw error }
     }
     return !found.isEmpty
   }
@@ -76,12 +89,14 @@ final class JSONPathRun {
     case .root: found.append(.json(root))
     case .current: found.append(scope.current)
     case .last: found.append(Item(Numeric(Int64(scope.last))))
-    case .literal(let value): found.append(.json(value))
+    case .literal(let value): found.append(.json(value.root))
     case .variable(let name):
-      guard let value = variables == nil ? JSONValue.null : variables?[name] else {
+      guard let value = variables == nil ? JSONB.null.root : variables?[name] else {
         throw SQLError(.undefinedObject, "could not find jsonpath variable \"\(name)\"")
       }
       found.append(.json(value))
+    case .path(.root, let steps): try follow(steps[...], from: .json(root), scope, into: &found)
+    case .path(.current, let steps): try follow(steps[...], from: scope.current, scope, into: &found)
     case .path(let start, let steps):
       for item in try items(start, scope, unwraps: false) { try follow(steps[...], from: item, scope, into: &found) }
     case .sign(let isNegative, let operand):
@@ -94,7 +109,7 @@ final class JSONPathRun {
     case .binary(let operation, let left, let right) where !node.isPredicate:
       found.append(Item(try compute(operation, try items(left, scope), try items(right, scope))))
     case .binary, .not, .isUnknown, .exists, .likeRegex:
-      found.append(.json(try test(node, scope).map { .bool($0) } ?? .null))
+      found.append(.json((try test(node, scope).map { $0 ? Self.truths.true : Self.truths.false } ?? .null).root))
     }
   }
 
@@ -102,7 +117,8 @@ final class JSONPathRun {
   func items(_ node: JSONPath.Node, _ scope: Scope, unwraps: Bool = true) throws(SQLError) -> [Item] {
     var found: [Item] = []
     try evaluate(node, scope, into: &found)
-    return unwraps && !path.isStrict ? found.flatMap { $0.elements?.map(Item.json) ?? [$0] } : found
+    guard unwraps, !isStrict, found.contains(where: { $0.array != nil }) else { return found }
+    return found.flatMap { $0.array?.values.map(Item.json) ?? [$0] }
   }
 
   private func compute(_ operation: JSONPath.Operation, _ left: [Item], _ right: [Item]) throws(SQLError) -> Numeric {
@@ -160,7 +176,7 @@ final class JSONPathRun {
   /// In strict mode an unknown counts for more than a true.
   private func holds(forAnyOf items: [Item], _ test: (Item) throws(SQLError) -> Bool?) throws(SQLError) -> Bool? {
     try context.checkCancellation()
-    let decisive: Bool? = path.isStrict ? nil : true
+    let decisive: Bool? = isStrict ? nil : true
     var result: Bool? = false
     for item in items {
       let truth = try test(item)
@@ -173,7 +189,7 @@ final class JSONPathRun {
   private func compare(_ a: Item, _ operation: JSONPath.Operation, _ b: Item) throws(SQLError) -> Bool? {
     if operation == .startsWith { return a.string.flatMap { text in b.string.map { text.utf8.starts(with: $0.utf8) } } }
     guard let order = try a.order(b, usesZone: usesZone, context) else {
-      return a.typeName == "null" || b.typeName == "null" ? operation == .notEqual : nil
+      return a.isNull || b.isNull ? operation == .notEqual : nil
     }
     return switch operation {
     case .equal: order == 0
@@ -186,15 +202,17 @@ final class JSONPathRun {
   }
 
   private func pattern(_ text: String, _ flags: String) throws(SQLError) -> Pattern {
-    let key = Array("\(flags)/\(text)".utf8)
-    if let known = patterns[key] { return known }
+    let letters = context.letters
+    if let known = parsed.patterns.first(where: { $0.text == text && $0.flags == flags && $0.letters == letters }) {
+      return known.pattern
+    }
     var options = Pattern.Options(ignoresCase: flags.contains("i"), syntax: flags.contains("q") ? .literal : .advanced)
-    options.letters = context.letters
+    options.letters = letters
     if options.syntax == .advanced {
       (options.newlineStopsAny, options.newlineIsAnchor) = (!flags.contains("s"), flags.contains("m"))
     }
     let pattern = try Pattern(text, options: options)
-    patterns[key] = pattern
+    if parsed.patterns.count < Self.patternsMax { parsed.patterns.append((text, flags, letters, pattern)) }
     return pattern
   }
 }

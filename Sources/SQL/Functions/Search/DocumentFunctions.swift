@@ -37,9 +37,9 @@ extension FunctionLibrary {
       "jsonb_string_to_tsvector_byid",
       "json_to_tsvector", "json_to_tsvector_byid", "jsonb_to_tsvector", "jsonb_to_tsvector_byid"
     ) { (analyzer, arguments) throws(SQLError) in
-      let kinds = arguments.count > 1 ? try JSONValue.parse(try arguments[1].jsonText()).searchedKinds() : ["string"]
+      let kinds = arguments.count > 1 ? try arguments[1].jsonTree().searchedKinds() : ["string"]
       return .bytes(
-        try analyzer.vector(of: try JSONValue.parse(try arguments.argument(0).jsonText()).texts(kinds)).held)
+        try analyzer.vector(of: try arguments.argument(0).jsonTree().texts(kinds)).held)
     }
     analyzing("to_tsquery", "to_tsquery_byid") { (analyzer, arguments) throws(SQLError) in
       let text = try arguments.argument(0).string()
@@ -64,11 +64,11 @@ extension FunctionLibrary {
     binary("ts_match_vq") { (a, b) throws(SQLError) in .bool(try matches(a, b)) }
     binary("ts_match_qv") { (a, b) throws(SQLError) in .bool(try matches(b, a)) }
     analyzing("ts_match_tt", "ts_match_tq") { (analyzer, arguments) throws(SQLError) in
-      let vector = try analyzer.vector(of: [try arguments.argument(0).string()])
+      let vector = try HeldVector(try analyzer.vector(of: [try arguments.argument(0).string()]).held)
       guard case .text(let words) = try arguments.argument(1) else {
-        return .bool(QueryMatcher(try arguments[1].textQuery()).matches(vector))
+        return .bool(try arguments[1].queryMatcher().matches(vector))
       }
-      return .bool(QueryMatcher(try analyzer.query(ofWords: words, isPhrase: false)).matches(vector))
+      return .bool(try QueryMatcher(try analyzer.query(ofWords: words, isPhrase: false)).matches(vector))
     }
     general("ts_rank_wttf", "ts_rank_wtt", "ts_rank_ttf", "ts_rank_tt") { (arguments, context) throws(SQLError) in
       .float4(try Ranking(arguments, context).rank())
@@ -150,12 +150,7 @@ extension Analyzer {
 }
 
 private func matches(_ vector: Datum, _ query: Datum) throws(SQLError) -> Bool {
-  let matcher = QueryMatcher(try query.textQuery())
-  // Most of a document's lexemes are of no interest to a short query.
-  let lexemes = try TextVector(held: try vector.byteArray()) { word in
-    matcher.operands.count > 8 || matcher.operands.contains { $0.matches(word) }
-  }
-  return matcher.matches(lexemes)
+  try query.queryMatcher().matches(try HeldVector(try vector.byteArray()))
 }
 
 private func headline(_ analyzer: Analyzer, _ arguments: [Datum]) throws(SQLError) -> Datum {
@@ -164,7 +159,7 @@ private func headline(_ analyzer: Analyzer, _ arguments: [Datum]) throws(SQLErro
   func marked(_ text: String) throws(SQLError) -> String { try Headline(of: text, query, options, by: analyzer).text() }
   switch arguments[0] {
   case .json(let text): return .json(compactJSON(try JSONValue.parse(text).mappingStrings(marked)))
-  case .jsonb(let text): return .jsonb(try JSONValue.parse(text).mappingStrings(marked).description)
+  case .jsonb(let document): return .jsonb(try JSONB(try document.root.tree.mappingStrings(marked)))
   default: return .text(try marked(try arguments[0].string()))
   }
 }

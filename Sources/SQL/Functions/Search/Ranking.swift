@@ -6,16 +6,16 @@ import Values
 struct Ranking {
   /// For D, C, B and A.
   private var weights: [Float] = [0.1, 0.2, 0.4, 1]
-  private let vector: TextVector
-  private let query: TextQuery
+  private let vector: HeldVector
+  private let query: QueryMatcher
   private let normalization: Int
   private let context: EvaluationContext
 
   /// - Parameter arguments: weights if given, vector, query, normalization if given.
   init(_ arguments: [Datum], _ context: EvaluationContext) throws(SQLError) {
-    var arguments = arguments
+    var first = 0
     if case .array(let given)? = arguments.first {
-      arguments.removeFirst()
+      first = 1
       guard given.dimensions.count == 1, given.elements.count >= 4 else {
         let problem = given.dimensions.count == 1 ? "is too short" : "must be one-dimensional"
         throw SQLError(.arraySubscriptError, "array of weight \(problem)")
@@ -27,73 +27,77 @@ struct Ranking {
         if weight >= 0 { weights[index] = weight }
       }
     }
-    (vector, query) = (try arguments.argument(0).textVector(), try arguments.argument(1).textQuery())
-    normalization = arguments.count > 2 ? try arguments[2].int4() : 0
+    vector = try HeldVector(try arguments.argument(first).byteArray())
+    query = try arguments.argument(first + 1).queryMatcher()
+    normalization = arguments.count > first + 2 ? try arguments[first + 2].int4() : 0
     self.context = context
   }
 
-  private var length: Double { Double(vector.lexemes.reduce(0) { $0 + max(1, $1.positions.count) }) }
   private func weight(_ position: TextVector.Position) -> Float { weights[Int(position.weight)] }
 
+  /// A lexeme without positions counts as if it had one at this place.
+  private func position(_ index: Int, of entry: HeldVector.Entry, otherwise place: Int) -> TextVector.Position {
+    entry.positionCount == 0 ? TextVector.Position(place) : vector.position(index, of: entry)
+  }
+
   /// What the rank is divided by, in this order.
-  private func divisors(logOfLength: Double, distance: Double = 1) -> [Double] {
-    let count = Double(vector.lexemes.count)
-    let all: [Double] = [logOfLength, length, distance, count, log(count + 1) / log(2)]
+  /// - Parameter base: of the logarithm of the length, as its natural logarithm.
+  private func divisors(base: Double, distance: Double = 1) throws(SQLError) -> [Double] {
+    if normalization & 31 == 0 { return [] }
+    let count = Double(vector.count)
+    let length = Double(try vector.entries().reduce(0) { $0 + max(1, $1.positionCount) })
+    let all: [Double] = [log(length + 1) / base, length, distance, count, log(count + 1) / log(2)]
     return all.indices.filter { normalization & (1 << $0) != 0 }.map { all[$0] }
   }
 
   // MARK: By frequency
 
   func rank() throws(SQLError) -> Float {
-    guard let root = query.items.last, !vector.lexemes.isEmpty else { return 0 }
-    var operands: [TextQuery.Operand] = []
-    for operand in query.operands.reversed().sorted(by: { $0.word.lexicographicallyPrecedes($1.word) })
-    where operands.last?.word != operand.word { operands.append(operand) }
+    guard let root = query.items.last, vector.count > 0 else { return 0 }
+    let operands = query.rankedOperands
+    let found = try vector.find(operands)
     let needsAll = root.operandCount == 2 && root != .or && operands.count > 1
-    var rank = needsAll ? try proximity(of: operands) ?? 1e-20 : frequency(of: operands)
-    for divisor in divisors(logOfLength: log(length + 1) / log(2)) { rank = Float(Double(rank) / divisor) }
+    var rank = needsAll ? try proximity(of: found) ?? 1e-20 : frequency(of: found) / Float(operands.count)
+    for divisor in try divisors(base: log(2)) { rank = Float(Double(rank) / divisor) }
     return normalization & 32 == 0 ? rank : rank / (rank + 1)
   }
 
   /// The nth occurrence of a lexeme counts 1/n² of its weight; the heaviest counts whole.
-  private func frequency(of operands: [TextQuery.Operand]) -> Float {
+  private func frequency(of found: [HeldVector.Found]) -> Float {
     var sum: Float = 0
-    for lexeme in operands.flatMap({ vector.lexemes(matching: $0) }) {
+    for (_, entry) in found {
       var (series, heaviest, share): (Float, Float, Float) = (0, -1, 0)
-      for (index, position) in (lexeme.positions.isEmpty ? [TextVector.Position(0)] : lexeme.positions).enumerated() {
-        let part = weight(position) / Float((index + 1) * (index + 1))
+      for index in 0..<max(1, entry.positionCount) {
+        let weight = weight(position(index, of: entry, otherwise: 0))
+        let part = weight / Float((index + 1) * (index + 1))
         series += part
-        if weight(position) > heaviest { (heaviest, share) = (weight(position), part) }
+        if weight > heaviest { (heaviest, share) = (weight, part) }
       }
       sum = Float(Double(sum) + Double(heaviest + series - share) / 1.64493406685)
     }
-    return sum / Float(operands.count)
+    return sum
   }
 
-  /// Each pair of occurrences of two operands counts by its distance.
-  private func proximity(of operands: [TextQuery.Operand]) throws(SQLError) -> Float? {
-    var (rank, earlier): (Float?, [TextVector.Lexeme]) = (nil, [])
-    func positions(_ lexeme: TextVector.Lexeme) -> [TextVector.Position] {
-      lexeme.positions.isEmpty ? [TextVector.Position(TextVector.placeMax)] : lexeme.positions
-    }
-    for operand in operands {
-      let lexemes = vector.lexemes(matching: operand)
-      for lexeme in lexemes {
-        for other in earlier {
-          try context.checkCancellation()
-          for first in positions(lexeme) {
-            for second in positions(other) {
-              let distance = abs(first.place - second.place)
-              if distance == 0, !lexeme.positions.isEmpty, !other.positions.isEmpty { continue }
-              let decay: Double = 1.005 + 0.05 * exp(Double(distance) / 1.5 - 2)
-              let nearness: Float = (1...100).contains(distance) ? Float(1 / decay) : 1e-30
-              let pair = (weight(first) * weight(second) * nearness).squareRoot()
-              rank = rank.map { Float(1 - (1 - Double($0)) * (1 - Double(pair))) } ?? pair
-            }
+  /// Each pair of occurrences of two operands counts by its distance. Of an earlier operand only the last lexeme counts.
+  private func proximity(of found: [HeldVector.Found]) throws(SQLError) -> Float? {
+    var (rank, earlier): (Float?, [HeldVector.Entry]) = (nil, [])
+    for (place, (operand, entry)) in found.enumerated() {
+      if place > 0, found[place - 1].operand != operand { earlier.append(found[place - 1].entry) }
+      for other in earlier {
+        try context.checkCancellation()
+        for index in 0..<max(1, entry.positionCount) {
+          let first = position(index, of: entry, otherwise: TextVector.placeMax)
+          for index in 0..<max(1, other.positionCount) {
+            let second = position(index, of: other, otherwise: TextVector.placeMax)
+            let distance = abs(first.place - second.place)
+            if distance == 0, entry.positionCount > 0, other.positionCount > 0 { continue }
+            let decay: Double = 1.005 + 0.05 * exp(Double(distance) / 1.5 - 2)
+            let nearness: Float = (1...100).contains(distance) ? Float(1 / decay) : 1e-30
+            let pair = (weight(first) * weight(second) * nearness).squareRoot()
+            rank = rank.map { Float(1 - (1 - Double($0)) * (1 - Double(pair))) } ?? pair
           }
         }
       }
-      earlier += lexemes.suffix(1)
     }
     return rank
   }
@@ -108,12 +112,11 @@ struct Ranking {
 
   /// Clarke, Cormack and Tudhope, "Relevance Ranking for One to Three Term Queries", 2000. A cover is a shortest part that satisfies the query.
   func coverDensity() throws(SQLError) -> Float {
-    let matcher = QueryMatcher(query)
-    let all = try occurrences(of: matcher.operands)
+    let all = try occurrences(of: query.operands)
     if all.isEmpty { return 0 }
     func covers(_ range: ClosedRange<Int>) throws(SQLError) -> Bool {
       try context.checkCancellation()
-      return matcher.matches(all[range].flatMap(\.hits))
+      return query.matches(all[range].lazy.flatMap(\.hits))
     }
     var (rank, inverseDistances, count, previous) = (0.0, 0.0, 0.0, 0.0)
     var (start, end) = (0, 0)
@@ -133,16 +136,20 @@ struct Ranking {
       (previous, count, start, end) = (middle, count + 1, first + 1, first + 1)
     }
     let distance = inverseDistances > 0 ? count / inverseDistances : 1
-    rank = divisors(logOfLength: log(length + 1), distance: distance).reduce(rank, /)
+    rank = try divisors(base: 1, distance: distance).reduce(rank, /)
     return Float(normalization & 32 == 0 ? rank : rank / (rank + 1))
   }
 
   private func occurrences(of operands: [TextQuery.Operand]) throws(SQLError) -> [Occurrence] {
     var all: [Occurrence] = []
-    for lexeme in vector.lexemes {
+    var last: Int?
+    for (_, entry) in try vector.find(query.words).sorted(by: { $0.entry.start < $1.entry.start })
+    where entry.start != last {
+      last = entry.start
       try context.checkCancellation()
-      let numbers = operands.indices.filter { operands[$0].matches(lexeme.word) }
-      for position in numbers.isEmpty ? [] : lexeme.positions {
+      let numbers = operands.indices.filter { operands[$0].matches(vector.word(of: entry)) }
+      for index in 0..<entry.positionCount {
+        let position = vector.position(index, of: entry)
         let hits = numbers.filter { operands[$0].admits(weight: position.weight) }
           .map { QueryMatcher.Hit(operand: $0, place: position.place) }
         if !hits.isEmpty { all.append(Occurrence(position: position, hits: hits)) }

@@ -4,7 +4,7 @@ import Values
 extension FunctionLibrary {
   /// Functions that take a `tsvector` apart, or change it.
   mutating func defineVectorFunctions() {
-    unary("tsvector_length") { (a) throws(SQLError) in .int4(Int32(try a.textVector().lexemes.count)) }
+    unary("tsvector_length") { (a) throws(SQLError) in .int4(Int32(clamping: try HeldVector(try a.byteArray()).count)) }
     unary("tsvector_strip") { (a) throws(SQLError) in try a.mappingLexemes { TextVector.Lexeme($0.word) } }
     general("tsvector_setweight", "tsvector_setweight_by_filter") { (arguments, _) throws(SQLError) in
       let weight = try arguments.argument(1).weight(.internalError)

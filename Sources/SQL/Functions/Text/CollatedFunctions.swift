@@ -71,7 +71,11 @@ extension Datum {
       try values.map { value throws(SQLError) in try value.mappingJSONStrings(map) }
     }
     switch self {
-    case .jsonb: return .jsonb(try JSONValue.parse(try jsonText()).mappingStrings(map).description)
+    case .jsonb(let document):
+      // Members keep their places.
+      var builder = JSONB.Builder(isStored: true)
+      builder.add(document.root, mappingStrings: map)
+      return .jsonb(try builder.finish())
     case .array(let array):
       return .array(ArrayValue(try mapped(array.elements), of: array.elementType, dimensions: array.dimensions))
     case .record(let record): return .record(RecordValue(try mapped(record.values), fields: record.fields))
@@ -80,14 +84,17 @@ extension Datum {
   }
 }
 
-extension JSONValue {
-  /// Members keep their places.
-  fileprivate func mappingStrings(_ map: (String) -> String) -> JSONValue {
-    switch self {
-    case .null, .bool, .number: self
-    case .string(let text): .string(map(text))
-    case .array(let elements): .array(elements.map { $0.mappingStrings(map) })
-    case .object(let members): .object(members.map { Member(name: map($0.name), value: $0.value.mappingStrings(map)) })
+extension JSONB.Builder {
+  /// Names are mapped too.
+  fileprivate mutating func add(_ part: JSONB.Part, mappingStrings map: (String) -> String) {
+    if let text = part.string { return add(string: map(text)) }
+    guard part.isContainer else { return add(part) }
+    begin(like: part)
+    var names = part.names
+    for value in part.values {
+      if let name = names.next() { add(name, mappingStrings: map) }
+      add(value, mappingStrings: map)
     }
+    end()
   }
 }

@@ -84,7 +84,8 @@ extension Datum {
     case .int2: 2
     case .int4, .float4, .date, .oid: 4
     case .uuid, .interval: 16
-    case .text(let text), .json(let text), .jsonb(let text): text.utf8.count + 1
+    case .text(let text), .json(let text): text.utf8.count + 1
+    case .jsonb(let document): document.byteCount
     case .bytes(let bytes): bytes.count + 1
     case .numeric: 8
     case .array(let array): array.elements.reduce(24) { $0 + $1.width }

@@ -46,29 +46,6 @@ extension JSONValue {
     return members.last { $0.name.utf8.elementsEqual(name.utf8) }?.value
   }
 
-  /// `-> index`: from 0, or from the end below 0; nil where there is none or this is no array.
-  package subscript(index: Int) -> JSONValue? {
-    guard case .array(let elements) = self else { return nil }
-    let position = index < 0 ? index + elements.count : index
-    return elements.indices.contains(position) ? elements[position] : nil
-  }
-
-  /// `#> path`: each step a name in an object or an index in an array.
-  package subscript(path path: [String]) -> JSONValue? {
-    var current = self
-    for step in path {
-      let next: JSONValue? =
-        switch current {
-        case .object: current[step]
-        case .array: Int32(pathStep: step).flatMap { current[Int($0)] }
-        default: nil
-        }
-      guard let next else { return nil }
-      current = next
-    }
-    return current
-  }
-
   /// `->>` and `#>>`: strings without quotes, nil for JSON null, other values as JSON.
   package var textValue: String? {
     switch self {
@@ -192,8 +169,15 @@ package enum JSONText {
 
   /// Appends a JSON string literal.
   package static func writeQuoted(_ text: String, into bytes: inout [UInt8]) {
+    var text = text
+    text.withUTF8 { writeQuoted($0, into: &bytes) }
+  }
+
+  static func writeQuoted(_ text: UnsafeBufferPointer<UInt8>, into bytes: inout [UInt8]) {
     bytes.append(UInt8(ascii: "\""))
-    for byte in text.utf8 {
+    let plain = text.prefix { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+    bytes.append(contentsOf: UnsafeBufferPointer(rebasing: plain))
+    for byte in text[plain.endIndex...] {
       switch byte {
       case UInt8(ascii: "\""), UInt8(ascii: "\\"): bytes.append(contentsOf: [UInt8(ascii: "\\"), byte])
       case 0x08: bytes.append(contentsOf: "\\b".utf8)

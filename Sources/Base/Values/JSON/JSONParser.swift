@@ -18,6 +18,13 @@ struct JSONParser {
     return value
   }
 
+  /// As `parseDocument`, for a `jsonb`.
+  mutating func parseDocument(into builder: inout JSONB.Builder) throws(SQLError) {
+    try parseValue(depth: 0, into: &builder)
+    skipSpaces()
+    if position < bytes.count { throw expected("end of input") }
+  }
+
   /// As `parseDocument` without building the value; `\u0000` passes, as in PostgreSQL's `json`.
   mutating func checkDocument() throws(SQLError) {
     try checkValue(depth: 0)
@@ -106,11 +113,7 @@ struct JSONParser {
     var members: [JSONValue.Member] = []
     if closes(with: UInt8(ascii: "}")) { return members }
     while true {
-      skipSpaces()
-      guard position < bytes.count else { throw endedEarly() }
-      guard bytes[position] == UInt8(ascii: "\"") else {
-        throw expected(members.isEmpty ? "string or \"}\"" : "string")
-      }
+      try expectName(isFirst: members.isEmpty)
       let name = try parseString()
       try expectColon()
       members.append(JSONValue.Member(name: name, value: try parseValue(depth: depth)))
@@ -137,9 +140,7 @@ struct JSONParser {
       if closes(with: UInt8(ascii: "}")) { return }
       var isFirst = true
       repeat {
-        skipSpaces()
-        guard position < bytes.count else { throw endedEarly() }
-        guard bytes[position] == UInt8(ascii: "\"") else { throw expected(isFirst ? "string or \"}\"" : "string") }
+        try expectName(isFirst: isFirst)
         isFirst = false
         _ = try scanString()
         try expectColon()
@@ -154,14 +155,51 @@ struct JSONParser {
     }
   }
 
+  private mutating func parseValue(depth: Int, into builder: inout JSONB.Builder) throws(SQLError) {
+    skipSpaces()
+    guard position < bytes.count else { throw endedEarly() }
+    switch bytes[position] {
+    case UInt8(ascii: "{"):
+      try enter(depth + 1)
+      builder.beginObject()
+      var (isFirst, hasMore) = (true, !closes(with: UInt8(ascii: "}")))
+      while hasMore {
+        try expectName(isFirst: isFirst)
+        try parseString(into: &builder)
+        try expectColon()
+        try parseValue(depth: depth + 1, into: &builder)
+        (isFirst, hasMore) = (false, try continues(until: UInt8(ascii: "}"), named: "}"))
+      }
+      builder.end()
+    case UInt8(ascii: "["):
+      try enter(depth + 1)
+      builder.beginArray()
+      var hasMore = !closes(with: UInt8(ascii: "]"))
+      while hasMore {
+        try parseValue(depth: depth + 1, into: &builder)
+        hasMore = try continues(until: UInt8(ascii: "]"), named: "]")
+      }
+      builder.end()
+    case UInt8(ascii: "\""): try parseString(into: &builder)
+    case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"):
+      let range = try scanNumber()
+      if let small = bytes[range].withUnsafeBufferPointer(Numeric.parseSmall) { return builder.add(small) }
+      builder.add(try Numeric.parse(String(decoding: bytes[range], as: UTF8.self)))
+    default: try builder.add(try parseValue(depth: depth))
+    }
+  }
+
   // MARK: Punctuation
+
+  private mutating func expectName(isFirst: Bool) throws(SQLError) {
+    skipSpaces()
+    guard position < bytes.count else { throw endedEarly() }
+    guard bytes[position] == UInt8(ascii: "\"") else { throw expected(isFirst ? "string or \"}\"" : "string") }
+  }
 
   /// Steps over the opening bracket.
   private mutating func enter(_ depth: Int) throws(SQLError) {
-    guard depth <= depthMax else {
-      throw SQLError(
-        .statementTooComplex, "stack depth limit exceeded", detail: "JSON nests deeper than \(depthMax) levels.")
-    }
+    guard depth <= depthMax else { throw .jsonTooDeep(depthMax) }
     position += 1
   }
 
@@ -271,7 +309,16 @@ struct JSONParser {
 
   private mutating func parseString() throws(SQLError) -> String {
     let (contents, hasEscapes) = try scanString()
-    guard hasEscapes else { return String(decoding: bytes[contents], as: UTF8.self) }
+    return String(decoding: hasEscapes ? try unescaped(contents)[...] : bytes[contents], as: UTF8.self)
+  }
+
+  private mutating func parseString(into builder: inout JSONB.Builder) throws(SQLError) {
+    let (contents, hasEscapes) = try scanString()
+    let text = hasEscapes ? try unescaped(contents)[...] : bytes[contents]
+    text.withUnsafeBufferPointer { builder.add(JSONB.Tag.string, body: $0) }
+  }
+
+  private func unescaped(_ contents: Range<Int>) throws(SQLError) -> [UInt8] {
     var out: [UInt8] = []
     out.reserveCapacity(contents.count)
     var index = contents.lowerBound
@@ -294,7 +341,7 @@ struct JSONParser {
       default: out.append(escape)
       }
     }
-    return String(decoding: out, as: UTF8.self)
+    return out
   }
 
   /// The code point of `XXXX`, or of a surrogate pair `XXXX\uXXXX`; `index` stands behind the first `u`.

@@ -1,0 +1,95 @@
+extension JSONB {
+  /// PostgreSQL's order: object > array > boolean > number > string > null; more members or elements are greater, then
+  /// member by member.
+  package static func compare(_ a: JSONB, _ b: JSONB) -> Int {
+    let (a, b) = (a.root, b.root)
+    // PostgreSQL holds a top-level scalar as an array of one, so the empty array, with fewer elements, is below it.
+    if a.kind == .array, !b.isContainer, a.count == 0 { return -1 }
+    if b.kind == .array, !a.isContainer, b.count == 0 { return 1 }
+    return a.order(b)
+  }
+
+  /// `@>` (PostgreSQL manual, 8.14.3).
+  package func contains(_ other: JSONB) -> Bool {
+    let (own, other) = (root, other.root)
+    // An array may hold a scalar that stands by itself, at the top only.
+    return own.kind == .array && !other.isContainer ? own.hasElement(containing: other) : own.contains(other)
+  }
+
+  /// `?`: whether a text is the name of a member, an element, or the value itself.
+  package func has(_ text: String) -> Bool {
+    let root = root
+    switch root.kind {
+    case .object: return root[text] != nil
+    case .array: return root.values.contains { $0.equals(text) }
+    case .null, .string, .number, .boolean: return root.equals(text)
+    }
+  }
+}
+
+extension JSONB.Part {
+  /// −1, 0 or 1.
+  package func order(_ other: Self) -> Int {
+    guard kind == other.kind else { return kind.rawValue < other.kind.rawValue ? -1 : 1 }
+    switch kind {
+    case .null: return 0
+    case .boolean: return (Int(tag) - Int(other.tag)).signum()
+    case .number: return Numeric.compare(number ?? .zero, other.number ?? .zero)
+    case .string:
+      return withBody { a in other.withBody { Datum.orderBytes(UnsafeRawBufferPointer(a), UnsafeRawBufferPointer($0)) }
+      }
+    case .array, .object:
+      guard count == other.count else { return count < other.count ? -1 : 1 }
+      if hasBytes(of: other) { return 0 }
+      var (names, otherNames, otherValues) = (names, other.names, other.values)
+      for value in values {
+        if let name = names.next(), let order = otherNames.next().map(name.order), order != 0 { return order }
+        if let order = otherValues.next().map(value.order), order != 0 { return order }
+      }
+      return 0
+    }
+  }
+
+  @inline(__always)
+  private func hasBytes(of other: Self) -> Bool {
+    tag == other.tag && withBody { own in other.withBody { Self.orderOfNames(own, $0) == 0 } }
+  }
+
+  fileprivate func contains(_ other: Self) -> Bool {
+    guard kind == other.kind else { return false }
+    switch kind {
+    case .null, .boolean, .string: return hasBytes(of: other)
+    case .number: return number == other.number
+    case .array:
+      for wanted in other.values where !hasElement(containing: wanted) { return false }
+      return true
+    case .object:
+      var names = other.names
+      for wanted in other.values {
+        guard let value = names.next()?.withBody(member(named:)), value.contains(wanted) else { return false }
+      }
+      return true
+    }
+  }
+
+  fileprivate func hasElement(containing wanted: Self) -> Bool {
+    for element in values where element.contains(wanted) { return true }
+    return false
+  }
+
+  /// Values that compare equal (`1.0` and `1.00`) hash alike.
+  func hash(into hasher: inout Hasher) {
+    switch kind {
+    case .null: hasher.combine(UInt8(0))
+    case .boolean: hasher.combine(tag)
+    case .number: hasher.combine(number)
+    case .string:
+      withBody { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
+      hasher.combine(UInt8(0xff))
+    case .array, .object:
+      hasher.combine(count)
+      for name in names { name.hash(into: &hasher) }
+      for value in values { value.hash(into: &hasher) }
+    }
+  }
+}

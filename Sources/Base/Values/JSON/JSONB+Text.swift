@@ -1,0 +1,55 @@
+extension JSONB.Part: CustomStringConvertible {
+  /// As PostgreSQL writes it: `{"a": 1, "b": [true, null]}`.
+  package var description: String {
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(bodyCount + bodyCount / 4 + 24)
+    write(into: &bytes)
+    return String(decoding: bytes, as: UTF8.self)
+  }
+
+  /// `->>`: a string without its quotes, nil for null, and any other value as JSON.
+  package var plainText: String? { kind == .null ? nil : string ?? description }
+
+  package func write(into bytes: inout [UInt8]) {
+    switch kind {
+    case .null: bytes.append(contentsOf: "null".utf8)
+    case .boolean: bytes.append(contentsOf: boolean == true ? "true".utf8 : "false".utf8)
+    case .number where tag == JSONB.Tag.largeNumber: withBody { bytes.append(contentsOf: $0) }
+    case .number: number?.write(into: &bytes)
+    case .string: withBody { JSONText.writeQuoted($0, into: &bytes) }
+    case .array, .object:
+      bytes.append(UInt8(ascii: kind == .array ? "[" : "{"))
+      var (names, isFirst) = (names, true)
+      for value in values {
+        if !isFirst { bytes.appendSpaced(",") }
+        isFirst = false
+        if let name = names.next() {
+          name.withBody { JSONText.writeQuoted($0, into: &bytes) }
+          bytes.appendSpaced(":")
+        }
+        value.write(into: &bytes)
+      }
+      bytes.append(UInt8(ascii: kind == .array ? "]" : "}"))
+    }
+  }
+
+  /// For functions that read all of a value, and take `json` too.
+  package var tree: JSONValue {
+    switch kind {
+    case .null: .null
+    case .boolean: .bool(boolean == true)
+    case .number: .number(description)
+    case .string: .string(string ?? "")
+    case .array: .array(values.map(\.tree))
+    case .object: .object(zip(names, values).map { JSONValue.Member(name: $0.string ?? "", value: $1.tree) })
+    }
+  }
+}
+
+extension [UInt8] {
+  @inline(__always)
+  fileprivate mutating func appendSpaced(_ mark: Unicode.Scalar) {
+    append(UInt8(ascii: mark))
+    append(UInt8(ascii: " "))
+  }
+}
