@@ -89,7 +89,7 @@ let libraries: [Target] = [
     name: "CRocksDBFiles", path: "Sources/Base/C/CRocksDBFiles",
     linkerSettings: [
       .linkedLibrary(":librocksdb.a"), .linkedLibrary("snappy"), .linkedLibrary("lz4"), .linkedLibrary("zstd"),
-      .linkedLibrary("bz2"), .linkedLibrary("z"),
+      .linkedLibrary("bz2"), .linkedLibrary("z"), .linkedLibrary("crypto"),
     ]),
   .target(
     name: "CICU", path: "Sources/Base/C/CICU", linkerSettings: [.linkedLibrary("icui18n"), .linkedLibrary("icuuc")]),
@@ -145,6 +145,9 @@ let modules: [Target] = [
       "Batches", "Catalog", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Runtime", "Schema",
       "Tablet", "Transport", "Values", nio, deque, logging,
     ]),
+  module(
+    "KeyValue/Encryption",
+    ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging], settings: cold),
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.
@@ -194,7 +197,7 @@ let modules: [Target] = [
     "Cluster/Node",
     [
       "Catalog", "Coding", "Keys", "Mutants", "PlacementRules", "Raft", "Runtime", "Schema", "Storage", "Tablet",
-      "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+      "Transactions", "Transport", "Values", "WriteAheadLog", "Encryption", logging,
     ]),
   module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
   module(
@@ -251,7 +254,8 @@ let modules: [Target] = [
   module(
     "Process/Server",
     [
-      "BackupFiles", "Backups", "Catalog", "Changes", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node",
+      "BackupFiles", "Backups", "Catalog", "Changes", "Coding", "Encryption", "Executor", "Histograms", "Keys",
+      "Mutants", "Node",
       "Passwords", "Subscriptions",
       "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
       "Tablet", "Console",
@@ -277,7 +281,7 @@ let modules: [Target] = [
     name: "apus",
     dependencies: [
       "BackupFiles", "Backups", "Functions", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "RedisClient",
-      "S3Client",
+      "Encryption", "S3Client",
       "SQLShell", "Schema", "Security", "Server", "Simulation", "Standby", logging, argumentParser,
     ],
     swiftSettings: cold,
@@ -298,6 +302,7 @@ let suites: [Target] = [
   suite("KeyValue/RaftTests", ["Raft", "TestSupport"], exclude: ["Scripts"], settings: strict),
   suite("KeyValue/StorageTests", ["Keys", "Storage", "TestSupport"]),
   suite("KeyValue/WriteAheadLogTests", ["Runtime", "WriteAheadLog"]),
+  suite("KeyValue/EncryptionTests", ["Encryption", "Keys", "Runtime", "Storage", "WriteAheadLog"]),
   suite("KeyValue/TransportTests", ["Keys", "Runtime", "Transport"]),
   suite(
     "KeyValue/MVCCTests",
@@ -347,7 +352,7 @@ let suites: [Target] = [
     "Product/FormatTests",
     [
       "BackupFiles", "Backups", "Batches", "Catalog", "Coding", "Executor", "Expressions", "Histograms", "Keys", "MVCC",
-      "Node",
+      "Encryption", "Node",
       "Plan", "Raft", "RedisWire", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions",
       "Transport",
       "Values", "WriteAheadLog", nio,

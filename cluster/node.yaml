@@ -24,6 +24,8 @@ join_token: ""                 # for joining a secure cluster: what apus cert to
 certificates: ""               # the directory with ca.crt, node.crt and node.key; it makes the node secure
 host_rules: ""                 # a file in the form of pg_hba.conf; without one: TLS, and a password or a certificate
 admin_password_file: ""        # a file whose first line is the password of the superuser apus
+encryption_key: ""             # encrypts the node's files: the file of a key, or exec:COMMAND that prints it; none decrypts them
+previous_encryption_key: ""    # the key that the files have until encryption_key takes its place
 rpc_tls: required              # or optional, while a running cluster is made secure node by node
 http_names: ""                 # further host names that requests to http_port may have
 link_delays_ms: ""             # messages to other nodes wait for this long, as 2=40,3=40: to imitate distances

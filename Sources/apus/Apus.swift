@@ -13,7 +13,7 @@ struct Apus: AsyncParsableCommand {
       TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
       StandbyCommands.self, TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self,
-      CertCommand.self,
+      CertCommand.self, EncryptionCommand.self,
       BackupCommand.self, RestoreCommand.self, BranchCommand.self, RecoverCommand.self, ChangesCommand.self,
     ])
 

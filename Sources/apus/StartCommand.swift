@@ -1,4 +1,5 @@
 import ArgumentParser
+import Encryption
 import Foundation
 import Logging
 import Mutants
@@ -37,8 +38,11 @@ struct StartCommand: AsyncParsableCommand {
 
   func run() async throws {
     var configuration = try load()
+    let directory = URL(fileURLWithPath: configuration.dataDirectory).standardizedFileURL.path
     if check {
       do {
+        let keys = try configuration.directoryKeys(for: directory)
+        if let weakness = keys?.source?.weakness(for: directory) { print("warning: \(weakness)") }
         if configuration.joinToken.isEmpty { _ = try configuration.securityFiles() }
       } catch {
         throw CleanExit.failure("error: \(error)")
@@ -56,26 +60,30 @@ struct StartCommand: AsyncParsableCommand {
     if configuration.certificateDirectory != nil {
       // Operators send this after they have replaced a certificate; the node notices that by itself.
       signal(SIGHUP, SIG_IGN)
+    }
+    if configuration.certificateDirectory != nil || !["", DirectoryKeys.off].contains(configuration.encryptionKey) {
       // A core dump would hold keys and rows.
       var none = rlimit()
       setrlimit(Int32(RLIMIT_CORE.rawValue), &none)
     }
-    let directory = URL(fileURLWithPath: configuration.dataDirectory).standardizedFileURL.path
     do {
       var logger = Logger(label: "apus")
+      // Before the node joins a cluster, which would then wait for it.
+      let keys = try configuration.directoryKeys(for: directory)
+      if let weakness = keys?.source?.weakness(for: directory) { logger.warning("\(weakness)") }
       let mark = configuration.certificateDirectory.map { FounderMark(inCertificates: $0.path) }
       try mark?.requireData(in: directory, configuration)
       try await Joining(directory: directory).complete(&configuration, logger: logger)
       logger[metadataKey: "node"] = "\(configuration.node)"
       let node = try await ApusNode.start(
-        configuration, absoluteDataDirectory: directory, logger: logger, log: log,
+        configuration, absoluteDataDirectory: directory, keys: keys, logger: logger, log: log,
         sourceLink: { SQLSourceLink($0, runtime: $1) })
       mark?.noteStart()
       await TerminationSignal.wait()
       logger.notice("stopping")
       await node.stop()
       log.flush()
-    } catch let error as NodeStartError {
+    } catch  where error is NodeStartError || error is EncryptionError {
       end("\(error)", log, configuration.logFormat)
     } catch {
       end("the node cannot start: \(error)", log, configuration.logFormat)

@@ -3,3 +3,5 @@
 data_directory: /var/lib/apus
 # For Redis clients:
 # kv_port: 6433
+# To encrypt the data directory (manual/Encryption.md), with a key that systemd unseals:
+# encryption_key: /run/credentials/apus.service/key

@@ -1,4 +1,4 @@
-# A secure cluster of three nodes in the namespace apus. Kubernetes.md in the manual shows how to make its two secrets.
+# A secure cluster of three nodes in the namespace apus. Kubernetes.md in the manual shows how to make its secrets.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: apus, namespace: apus}
@@ -105,6 +105,7 @@ spec:
           volumeMounts:
             - {name: settings, mountPath: /run/apus}
             - {name: authority, mountPath: /run/secrets/authority, readOnly: true}
+            - {name: encryption, mountPath: /run/secrets/encryption, readOnly: true}
             - {name: account, mountPath: /run/secrets/account, readOnly: true}
       containers:
         - name: apus
@@ -139,6 +140,7 @@ spec:
             - {name: data, mountPath: /var/lib/apus}
             - {name: settings, mountPath: /run/apus, readOnly: true}
             - {name: admin, mountPath: /run/secrets/admin, readOnly: true}
+            - {name: encryption, mountPath: /run/secrets/encryption, readOnly: true}
       volumes:
         - name: settings
           emptyDir: {medium: Memory}
@@ -146,6 +148,9 @@ spec:
           secret: {secretName: apus-authority, defaultMode: 0440}
         - name: admin
           secret: {secretName: apus-admin, defaultMode: 0440}
+        # With this secret the nodes encrypt their volumes.
+        - name: encryption
+          secret: {secretName: apus-encryption, defaultMode: 0440, optional: true}
         - name: account
           projected:
             sources:

@@ -12,6 +12,8 @@ public enum Format: String, CaseIterable, Sendable {
   case reachedTime
   /// A segment of the write-ahead log. The version is the last character of its magic.
   case logSegment
+  /// The file `keyring`, and the encrypted files of stores and records of the log.
+  case encryption
   /// Raft's entries, hard states and configurations, in the log and in messages. They do not carry their version.
   case raftRecord
   /// What a Raft entry tells a tablet to do.
@@ -50,6 +52,7 @@ public enum Format: String, CaseIterable, Sendable {
     case .folderRecord: 1
     case .reachedTime: 1
     case .logSegment: 1
+    case .encryption: 1
     case .raftRecord: 1
     case .logCommand: 4
     case .tabletMeta: 5
@@ -73,6 +76,7 @@ public enum Format: String, CaseIterable, Sendable {
     case .directory, .folderRecord, .reachedTime, .logSegment, .raftRecord, .logCommand, .tabletMeta, .link, .key, .row,
       .descriptor, .operation, .backup:
       true
+    case .encryption: true
     case .nodeProtocol, .raftFrame, .pipeline, .aggregateState, .resumeToken: false
     }
   }

@@ -21,6 +21,8 @@ package enum ClusterVersion {
   package static let backups: UInt32 = 11
   /// From here on a gateway sends whole statements that write to leaders, with their programs.
   package static let writePrograms: UInt32 = 12
+  /// From here on a node that has plain data may be given a key.
+  package static let encryption: UInt32 = 12
   /// From here on expressions may call functions of PostgreSQL 16 to 18.
   package static let laterFunctions: UInt32 = 12
   /// From here on a prepare may be binding, and one message may have steps for several tablets.

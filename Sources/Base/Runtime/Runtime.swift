@@ -13,6 +13,8 @@ package struct Runtime: Sendable {
   package var queries: [any Loop]
   package var random: any RandomSource
   package var files: any FileSystem
+  /// For files that hold rows and that no later process reads. A node with a key encrypts them.
+  package var temporaryFiles: any FileSystem
   package var network: any Network
   /// Makes threads for work that blocks.
   package var blocking: any BlockingWorkers
@@ -33,6 +35,7 @@ package struct Runtime: Sendable {
     self.queries = queries
     self.random = random
     self.files = files
+    temporaryFiles = files
     self.network = network
     self.blocking = blocking
     self.faults = faults

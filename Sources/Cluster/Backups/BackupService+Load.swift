@@ -178,7 +178,7 @@ extension BackupService {
     case .files(let access, let files):
       let reader = ChainReader(
         files, ranges: task.ranges, changeBytesMax: settings.changeBytes,
-        spool: ChangeSpool(in: spoolDirectory, name: "\(runtime.random.next())", files: runtime.files),
+        spool: ChangeSpool(in: spoolDirectory, name: "\(runtime.random.next())", files: runtime.temporaryFiles),
         content: repository(access).content)
       return { try await job.perform { try reader.next() } }
     }

@@ -92,6 +92,11 @@ final class DataFolder: Sendable {
     try state.withLock { try $0.file.raiseFormat(to: version, files: runtime.files) }
   }
 
+  /// The last encrypted file has gone. Blocks.
+  func markPlain() throws {
+    try state.withLock { try $0.file.mark(isEncrypted: false, files: runtime.files) }
+  }
+
   // MARK: What keeps the cluster from going on
 
   /// The members that are away or without their data, each in a few words; nil where there are none.

@@ -1,4 +1,5 @@
 import Catalog
+import Encryption
 import Keys
 import Logging
 import Mutants
@@ -44,6 +45,8 @@ package final class NodeCore: Sendable {
   let mover: ReplicaMover
   private let balancer: LoadBalancer
   package let gateway: Gateway
+  /// Nil for a plain node.
+  package let keyRotation: KeyRotation?
   package let logger: Logger
   private let fatal: @Sendable (String) -> Void
   private let stopped = Mutex(false)
@@ -71,19 +74,25 @@ package final class NodeCore: Sendable {
     _ configuration: NodeCoreConfiguration, runtime: Runtime, engine: any StorageEngine, logger: Logger,
     fatal: @escaping @Sendable (String) -> Void
   ) async throws -> NodeCore {
+    var (runtime, logSettings) = (runtime, configuration.log)
     let folderLock = try lockFolder(configuration.dataDirectory, files: runtime.files)
     // Before anything is written.
     let reserve = try DiskReserve(
       directory: configuration.dataDirectory, byteCount: configuration.reserveBytes, files: runtime.files)
-    let identity = try NodeIdentityFile.open(
+    var identity = try NodeIdentityFile.open(
       directory: configuration.dataDirectory, cluster: configuration.cluster, node: configuration.node,
       members: configuration.members, versions: configuration.versions, runtime: runtime)
     let loop = runtime.loops[0]
     let folders = try FolderRecord(directory: configuration.dataDirectory, files: runtime.files)
     try identity.requireAgreement(with: configuration, heardOf: folders.nodes)
+    try identity.openKeys(of: configuration, files: runtime.files)
+    if let keys = configuration.encryption {
+      runtime.temporaryFiles = TemporaryFiles(runtime.files)
+      logSettings.cipher = keys.fileKeys
+    }
     // A new folder counts as one that has lost its log. That does no harm: the other nodes do not know it yet.
     let opened = try await WriteAheadLog.open(
-      directory: "\(configuration.dataDirectory)/wal", runtime: runtime, settings: configuration.log, loop: loop,
+      directory: "\(configuration.dataDirectory)/wal", runtime: runtime, settings: logSettings, loop: loop,
       onFailure: { fatal("the write-ahead log failed: \($0)") }, onLostFrames: { try folders.countLoss() })
     if !reserve.isThere {
       opened.log.limit(toBytes: reserve.logBytesMax)
@@ -197,6 +206,11 @@ package final class NodeCore: Sendable {
     self.tablets = tablets
     let folder = DataFolder(identity, members: members, runtime: runtime, transport: transport, tablets: tablets)
     self.folder = folder
+    keyRotation = configuration.encryption.map {
+      KeyRotation(
+        of: $0, log: log, runtime: runtime, bytesPerSecond: configuration.tablets.copyBytesPerSecond, logger: logger,
+        markPlain: { try folder.markPlain() })
+    }
     let loop = runtime.loops[0]
     let assignments = TabletAssignments(
       node: configuration.node,
@@ -283,6 +297,7 @@ package final class NodeCore: Sendable {
     await catalogService.startSweeping { await gateway.isDrained($0) }
     await mover.start { [weak gateway = self.gateway] in await gateway?.clusterStatus() }
     await balancer.start()
+    keyRotation?.start()
     runtime.loops[0].spawn { await self.keepFolderRecord() }
     if !reserve.isThere { runtime.loops[0].spawn { await self.regainReserve() } }
     runtime.loops[0].spawn {
@@ -474,6 +489,7 @@ package final class NodeCore: Sendable {
   package func stop() async {
     stopped.withLock { $0 = true }
     folder.stop()
+    keyRotation?.stop()
     for host in tablets.hosts { await host.flushAll() }
     for host in tablets.hosts { await host.handOverAll() }
     for host in tablets.hosts { await host.stop() }

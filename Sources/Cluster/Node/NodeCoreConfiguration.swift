@@ -1,4 +1,5 @@
 import Catalog
+import Encryption
 import Keys
 import Runtime
 import Schema
@@ -36,6 +37,8 @@ package struct NodeCoreConfiguration: Sendable {
   package var folderRecordNanoseconds: UInt64 = 10_000_000_000
   /// Room on the disk that is kept for the node's next start.
   package var reserveBytes = 64 << 20
+  /// Nil for a plain node. The node's engine has to use its `fileKeys`.
+  package var encryption: DirectoryKeys?
   package var tablets = TabletSettings()
   package var log = WriteAheadLog.Settings()
   package var transport = TransportSettings()

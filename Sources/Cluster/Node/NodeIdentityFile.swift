@@ -8,13 +8,17 @@ import Transport
 /// Format: magic "apusnode" · format version (4) · cluster (16) · node (4) · incarnation (8) · behind a presence byte, the
 /// folders that the cluster began with: their count, and for each its node (4) and incarnation (8) · the members as they were
 /// configured when the folder was made: their count, and for each its node (4) and address. Integers are little-endian.
+/// An encrypted directory adds 1000 to its format version, so that releases without encryption refuse it.
 package struct NodeIdentityFile: Sendable {
   private static let name = "identity"
   private static let magic = Array("apusnode".utf8)
+  private static let encryptedFormats: UInt32 = 1000
 
   /// The format of the directory: the highest cluster version that the node has heard of. A release that does not know it leaves
   /// the directory alone.
   package private(set) var format: UInt32
+  /// Whether the directory may have encrypted files.
+  package private(set) var isEncrypted = false
   package let identity: NodeIdentity
   /// The folders that the cluster began with; nil while this one belongs to no cluster. Then the node has promised nothing.
   package private(set) var founders: Folders?
@@ -64,7 +68,9 @@ package struct NodeIdentityFile: Sendable {
     guard bytes.count > 12, try reader.readRaw(count: magic.count) == magic else {
       throw NodeStartError("\(path) is not the identity file of a node", hint: "Is this the right directory?")
     }
-    let format: UInt32 = try reader.readFixed()
+    let stored: UInt32 = try reader.readFixed()
+    let isEncrypted = stored / encryptedFormats == 1
+    let format = stored - (isEncrypted ? encryptedFormats : 0)
     let known = UInt32(Format.oldestDirectory)...versions.upperBound
     guard known.contains(format) else {
       throw NodeStartError(
@@ -84,9 +90,11 @@ package struct NodeIdentityFile: Sendable {
       guard let address = Address(try reader.readString()) else { throw .malformed(what: "address of a node") }
       return (node, address)
     }
-    return NodeIdentityFile(
+    var file = NodeIdentityFile(
       format: format, identity: identity, founders: founders, members: Dictionary(members) { first, _ in first },
       path: path)
+    file.isEncrypted = isEncrypted
+    return file
   }
 
   private init(
@@ -138,10 +146,19 @@ package struct NodeIdentityFile: Sendable {
     self = raised
   }
 
+  /// Durable when it returns; unchanged where it throws.
+  mutating func mark(isEncrypted: Bool, files: any FileSystem) throws {
+    guard isEncrypted != self.isEncrypted else { return }
+    var marked = self
+    marked.isEncrypted = isEncrypted
+    try marked.save(to: files)
+    self = marked
+  }
+
   private func save(to files: any FileSystem) throws {
     var writer = ByteWriter()
     writer.writeRaw(Self.magic)
-    writer.writeFixed(format)
+    writer.writeFixed(format + (isEncrypted ? Self.encryptedFormats : 0))
     writer.writeFixed(identity.cluster.high)
     writer.writeFixed(identity.cluster.low)
     writer.writeFixed(identity.node.rawValue)

@@ -7,6 +7,8 @@ enum Frame {
   static let headByteCountMin = 24
   /// Table and bodies have less than this each, so that every length fits where it goes.
   static let byteCountMax = 1 << 30
+  /// In the byte of a record's kind.
+  private static let encryptedBit: UInt8 = 0x80
 
   /// One row of a frame's table of contents.
   struct Item: Hashable {
@@ -16,6 +18,7 @@ enum Frame {
     var offset: Int
     var byteCount: Int
     var crc: UInt32
+    var isEncrypted = false
   }
 
   /// A frame's head: everything but the bodies.
@@ -38,12 +41,14 @@ enum Frame {
     var bodyByteCount = 0
     for record in records {
       let crc = CRC32C.of(record.body[...])
-      table.write(record.kind.rawValue)
+      table.write(record.kind.rawValue | (record.isEncrypted ? encryptedBit : 0))
       table.writeVarint(record.group)
       table.writeCount(record.body.count)
       table.writeFixed(crc)
       items.append(
-        Item(kind: record.kind, group: record.group, offset: bodyByteCount, byteCount: record.body.count, crc: crc))
+        Item(
+          kind: record.kind, group: record.group, offset: bodyByteCount, byteCount: record.body.count, crc: crc,
+          isEncrypted: record.isEncrypted))
       bodyByteCount += record.body.count
     }
     precondition(
@@ -82,11 +87,15 @@ enum Frame {
     var items: [Item] = []
     var bodyOffset = tableEnd
     while reader.position < tableEnd {
-      guard let kind = (try? reader.readByte()).flatMap(RecordKind.init), let group = try? reader.readVarint(),
+      guard let byte = try? reader.readByte(), let kind = RecordKind(rawValue: byte & ~encryptedBit),
+        let group = try? reader.readVarint(),
         let byteCount = try? reader.readVarint(), byteCount <= UInt64(bodyByteCount),
         let bodyCRC = try? reader.readFixed(UInt32.self)
       else { return nil }
-      items.append(Item(kind: kind, group: group, offset: bodyOffset, byteCount: Int(byteCount), crc: bodyCRC))
+      items.append(
+        Item(
+          kind: kind, group: group, offset: bodyOffset, byteCount: Int(byteCount), crc: bodyCRC,
+          isEncrypted: byte & encryptedBit != 0))
       bodyOffset += Int(byteCount)
     }
     let end = tableEnd + Int(bodyByteCount)

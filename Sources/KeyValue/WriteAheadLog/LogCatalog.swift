@@ -10,6 +10,7 @@ struct LogCatalog: Sendable {
     var offset: Int
     var byteCount: Int
     var crc: UInt32
+    var isEncrypted = false
 
     var lastIndex: UInt64 { firstIndex + count - 1 }
   }
@@ -107,7 +108,7 @@ struct LogCatalog: Sendable {
       group.runs.append(
         Run(
           firstIndex: entries[0].index, count: UInt64(entries.count), segment: segment, offset: item.offset,
-          byteCount: item.byteCount, crc: item.crc))
+          byteCount: item.byteCount, crc: item.crc, isEncrypted: item.isEncrypted))
       group.lastIndex = entries[entries.count - 1].index
       segments[segments.count - 1].lastIndexes[number] = group.lastIndex
     case .truncate(_, let index):

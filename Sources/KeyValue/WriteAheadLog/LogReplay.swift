@@ -18,8 +18,11 @@ struct LogReplay {
   /// The file of the last segment.
   private(set) var lastPath: String?
 
+  private let cipher: (any LogCipher)?
+
   /// Blocks.
-  init(directory: String, files: any FileSystem) throws {
+  init(directory: String, files: any FileSystem, cipher: (any LogCipher)?) throws {
+    self.cipher = cipher
     let numbers = try files.list(directory).compactMap(SegmentHeader.number).sorted()
     var headers: [UInt64: SegmentHeader] = [:]
     for number in numbers {
@@ -39,7 +42,7 @@ struct LogReplay {
     for number in numbers {
       let path = "\(directory)/\(SegmentHeader.fileName(number))"
       let bytes = try files.readable { () throws(FileError) in try files.read(path) }
-      replay(bytes, number: number, header: headers[number], isLast: number == numbers.last, path: path)
+      try replay(bytes, number: number, header: headers[number], isLast: number == numbers.last, path: path)
     }
     if let end = LogEnd.read(in: directory, files) { compare(with: end) }
     for (number, group) in catalog.groups {
@@ -64,7 +67,7 @@ struct LogReplay {
 
   private mutating func replay(
     _ bytes: [UInt8], number: UInt64, header: SegmentHeader?, isLast: Bool, path: String
-  ) {
+  ) throws(WriteAheadLogError) {
     if number != nextSegment && !catalog.segments.isEmpty {
       damageAll(segment: nextSegment, offset: 0, "\(number - nextSegment) segments are missing")
     }
@@ -73,7 +76,7 @@ struct LogReplay {
     catalog.addSegment(number, byteCount: bytes.count)
     guard let header else {
       damageAll(segment: number, offset: 0, "the segment's header is unreadable")
-      replay(
+      try replay(
         SegmentScan(bytes, header: nil, logID: logID ?? 0, sequence: isFirst ? nil : nextSequence), bytes,
         number: number, isLast: isLast, path: path)
       return
@@ -85,12 +88,12 @@ struct LogReplay {
       nextSequence = max(nextSequence, header.firstSequence)
     }
     let scan = SegmentScan(bytes, header: header, logID: header.logID, sequence: nextSequence)
-    replay(scan, bytes, number: number, isLast: isLast, path: path)
+    try replay(scan, bytes, number: number, isLast: isLast, path: path)
   }
 
   private mutating func replay(
     _ scan: SegmentScan, _ bytes: [UInt8], number: UInt64, isLast: Bool, path: String
-  ) {
+  ) throws(WriteAheadLogError) {
     var pieces = scan.pieces[...]
     // Room at the end that no frame was ever written to. If one was, the next segment's header misses it.
     if case .reserved = pieces.last { pieces.removeLast() }
@@ -112,16 +115,22 @@ struct LogReplay {
         }
         isAfterGap = false
         nextSequence = head.sequence &+ 1
-        apply(head, bytes, number: number)
+        try apply(head, bytes, number: number, path: path)
         if place == 0 && scan.header != nil { catalog.restatementEnded() }
       }
     }
   }
 
-  private mutating func apply(_ head: Frame.Head, _ bytes: [UInt8], number: UInt64) {
+  private mutating func apply(_ head: Frame.Head, _ bytes: [UInt8], number: UInt64, path: String)
+    throws(WriteAheadLogError)
+  {
     for item in head.items {
-      guard let body = Frame.body(of: item, in: bytes),
-        let record = try? DecodedRecord(item.kind, group: item.group, body: body)
+      var body = Frame.body(of: item, in: bytes)
+      if item.isEncrypted, let intact = body {
+        guard let plain = cipher?.decrypt(intact) else { throw .unknownKey(path: path) }
+        body = plain[...]
+      }
+      guard let body, let record = try? DecodedRecord(item.kind, group: item.group, body: body)
       else {
         damage(item, segment: number, "a record of kind \(item.kind) is unreadable")
         continue

@@ -16,6 +16,12 @@ struct EncodedRecord {
   var kind: RecordKind
   var group: UInt64
   var body: [UInt8]
+  var isEncrypted = false
+
+  func encrypted(by cipher: (any LogCipher)?) -> EncodedRecord {
+    guard let body = cipher?.encrypt(body) else { return self }
+    return EncodedRecord(kind: kind, group: group, body: body, isEncrypted: true)
+  }
 }
 
 /// What the start of a segment says about each group that exists, so that older segments can be deleted.

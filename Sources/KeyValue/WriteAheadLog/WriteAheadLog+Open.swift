@@ -35,7 +35,7 @@ extension WriteAheadLog {
   ) throws -> (log: WriteAheadLog, recovered: LogRecovery) {
     let files = runtime.files
     try files.createDirectory(directory)
-    let replay = try LogReplay(directory: directory, files: files)
+    let replay = try LogReplay(directory: directory, files: files, cipher: settings.cipher)
     // Whether a log that has no segment is a new one, or was lost, its node has to find out.
     let hasLostFrames = replay.catalog.mayMissGroups || replay.lastPath == nil
     if hasLostFrames { try onLostFrames() }
@@ -52,7 +52,7 @@ extension WriteAheadLog {
     if hasLostFrames { catalog.damage(LogCatalog.unnamedGroups) }
     let writer = try createSegment(
       number: replay.nextSegment, sequence: replay.nextSequence, statements: catalog.restatements, logID: logID,
-      directory: directory, files: files)
+      directory: directory, files: files, cipher: settings.cipher)
     catalog.addSegment(writer.segment, byteCount: writer.byteCount)
     let log = WriteAheadLog(
       writer: writer, catalog: catalog, directory: directory, logID: logID, runtime: runtime, settings: settings,
@@ -101,8 +101,9 @@ extension LogRecord {
 
 extension LogCatalog.Run {
   /// The entries of the record that this run is, or begins, if the bytes are intact.
-  func entries(in body: [UInt8]) -> [LogEntry]? {
-    guard body.count == byteCount, CRC32C.of(body[...]) == crc,
+  func entries(in stored: [UInt8], cipher: (any LogCipher)?) -> [LogEntry]? {
+    guard stored.count == byteCount, CRC32C.of(stored[...]) == crc,
+      let body = isEncrypted ? cipher?.decrypt(stored[...]) : stored,
       case .record(.entries(_, let entries))? = try? DecodedRecord(.entries, group: 0, body: body[...])
     else { return nil }
     return entries

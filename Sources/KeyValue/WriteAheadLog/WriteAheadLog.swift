@@ -81,6 +81,8 @@ package final class WriteAheadLog: Sendable {
     package var reserveBytes = 1 << 20
     /// How long to wait before a full disk is tried again.
     package var fullRetryNanoseconds: UInt64 = 500_000_000
+    /// Nil for a plain log.
+    package var cipher: (any LogCipher)?
 
     package init() {}
 
@@ -284,7 +286,7 @@ package final class WriteAheadLog: Sendable {
   private func write(_ records: [LogRecord], _ writer: inout Writer) throws(FileError) -> Int? {
     let objection = catalog.withLock { $0.objection(to: records) }
     precondition(objection == nil, objection ?? "")
-    let encoded = records.map { EncodedRecord($0) }
+    let encoded = records.map { EncodedRecord($0).encrypted(by: settings.cipher) }
     let (bytes, items) = Frame.encode(
       encoded, logID: logID, sequence: writer.nextSequence, offset: writer.byteCount)
     reserve(bytes.count, &writer)
@@ -333,7 +335,7 @@ package final class WriteAheadLog: Sendable {
     do {
       next = try Self.createSegment(
         number: writer.segment + 1, sequence: writer.nextSequence, statements: statements, logID: logID,
-        directory: directory, files: runtime.files)
+        directory: directory, files: runtime.files, cipher: settings.cipher)
     } catch {
       // Each file gets its name when it is complete and synced, so there is none, or it is replaced the next time.
       if error.isOutOfSpace {
@@ -365,13 +367,13 @@ package final class WriteAheadLog: Sendable {
   /// Makes the file of a segment that starts with what `statements` say, durable together with its name.
   static func createSegment(
     number: UInt64, sequence: UInt64, statements: [(group: UInt64, statement: Restatement)], logID: UInt64,
-    directory: String, files: any FileSystem
+    directory: String, files: any FileSystem, cipher: (any LogCipher)?
   ) throws(FileError) -> Writer {
     let path = "\(directory)/\(SegmentHeader.fileName(number))"
     let header = SegmentHeader(logID: logID, number: number, firstSequence: sequence)
     let frame = Frame.encode(
-      statements.map { EncodedRecord(group: $0.group, $0.statement) }, logID: logID, sequence: sequence,
-      offset: SegmentHeader.byteCount)
+      statements.map { EncodedRecord(group: $0.group, $0.statement).encrypted(by: cipher) }, logID: logID,
+      sequence: sequence, offset: SegmentHeader.byteCount)
     try files.replace(path, with: header.encoded + frame.bytes)
     try LogEnd(segment: number).write(in: directory, files)
     return Writer(
@@ -425,7 +427,11 @@ package final class WriteAheadLog: Sendable {
         if error.isMissingFile && catalog.withLock({ $0.run(of: group, holding: next) }) != run { return entries }
         throw error
       }
-      guard let found = run.entries(in: body) else { throw WriteAheadLogError.corrupt(group: group, index: next) }
+      guard let found = run.entries(in: body, cipher: settings.cipher) else {
+        // Its key may have gone with the segment.
+        if catalog.withLock({ $0.run(of: group, holding: next) }) != run { return entries }
+        throw WriteAheadLogError.corrupt(group: group, index: next)
+      }
       for entry in found where entry.index >= next && entry.index <= run.lastIndex {
         if !entries.isEmpty && byteCount + entry.payload.count > byteCountMax { return entries }
         entries.append(entry)

@@ -13,6 +13,8 @@ package enum WriteAheadLogError: Error, Sendable, CustomStringConvertible {
   case unknownFormat(path: String)
   /// A segment belongs to another node's log.
   case foreignSegment(path: String)
+  /// A segment has intact records under a key that the node does not have.
+  case unknownKey(path: String)
 
   init(_ error: FileError) {
     self = error.isOutOfSpace ? .diskFull(error) : .writeFailed(error)
@@ -25,6 +27,7 @@ package enum WriteAheadLogError: Error, Sendable, CustomStringConvertible {
     case .corrupt(let group, let index): "entry \(index) of group \(group) cannot be read back"
     case .unknownFormat(let path): "\(path) is not a log segment that this version can read"
     case .foreignSegment(let path): "\(path) belongs to another log"
+    case .unknownKey(let path): "\(path) is encrypted under a key that the node's key ring does not have"
     }
   }
 }

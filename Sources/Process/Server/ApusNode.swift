@@ -18,6 +18,8 @@ import Standby
 import Storage
 import Subscriptions
 
+import class Encryption.DirectoryKeys
+
 #if canImport(Glibc)
   import Glibc
 #else
@@ -63,9 +65,11 @@ package final class ApusNode: Sendable {
 
   /// Starts a node of this process.
   /// - Parameter absoluteDataDirectory: where its data is; the directory is made if it does not exist.
+  /// - Parameter keys: of that directory; nil for a plain one.
   /// - Throws: `NodeStartError` and `ConfigurationError` with what to do; anything else with what happened.
   package static func start(
-    _ configuration: NodeConfiguration, absoluteDataDirectory: String, logger: Logger, log: NodeLog,
+    _ configuration: NodeConfiguration, absoluteDataDirectory: String, keys: DirectoryKeys?, logger: Logger,
+    log: NodeLog,
     sourceLink: @escaping @Sendable (_ connection: [String: String], Runtime) -> any SourceLink
   ) async throws -> ApusNode {
     guard let cluster = configuration.clusterID else { throw ConfigurationError("cluster is not an id") }
@@ -117,7 +121,9 @@ package final class ApusNode: Sendable {
     let scrubTicks = configuration.scrubIntervalSeconds * core.tablets.ticksPerSecond
     core.tablets.scrubTicks = (first: min(core.tablets.scrubTicks.first, scrubTicks), later: scrubTicks)
     core.processorTimes = ProcessFacts.processorTimes
+    core.encryption = keys
     var engine = RocksDBEngine.Settings()
+    engine.files = keys?.fileKeys.storeFiles ?? .plain
     engine.blockCacheBytes = configuration.blockCacheMebibytes << 20
     engine.rowCacheBytes = configuration.rowCacheMebibytes << 20
 
@@ -154,8 +160,12 @@ package final class ApusNode: Sendable {
     limits.connectionsMax = configuration.connectionsMax
     limits.logMinDurationMilliseconds = configuration.logMinDurationMilliseconds
     limits.logSlowStatement = { $0.write(to: logger) }
+    let encryption = ClusterEncryption(node: node)
+    encryption.serve()
+    limits.rotateKeys = encryption.rotate
     limits.execution.spillSpace = SpillSpace(
-      absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking, loop: runtime.loops[0])
+      absoluteDataDirectory + "/spill", files: node.runtime.temporaryFiles, blocking: runtime.blocking,
+      loop: runtime.loops[0])
     var backupSettings = BackupService.Settings()
     backupSettings.ownDatabases = limits.databases
     backupSettings.automaticSchemas = { RedisFront.databases(in: $0).map(UnusedSchema.init) }

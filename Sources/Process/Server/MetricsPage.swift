@@ -1,4 +1,5 @@
 import Backups
+import Encryption
 import Histograms
 import Keys
 import Node
@@ -88,6 +89,7 @@ struct MetricsPage {
         "apus_logins_refused_total", "Logins, handshakes and joins that were refused.",
         Double(gatekeeper.audit.refusalCount))
     }
+    addEncryption(to: &page)
     page.gauge("apus_standby", "Whether the cluster is a standby.", node.catalog.current.isStandby ? 1 : 0)
     if let lag = standby?.lagSeconds {
       page.gauge("apus_standby_lag_seconds", "How far a standby is behind its source.", lag)
@@ -213,6 +215,18 @@ struct MetricsPage {
 
   /// These error codes have a series from the start, so that a rate sees their first error.
   private static let watchedErrors = ["40001", "40003", "40P01", "53100", "53200", "55P03", "57014", "XX000"]
+
+  private func addEncryption(to page: inout Page) {
+    let status = node.encryptionStatus
+    page.begin("apus_encryption_state", "1 for the state of the node's files.", "gauge")
+    for state in EncryptionStatus.State.allCases {
+      page.sample("apus_encryption_state", state == status.state ? 1 : 0, [("state", state.rawValue)])
+    }
+    guard let created = status.keyCreatedSeconds else { return }
+    page.gauge("apus_encryption_key_timestamp_seconds", "When the newest key was made.", Double(created))
+    page.gauge("apus_encryption_plain_bytes", "Plain bytes that are left to rewrite.", Double(status.plainBytes))
+    page.gauge("apus_encryption_old_key_bytes", "The same under an old key.", Double(status.oldKeyBytes))
+  }
 
   private func addSlots(to page: inout Page) {
     let slots = node.catalogReplica.slots.values.sorted { $0.name < $1.name }

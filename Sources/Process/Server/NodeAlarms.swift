@@ -1,5 +1,6 @@
 import Changes
 import Coding
+import Encryption
 import Keys
 import Mutants
 import Node
@@ -56,6 +57,7 @@ struct NodeAlarms: Sendable {
     if node.tablets.isDiskStalled { alarms.append("the disk has stalled: \(stall)") }
     if await node.tablets.isDiskFull { alarms.append("the disk is full") }
     alarms += await node.standbyAlarms()
+    if let problem = node.encryptionStatus.problem { alarms.append("files do not get their new key: \(problem)") }
     if let other = node.nodeOfFormerCluster {
       alarms.append(
         "it is a cluster of its own, but node \(other.rawValue) calls it as a member; start it with join and an empty directory"

@@ -46,6 +46,9 @@ package struct NodeConfiguration: Sendable, Equatable {
   /// Files of a secure node; empty for none.
   package var hostRules = ""
   package var adminPasswordFile = ""
+  /// A key's file, `exec:` and a command, or `none`. Empty: the node's files are plain.
+  package var encryptionKey = ""
+  package var previousEncryptionKey = ""
   /// Whether a secure node refuses nodes without TLS.
   package var requiresNodeTLS = true
   /// Further names by which browsers and tools reach the HTTP port.
@@ -146,6 +149,14 @@ extension NodeConfiguration {
     },
     optional("admin_password_file", "A file whose first line is the password of the superuser apus.") {
       $0.adminPasswordFile = $1
+    },
+    optional(
+      "encryption_key", "Encrypts the node's files: a key's file, or exec:COMMAND that prints it; none decrypts."
+    ) {
+      $0.encryptionKey = $1
+    },
+    optional("previous_encryption_key", "The key that the files have until encryption_key takes its place.") {
+      $0.previousEncryptionKey = $1
     },
     Key(name: "rpc_tls", help: "required, or optional while a running cluster is made secure.") {
       configuration, value throws(ConfigurationError) in
@@ -335,6 +346,9 @@ extension NodeConfiguration {
       throw ConfigurationError("members does not list this node, number \(node)")
     }
     guard joinToken.isEmpty || !join.isEmpty else { throw ConfigurationError("join_token is set, and join is not") }
+    guard previousEncryptionKey.isEmpty || !encryptionKey.isEmpty else {
+      throw ConfigurationError("previous_encryption_key is set, and encryption_key is not; to decrypt, set it to none")
+    }
     _ = try linkDelaysNanoseconds()
     for (name, text) in [("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise)] where !text.isEmpty {
       guard Self.address(text, port: 1)?.isWildcard == false else {

@@ -52,6 +52,7 @@ struct StatusPages: Sendable {
     case "/status": return await onQueryThread { json(await statusDocument()) }
     case "/transactions": return await transactions()
     case "/activity": return json(await activity())
+    case "/encryption": return json(await ClusterEncryption(node: node).document())
     case "/upgrade": return json(node.upgradeStatus)
     case "/cluster": return await onQueryThread { json(ClusterDocument(await statusDocument())) }
     case "/folder": return json(await FolderDocument.read(of: node, spillSpace: spillSpace))

@@ -233,6 +233,8 @@ package enum NodeFunction: Sendable {
   case balance
   /// Raises the cluster version.
   case upgrade
+  /// Gives each encrypted node a new key.
+  case rotateKeys
   /// Compares a table with its indexes, and its replicas with each other. It changes nothing.
   case check
   /// A request of the commands for backups and branches.

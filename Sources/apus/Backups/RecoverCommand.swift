@@ -1,6 +1,7 @@
 import ArgumentParser
 import BackupFiles
 import Backups
+import Encryption
 import Foundation
 import Keys
 import Logging
@@ -23,6 +24,11 @@ struct RecoverCommand: AsyncParsableCommand {
 
   @Argument(help: "The data directories of the nodes that are left.") var directories: [String]
   @Option(help: "The data directory of the new node. It must not exist.") var into: String?
+  @Option(
+    help: ArgumentHelp(
+      "The encryption_key of a node; may be given again. The first one encrypts the new node. (default: APUS_ENCRYPTION_KEY)",
+      valueName: "file or exec:command"))
+  var encryptionKey: [String] = []
   @Flag(help: "Do not ask.") var yes = false
 
   func run() async throws {
@@ -31,14 +37,16 @@ struct RecoverCommand: AsyncParsableCommand {
       throw ValidationError("\(target) exists; --into names a new directory")
     }
     FileDescriptors.raiseLimit()
-    let (runtime, engine) = (RealRuntime.make(loops: 1), RocksDBEngine())
+    let runtime = RealRuntime.make(loops: 1)
     do {
+      let keys = try readKeys(runtime.files)
       let copies = try ScratchCopies(
         of: directories.map { URL(fileURLWithPath: $0).standardized.path },
         in: target.map { URL(fileURLWithPath: $0).deletingLastPathComponent() }
           ?? FileManager.default.temporaryDirectory)
       defer { copies.remove() }
-      let salvage = try await Salvage(directories: copies.directories, runtime: runtime, engine: engine)
+      let salvage = try await Salvage(
+        directories: copies.directories, runtime: runtime, engine: engine(with: keys), logCipher: keys)
       defer { salvage.close() }
       show(salvage.report)
       guard let target else { return print("\nNothing is changed. Give --into DIRECTORY to make the new cluster.") }
@@ -48,13 +56,49 @@ struct RecoverCommand: AsyncParsableCommand {
           throw CleanExit.failure("Nothing is changed.")
         }
       }
-      try await write(salvage, to: target, runtime, engine)
+      try await write(salvage, to: target, runtime)
     } catch let exit as ExitCode {
       throw exit
+    } catch let error as EncryptionError {
+      throw CleanExit.failure("error: \(error)")
     } catch {
       let error = SQLError(wrapping: error)
       throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
     }
+  }
+
+  private var keySettings: [String] {
+    let given =
+      encryptionKey.isEmpty ? [ProcessInfo.processInfo.environment["APUS_ENCRYPTION_KEY"] ?? ""] : encryptionKey
+    return given.filter { !$0.isEmpty && $0 != DirectoryKeys.off }
+  }
+
+  /// - Returns: the keys of all directories; nil where all are plain.
+  private func readKeys(_ files: any FileSystem) throws -> FileKeys? {
+    let keys = try keySettings.map { try KeySource($0, setting: "--encryption-key").read() }
+    let rings = try directories.compactMap { directory -> KeyRing? in
+      guard let sealed = try KeyRing.Sealed.read(in: directory, files: files) else {
+        let identity = try NodeIdentityFile.read(from: directory, versions: ClusterVersion.known, files: files)
+        if identity?.isEncrypted == true { throw EncryptionError.missingRing(in: directory) }
+        return nil
+      }
+      guard let ring = try keys.compactMap(sealed.open).first else {
+        let given =
+          keys.isEmpty ? "no key is given" : "the key is wrong: " + keys.map(\.fingerprint).joined(separator: ", ")
+        throw EncryptionError(
+          "\(directory) is encrypted under key \(sealed.fingerprint), and \(given)",
+          hint: "Give each node's key with --encryption-key.")
+      }
+      try ring.requireKeys(of: directory, on: files)
+      return ring
+    }
+    return FileKeys.forReading(rings)
+  }
+
+  private func engine(with keys: FileKeys?) -> RocksDBEngine {
+    var settings = RocksDBEngine.Settings()
+    settings.files = keys?.storeFiles ?? .plain
+    return RocksDBEngine(settings)
   }
 
   private func show(_ report: Salvage.Report) {
@@ -75,7 +119,7 @@ struct RecoverCommand: AsyncParsableCommand {
   }
 
   /// The directory gets its name when it is complete.
-  private func write(_ salvage: Salvage, to target: String, _ runtime: Runtime, _ engine: RocksDBEngine) async throws {
+  private func write(_ salvage: Salvage, to target: String, _ runtime: Runtime) async throws {
     guard let old = salvage.report.survivors.first else {
       throw NodeStartError("the catalog knows none of these nodes")
     }
@@ -89,10 +133,13 @@ struct RecoverCommand: AsyncParsableCommand {
       atPath: partial, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
     try files.replace("\(partial)/apus.yaml", with: Array(settings(of: old, in: cluster, at: target).utf8))
     let nowhere = Address(host: "127.0.0.1", port: 0)
-    let configuration = NodeCoreConfiguration(
+    var configuration = NodeCoreConfiguration(
       node: old.id, cluster: cluster, cloud: old.cloud, region: old.region, zone: old.zone, dataDirectory: partial,
       listen: nowhere, advertise: Address(old.rpcAddress) ?? nowhere, sqlAddress: Address(old.sqlAddress) ?? nowhere,
       httpAddress: Address(old.httpAddress) ?? nowhere, members: [old.id: Address(old.rpcAddress) ?? nowhere])
+    configuration.encryption = try DirectoryKeys(
+      directory: partial, key: keySettings.first ?? "", previousKey: "", files: files, clock: runtime.clock)
+    let engine = engine(with: configuration.encryption?.fileKeys)
     var logger = Logger(label: "apus")
     logger.logLevel = .critical
     let node = try await NodeCore.start(configuration, runtime: runtime, engine: engine, logger: logger) { reason in
@@ -141,10 +188,17 @@ struct RecoverCommand: AsyncParsableCommand {
 
   private func settings(of old: NodeDescriptor, in cluster: ClusterID, at directory: String) -> String {
     let ports = [("sql_port", old.sqlAddress), ("rpc_port", old.rpcAddress), ("http_port", old.httpAddress)]
-    let texts = [
-      ("cluster", "\(cluster)"), ("cloud", old.cloud), ("region", old.region), ("zone", old.zone),
-      ("data_directory", directory),
-    ]
+    let keys = keySettings.prefix(1).map { setting in
+      (
+        "encryption_key",
+        KeySource(setting, setting: "").path.map { URL(fileURLWithPath: $0).standardized.path } ?? setting
+      )
+    }
+    let texts =
+      keys + [
+        ("cluster", "\(cluster)"), ("cloud", old.cloud), ("region", old.region), ("zone", old.zone),
+        ("data_directory", directory),
+      ]
     return "# Written by apus recover; apus help start explains every setting.\nnode: \(old.id.rawValue)\n"
       + texts.map { "\($0): \(SQLText.literal($1))\n" }.joined()
       + ports.compactMap { name, address in Address(address).map { "\(name): \($0.port)\n" } }.joined()

@@ -39,6 +39,7 @@ struct Sample {
     case .raftRecord: try raftRecords()
     case .logCommand: logCommands()
     case .tabletMeta: tabletMetas()
+    case .encryption: try encryptedFiles()
     case .link: links()
     case .key: try keys()
     case .row: try rows()

@@ -3,6 +3,7 @@
 
 #include "CRocksDBFiles.h"
 #include "drafts.h"
+#include "encrypted_files.h"
 
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
@@ -85,7 +86,7 @@ class Folder final : public FSDirectoryWrapper {
 
 class Files final : public FileSystemWrapper {
  public:
-  Files() : FileSystemWrapper(FileSystem::Default()) {}
+  using FileSystemWrapper::FileSystemWrapper;
   const char *Name() const override { return "ApusFiles"; }
 
   IOStatus NewWritableFile(const std::string &path, const FileOptions &options, std::unique_ptr<FSWritableFile> *file,
@@ -120,10 +121,11 @@ class NoLog final : public Logger {
 };
 
 /// With a reader of its own, so that no cache answers for the disk.
-Status verify(const char *path, bool isDirect) {
+Status verify(Env *environment, const char *path, bool isDirect) {
   BlockBasedTableOptions table;
   table.no_block_cache = true;
   Options options;
+  options.env = environment;
   options.table_factory.reset(NewBlockBasedTableFactory(table));
   options.use_direct_reads = isDirect;
   SstFileReader reader(options);
@@ -136,18 +138,21 @@ Status verify(const char *path, bool isDirect) {
 
 }  // namespace
 
-void apus_rocksdb_options_survive_shortages(rocksdb_options_t *options) {
-  // Never freed: background threads use it until the process ends.
-  static Env *const environment = NewCompositeEnv(std::make_shared<Files>()).release();
+Env *apus::makeEnvironment(std::shared_ptr<FileSystem> files) {
+  return NewCompositeEnv(std::make_shared<Files>(std::move(files))).release();
+}
+
+void apus_rocksdb_options_use_files(rocksdb_options_t *options, apus_store_files *files) {
   // The C interface's options are a structure with these as its only member.
   auto *native = reinterpret_cast<Options *>(options);
-  native->env = environment;
+  native->env = apus::environmentOf(files);
   native->info_log = std::make_shared<NoLog>();
 }
 
-void apus_rocksdb_verify_file(const char *path, char **error) {
-  Status status = verify(path, true);
+void apus_rocksdb_verify_file(rocksdb_options_t *options, const char *path, char **error) {
+  Env *environment = reinterpret_cast<Options *>(options)->env;
+  Status status = verify(environment, path, true);
   // Some file systems refuse direct reads.
-  if (status.IsIOError()) status = verify(path, false);
+  if (status.IsIOError()) status = verify(environment, path, false);
   if (!status.ok()) *error = strdup(status.ToString().c_str());
 }

@@ -34,10 +34,16 @@ package final class Salvage: @unchecked Sendable {
   private var map = TabletMap([])
   private let files: any FileSystem
   private let engine: any StorageEngine
+  private var logSettings = WriteAheadLog.Settings()
 
   /// - Parameter directories: each with its name for messages, and the path of a copy that may be changed.
-  package init(directories: [(name: String, copy: String)], runtime: Runtime, engine: any StorageEngine) async throws {
+  /// - Parameter logCipher: has the keys of all the directories, as the engine has.
+  package init(
+    directories: [(name: String, copy: String)], runtime: Runtime, engine: any StorageEngine,
+    logCipher: (any LogCipher)? = nil
+  ) async throws {
     (files, self.engine) = (runtime.files, engine)
+    logSettings.cipher = logCipher
     image = try CatalogImage(at: .zero, from: [])
     var replicas: [TabletID: SalvagedReplica] = [:]
     var identities: [NodeIdentityFile] = []
@@ -94,7 +100,7 @@ package final class Salvage: @unchecked Sendable {
     _ directory: String, named original: String, _ runtime: Runtime
   ) async throws -> [(TabletID, SalvagedReplica)] {
     let (log, recovered) = try await WriteAheadLog.open(
-      directory: "\(directory)/wal", runtime: runtime, loop: runtime.loops[0]
+      directory: "\(directory)/wal", runtime: runtime, settings: logSettings, loop: runtime.loops[0]
     ) { _ in }
     await withCheckedContinuation { done in log.close { done.resume() } }
     return try files.list("\(directory)/tablets").compactMap { name in

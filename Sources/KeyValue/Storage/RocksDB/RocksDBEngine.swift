@@ -15,6 +15,8 @@ import CRocksDB
     package var openFilesMax = 256
     /// What has to be free on the disk for a new store or a checkpoint.
     package var freeBytesMin: UInt64 = 4 << 20
+    /// Plain or encrypted.
+    package var files = StoreFiles.plain
 
     package init() {}
   }
@@ -78,23 +80,25 @@ import CRocksDB
     for suffix in ["", ".tmp"] { try destroyStore(at: LinkedStore.sourceDirectory(in: directory) + suffix) }
     let native = unsafe rocksdb_options_create()
     defer { unsafe rocksdb_options_destroy(native) }
-    unsafe apus_rocksdb_options_survive_shortages(native)
+    unsafe apus_rocksdb_options_use_files(native, settings.files.native)
     try StorageError.check { unsafe rocksdb_destroy_db(native, directory, $0) }
     try StoreDirectory(directory).remove()
   }
 
   package func files(at directory: String) throws(StorageError) -> [StoreFile] {
-    try StoreDirectory(directory).list()
+    try StoreDirectory(directory).list(in: settings.files)
   }
 
   package func readFile(
     _ name: String, at directory: String, offset: Int, count: Int
   ) throws(StorageError) -> [UInt8] {
-    try StoreDirectory(directory).read(name, offset: offset, count: count)
+    try settings.files.read(StoreDirectory(directory).path(name), offset: offset, count: count)
   }
 
   package func appendFile(_ name: String, at directory: String, bytes: [UInt8]) throws(StorageError) {
-    try StoreDirectory(directory).append(bytes, to: name)
+    let path = try StoreDirectory(directory).path(name)
+    try StoreDirectory(directory).create()
+    try settings.files.append(bytes, to: path)
   }
 
   package func finishReceiving(at directory: String) throws(StorageError) {
@@ -177,7 +181,7 @@ import CRocksDB
       unsafe rocksdb_options_destroy(native)
       throw error
     }
-    unsafe apus_rocksdb_options_survive_shortages(native)
+    unsafe apus_rocksdb_options_use_files(native, settings.files.native)
     unsafe apus_rocksdb_options_record_times(native)
     unsafe apus_rocksdb_options_cut_at_relations(native)
     unsafe apus_rocksdb_options_use_own_memtable(native)

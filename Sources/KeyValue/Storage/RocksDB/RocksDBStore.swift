@@ -178,8 +178,9 @@ final class RocksDBStore: PlainStore {
 
   func verify(file path: String) throws(StorageError) -> Int {
     guard let size = try tableFileSizes()[path] else { return 0 }
+    let database = try openDatabase()
     do {
-      try StorageError.check { unsafe apus_rocksdb_verify_file(path, $0) }
+      try StorageError.check { unsafe apus_rocksdb_verify_file(database.options, path, $0) }
     } catch {
       guard case .missing(let message) = error else { throw error }
       if try tableFileSizes()[path] == nil { return 0 }

@@ -24,7 +24,7 @@ struct StoreDirectory {
   /// Makes the directory's own name durable. RocksDB syncs what is in it, but not its parent.
   func syncName() throws(StorageError) { try sync("\(directory)/..") }
 
-  func list() throws(StorageError) -> [StoreFile] {
+  func list(in content: StoreFiles) throws(StorageError) -> [StoreFile] {
     guard let stream = unsafe opendir(directory) else { throw failure("opendir", directory) }
     defer { unsafe closedir(stream) }
     var files: [StoreFile] = []
@@ -37,47 +37,14 @@ struct StoreDirectory {
       // RocksDB's own log and its lock are of no use elsewhere.
       let isRegular = status.st_mode & S_IFMT == S_IFREG
       if isRegular, name != "LOCK", !name.hasPrefix("LOG") {
-        files.append(StoreFile(name: name, byteCount: Int(status.st_size)))
+        files.append(StoreFile(name: name, byteCount: try content.size(path(name))))
       }
     }
     return files.sorted { $0.name < $1.name }
   }
 
-  func read(_ name: String, offset: Int, count: Int) throws(StorageError) -> [UInt8] {
-    let descriptor = try unsafe open(path(name), O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure("open", name) }
-    defer { _ = Glibc.close(descriptor) }
-    var bytes = [UInt8](repeating: 0, count: max(0, count))
-    var done = 0
-    while done < bytes.count {
-      let got = unsafe bytes.withUnsafeMutableBytes { buffer in
-        unsafe pread(descriptor, buffer.baseAddress! + done, buffer.count - done, off_t(offset + done))
-      }
-      if got < 0 && errno == EINTR { continue }
-      guard got >= 0 else { throw failure("pread", name) }
-      if got == 0 { break }
-      done += got
-    }
-    bytes.removeSubrange(done...)
-    return bytes
-  }
-
-  func append(_ bytes: [UInt8], to name: String) throws(StorageError) {
+  func create() throws(StorageError) {
     if unsafe mkdir(directory, 0o755) != 0 && errno != EEXIST { throw failure("mkdir", directory) }
-    let descriptor = try unsafe open(path(name), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o644)
-    guard descriptor >= 0 else { throw failure("open", name) }
-    defer { _ = Glibc.close(descriptor) }
-    var done = 0
-    while done < bytes.count {
-      let written = unsafe bytes.withUnsafeBytes { buffer in
-        unsafe Glibc.write(descriptor, buffer.baseAddress! + done, buffer.count - done)
-      }
-      if written < 0 && errno == EINTR { continue }
-      guard written >= 0 else { throw failure("write", name) }
-      done += written
-    }
-    // One sync of a whole checkpoint would hold up the syncs of the log.
-    guard fdatasync(descriptor) == 0 else { throw failure("fdatasync", name) }
   }
 
   /// Makes the names of the received files durable, and the directory's own.
@@ -114,7 +81,7 @@ struct StoreDirectory {
   }
 
   /// A name comes from another node: it must not lead out of the directory.
-  private func path(_ name: String) throws(StorageError) -> String {
+  func path(_ name: String) throws(StorageError) -> String {
     guard !name.isEmpty, name != ".", name != "..", !name.utf8.contains(UInt8(ascii: "/")),
       !name.utf8.contains(0)
     else { throw .missing("\(directory)/\(name)") }

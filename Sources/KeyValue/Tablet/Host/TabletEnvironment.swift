@@ -288,6 +288,10 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case cancelRequest = 23
   /// What a node says of its data folder.
   case folder = 24
+  /// How far a node has encrypted its files.
+  case encryptionStatus = 38
+  /// Has a node make a new key for its files.
+  case rotateKey = 39
   /// The members of a tablet's group, and changes of them, for its leader.
   case membership = 25
   /// A read as of a past time, for any replica of a tablet.

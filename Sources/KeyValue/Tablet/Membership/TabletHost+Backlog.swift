@@ -63,7 +63,7 @@ extension TabletHost {
       }
       if appends.isEmpty { continue }
       checkpoints[key]?.backlog.end = end
-      flusher.submit(on: loop) { [appends, files = environment.runtime.files] in
+      flusher.submit(on: loop) { [appends, files = environment.runtime.temporaryFiles] in
         try Backlog.write(appends, to: outgoing.backlog.path, in: files)
       } completion: { [weak self] result in
         self?.assumeIsolated { host in
@@ -79,7 +79,7 @@ extension TabletHost {
 
   /// Brings a follower that has installed a checkpoint to within a second of the log's end. Raft sends it what is still in memory.
   func sendBacklog(_ key: CheckpointKey, from replica: TabletReplica, after installed: LogIndex) async throws {
-    let (files, tick) = (environment.runtime.files, environment.settings.tickNanoseconds)
+    let (files, tick) = (environment.runtime.temporaryFiles, environment.settings.tickNanoseconds)
     var (reached, reachedAt) = (installed, replica.now)
     var (sent, sentAt) = (installed, replica.now)
     var (goal, goalSetAt) = (replica.raft.commitIndex, replica.now)

@@ -92,7 +92,7 @@ extension TabletHost {
       await examineStore(of: key.tablet, after: error, wasFetched: checkpoints[key]?.lastRead != nil)
     }
     if let outgoing = checkpoints.removeValue(forKey: key) {
-      let (engine, files) = (environment.engine, environment.runtime.files)
+      let (engine, files) = (environment.engine, environment.runtime.temporaryFiles)
       try? await work(on: flusher) {
         try? files.remove(outgoing.backlog.path)
         try engine.destroyStore(at: outgoing.directory)

@@ -197,6 +197,7 @@ extension TabletHost {
       try files.createDirectory(directory)
       try files.syncDirectory(parent)
     }
+    try? await removeCheckpoints(in: directory)
     let (store, meta) = try await receive(offer, as: name) { isRebuilding(tablet, token: rebuild.token) }
     do {
       guard meta.position.index >= terms.barrier, meta.position.term <= terms.term else {

@@ -164,6 +164,7 @@ extension ExpressionBinder {
     case ("apus_backup", 1): return try slot(.node(.backup, [try argument(call, 0, .bytea)]), .bytea, call)
     case ("apus_standby", 1): return try slot(.node(.standby, [try argument(call, 0, .bytea)]), .bytea, call)
     case ("apus_finalize_upgrade", 1): return try slot(.node(.upgrade, [try argument(call, 0, .int4)]), .int4, call)
+    case ("apus_rotate_encryption_keys", 0): return try slot(.node(.rotateKeys, []), .int4, call)
     case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
     case ("apus_join_node", 2):
       return try slot(.node(.join, [try argument(call, 0, .text), try argument(call, 1, .int4)]), .text, call)

@@ -17,6 +17,10 @@ extension SQLSession {
       try requireNoBlock("apus_standby")
       guard let standby = limits.standby else { throw .unsupported("a standby without a cluster") }
       return .bytes(try await standby.answer(request))
+    case (.rotateKeys, _):
+      try requireNoBlock("apus_rotate_encryption_keys")
+      guard let rotate = limits.rotateKeys else { throw .unsupported("encryption without a cluster") }
+      return .int4(Int32(clamping: try await rotate()))
     case (.splitTablet, .int8(let tablet)?):
       try requireNoBlock("apus_split_tablet")
       return try await TabletSplits(dataPlane: dataPlane, loop: loop, deadline: statementDeadline()).splitTablet(tablet)
@@ -49,7 +53,9 @@ extension SQLSession {
     }
     guard let number else { return .null }
     switch function {
-    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check, .backup, .standby: break
+    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check, .backup, .standby,
+      .rotateKeys:
+      break
     case .drain: try await make(.node(number, isLeaving: true))
     case .recommission: try await make(.node(number, isLeaving: false))
     case .decommission:

@@ -29,6 +29,8 @@ package struct SessionLimits: Sendable {
   package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
   /// Nil without a cluster.
   package var standby: (any StandbyPlane)?
+  /// Gives each encrypted node a new key, and returns their number. Nil without a cluster.
+  package var rotateKeys: (@Sendable () async throws(SQLError) -> Int)?
   /// Half of the cluster's id, for `pg_control_system`.
   package var clusterNumber: UInt64 = 0
   /// Nil without a cluster.

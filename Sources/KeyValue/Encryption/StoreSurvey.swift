@@ -1,0 +1,61 @@
+import Glibc
+import Runtime
+import Storage
+
+/// The files of stores that do not have a certain key, wherever they lie: in replicas, checkpoints, branches or the trash.
+struct StoreSurvey: Sendable {
+  struct File: Sendable {
+    var found: StoreFiles.Found
+    var keyID: UInt64
+    /// Its hard links.
+    var paths: [String]
+  }
+
+  private(set) var files: [File] = []
+  /// All that it has walked through.
+  private(set) var directories: [String] = []
+  /// Into `files`, by inode.
+  private var places: [[UInt64]: Int] = [:]
+
+  /// Reads the header of each file. Blocks.
+  /// - Parameter current: 0 finds all encrypted files.
+  init(of dataDirectory: String, lacking current: UInt64, on disk: any FileSystem) throws {
+    for name in ["tablets", "trash"] { try walk("\(dataDirectory)/\(name)", current, disk) }
+  }
+
+  var plainBytes: Int { files.reduce(0) { $0 + ($1.keyID == 0 ? $1.found.byteCount : 0) } }
+  var encryptedBytes: Int { files.reduce(0) { $0 + ($1.keyID == 0 ? 0 : $1.found.byteCount) } }
+
+  private mutating func walk(_ directory: String, _ current: UInt64, _ disk: any FileSystem) throws {
+    directories.append(directory)
+    for name in try disk.list(directory) {
+      let path = "\(directory)/\(name)"
+      var status = stat()
+      if StoreFiles.holdsRows(name) {
+        try add(path, current)
+      } else if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
+        try walk(path, current, disk)
+      }
+    }
+  }
+
+  private mutating func add(_ path: String, _ current: UInt64) throws {
+    let found: StoreFiles.Found
+    do {
+      found = try StoreFiles.inspect(path)
+    } catch {
+      if case .missing = error { return }
+      // As with a damaged header, no key helps to read it. The store's reader or the scrub reports it.
+      if error.description.hasSuffix(String(cString: strerror(EIO))) { return }
+      throw error
+    }
+    // A crash may leave an empty file.
+    guard let keyID = found.keyID, keyID != current, keyID != 0 || found.byteCount > 0 else { return }
+    if let place = places[found.inode] {
+      files[place].paths.append(path)
+    } else {
+      places[found.inode] = files.count
+      files.append(File(found: found, keyID: keyID, paths: [path]))
+    }
+  }
+}
