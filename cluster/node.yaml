@@ -38,6 +38,7 @@ log_format: text               # text or json
 log_min_duration_statement: -1 # log statements that take so long, as 250ms or 2s; -1 for none
 block_cache_mib: 128           # memory for stored blocks that were read
 row_cache_mib: 256             # memory for rows that are read by key; 0 for none
+column_cache_mib: -1           # memory for columns that are scanned often; 0 for none; -1: an eighth of the machine's or container's
 memory_mib: 0                  # memory for all that clients ask for: queries, cursors, transactions; 0: a quarter of the machine's or container's
 transaction_mib: 16            # memory for what one transaction writes to one tablet; beyond it goes to the disk
 tablet_split_mib: 512          # a tablet of this size on the disk is cut in two; 0 for none

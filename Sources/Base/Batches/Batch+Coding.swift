@@ -25,10 +25,11 @@ extension ByteWriter {
       write(UInt8(scale))
       write(nulls)
       write(values)
-    case .texts(let texts, let nulls):
+    case .texts(let coded, let nulls):
+      let texts = coded.withoutCodes
       write(UInt8(3))
       write(nulls)
-      write(texts.ends.indices.map { Int64(texts.range(of: $0).count) })
+      write([Int64](count: texts.count) { Int64(texts.range(ofEntry: $0).count) })
       writeRaw(texts.bytes)
     case .values(let values):
       write(UInt8(4))
@@ -39,8 +40,9 @@ extension ByteWriter {
   private mutating func write(_ nulls: Nulls) { writeArray(nulls.words) { $0.writeFixed($1) } }
 
   private mutating func write(_ values: [Int64]) {
-    let least = values.min() ?? 0
-    let widest = UInt64(bitPattern: (values.max() ?? 0) &- least)
+    let bounds = values.bounds ?? 0...0
+    let least = bounds.lowerBound
+    let widest = UInt64(bitPattern: bounds.upperBound &- least)
     writeSigned(least)
     switch widest {
     case 0: write(UInt8(0))
@@ -53,7 +55,7 @@ extension ByteWriter {
 
   private mutating func write<T: FixedWidthInteger>(_ values: [Int64], from least: Int64, as type: T.Type) {
     write(UInt8(MemoryLayout<T>.size))
-    values.map { T(truncatingIfNeeded: $0 &- least).littleEndian }.withUnsafeBytes { bytes.append(contentsOf: $0) }
+    values.mapped { T(truncatingIfNeeded: $0 &- least).littleEndian }.withUnsafeBytes { bytes.append(contentsOf: $0) }
   }
 }
 
@@ -126,7 +128,7 @@ extension ByteReader {
   ) throws(CodingError) -> [Int64] {
     let width = MemoryLayout<T>.size
     return try readRaw(count: count * width).withUnsafeBytes { bytes in
-      (0..<count).map { row in
+      [Int64](count: count) { row in
         let value = bytes.loadUnaligned(fromByteOffset: row * width, as: T.self)
         return least &+ Int64(truncatingIfNeeded: T(littleEndian: value))
       }

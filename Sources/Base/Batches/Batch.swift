@@ -23,8 +23,13 @@ public struct Batch: Sendable {
   }
 
   public var halves: (front: Batch, back: Batch) {
-    (taking(Array(0..<Int32(count / 2))), taking(Array(Int32(count / 2)..<Int32(count))))
+    (taking(0..<count / 2), taking(count / 2..<count))
   }
+
+  public func taking(_ rows: Range<Int>) -> Batch { rows.count == count ? self : taking([Int32](rows: rows)) }
+
+  /// As many rows as the processor's caches hold in some columns, and as make the cost of a step small beside its loops.
+  public static let usualCount = 4_096
 
   /// One row in the form that the rest of the database knows; NULL for what is absent.
   public func row(_ row: Int, types: [TypeKind]) -> Row {

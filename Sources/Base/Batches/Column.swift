@@ -28,7 +28,7 @@ public enum Column: Sendable {
     switch self {
     case .integers(let values, _), .decimals(let values, _, _): values.count * 8
     case .doubles(let values, _): values.count * 8
-    case .texts(let texts, _): texts.bytes.count + texts.count * 8
+    case .texts(let texts, _): texts.byteCount + texts.count * 8
     // The first value speaks for all: they are of one column.
     case .values(let values): values.count * (MemoryLayout<Datum>.stride + (values.first?.sizeOutside ?? 0))
     }
@@ -68,53 +68,37 @@ public enum Column: Sendable {
   /// The values of these rows, in this order; a negative row stands for NULL.
   public func taking(_ rows: [Int32]) -> Column {
     switch self {
-    case .integers(let values, let nulls):
-      let (taken, empty) = Self.take(values, nulls, rows, placeholder: 0)
-      return .integers(taken, empty)
+    case .integers(let values, let nulls): .integers(Self.take(values, rows, placeholder: 0), nulls.taking(rows))
     case .decimals(let values, let scale, let nulls):
-      let (taken, empty) = Self.take(values, nulls, rows, placeholder: 0)
-      return .decimals(taken, scale: scale, empty)
-    case .doubles(let values, let nulls):
-      let (taken, empty) = Self.take(values, nulls, rows, placeholder: 0)
-      return .doubles(taken, empty)
-    case .texts(let texts, let nulls):
-      var empty = Nulls()
-      for (place, row) in rows.enumerated() where row < 0 || nulls[Int(row)] { empty.insert(place) }
-      return .texts(texts.taking(rows), empty)
-    case .values(let values): return .values(rows.map { $0 < 0 ? .null : values[Int($0)] })
+      .decimals(Self.take(values, rows, placeholder: 0), scale: scale, nulls.taking(rows))
+    case .doubles(let values, let nulls): .doubles(Self.take(values, rows, placeholder: 0), nulls.taking(rows))
+    case .texts(let texts, let nulls): .texts(texts.taking(rows), nulls.taking(rows))
+    case .values(let values): .values(Self.take(values, rows, placeholder: .null))
     }
   }
 
   @inline(__always)
-  private static func take<T>(_ values: [T], _ nulls: Nulls, _ rows: [Int32], placeholder: T) -> ([T], Nulls) {
-    var empty = Nulls()
-    let taken = [T](unsafeUninitializedCapacity: rows.count) { target, count in
-      values.withUnsafeBufferPointer { source in
-        for (place, row) in rows.enumerated() {
-          if row < 0 || nulls[Int(row)] {
-            empty.insert(place)
-            target.initializeElement(at: place, to: placeholder)
-          } else {
-            target.initializeElement(at: place, to: source[Int(row)])
-          }
-        }
-      }
-      count = rows.count
-    }
-    return (taken, empty)
+  private static func take<T>(_ values: [T], _ rows: [Int32], placeholder: T) -> [T] {
+    rows.mapped { $0 < 0 ? placeholder : values[Int($0)] }
   }
 
   /// The same value in every row.
   public static func repeating(_ datum: Datum, as type: TypeKind, count: Int) -> Column {
     var builder = ColumnBuilder(type)
     builder.append(datum)
-    return builder.finish().taking([Int32](repeating: 0, count: count))
+    switch builder.finish() {
+    case .integers(let one, let nulls) where nulls.isEmpty:
+      return .integers([Int64](repeating: one[0], count: count), nulls)
+    case .decimals(let one, let scale, let nulls) where nulls.isEmpty:
+      return .decimals([Int64](repeating: one[0], count: count), scale: scale, nulls)
+    case let one: return one.taking([Int32](repeating: 0, count: count))
+    }
   }
 }
 
 extension Datum {
   /// A value of a type that is held as an integer (see `Column.integers`).
-  init(integer value: Int64, as type: TypeKind) {
+  public init(integer value: Int64, as type: TypeKind) {
     self =
       switch type.representation {
       case .boolean: .bool(value != 0)

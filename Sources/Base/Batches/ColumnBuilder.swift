@@ -103,7 +103,7 @@ public struct ColumnBuilder: Sendable {
 
 extension Datum {
   /// The integer that a value of an integer-like type is held as.
-  fileprivate var asInteger: Int64? {
+  public var asInteger: Int64? {
     switch self {
     case .int4(let value), .date(let value): Int64(value)
     case .int8(let value), .time(let value), .timestamp(let value), .timestampTZ(let value): value

@@ -18,6 +18,17 @@ public struct Nulls: Sendable {
     words[word] |= 1 << UInt64(row & 63)
   }
 
+  /// Those among these rows, in this order; a negative row is NULL.
+  public func taking(_ rows: [Int32]) -> Nulls {
+    var taken = Nulls()
+    if isEmpty, rows.reduce(0, |) >= 0 { return taken }
+    for place in rows.indices where rows[place] < 0 || self[Int(rows[place])] { taken.insert(place) }
+    return taken
+  }
+
+  /// The rows below a count that are not NULL.
+  public func otherRows(of count: Int) -> [Int32] { [Int32](rows: 0..<count).places { !self[Int($0)] } }
+
   /// The rows that are NULL here or there.
   @inlinable public func union(_ other: Nulls) -> Nulls {
     if other.isEmpty { return self }

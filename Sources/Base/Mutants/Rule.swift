@@ -47,6 +47,10 @@ package enum Rule: String, CaseIterable, Sendable {
 
   // MARK: Answers are right
 
+  /// A write takes its document out of the column cache (I-COLUMNS).
+  case writesChangeColumns
+  /// The column cache serves no snapshot that is older than its columns (I-COLUMNS).
+  case columnsServeOnlyLaterReads
   /// A read of rows that may be committed before its time waits for the decision.
   case readsAwaitDecisions
   /// A query over several tablets of a node reads at a time that is after the last write of each.

@@ -13,6 +13,8 @@ package struct ReadBatch: Sendable {
   package var resume: [UInt8]?
   /// How many rows the call looked at.
   package var rowsRead: Int
+  /// Those of them that the column cache had.
+  package var rowsCached = 0
 
   package init(rows: [Row], resume: [UInt8]?, rowsRead: Int) {
     self.rowsRead = rowsRead

@@ -45,7 +45,7 @@ package struct ReadExecutor: Sendable {
       var run = try ColumnRun(self, read, at: time, from: token, limits: limits, context)
     {
       try run.visit(ranges: ranges.flatMap { bounds.intersection(rest.intersection($0)) })
-      return run.finish()
+      return try run.finish()
     }
     var run = try ReadRun(self, read, at: time, from: token, limits: limits, context)
     switch read.selection {

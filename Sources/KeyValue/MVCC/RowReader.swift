@@ -207,6 +207,11 @@ extension OverlayView {
   /// thread would miss both.
   var allowsCaches: Bool { committed.isEmpty }
 
+  /// Whether a scan of a range sees the stored versions and nothing else.
+  func leavesAlone(_ range: KeyRange) -> Bool {
+    allowsCaches && writes(in: range).isEmpty && spilled?.range.intersection(range).isEmpty != false
+  }
+
   var hasIntents: Bool { spilled != nil || !committed.isEmpty }
 
   fileprivate func hasIntents(of documentKey: [UInt8]) -> Bool {

@@ -44,6 +44,9 @@ struct RowScan: ~Copyable {
   private var lead: DeletedLead?
   /// Versions looked at, for budgets.
   private(set) var versionCount = 0
+  /// The first documents that it has met with a version later than its time, as many as are wanted.
+  private(set) var newer: [[UInt8]] = []
+  var newerWanted = 0
 
   init(
     _ store: any Store, _ range: KeyRange, at time: HybridTime, overlay: OverlayView? = nil, versionsMax: Int = .max
@@ -222,6 +225,7 @@ struct RowScan: ~Copyable {
         return value[0] != VersionTag.tombstone
       }
       lead = nil
+      if steps == 0, newer.count < newerWanted { newer.append(storedKey) }
       steps += 1
       if steps <= Self.stepsBeforeSeek {
         try cursor.next()

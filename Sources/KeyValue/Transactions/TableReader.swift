@@ -32,6 +32,8 @@ actor TableReader: RowBatches {
   private var hold: HistoryRegistry.Registration?
   /// Rows that a `limit` still allows.
   private var left: Int
+  /// What the tablets have looked at, and have had of that in their column caches.
+  private var (rowsRead, rowsCached) = (0, 0)
   /// Those that tablets have sent, and that nobody has taken yet.
   private var ready: ArraySlice<RowBlock> = []
 
@@ -67,9 +69,9 @@ actor TableReader: RowBatches {
   func next() async throws(SQLError) -> [Row]? {
     switch try await nextBlock() {
     case .rows(let rows): return rows
-    case .columns(let batch):
+    case let block?:
       guard case .rows(let projection, _) = read.pipeline.output else { return [] }
-      return batch.rows(types: projection.map(\.type.kind))
+      return block.rows(types: projection.map(\.type.kind))
     case nil: return nil
     }
   }
@@ -79,6 +81,7 @@ actor TableReader: RowBatches {
       if let block = ready.popFirst() { return block }
       guard left > 0, shares.contains(where: { !$0.isFinished }) else {
         hold = nil
+        noteColumnCache()
         return nil
       }
       var rows = try await nextBatches()
@@ -87,6 +90,14 @@ actor TableReader: RowBatches {
       left -= rows.count
       ready.append(.rows(rows))
     }
+  }
+
+  /// A scan of most of a table shows the planner what the next one will cost.
+  private func noteColumnCache() {
+    guard read.usesColumnCache, rowsRead >= Batch.usualCount, let known = gateway.catalog.statistics(of: table),
+      2 * Double(rowsRead) > known.rowCount
+    else { return }
+    known.local.isInColumnCache.store(2 * rowsCached > rowsRead, ordering: .relaxed)
   }
 
   private func begin() async throws(SQLError) {
@@ -113,11 +124,15 @@ actor TableReader: RowBatches {
     var part = read
     part.selection = share.selection
     // Columns take little room, and each request compiles the pipeline anew.
+    let settings = gateway.router.settings
+    // A tablet filters on several threads only as long as all that passes fits into its first answer.
+    let isReport = read.wantsColumns && read.usesColumnCache && read.pipeline.filter != nil
     let rowsMax = min(
-      gateway.router.settings.batchRowsMax * (read.wantsColumns ? 8 : 1), left, read.expectedRows ?? .max)
+      settings.batchRowsMax * (isReport ? 64 : read.wantsColumns ? 8 : 1), left, read.expectedRows ?? .max)
     return ReadRequest(
       tablet: share.tablet.id, read: part, time: time, resume: share.resume, maxRows: rowsMax,
-      maxBytes: gateway.router.settings.batchBytesMax, transaction: transaction?.reference(in: share.tablet.id))
+      maxBytes: settings.batchBytesMax * (isReport ? max(2, 8 / shares.count) : 1),
+      transaction: transaction?.reference(in: share.tablet.id))
   }
 
   /// Those that are asked next, all at the same time; one alone, if the read is ordered.
@@ -154,10 +169,13 @@ actor TableReader: RowBatches {
       shares[index].resume = batch.resume
       shares[index].isFinished = batch.resume == nil
       if rows.isEmpty { rows = batch.rows } else { rows.append(contentsOf: batch.rows) }
+      var wanted: [Batch] = []
       for columns in batch.columns where left > 0 {
-        ready.append(.columns(columns.count <= left ? columns : columns.taking(Array(0..<Int32(left)))))
+        wanted.append(columns.taking(0..<min(left, columns.count)))
         left -= min(left, columns.count)
       }
+      if !wanted.isEmpty { ready.append(.columns(wanted)) }
+      (rowsRead, rowsCached) = (rowsRead &+ batch.rowsRead, rowsCached &+ batch.rowsCached)
     }
     if isRefused { try await followDefinition() } else { refusedSince = nil }
     for index in moved.reversed() { try await follow(index) }

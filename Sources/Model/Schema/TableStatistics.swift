@@ -54,9 +54,11 @@ extension TableStatistics {
   }
 }
 
-/// Statistics with values that are only in the memory of one node. They go with the catalog's record that they complete.
+/// Statistics that are only in the memory of one node. They go with the catalog's record that they complete.
 package final class LocalStatistics: Sendable {
   private let state = Mutex<[UInt16: ColumnStatistics]?>(nil)
+  /// Whether column caches had the rows when this node last read most of the table.
+  package let isInColumnCache = Atomic(false)
 
   package var columns: [UInt16: ColumnStatistics]? {
     get { state.withLock { $0 } }

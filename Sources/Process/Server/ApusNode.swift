@@ -126,6 +126,9 @@ package final class ApusNode: Sendable {
     engine.files = keys?.fileKeys.storeFiles ?? .plain
     engine.blockCacheBytes = configuration.blockCacheMebibytes << 20
     engine.rowCacheBytes = configuration.rowCacheMebibytes << 20
+    engine.columnCacheBytes =
+      configuration.columnCacheMebibytes >= 0
+      ? configuration.columnCacheMebibytes << 20 : ProcessFacts.memoryBytesMax / 8
 
     let node = try await listening(for: "other nodes", setting: "rpc_port", on: rpc) {
       try await NodeCore.start(core, runtime: runtime, engine: RocksDBEngine(engine), logger: logger) { reason in

@@ -180,7 +180,7 @@ struct MetricsPage {
     page.begin("apus_memory_bytes", "Where the memory of this node is, as far as it is counted.", "gauge")
     for (part, bytes) in [
       ("logs", memory.logs), ("memtables", memory.memtables), ("transactions", memory.transactions),
-      ("row_cache", rows.bytes),
+      ("row_cache", rows.bytes), ("column_cache", node.rowCache.columns.byteCount),
     ] { page.sample("apus_memory_bytes", Double(bytes), [("part", part)]) }
     page.gauge(
       "apus_memory_budget_bytes", "What clients and followers may make this node hold in its memory (memory_mib).",

@@ -76,6 +76,7 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var rowCacheMebibytes = 256
   /// Memory for all that clients and followers ask for, in MiB; 0 stands for a quarter of the machine's.
   package var memoryMebibytes = 0
+  package var columnCacheMebibytes = -1
   /// Memory that one transaction's writes to one tablet take before they go to the disk, in MiB.
   package var transactionMebibytes = TabletSettings().spillBytes >> 20
   /// A tablet of this size is cut in two, in MiB; 0 for none.
@@ -206,6 +207,11 @@ extension NodeConfiguration {
     number("row_cache_mib", "Memory for rows that are read by key, in MiB; 0 for none.", 0...1_048_576) {
       $0.rowCacheMebibytes = $1
     },
+    number(
+      "column_cache_mib",
+      "Memory for columns that are scanned often, in MiB; 0 for none, -1 for an eighth of the machine's.",
+      -1...16_777_216
+    ) { $0.columnCacheMebibytes = $1 },
     number(
       "memory_mib", "Memory for what clients and followers ask for, in MiB; 0 stands for a quarter of the machine's.",
       0...16_777_216

@@ -27,3 +27,17 @@ package final class ResumedCursor: BatchCursor {
     return try await rest.next()
   }
 }
+
+/// The rows of a large batch, some at a time.
+final class BatchParts: BatchCursor {
+  private let batch: Batch
+  private var start = 0
+
+  init(_ batch: Batch) { self.batch = batch }
+
+  func next() -> Batch? {
+    let rows = start..<min(batch.count, start + Batch.usualCount)
+    start = rows.upperBound
+    return rows.isEmpty ? nil : batch.taking(rows)
+  }
+}

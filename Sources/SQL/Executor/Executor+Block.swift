@@ -9,6 +9,10 @@ import Values
 extension Executor {
   /// The output rows of such a query, before its order and its limit.
   func openBlock(_ plan: SelectPlan) async throws(SQLError) -> any RowCursor {
+    if let many = ManyGroups(plan) {
+      let rows = try await openBatches(many.scan, at: many.places, types: plan.source.types.map(\.kind))
+      return try output(of: plan.shape.mapped { $0.foldConstants(evaluation) }, plan, over: rows, inRunsOf: many.run)
+    }
     var types = plan.source.types
     var tree = plan.joinTree
     // The value of each query in an expression gets a column behind those of the relations.
@@ -52,7 +56,7 @@ extension Executor {
       known[subquery.place] = own.reduce(into: own) { $0.formUnion(known[$1] ?? []) }
     }
     read.formUnion(filter.flatMap { $0.columnsUsed.filter { $0 >= relations } })
-    var planner = JoinPlanner(catalog: catalog, evaluation, readBySubqueries: readBySubqueries)
+    var planner = JoinPlanner(estimator, readBySubqueries: readBySubqueries)
     planner.isCanceled = { Task.isCancelled }
     let (planned, rest) = planner.plan(tree, filter, read: read)
     try Pace.checkCancellation()
@@ -136,21 +140,29 @@ extension Executor {
   }
 
   /// Groups and projects.
+  /// - Parameter run: a key whose equal values follow each other in the input.
   private func output(
-    of shape: SelectPlan.Shape, _ plan: SelectPlan, over input: any BatchCursor
+    of shape: SelectPlan.Shape, _ plan: SelectPlan, over input: any BatchCursor, inRunsOf run: Expression? = nil
   ) throws(SQLError) -> any RowCursor {
     switch shape {
     case .plain(let projection):
-      if plan.isDistinct { return GroupStage(input, by: projection, aggregates: [], evaluation, limits) }
-      return ProjectStage(input, projection, evaluation)
-    case .grouped(let keys, let aggregates, let having, let projection):
-      let groups: any RowCursor =
-        if let sets = plan.groupingSets {
-          try GroupingSetsStage(input, sets, by: keys, aggregates, evaluation, limits)
-        } else {
-          GroupStage(input, by: keys, aggregates: aggregates, evaluation, limits)
+      guard plan.isDistinct else { return ProjectStage(input, projection, evaluation) }
+      let groups = GroupStage(input, by: projection, aggregates: [], inRunsOf: run, evaluation, limits)
+      return WholeRows(groups, groups.types)
+    case .grouped(let keys, let aggregates, var having, let projection):
+      let types = keys.map(\.type.kind) + aggregates.map(\.type.kind)
+      let groups: any RowCursor
+      if let sets = plan.groupingSets {
+        groups = try GroupingSetsStage(input, sets, by: keys, aggregates, evaluation, limits)
+      } else {
+        var batches: any BatchCursor = GroupStage(
+          input, by: keys, aggregates: aggregates, inRunsOf: run, evaluation, limits)
+        if let plain = having, plain.columnsUsed.allSatisfy(types.indices.contains), !plain.isVolatile {
+          (batches, having) = (FilterStage(batches, [plain.foldConstants(evaluation)], evaluation), nil)
         }
-      var rows = WidenedRows(groups, keys.map(\.type.kind) + aggregates.map(\.type.kind), self)
+        groups = WholeRows(batches, types)
+      }
+      var rows = WidenedRows(groups, types, self)
       if let having {
         rows.add(subqueries: plan.subqueries.asked(by: having.columnsUsed), of: plan)
         rows.keep(where: having)

@@ -16,6 +16,8 @@ package struct ExecutionLimits: Sendable {
   package var memory: MemoryBudget?
   /// Where sorts and groupings go beyond that; nil where they fail.
   package var spillSpace: SpillSpace?
+  /// Those on which a query may compute beside its own.
+  package var threads: [any Loop] = []
   /// Rows that a definition reads and writes at a time.
   package var insertBatchRows = 1_000
   /// Rows that a statement writes at a time. An INSERT with more of them may fill an empty table in bulk.
@@ -109,6 +111,13 @@ package struct Executor: Sendable {
   /// With the changes of the transaction.
   package var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
 
+  /// Whether its scans may use the column cache, with the rules that are made for that.
+  var usesColumnCache: Bool { settings.optimizes && catalog.clusterVersion >= ClusterVersion.columnCache }
+
+  var threads: [any Loop] { settings.optimizes ? limits.threads : [] }
+
+  var estimator: RowEstimator { RowEstimator(catalog: catalog, context: evaluation, usesColumnCache: usesColumnCache) }
+
   /// The same execution, for a query below this one.
   package func within(_ part: String) -> Executor {
     guard counters != nil else { return self }
@@ -138,6 +147,7 @@ package struct Executor: Sendable {
     limits.spillSpace?.sources?.add(read.selection, in: catalog)
     var read = read
     read.schemaVersion = version(of: read.table, planned: read.schemaVersion)
+    read.usesColumnCache = locking == nil && usesColumnCache
     if let transaction { return try await transaction.read(read, locking: locking, deadline: deadline) }
     guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
     read.processID = facts.processID
@@ -181,7 +191,7 @@ package struct Executor: Sendable {
     let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation).passingDemand(evaluation)
     if let locking = plan.locking, let cursor = try await open(plan, locking: locking) { return cursor }
     if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
-    return try run(PlanNode(of: plan))
+    return try run(steps(of: plan))
   }
 
   /// The rows of a tree.

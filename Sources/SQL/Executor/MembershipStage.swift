@@ -15,19 +15,19 @@ struct Membership {
 /// Tests for each row whether a query has a value, as a further column. Where memory does not hold the query's rows, they pass by
 /// in a file, once for many rows.
 final class MembershipStage: BatchCursor {
-  private enum Members {
-    case memory(Set<GroupKey>, hasNull: Bool)
+  private enum Found {
+    case memory(Members)
     case file(SpilledFile)
   }
 
   private let input: any BatchCursor
   private let membership: Membership
-  private let test: CompiledExpression
+  private let test: BatchExpression
   private let value: CompiledExpression
   private let place: Int
   private let executor: Executor
   private let types: [TypeKind]
-  private var members: Members?
+  private var values: Found?
   private static let rowsMax = 50_000
 
   /// - Parameter place: the column that the answer becomes.
@@ -37,16 +37,18 @@ final class MembershipStage: BatchCursor {
     self.place = place
     self.types = types
     self.executor = executor
-    test = CompiledExpression(membership.test)
+    test = BatchExpression(membership.test)
     value = CompiledExpression(membership.value)
   }
 
   func next() async throws(SQLError) -> Batch? {
     guard var batch = try await input.next() else { return nil }
-    let members: Members
-    if let known = self.members { members = known } else { members = try await gather() }
-    self.members = members
-    if case .file = members {
+    let values: Found
+    if let known = self.values { values = known } else { values = try await gather() }
+    self.values = values
+    switch values {
+    case .memory(let members): batch.columns[place] = members.test(try test.evaluate(batch, executor.evaluation))
+    case .file(let file):
       var (batches, count, size) = ([batch], batch.count, batch.sizeEstimate)
       while count < Self.rowsMax, size < executor.limits.memoryBytesMax / 4, let more = try await input.next() {
         count += more.count
@@ -54,33 +56,13 @@ final class MembershipStage: BatchCursor {
         batches.append(more)
       }
       batch = Batch.concatenating(batches, types: types)
+      let tested = try test.evaluate(batch, executor.evaluation)
+      batch.columns[place] = try await members(in: file, among: tested).test(tested)
     }
-    var tested: [GroupKey?] = []
-    tested.reserveCapacity(batch.count)
-    for row in 0..<batch.count {
-      tested.append(key(try test.evaluate(batch.row(row, types: types), executor.evaluation)))
-    }
-    let (found, hasNull, isEmpty): (Set<GroupKey>, Bool, Bool)
-    switch members {
-    case .memory(let values, let null): (found, hasNull, isEmpty) = (values, null, values.isEmpty && !null)
-    case .file(let file):
-      (found, hasNull) = try await search(file, for: Set(tested.compactMap { $0 }))
-      isEmpty = false
-    }
-    var column = ColumnBuilder(.boolean)
-    for key in tested {
-      let isFound = key.map(found.contains) ?? false
-      column.append(isFound ? .bool(true) : isEmpty || (key != nil && !hasNull) ? .bool(false) : .null)
-    }
-    batch.columns[place] = column.finish()
     return batch
   }
 
-  private func key(_ value: Datum) -> GroupKey? {
-    value.isNull ? nil : GroupKey([value.groupable(as: self.value.type.kind)])
-  }
-
-  private func gather() async throws(SQLError) -> Members {
+  private func gather() async throws(SQLError) -> Found {
     var keeper = RowKeeper("A subquery", executor.limits)
     let cursor = try await executor.open(membership.query)
     while let rows = try await cursor.next() {
@@ -90,23 +72,31 @@ final class MembershipStage: BatchCursor {
     }
     switch try await keeper.finish() {
     case .file(let file): return .file(file)
-    case .memory(let rows): return .memory(Set(rows.compactMap { key($0[0]) }), hasNull: rows.contains { $0[0].isNull })
+    case .memory(let rows):
+      var members = Members(of: value.type.kind)
+      members.insert(column(of: rows))
+      return .memory(members)
     }
   }
 
-  /// Which of some values are in the file, and whether a NULL is.
-  private func search(_ file: SpilledFile, for wanted: Set<GroupKey>) async throws(SQLError) -> (Set<GroupKey>, Bool) {
-    var (found, hasNull): (Set<GroupKey>, Bool) = ([], false)
-    let rows = KeptRows.file(file).cursor
-    while let more = try await rows.next() {
-      for row in more {
-        if let key = key(row[0]) {
-          if wanted.contains(key) { found.insert(key) }
-        } else {
-          hasNull = true
-        }
-      }
+  /// The values of the file that decide about some tested ones: the equal ones, NULL, and any one, as the file is not empty.
+  private func members(in file: SpilledFile, among tested: Column) async throws(SQLError) -> Members {
+    var (wanted, found) = (KeyIndex(types: [value.type.kind], nulls: .matchesNothing), Members(of: value.type.kind))
+    _ = wanted.insert([tested], rowCount: tested.count)
+    let cursor = KeptRows.file(file).cursor
+    while let rows = try await cursor.next() {
+      let values = column(of: rows)
+      let numbers = wanted.numbers(of: [values], rowCount: rows.count)
+      found.insert(
+        values.taking([Int32](rows: rows.indices).filter { $0 == 0 || numbers[Int($0)] >= 0 || values.isNull(Int($0)) })
+      )
     }
-    return (found, hasNull)
+    return found
+  }
+
+  private func column(of rows: [Row]) -> Column {
+    var builder = ColumnBuilder(value.type.kind)
+    for row in rows { builder.append(row[0]) }
+    return builder.finish()
   }
 }

@@ -72,53 +72,6 @@ final class ProjectStage: RowCursor {
   }
 }
 
-/// Gathers all rows into groups, and yields those. What memory does not hold goes to files.
-final class GroupStage: RowCursor {
-  private let input: any BatchCursor
-  private let keys: [Expression]
-  private let aggregates: [AggregateCall]
-  private let context: EvaluationContext
-  private let limits: ExecutionLimits
-  private let memory: MemoryShare
-  private var groups: (any RowCursor)?
-
-  init(
-    _ input: any BatchCursor, by keys: [Expression], aggregates: [AggregateCall], _ context: EvaluationContext,
-    _ limits: ExecutionLimits
-  ) {
-    self.input = input
-    self.keys = keys
-    self.aggregates = aggregates
-    self.context = context
-    self.limits = limits
-    memory = limits.share()
-  }
-
-  func next() async throws(SQLError) -> [Row]? {
-    if let groups { return try await groups.next() }
-    let groups = try await gather()
-    self.groups = groups
-    return try await groups.next()
-  }
-
-  private func gather() async throws(SQLError) -> any RowCursor {
-    var grouping = try HashGrouping(by: keys, aggregates: aggregates, context)
-    var spilled: SpilledGroups?
-    while let batch = try await input.next() {
-      try await Pace.breathe()
-      try grouping.add(batch)
-      if memory.holds(grouping.memoryEstimate) { continue }
-      if spilled == nil { spilled = try SpilledGroups(by: keys, aggregates: aggregates, limits) }
-      try await spilled?.add(grouping.partialRows())
-      grouping = try HashGrouping(by: keys, aggregates: aggregates, context)
-      memory.hold(0)
-    }
-    guard let spilled else { return ListCursor(try grouping.rows()) }
-    try await spilled.add(grouping.partialRows())
-    return spilled
-  }
-}
-
 /// Gathers all rows into the groups of several groupings at once. A row has all keys, NULL where its grouping is without one, and
 /// behind them which grouping it is of. What memory does not hold goes to files.
 final class GroupingSetsStage: RowCursor {
@@ -203,7 +156,7 @@ final class GroupingSetsStage: RowCursor {
     if groupings[index].spilled == nil {
       groupings[index].spilled = try SpilledGroups(by: keys, aggregates: aggregates, limits)
     }
-    try await groupings[index].spilled?.add(groupings[index].groups.partialRows())
+    try await groupings[index].spilled?.add(try groupings[index].groups.partialRows())
     groupings[index].groups = try HashGrouping(by: keys, aggregates: aggregates, context)
   }
 

@@ -17,7 +17,7 @@ final class SubqueryBatchStage: BatchCursor {
   private let types: [TypeKind]
   private var ready: ArraySlice<Batch> = []
   private var rowsWanted: Int
-  private static let rowsMax = 50_000
+  private static let rowsMax = 200_000
 
   /// - Parameters:
   ///   - place: the column that the value becomes.
@@ -66,12 +66,12 @@ final class SubqueryBatchStage: BatchCursor {
 
   private func values(for rows: Batch) async throws(SQLError) -> Column {
     var asked = rows
-    var numbers = Array(0..<Int32(rows.count))
+    var numbers = [Int32](rows: 0..<rows.count)
     for premise in premises where asked.count > 0 {
       let kept = try premise.truths(asked, executor.evaluation)
       if kept.count == asked.count { continue }
       asked = asked.taking(kept)
-      numbers = kept.map { numbers[Int($0)] }
+      numbers = numbers.taking(kept)
     }
     let join = asked.count == 0 ? nil : try await self.join(asked, numbered: numbers)
     guard let type = subquery.value else { return try await matches(join, rows.count) }
@@ -86,14 +86,15 @@ final class SubqueryBatchStage: BatchCursor {
     var read = subquery.condition?.columnsUsed ?? []
     for key in subquery.keys { read.formUnion(key.left.columnsUsed) }
     for place in read where place < types.count { outer.columns[place] = rows.columns[place] }
-    outer.columns[place] = .integers(numbers.map { Int64($0) }, Nulls())
+    outer.columns[place] = .integers(numbers.mapped { Int64($0) }, Nulls())
     var kinds = types + subquery.query.shape.projection.map(\.type.kind)
     kinds[place] = .int8
     outer.columns += [Column?](repeating: nil, count: kinds.count - types.count)
     return try HashJoin(
-      .inner, left: BatchList([outer]), leftPlaces: outer.columns.indices.filter { outer.columns[$0] != nil },
+      .inner, left: BatchParts(outer), leftPlaces: outer.columns.indices.filter { outer.columns[$0] != nil },
       right: inner, rightPlaces: Array(types.count..<kinds.count), keys: subquery.keys,
-      condition: subquery.condition.map { PairCondition($0, executor.evaluation) }, types: kinds, executor.evaluation)
+      condition: subquery.condition.map { PairCondition($0, executor.evaluation) }, types: kinds, executor.evaluation,
+      threads: executor.threads)
   }
 
   /// EXISTS: whether a row came out of the join.
@@ -127,24 +128,23 @@ final class SubqueryBatchStage: BatchCursor {
   /// What the subquery has for the keys of these rows.
   private func partners(of rows: Batch) async throws(SQLError) -> [Batch] {
     var query = subquery.query
-    let estimator = RowEstimator(catalog: executor.catalog, context: executor.evaluation)
+    let estimator = executor.estimator
     /// A key of several columns is looked up for each combination of their values.
     var combinations = 1
     // The values of `IN (SELECT …)` would multiply them, and are not known yet.
     let combinationsMax = query.subqueries.contains(where: \.isQuantified) ? 1 : max(100, 2 * rows.count)
     for (key, source) in zip(subquery.keys, subquery.keySources) {
-      let values = try executor.distinctValues(of: key.left, as: source.type, in: [rows], atMost: rows.count) ?? []
-      var test = Expression.inList(source, values)
-      let keysMax = estimator.lookup(in: query.source, by: source)?.keysMax
-      // A column that leads to no rows alone may complete a key, if the combinations stay few.
-      let product = KeyPlan.product(combinations, values.count)
-      if keysMax.map({ Double(values.count) <= $0 }) ?? (product <= combinationsMax) {
-        combinations = product
-      } else {
-        // As a whole it is no condition on a key: there are too many to be looked up one by one.
-        test = .isBool(test, expected: true)
+      let values = try KeyValues(of: key.left, in: [rows], for: source, executor)
+      let isListed = !values.isSet || query.mayCompleteKey(source, beside: subquery.keySources)
+      let keysMax =
+        estimator.lookup(in: query.source, by: source).map { Int($0.keysMax) }
+        ?? (isListed ? combinationsMax / max(1, combinations) : 0)
+      if let (test, count) = values.list(atMost: keysMax) {
+        combinations = KeyPlan.product(combinations, count)
+        query.filter = Expression.conjunction((query.filter?.conjuncts ?? []) + [test])
+      } else if let test = values.sieve(atMost: .max, listedMax: .max) {
+        query.add(sieve: test)
       }
-      query.filter = Expression.conjunction((query.filter?.conjuncts ?? []) + [test])
     }
     if query.subqueries.isEmpty { query = query.improved(in: executor.catalog) }
     let outputTypes = query.shape.projection.map(\.type.kind)

@@ -12,6 +12,8 @@ final class TabletStage: BatchCursor {
   private let places: [Int]
   private let width: Int
   private var builder: BatchBuilder
+  /// The next one last.
+  private var ready: [Batch] = []
 
   /// - Parameter places: where each column of a row goes.
   init(_ blocks: any RowBatches, at places: [Int], types: [TypeKind]) {
@@ -22,16 +24,19 @@ final class TabletStage: BatchCursor {
   }
 
   func next() async throws(SQLError) -> Batch? {
-    switch try await blocks.nextBlock() {
-    case .columns(let batch):
-      var columns = [Column?](repeating: nil, count: width)
-      for (column, place) in zip(batch.columns, places) { columns[place] = column }
-      return Batch(count: batch.count, columns: columns)
-    case .rows(let rows):
-      for row in rows { builder.append(row, at: places) }
-      return builder.finish()
-    case nil: return nil
+    while ready.isEmpty {
+      switch try await blocks.nextBlock() {
+      case .columns(let batches): ready = batches.reversed()
+      case .rows(let rows):
+        for row in rows { builder.append(row, at: places) }
+        return builder.finish()
+      case nil: return nil
+      }
     }
+    let batch = ready.removeLast()
+    var columns = [Column?](repeating: nil, count: width)
+    for (column, place) in zip(batch.columns, places) { columns[place] = column }
+    return Batch(count: batch.count, columns: columns)
   }
 }
 
@@ -53,7 +58,7 @@ extension Executor {
     else { return nil }
     if let budget, !budget.isSpent {
       // Few rows come sooner as rows.
-      let count = RowEstimator(catalog: catalog, context: evaluation).inputRows(of: plan)
+      let count = estimator.inputRows(of: plan)
       guard count > Double(RowBudget.rowsMax) else { return nil }
       await budget.charge(RowBudget.rowsMax + 1)
     }
@@ -63,9 +68,9 @@ extension Executor {
     else { return nil }
     let pipeline = RowPipeline(
       filter: filter, output: .rows(projection: projection.map { $0.foldConstants(evaluation) }, limit: nil))
-    var read = tableRead(table, selection, pipeline, direction: nil)
+    var read = tableRead(table, selection, pipeline, direction: plan.direction)
     read.wantsColumns = true
-    count(Scan(table, keys, isOrdered: false))
+    count(Scan(table, keys, isOrdered: plan.direction != nil))
     return try await self.read(read)
   }
 }

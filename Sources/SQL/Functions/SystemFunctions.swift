@@ -44,6 +44,12 @@ extension FunctionLibrary {
     define(.domainRule, .general { (arguments, context) throws(SQLError) in try keepingRule(arguments, context) })
     define(.inHashPartition, .general { (arguments, _) throws(SQLError) in try PartitionHash.isInPartition(arguments) })
     define(
+      .inIntegerSet,
+      .binary { (value, members) throws(SQLError) in
+        guard let set = IntegerSet(members) else { throw Datum.mismatch("bytea") }
+        return .bool(set.members([try value.integer()])[0] == 1)
+      })
+    define(
       .routine,
       .general { (_, _) throws(SQLError) in
         throw SQLError(

@@ -39,7 +39,7 @@ extension Expression {
     case .constant, .column, .parameter: return true
     case _ where !readsColumns && !isVolatile: return true
     case .and, .or, .not, .isNull, .isBool, .isDistinct, .inList, .inSession: break
-    case .call(.rowAddress, _, _), .call(.rowVersion, _, _): break
+    case .call(.rowAddress, _, _), .call(.rowVersion, _, _), .call(.inIntegerSet, _, _): break
     case .call(let function, let operands, _):
       guard Comparison(function) != nil, operands.allSatisfy(\.type.isSafeToCompare) else { return false }
     case .quantified(let function, let operand, _, _):

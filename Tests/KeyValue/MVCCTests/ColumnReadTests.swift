@@ -206,6 +206,54 @@ import Values
     }
   }
 
+  @Test("The column cache changes no answer: beside writes, at old times, in parts", arguments: Seed.sample(30))
+  func cached(seed: Seed) throws {
+    var random = seed
+    let store = try Make.store()
+    try fill(store, using: &random)
+    let codec = RowCodec(table: Self.table)
+    var (now, rowsCached): (UInt64, Int) = (300, 0)
+    for _ in 0..<80 {
+      now += 1
+      for _ in 0..<([0, 0, 1, 1, 12].randomElement(using: &random) ?? 0) {
+        var row = Self.table.columns.map { Self.value($0.type, using: &random) }
+        row[0] = .int4(.random(in: 0..<90, using: &random))
+        var write = try Self.table.writes(of: [row])[0]
+        if Int.random(in: 0..<4, using: &random) == 0 { write.packedRow = nil }
+        now += 1
+        try store.commit([write], at: HybridTime(microseconds: now))
+      }
+      let time = HybridTime(microseconds: now - ([0, 0, 0, 3, 20].randomElement(using: &random) ?? 0))
+      let own = Int.random(in: 0..<5, using: &random) == 0 ? try overlay(using: &random) : nil
+      let executor = ReadExecutor(
+        reader: RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: own),
+        bounds: [Self.table.wholeRange],
+        context: Make.context)
+      let conditions = try (0..<Int.random(in: 1...2, using: &random)).map { _ in try condition(using: &random) }
+      let projection = [column(using: &random), .column(0, .int4)]
+      let limit = Int.random(in: 1...30, using: &random)
+      let key = SortKey(column: 0, descending: .random(using: &random), nullsFirst: .random(using: &random))
+      let outputs: [RowPipeline.Output] = [
+        .rows(projection: projection, limit: nil), .rows(projection: projection, limit: limit),
+        .top(projection: projection, keys: [key], limit: limit), .groups(by: [projection[0]], aggregates: []),
+      ]
+      var read = TableRead(
+        table: Self.table.id, schemaVersion: Self.table.version, selection: .ranges(try ranges(using: &random)),
+        pipeline: RowPipeline(filter: .and(conditions), output: outputs.randomElement(using: &random) ?? outputs[0]),
+        isOrdered: true)
+      var limits = BatchLimits()
+      let expected = try all(executor, read, at: time, limits)
+      (read.usesColumnCache, read.wantsColumns) = (true, .random(using: &random))
+      limits.rowsMax = [1, 7, 1_000].randomElement(using: &random) ?? 1
+      limits.bytesMax = [1, 500, 1 << 20].randomElement(using: &random) ?? 1
+      limits.versionsMax = [1, 20, 100_000].randomElement(using: &random) ?? 1
+      let rows = try all(executor, read, at: time, limits)
+      #expect(bytes(rows) == bytes(expected), "\(rows) is not \(expected), \(seed)")
+      rowsCached += try executor.execute(read, at: time).rowsCached
+    }
+    #expect(rowsCached > 200, "\(seed)")
+  }
+
   @Test("Groups and sorted rows that take much memory come in parts, and a canceled read ends between two batches")
   func limits() throws {
     let table = Make.table()

@@ -50,6 +50,7 @@ struct MutantTests {
     case .validatesReads: .simulation("g2")
     case .levelIsChosenLate: .isolation("level-after-savepoint")
     case .writesCutEmptySpans: .simulation("queue")
+    case .writesChangeColumns, .columnsServeOnlyLaterReads: .simulation("report")
     case .cursorsAreSnapshots: .cluster("cursorAmongOwnWrites")
     case .followsMovedRows: .isolation("row-moves")
     case .snapshotsKeepEmptiedTables: .test("RetiredRelationTests/retired")

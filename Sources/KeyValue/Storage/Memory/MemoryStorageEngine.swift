@@ -21,7 +21,7 @@ package final class MemoryStorageEngine: StorageEngine {
   }
   private let state = Mutex(State())
   /// Small, so that its entries come and go also where there are few documents.
-  package let rows = RowCache(bytesMax: 256 << 10, deadRunMin: 2)
+  package let rows = RowCache(bytesMax: 256 << 10, deadRunMin: 2, columns: .tiny)
 
   package init() {}
 

@@ -8,6 +8,8 @@ import CRocksDB
     package var blockCacheBytes = 128 << 20
     /// Memory for newest versions of rows, see `RowCache`; 0 for none.
     package var rowCacheBytes = 64 << 20
+    /// Memory for columns that are scanned often, see `ColumnCache`; 0 for none.
+    package var columnCacheBytes = 64 << 20
     /// Threads for compactions, of all stores together: one may rewrite a whole store while another takes the flushed
     /// files of the others together. Flushes have threads of their own.
     package var compactionThreads = 2
@@ -31,7 +33,8 @@ import CRocksDB
 
   package init(_ settings: Settings = Settings()) {
     self.settings = settings
-    rows = RowCache(bytesMax: settings.rowCacheBytes)
+    rows = RowCache(
+      bytesMax: settings.rowCacheBytes, columns: ColumnCache.Settings(bytesMax: settings.columnCacheBytes))
     // Few shards: a block that is larger than its shard is read anew at each use, and the bloom filter of a file with a
     // million rows is a block of more than a mebibyte, which by default a shard would have.
     let cacheOptions = unsafe rocksdb_lru_cache_options_create()!

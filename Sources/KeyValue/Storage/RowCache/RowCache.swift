@@ -52,6 +52,7 @@ package final class RowCache: Sendable {
     let cache: RowCache
     let number: UInt32
     package let emptySpans: EmptySpans
+    package let columns: ColumnCache.Part
     let prefixes: CachedPrefixes
     /// Those whose entries are `KeyEndings`.
     let endings: CachedPrefixes
@@ -65,6 +66,7 @@ package final class RowCache: Sendable {
       self.cache = cache
       number = cache.drawOwner()
       emptySpans = EmptySpans(cache.spanBudget)
+      columns = ColumnCache.Part(cache.columns, owner: number)
       (prefixes, endings) = (CachedPrefixes(in: cache), CachedPrefixes(in: cache))
     }
 
@@ -92,6 +94,8 @@ package final class RowCache: Sendable {
       emptySpans.wrote(batch)
       prefixes.wrote(batch)
       endings.wrote(batch)
+      // Behind the others: a scan that makes columns may read from them.
+      columns.wrote(batch)
       guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
       let bytes = batch.bytes
       for change in batch.changes where change.family == .regular && !change.isDeletion {
@@ -108,6 +112,8 @@ package final class RowCache: Sendable {
 
   /// It takes an eighth as much again.
   let ranges: RangeCache
+  /// It has a size of its own.
+  package let columns: ColumnCache
   private let spanBudget: EmptySpans.Budget
   private let stripes: [Stripe]
   /// Of one half of a stripe.
@@ -117,7 +123,8 @@ package final class RowCache: Sendable {
   /// - Parameters:
   ///   - bytesMax: keys, values and what the entries take beside them; at 0 no version is kept.
   ///   - deadRunMin: the shortest run of deleted documents that becomes one of the `EmptySpans`.
-  package init(bytesMax: Int, deadRunMin: Int = 16) {
+  package init(bytesMax: Int, deadRunMin: Int = 16, columns: ColumnCache.Settings = .init(bytesMax: 0)) {
+    self.columns = ColumnCache(columns)
     spanBudget = EmptySpans.Budget(bytesMax: bytesMax / 8, runMin: deadRunMin)
     ranges = RangeCache(bytesMax: bytesMax / 8)
     // A table's offsets have 32 bits.

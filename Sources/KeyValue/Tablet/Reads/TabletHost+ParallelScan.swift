@@ -26,6 +26,7 @@ extension TabletHost {
           guard case .success(let batch) = result else { return result }
           whole.rows += batch.rows
           whole.columns += batch.columns
+          whole.rowsCached += batch.rowsCached
           (whole.rowsRead, whole.resume, next) = (whole.rowsRead + batch.rowsRead, batch.resume, next + 1)
         }
       }

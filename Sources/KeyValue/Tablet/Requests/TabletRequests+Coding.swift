@@ -102,7 +102,7 @@ extension ReadRequest {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.writeVarint(tablet.rawValue)
     writer.write(read)
-    writer.write(read.wantsColumns)
+    writer.write(UInt8((read.wantsColumns ? 1 : 0) | (read.usesColumnCache ? 2 : 0)))
     writer.write(read.isBackward)
     writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
     writer.writeOptional(resume) { $0.write($1) }
@@ -117,7 +117,9 @@ extension ReadRequest {
     var reader = ByteReader(bytes)
     tablet = TabletID(try reader.readVarint())
     read = try reader.readTableRead()
-    read.wantsColumns = try reader.readBool()
+    let flags = try reader.readByte()
+    guard flags < 4 else { throw .malformed(what: "flags of a read") }
+    (read.wantsColumns, read.usesColumnCache) = (flags & 1 != 0, flags & 2 != 0)
     read.isBackward = try reader.readBool()
     time = try reader.readOptional { reader throws(CodingError) in HybridTime(rawValue: try reader.readFixed()) }
     resume = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
@@ -136,8 +138,10 @@ extension ReadAnswer {
     writer.writeFixed(node.rawValue)
     writer.writeOptional(resume) { $0.write($1) }
     writer.writeFixed(time.rawValue)
+    if rowsCached > 0 { writer.writeCount(rowsCached) }
   }
 
+  /// It takes the rest of the reader's bytes.
   package init(from reader: inout ByteReader) throws(CodingError) {
     rows = try reader.readRows()
     columns = try reader.readArray { reader throws(CodingError) in try reader.readBatch() }
@@ -145,6 +149,7 @@ extension ReadAnswer {
     node = NodeID(try reader.readFixed())
     resume = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
     time = HybridTime(rawValue: try reader.readFixed())
+    rowsCached = reader.isAtEnd ? 0 : Int(clamping: try reader.readVarint())
   }
 }
 

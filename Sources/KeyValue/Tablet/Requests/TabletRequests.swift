@@ -154,18 +154,22 @@ package struct ReadAnswer: Sendable {
   package var time: HybridTime
   /// How many rows the tablet looked at.
   package var rowsRead: Int
+  /// Those of them that its node's column cache had.
+  package var rowsCached: Int
   /// The node that served the read.
   package var node: NodeID
 
   init(_ batch: ReadBatch, at time: HybridTime, on node: NodeID) {
     (rows, columns, resume, rowsRead) = (batch.rows, batch.columns, batch.resume, batch.rowsRead)
+    rowsCached = batch.rowsCached
     self.time = time
     self.node = node
   }
 
   /// Adds its figures to those of its read.
   package func count(in meter: ReadMeter?) {
-    meter?.countAnswer(of: node, rowsRead: rowsRead, rowsReturned: columns.reduce(rows.count) { $0 + $1.count })
+    meter?.countAnswer(
+      of: node, rowsRead: rowsRead, rowsCached: rowsCached, rowsReturned: columns.reduce(rows.count) { $0 + $1.count })
   }
 }
 

@@ -68,6 +68,15 @@ package struct AggregateState: Sendable {
     }
   }
 
+  /// Stands, for a sum, an average or a variance, for so many floats.
+  mutating func adopt(count: Double, sum: Double, squares: Double) {
+    switch accumulator {
+    case .double: accumulator = .double(count > 0 ? sum : nil)
+    case .floatMoments: accumulator = .floatMoments(count: count, sum: sum, squares: squares)
+    default: preconditionFailure("\(kind) is no sum of floats")
+    }
+  }
+
   /// Stands, for a count, for so many rows.
   mutating func adopt(count: Int64) {
     guard case .count = accumulator else { preconditionFailure("\(kind) is no count") }

@@ -16,7 +16,7 @@ package struct BatchExpression: Sendable {
 
   package init(_ expression: Expression) {
     type = expression.type
-    body = expression.isDeeper(than: Expression.depthMax) ? Self.rowByRow(expression) : Self.compile(expression)
+    body = expression.isDeeper(than: Expression.depthMax) ? Self.eachRow(expression) : Self.compile(expression)
   }
 
   /// Its value for each row of the batch.
@@ -37,14 +37,8 @@ package struct BatchExpression: Sendable {
 
   private static func truths(of column: Column) throws(SQLError) -> [Int32] {
     guard case .integers(let values, let nulls) = column else { throw Datum.mismatch("boolean") }
-    var rows: [Int32] = []
-    rows.reserveCapacity(values.count)
-    if nulls.isEmpty {
-      for row in values.indices where values[row] != 0 { rows.append(Int32(row)) }
-    } else {
-      for row in values.indices where values[row] != 0 && !nulls[row] { rows.append(Int32(row)) }
-    }
-    return rows
+    let rows = values.places { $0 != 0 }
+    return nulls.isEmpty ? rows : rows.taking(rows.places { !nulls[Int($0)] })
   }
 
   // MARK: - Compiling
@@ -64,7 +58,7 @@ package struct BatchExpression: Sendable {
       let operand = compile(operand)
       return { (batch, context) throws(SQLError) -> Column in
         let nulls = try operand(batch, context).nulls
-        return .integers((0..<batch.count).map { nulls[$0] ? 1 : 0 }, Nulls())
+        return .integers([Int64](count: batch.count) { nulls[$0] ? 1 : 0 }, Nulls())
       }
     case .not(let operand) where operand.type.kind == .boolean:
       let operand = compile(operand)
@@ -72,7 +66,7 @@ package struct BatchExpression: Sendable {
         guard case .integers(let values, let nulls) = try operand(batch, context) else {
           throw Datum.mismatch("boolean")
         }
-        return .integers(values.map { 1 - $0 }, nulls)
+        return .integers(values.mapped { $0 ^ 1 }, nulls)
       }
     case .and(let operands) where operands.dropFirst().allSatisfy(\.cannotFail):
       return kleene(operands.map(compile), decisive: 0)
@@ -84,7 +78,7 @@ package struct BatchExpression: Sendable {
         guard case .integers(let values, let nulls) = try operand(batch, context) else {
           throw Datum.mismatch("boolean")
         }
-        return .integers(values.indices.map { values[$0] == wanted && !nulls[$0] ? 1 : 0 }, Nulls())
+        return .integers([Int64](count: values.count) { values[$0] == wanted && !nulls[$0] ? 1 : 0 }, Nulls())
       }
     case .inList(let operand, let elements):
       let constants = elements.compactMap { if case .constant(let datum, _) = $0 { datum } else { nil } }
@@ -95,22 +89,22 @@ package struct BatchExpression: Sendable {
       return choice(clauses, otherwise, type.kind, expression.columnsUsed)
     case .cast(let operand, let type, _) where Cast(from: operand.type, to: type, isExplicit: true).keepsColumn:
       return compile(operand)
+    case .cast(let operand, let type, _):
+      if let loop = BatchLoops.cast(from: operand.type.kind, to: type) {
+        return looping(loop, over: operand, expression)
+      }
     case .call(let id, let arguments, _) where arguments.count == 2:
       guard let function = FunctionCatalog.function(id) else { break }
-      if case .constant(let constant, let type) = arguments[1],
-        let loop = ConstantLoops.loop(for: function, constant, of: type.kind)
-      {
-        let (operand, byRows) = (compile(arguments[0]), rowByRow(expression))
-        return { (batch, context) throws(SQLError) -> Column in
-          if let column = try loop(try operand(batch, context)) { return column }
-          return try byRows(batch, context)
-        }
+      if let range = ValueRange(expression), range.isExact {
+        return looping({ range.test($0) }, over: range.operand, expression)
+      }
+      if case .constant(let constant, _) = arguments[1], let loop = ConstantLoops.loop(for: function, constant) {
+        return looping(loop, over: arguments[0], expression)
       }
       guard let loop = BatchLoops.loop(for: function) else { break }
       let (left, right, byRows) = (compile(arguments[0]), compile(arguments[1]), rowByRow(expression))
       return { (batch, context) throws(SQLError) -> Column in
-        // Operands that are not held as the loop wants them, as very large numerics, go the long way.
-        if let column = try loop(try left(batch, context), try right(batch, context)) { return column }
+        if let column = loop(try left(batch, context), try right(batch, context)) { return column }
         return try byRows(batch, context)
       }
     default: break
@@ -118,30 +112,35 @@ package struct BatchExpression: Sendable {
     return rowByRow(expression)
   }
 
+  /// A loop over one operand. Values that are not held as it wants them, as very large numerics, go the long way.
+  private static func looping(_ loop: @escaping ConstantLoops.Loop, over operand: Expression, _ whole: Expression)
+    -> Body
+  {
+    let (operand, byRows) = (compile(operand), rowByRow(whole))
+    return { (batch, context) throws(SQLError) -> Column in
+      if let column = try loop(try operand(batch, context)) { return column }
+      return try byRows(batch, context)
+    }
+  }
+
   /// Kleene's AND (decided by false) or OR (decided by true).
   private static func kleene(_ operands: [Body], decisive: Int64) -> Body {
     { (batch, context) throws(SQLError) -> Column in
-      var decided = [Bool](repeating: false, count: batch.count)
-      var unknown = [Bool](repeating: false, count: batch.count)
+      var decided = [Int64](repeating: 0, count: batch.count)
+      var unknown = Nulls()
       for operand in operands {
-        guard case .integers(let values, let nulls) = try operand(batch, context) else {
+        guard case .integers(var values, let nulls) = try operand(batch, context) else {
           throw Datum.mismatch("boolean")
         }
-        for row in 0..<batch.count {
-          if !nulls.isEmpty, nulls[row] {
-            unknown[row] = true
-          } else if values[row] == decisive {
-            decided[row] = true
-          }
+        if !nulls.isEmpty {
+          unknown = unknown.union(nulls)
+          for row in values.indices where nulls[row] { values[row] = 1 - decisive }
         }
+        decided = decided.combined(with: values) { $0 | ($1 ^ decisive ^ 1) }
       }
       var nulls = Nulls()
-      let values = (0..<batch.count).map { row -> Int64 in
-        if decided[row] { return decisive }
-        if unknown[row] { nulls.insert(row) }
-        return 1 - decisive
-      }
-      return .integers(values, nulls)
+      if !unknown.isEmpty { for row in decided.indices where unknown[row] && decided[row] == 0 { nulls.insert(row) } }
+      return .integers(decided.mapped { $0 ^ decisive ^ 1 }, nulls)
     }
   }
 
@@ -155,7 +154,7 @@ package struct BatchExpression: Sendable {
       // Rows without a result yet, and where they are in the batch.
       var rest = Batch(
         count: batch.count, columns: batch.columns.enumerated().map { used.contains($0.offset) ? $0.element : nil })
-      var places = Array(0..<Int32(batch.count))
+      var places = [Int32](rows: 0..<batch.count)
       var results: [Column] = []
       var resultCount: Int32 = 0
       /// For each row of the batch where its result is; -1 for NULL.
@@ -170,14 +169,14 @@ package struct BatchExpression: Sendable {
       for clause in clauses where rest.count > 0 {
         let holding = try truths(of: try clause.condition(rest, context))
         if holding.isEmpty { continue }
-        note(try clause.result(rest.taking(holding), context), of: holding.map { places[Int($0)] })
+        note(try clause.result(rest.taking(holding), context), of: places.taking(holding))
         var others: [Int32] = []
         var next = 0
         for row in 0..<Int32(rest.count) {
           if next < holding.count, holding[next] == row { next += 1 } else { others.append(row) }
         }
         rest = rest.taking(others)
-        places = others.map { places[Int($0)] }
+        places = places.taking(others)
       }
       if let otherwise, rest.count > 0 { note(try otherwise(rest, context), of: places) }
       if results.isEmpty { return .repeating(.null, as: type, count: batch.count) }
@@ -185,7 +184,23 @@ package struct BatchExpression: Sendable {
     }
   }
 
+  /// What reads one column is computed once for each of its different values, as for the dates or the names in a large table.
   private static func rowByRow(_ expression: Expression) -> Body {
+    let (body, places) = (eachRow(expression), expression.columnsUsed)
+    guard places.count == 1, let place = places.first, !expression.isVolatile else { return body }
+    return { (batch, context) throws(SQLError) -> Column in
+      guard place < batch.columns.count, let (values, rows) = batch.columns[place]?.different else {
+        return try body(batch, context)
+      }
+      var columns = [Column?](repeating: nil, count: place + 1)
+      columns[place] = values
+      let results = try body(Batch(count: values.count, columns: columns), context)
+      guard results.sizeEstimate / values.count * batch.count <= columnBytesMax else { throw .valuesTooLarge }
+      return results.taking(rows)
+    }
+  }
+
+  private static func eachRow(_ expression: Expression) -> Body {
     let compiled = CompiledExpression(expression)
     let places = expression.columnsUsed.sorted()
     let width = (places.last ?? -1) + 1
@@ -212,9 +227,12 @@ package struct BatchExpression: Sendable {
 
 extension Expression {
   /// Whether no row can make it throw: then it may be computed for rows that do not need it.
-  var cannotFail: Bool {
+  package var cannotFail: Bool {
     switch self {
     case .constant, .column, .parameter: return true
+    case .call(.inIntegerSet, let arguments, _): return arguments.allSatisfy(\.cannotFail)
+    case .cast(let operand, let type, _):
+      return Cast(from: operand.type, to: type, isExplicit: true).keepsColumn && operand.cannotFail
     case .call(let id, let arguments, _):
       guard let function = FunctionCatalog.function(id), case .comparison(_, let comparator) = function.implementation
       else { return false }

@@ -109,6 +109,10 @@ extension BuiltinFunction {
         id: .inHashPartition, name: "in_hash_partition", kind: .function, argumentTypes: [.int4, .int4],
         variadicType: .any, returnType: .boolean, isStrict: false, volatility: .immutable),
       FunctionSignature(
+        id: .inIntegerSet, name: "in_integer_set", kind: .function, argumentTypes: [.anyElement, .bytea],
+        variadicType: nil,
+        returnType: .boolean, isStrict: true, volatility: .immutable),
+      FunctionSignature(
         id: .withFunctions, name: "with_functions", kind: .function, argumentTypes: [.anyElement], variadicType: .any,
         returnType: .anyElement, isStrict: false, volatility: .immutable),
       FunctionSignature(

@@ -110,7 +110,7 @@ extension RowPipeline {
 extension BuiltinFunction {
   private static let linearNames: Set<String> = [
     "numeric_add", "numeric_sub", "numeric_uminus", "abs", "round", "length", "char_length", "octet_length", "textcat",
-    "substr", "left", "right", "lower", "upper", "md5", "in_hash_partition", "array_element",
+    "substr", "left", "right", "lower", "upper", "md5", "in_hash_partition", "in_integer_set", "array_element",
   ]
 
   /// What a call costs in a `CostBudget`; nil where it may take long.

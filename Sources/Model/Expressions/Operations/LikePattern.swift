@@ -5,7 +5,8 @@ import Values
 package struct LikePattern: Sendable {
   private enum Shape: Sendable {
     case exact([UInt8])
-    case prefix([UInt8])
+    /// The texts around and between its `%`, where it has no `_`.
+    case pieces(first: [UInt8], inner: [[UInt8]], last: [UInt8])
     case general([Element])
   }
 
@@ -46,11 +47,24 @@ package struct LikePattern: Sendable {
     let bytes = leading.compactMap { if case .byte(let byte) = $0 { byte } else { nil } }
     if leading.count == elements.count {
       shape = .exact(bytes)
-    } else if leading.count == elements.count - 1, case .anyText? = elements.last {
-      shape = .prefix(bytes)
+    } else if let pieces = Self.pieces(of: elements) {
+      shape = .pieces(first: pieces[0], inner: pieces.dropFirst().dropLast(), last: pieces[pieces.count - 1])
     } else {
       shape = .general(elements)
     }
+  }
+
+  /// Nil where it has a `_`, or an inner piece so long that the search for it may take long.
+  private static func pieces(of elements: [Element]) -> [[UInt8]]? {
+    var pieces: [[UInt8]] = [[]]
+    for element in elements {
+      switch element {
+      case .byte(let byte): pieces[pieces.count - 1].append(byte)
+      case .anyText: pieces.append([])
+      case .anyOne: return nil
+      }
+    }
+    return pieces.dropFirst().dropLast().allSatisfy { $0.count <= 32 } ? pieces : nil
   }
 
   /// - Throws: 54000 where it would take too long, 22025 for an escape character at the end.
@@ -79,13 +93,34 @@ package struct LikePattern: Sendable {
   private func matches(_ text: UnsafeBufferPointer<UInt8>) -> Bool? {
     switch shape {
     case .exact(let bytes): text.count == bytes.count && begins(text, with: bytes)
-    case .prefix(let bytes): begins(text, with: bytes)
+    case .pieces(let first, let inner, let last): matches(text, first, inner, last)
     case .general(let elements): matches(text, elements)
     }
   }
 
+  private func matches(_ text: UnsafeBufferPointer<UInt8>, _ first: [UInt8], _ inner: [[UInt8]], _ last: [UInt8])
+    -> Bool
+  {
+    let end = text.count - last.count
+    guard first.count <= end, begins(text, with: first), begins(UnsafeBufferPointer(rebasing: text[end...]), with: last)
+    else { return false }
+    var rest = UnsafeBufferPointer(rebasing: text[first.count..<end])
+    for piece in inner {
+      while true {
+        guard rest.count >= piece.count, let start = rest.baseAddress,
+          let found = memchr(start, Int32(piece[0]), rest.count - piece.count + 1)
+        else { return false }
+        rest = UnsafeBufferPointer(rebasing: rest[(UnsafeRawPointer(found) - UnsafeRawPointer(start))...])
+        if rest[piece.count - 1] == piece[piece.count - 1], begins(rest, with: piece) { break }
+        rest = UnsafeBufferPointer(rebasing: rest[1...])
+      }
+      rest = UnsafeBufferPointer(rebasing: rest[piece.count...])
+    }
+    return true
+  }
+
   private func begins(_ text: UnsafeBufferPointer<UInt8>, with bytes: [UInt8]) -> Bool {
-    guard text.count >= bytes.count, let start = text.baseAddress else { return bytes.isEmpty }
+    guard !bytes.isEmpty, text.count >= bytes.count, let start = text.baseAddress else { return bytes.isEmpty }
     return bytes.withUnsafeBufferPointer { bytes in
       guard let wanted = bytes.baseAddress else { return true }
       return memcmp(start, wanted, bytes.count) == 0

@@ -70,6 +70,9 @@ package struct TopRows: Sendable {
 
   package var count: Int { heap.count }
 
+  /// The last of the kept rows, once there are enough: a later one in the order stays out.
+  package var last: Row? { heap.count == limit ? heap.first?.row : nil }
+
   package mutating func insert(_ row: Row) {
     guard limit > 0 else { return }
     arrivals += 1

@@ -161,12 +161,20 @@ extension RowBatches {
 package enum RowBlock: Sendable {
   case rows([Row])
   /// Each column of the read's projection at its place.
-  case columns(Batch)
+  case columns([Batch])
+
+  /// - Parameter types: of the read's projection.
+  package func rows(types: [TypeKind]) -> [Row] {
+    switch self {
+    case .rows(let rows): rows
+    case .columns(let batches): batches.flatMap { $0.rows(types: types) }
+    }
+  }
 
   package var count: Int {
     switch self {
     case .rows(let rows): rows.count
-    case .columns(let batch): batch.count
+    case .columns(let batches): batches.reduce(0) { $0 + $1.count }
     }
   }
 }

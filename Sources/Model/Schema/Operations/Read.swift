@@ -28,6 +28,8 @@ package struct TableRead: Sendable {
   package var isOrdered: Bool
   /// Whether the rows are wanted column by column (`RowBlock.columns`).
   package var wantsColumns = false
+  /// Whether a tablet may take the rows from its node's column cache, and bring them there.
+  package var usesColumnCache = false
   /// Whether an ordered read goes from the last key to the first. Not for reads that lock.
   package var isBackward = false
   /// Set where a read without locks must not see what its transaction has written after this mark.

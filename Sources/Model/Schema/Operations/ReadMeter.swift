@@ -9,6 +9,8 @@ package final class ReadMeter: Sendable {
     package var requests = 0
     /// Rows and index entries that the tablets looked at.
     package var rowsRead = 0
+    /// Those of them that a column cache had.
+    package var rowsCached = 0
     /// Rows or partial groups that they sent to the gateway.
     package var rowsReturned = 0
     /// The nodes that answered.
@@ -31,13 +33,14 @@ package final class ReadMeter: Sendable {
   /// For a leader that has sent its counters in place of the query's rows.
   package func count(rowsReturned: Int) { state.withLock { $0.rowsReturned += rowsReturned } }
 
-  package func countAnswer(of node: NodeID, rowsRead: Int, rowsReturned: Int) {
+  package func countAnswer(of node: NodeID, rowsRead: Int, rowsCached: Int = 0, rowsReturned: Int) {
     state.withLock { figures in
       figures.requests += 1
       figures.rowsRead &+= rowsRead
+      figures.rowsCached &+= rowsCached
       figures.rowsReturned += rowsReturned
       figures.nodes.insert(node)
     }
-    total?.countAnswer(of: node, rowsRead: rowsRead, rowsReturned: rowsReturned)
+    total?.countAnswer(of: node, rowsRead: rowsRead, rowsCached: rowsCached, rowsReturned: rowsReturned)
   }
 }

@@ -69,13 +69,3 @@ package struct WholeScan {
     return read
   }
 }
-
-extension RowBlock {
-  /// - Parameter types: of the read's projection.
-  package func rows(types: [TypeKind]) -> [Row] {
-    switch self {
-    case .rows(let rows): rows
-    case .columns(let batch): batch.rows(types: types)
-    }
-  }
-}

@@ -116,7 +116,7 @@ extension ReadMeter.Figures {
       .init(name: "Storage Read Requests", value: .number(requests)),
       .init(name: "Storage Rows Read", value: .number(rowsRead)),
       .init(name: "Storage Rows Returned", value: .number(rowsReturned)),
-    ]
+    ] + (rowsCached > 0 ? [.init(name: "Column Cache Rows", value: .number(rowsCached))] : [])
   }
 }
 

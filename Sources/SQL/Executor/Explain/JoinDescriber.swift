@@ -15,7 +15,7 @@ struct JoinDescriber {
   /// A FROM in the order that the values of this execution call for, and the names of its wide row.
   func describe(_ tree: JoinTree, filter: Expression?) -> (ExplainNode, names: [String]) {
     let names = tree.leaves.sorted { $0.offset < $1.offset }.flatMap(\.qualifiedNames)
-    let (planned, rest) = JoinPlanner(catalog: executor.catalog, executor.evaluation).plan(
+    let (planned, rest) = JoinPlanner(executor.estimator).plan(
       tree, filter?.conjuncts ?? [], read: Set(names.indices))
     var node = describe(planned, names, tree.types)
     if let rest = Expression.conjunction(rest) {

@@ -21,7 +21,7 @@ package struct PlanDescriber {
     self.isVerbose = isVerbose
   }
 
-  var estimator: RowEstimator { RowEstimator(catalog: executor.catalog, context: executor.evaluation) }
+  var estimator: RowEstimator { executor.estimator }
 
   package func describe(_ plan: StatementPlan) -> ExplainNode {
     switch plan.body {
@@ -95,7 +95,7 @@ package struct PlanDescriber {
 
   private func describe(_ plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> ExplainNode {
     var tree = TreeDescriber(self, part: part, query: plan, subplans: subplans)
-    return tree.describe(PlanNode(of: plan))
+    return tree.describe(executor.steps(of: plan))
   }
 
   /// The stages of a block, and the names of its output columns.

@@ -60,7 +60,7 @@ final class JoinStage: BatchCursor {
       if isWhole {
         return try HashJoin(
           kind, left: left, leftPlaces: leftPlaces, right: first, rightPlaces: rightPlaces, keys: keys,
-          condition: condition, types: kinds, executor.evaluation)
+          condition: condition, types: kinds, executor.evaluation, threads: executor.threads)
       }
       guard let space = executor.limits.spillSpace else { throw .tooMuchMemory("A join", memoryMax) }
       return PartedJoin(
@@ -77,13 +77,13 @@ final class JoinStage: BatchCursor {
       if isWhole {
         return try HashJoin(
           .inner, left: BatchList(gathered), leftPlaces: leftPlaces, right: first, rightPlaces: rightPlaces,
-          keys: keys, condition: condition, types: kinds, executor.evaluation)
+          keys: keys, condition: condition, types: kinds, executor.evaluation, threads: executor.threads)
       }
     }
     return try HashJoin(
       .inner, left: ResumedCursor(first, then: rightCursor), leftPlaces: rightPlaces, right: gathered,
       rightPlaces: leftPlaces, keys: keys.map { JoinKey(left: $0.right, right: $0.left) }, condition: condition,
-      types: kinds, executor.evaluation)
+      types: kinds, executor.evaluation, threads: executor.threads)
   }
 
   /// Reads a side until it ends or reaches one of the limits; without others these are what is worth to look for in the other side.

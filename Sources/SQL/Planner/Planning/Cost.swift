@@ -4,6 +4,8 @@ package enum Cost {
   static let roundTrip = 300.0
   /// A row that a tablet looks at.
   static let scanned = 0.5
+  /// The same where its node has the row in the column cache.
+  static let cached = 0.004
   /// A row that a tablet sends.
   package static let row = 1.0
   /// A key that a tablet looks for.
@@ -15,7 +17,7 @@ package enum Cost {
   static let pair = 0.1
 
   /// The side of a join that is read first is held in memory up to this many rows before the other side is opened.
-  package static let gatheredMax = 200_000.0
+  package static let gatheredMax = 1_000_000.0
   package static let gatheredBatchesMax = 2_000
 }
 
@@ -29,6 +31,8 @@ package struct Lookup {
   var isByIndex: Bool
   /// Whether the table was never analyzed.
   var isGuess: Bool
+  /// What it costs to look at a row instead.
+  var costOfScanned = Cost.scanned
 
   private var costOfKey: Double {
     Cost.lookup + rowsOfKey * (isByIndex ? Cost.lookup + Cost.row : Cost.scanned + Cost.row)
@@ -37,5 +41,5 @@ package struct Lookup {
   func cost(ofKeys count: Double) -> Double { Cost.roundTrip + count * costOfKey }
 
   /// With more values it is cheaper to look at every row.
-  package var keysMax: Double { isGuess ? 1_000 : max(50, rowCount * Cost.scanned / costOfKey) }
+  package var keysMax: Double { isGuess ? 1_000 : max(50, rowCount * costOfScanned / costOfKey) }
 }

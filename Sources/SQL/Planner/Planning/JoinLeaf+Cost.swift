@@ -5,7 +5,7 @@ import Schema
 extension JoinLeaf {
   /// What it costs to read it alone, by its own conditions.
   func cost(_ estimator: RowEstimator) -> Double {
-    Cost.roundTrip + estimator.rowsLookedAt(by: query) * Cost.scanned + rowCount * Cost.row
+    Cost.roundTrip + estimator.costOfLooking(by: query) + rowCount * Cost.row
   }
 
   /// How its rows are found by values of one of its columns; nil where they are not found by it.
@@ -37,7 +37,21 @@ extension RowEstimator {
     let count = rowCount(of: table)
     return Lookup(
       rowCount: count, rowsOfKey: count / distinctCount(of: column, in: source), isByIndex: isByIndex,
-      isGuess: catalog.statistics(of: table) == nil)
+      isGuess: catalog.statistics(of: table) == nil, costOfScanned: isCached(source) ? Cost.cached : Cost.scanned)
+  }
+
+  /// Whether a scan of it will probably find its rows in column caches.
+  func isCached(_ source: RowSource) -> Bool {
+    guard usesColumnCache, case .table(let table, _) = source, let known = catalog.statistics(of: table)?.local else {
+      return false
+    }
+    return known.isInColumnCache.load(ordering: .relaxed)
+  }
+
+  fileprivate func costOfLooking(by query: SelectPlan) -> Double {
+    let rows = rowsLookedAt(by: query)
+    // An index leads to fewer rows, which come from the store.
+    return rows * (isCached(query.source) && rows >= self.rows(of: query.source) ? Cost.cached : Cost.scanned)
   }
 
   /// Rows that tablets and operators have to look at for a query.

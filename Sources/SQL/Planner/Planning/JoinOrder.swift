@@ -14,6 +14,8 @@ struct JoinOrder {
     var rowsStored: Double
     /// Of reading it alone.
     var cost: Double
+    /// Whether it is in column caches. Most of its cost is then that of the rows that it yields.
+    var isCached = false
     /// Units that have to be there before it (`LATERAL`).
     var needs: UInt64 = 0
     /// Whether it is read again for each row of what is there.
@@ -143,9 +145,11 @@ struct JoinOrder {
         let keys = equality.members.filter({ set & (1 << UInt64($0.unit)) != 0 }).map(\.distinctCount).min()
       else { continue }
       pairs = 0
-      if let lookup = member.lookup, rows < Cost.gatheredMax {
-        access = min(access, lookup.cost(ofKeys: min(keys, rows)))
-      }
+      guard rows < Cost.gatheredMax else { continue }
+      if let lookup = member.lookup { access = min(access, lookup.cost(ofKeys: min(keys, rows))) }
+      // The tablets leave out the rows that have none of the keys.
+      let spared = unit.rows * max(0, 1 - min(keys, rows) / member.distinctCount)
+      if unit.isCached { access = min(access, unit.cost - spared * Cost.row) }
     }
     // Without an equality every pair is looked at.
     return access + rows * Cost.hashed + pairs * Cost.pair + output

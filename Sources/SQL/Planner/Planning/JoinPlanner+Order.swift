@@ -149,6 +149,7 @@ private struct JoinChain {
     }
     unit.needs = mask(needs.subtracting(part.places))
     guard let leaf = part.leaf else { return unit }
+    unit.isCached = estimator.isCached(leaf.query.source)
     unit.isRepeated = !leaf.columnsRead.isEmpty
     unit.rowsStored = max(unit.rows, estimator.rows(of: leaf.query.source))
     if case .table(let table, _) = leaf.query.source {

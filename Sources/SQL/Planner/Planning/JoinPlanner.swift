@@ -17,9 +17,12 @@ package struct JoinPlanner {
 
   package var catalog: CatalogSnapshot { estimator.catalog }
 
-  package init(catalog: CatalogSnapshot, _ context: EvaluationContext, readBySubqueries: [Int: Set<Int>] = [:]) {
-    self.readBySubqueries = readBySubqueries
-    estimator = RowEstimator(catalog: catalog, context: context)
+  init(catalog: CatalogSnapshot, _ context: EvaluationContext) {
+    self.init(RowEstimator(catalog: catalog, context: context))
+  }
+
+  package init(_ estimator: RowEstimator, readBySubqueries: [Int: Set<Int>] = [:]) {
+    (self.estimator, self.readBySubqueries) = (estimator, readBySubqueries)
   }
 
   /// - Parameters:

@@ -24,9 +24,10 @@ package enum PlanStep {
 
 extension PlanNode {
   /// The steps of a query whose way to its rows is chosen. Each tablet filters, projects and groups its own rows.
-  package init(of plan: SelectPlan) {
+  /// - Parameter isBlock: whether the gateway is to do that, although the tablets could.
+  package init(of plan: SelectPlan, isBlock: Bool = false) {
     let rows: PlanNode
-    if plan.needsBlock {
+    if isBlock || plan.needsBlock {
       var isGrouped = plan.isDistinct
       if case .grouped = plan.shape { isGrouped = true }
       rows = PlanNode(.block(plan), step: isGrouped ? PlanStep.group : nil)

@@ -7,8 +7,11 @@ import Values
 package struct RowEstimator {
   package let catalog: CatalogSnapshot
   package let context: EvaluationContext
+  /// Whether scans may use the column cache. Those of a query at a leader do not.
+  let usesColumnCache: Bool
 
-  package init(catalog: CatalogSnapshot, context: EvaluationContext) {
+  package init(catalog: CatalogSnapshot, context: EvaluationContext, usesColumnCache: Bool = false) {
+    self.usesColumnCache = usesColumnCache
     self.catalog = catalog
     self.context = context
   }

@@ -85,6 +85,8 @@ package struct SQLSessionFactory: SessionFactory {
     queryLoops: [any Loop] = []
   ) {
     self.queryLoops = queryLoops
+    var limits = limits
+    limits.execution.threads = queryLoops
     self.dataPlane = dataPlane
     self.clock = clock
     self.random = random

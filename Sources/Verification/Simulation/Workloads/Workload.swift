@@ -55,6 +55,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case trigger
   case keyValue = "kv"
   case tenant
+  case report
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -63,7 +64,9 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
       .alter, .keyValue:
       true
-    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant: false
+    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant,
+      .report:
+      false
     }
   }
 
@@ -95,6 +98,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .keyValue: KeyValueWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
     case .tenant: TenantWorkload(scale: scale)
+    case .report: ReportWorkload(scale: scale)
     }
   }
 }

@@ -23,7 +23,7 @@ extension ClusterTests {
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
         "partition_storage", "partition_errors", "reads_behind_changes", "partial_indexes",
         "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms",
-        "sequences", "constraints", "roles", "lookups", "rewritten_queries", "cached_plans",
+        "sequences", "constraints", "roles", "lookups", "reports", "rewritten_queries", "cached_plans",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
         "composed_functions", "system_information", "listed_objects", "rest_servers",

@@ -17,22 +17,14 @@ struct TextIndex: Sendable {
 
   /// The number of each text; -1 for one that is not there.
   func numbers(of texts: Texts) -> [Int64] {
-    var numbers: [Int64] = []
-    numbers.reserveCapacity(texts.count)
-    texts.forEach { _, text in
+    texts.numbers { text in
       let text = significant(text)
-      numbers.append(Int64(slots[slot(of: text, Self.hash(text))]))
+      return Int64(slots[slot(of: text, Self.hash(text))])
     }
-    return numbers
   }
 
   /// The number of each text; those that are new get one.
-  mutating func insert(_ texts: Texts) -> [Int64] {
-    var numbers: [Int64] = []
-    numbers.reserveCapacity(texts.count)
-    texts.forEach { _, text in numbers.append(Int64(insert(significant(text)))) }
-    return numbers
-  }
+  mutating func insert(_ texts: Texts) -> [Int64] { texts.numbers { Int64(insert(significant($0))) } }
 
   private mutating func insert(_ text: UnsafeBufferPointer<UInt8>) -> Int32 {
     let hash = Self.hash(text)
@@ -72,10 +64,10 @@ struct TextIndex: Sendable {
 
   private static func hash(_ text: UnsafeBufferPointer<UInt8>) -> UInt64 {
     let bytes = UnsafeRawBufferPointer(text)
-    var hash = KeyIndex.mixed(KeyIndex.seed, UInt64(bytes.count))
+    var hash = WordIndex.mixed(WordIndex.seed, UInt64(bytes.count))
     var offset = 0
     while offset + 8 <= bytes.count {
-      hash = KeyIndex.mixed(hash, bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+      hash = WordIndex.mixed(hash, bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
       offset += 8
     }
     var last: UInt64 = 0
@@ -83,7 +75,7 @@ struct TextIndex: Sendable {
       last = last << 8 | UInt64(bytes[offset])
       offset += 1
     }
-    return KeyIndex.mixed(hash, last)
+    return WordIndex.mixed(hash, last)
   }
 }
 

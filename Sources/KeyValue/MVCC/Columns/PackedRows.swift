@@ -4,7 +4,7 @@ import Values
 
 /// Stored rows of one table, end to end. Columns are made of them one at a time, and only for the rows that are still
 /// wanted: what a filter leaves out is not unpacked.
-struct PackedRows {
+struct PackedRows: ColumnSource {
   /// What rows that begin with the same bytes have in common: format, schema version, column count and ids.
   private struct Shape {
     let header: [UInt8]
@@ -95,8 +95,6 @@ struct PackedRows {
 
   // MARK: - Columns
 
-  /// The values of one column in these rows, in this order.
-  /// - Parameter position: in the table's list.
   /// - Throws: on bytes that no `encode` wrote.
   func column(_ position: Int, of rows: [Int32]) throws(CodingError) -> Column {
     let type = codec.types[position]

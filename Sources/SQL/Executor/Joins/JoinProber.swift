@@ -1,0 +1,93 @@
+import Batches
+import Expressions
+import Runtime
+import Values
+
+/// Finds the pairs of batches of a join's streaming side. It keeps nothing of them, so several threads may use it.
+struct JoinProber: Sendable {
+  let table: JoinTable
+  /// Over the streaming side.
+  let keys: [BatchExpression]
+  let condition: BatchExpression?
+  let context: EvaluationContext
+
+  /// Pairs for which the condition holds, and the rows of both sides that they are made of.
+  struct Pairs: Sendable {
+    var batch: Batch
+    var probedRows: [Int32]
+    var tableRows: [Int32]
+
+    mutating func keep(_ rows: [Int32]) {
+      if rows.count == batch.count { return }
+      (batch, probedRows, tableRows) = (batch.taking(rows), probedRows.taking(rows), tableRows.taking(rows))
+    }
+  }
+
+  /// A batch whose pairing has begun.
+  struct Probed: Sendable {
+    let batch: Batch
+    fileprivate var probe: JoinTable.Probe
+    /// What a thread has found ahead.
+    fileprivate var ready: ArraySlice<Pairs> = []
+  }
+
+  /// A thread pairs a batch up to so many steps or bytes. The rest waits until these pairs are taken.
+  private static let stepsAheadMax = 16
+  private static let bytesAheadMax = 1 << 20
+
+  func begin(_ batch: Batch) throws(SQLError) -> Probed {
+    var columns: [Column] = []
+    for key in keys { columns.append(try key.evaluate(batch, context)) }
+    return Probed(batch: batch, probe: table.probe(columns, rowCount: batch.count))
+  }
+
+  /// One step, which may find no pair; nil when the batch has no more.
+  func nextPairs(of probed: inout Probed) throws(SQLError) -> Pairs? {
+    if let pairs = probed.ready.popFirst() { return pairs }
+    return try step(&probed)
+  }
+
+  private func step(_ probed: inout Probed) throws(SQLError) -> Pairs? {
+    if probed.probe.isOver { return nil }
+    let (probedRows, tableRows) = table.pairs(&probed.probe)
+    let isEachOnce = table.hasUniqueKeys && probedRows.count == probed.batch.count
+    let both = (isEachOnce ? probed.batch : probed.batch.taking(probedRows)).merged(with: table.rows.taking(tableRows))
+    var pairs = Pairs(batch: both, probedRows: probedRows, tableRows: tableRows)
+    if let condition { pairs.keep(try condition.truths(both, context)) }
+    return pairs
+  }
+
+  /// Begins some batches, each thread its share of them.
+  /// - Returns: them in their order.
+  func begin(_ batches: [Batch], on threads: [any Loop]) async throws(SQLError) -> [Probed] {
+    let results = await withTaskGroup(of: (Int, Result<[Probed], SQLError>).self) { group in
+      let count = min(threads.count, batches.count)
+      for number in 0..<count {
+        let share = batches[number * batches.count / count..<(number + 1) * batches.count / count]
+        group.addTask(executorPreference: threads[number]) {
+          (number, Result { () throws(SQLError) in try pairing(share) })
+        }
+      }
+      var results: [(Int, Result<[Probed], SQLError>)] = []
+      for await result in group { results.append(result) }
+      return results.sorted { $0.0 < $1.0 }
+    }
+    var all: [Probed] = []
+    for (_, result) in results { all += try result.get() }
+    return all
+  }
+
+  private func pairing(_ batches: ArraySlice<Batch>) throws(SQLError) -> [Probed] {
+    var all: [Probed] = []
+    for batch in batches {
+      var (probed, bytes) = (try begin(batch), 0)
+      while probed.ready.count < Self.stepsAheadMax, bytes < Self.bytesAheadMax, let pairs = try step(&probed) {
+        try Pace.checkCancellation()
+        bytes += pairs.batch.sizeEstimate
+        probed.ready.append(pairs)
+      }
+      all.append(probed)
+    }
+    return all
+  }
+}

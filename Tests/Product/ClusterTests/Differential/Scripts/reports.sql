@@ -1,0 +1,42 @@
+-- Reports over tables that are large enough for the column cache. The first scans of a table bring it there.
+CREATE TABLE orders (id int PRIMARY KEY, client int NOT NULL, status char(3))
+CREATE TABLE items (ord bigint, line int, part int, amount int, price numeric(12, 2), rebate numeric(4, 2), weight float8, day date, flag bool, mode varchar(8), note text, PRIMARY KEY (ord, line))
+INSERT INTO orders SELECT n, n * 37 % 1000, (ARRAY['a', 'b ', NULL])[n % 3 + 1] FROM generate_series(1, 22000) n
+INSERT INTO items SELECT n / 2, n % 2, nullif(n * 31 % 23000, 5), n * 7 % 53, nullif(n * 13 % 9973, 1) / 4.0, n % 11 / 100.0, n % 64 / 2.0, date '2020-01-01' + n / 200, nullif(n % 3, 2) = 1, (ARRAY['air', 'rail', 'ship', NULL])[n % 4 + 1], 'note ' || n FROM generate_series(2, 44000) n
+ANALYZE orders
+ANALYZE items
+SELECT flag, mode, count(*), sum(price * (1 - rebate)), avg(amount), min(day), max(price), count(DISTINCT part) FROM items GROUP BY 1, 2
+SELECT count(*), sum(price) FROM items WHERE day >= date '2020-03-01' AND day < date '2020-01-01' + interval '100 days 1 hour' AND rebate BETWEEN 0.015 AND 0.07 AND 24 > amount
+SELECT count(*), sum(weight), max(weight) FROM items WHERE weight * 2 > 30 AND amount <> 7 AND day <> date '2020-01-05'
+SELECT ord, line, note FROM items WHERE note LIKE '%7%71' AND mode IN ('air', 'rail')
+SELECT ord, line, price FROM items ORDER BY price DESC NULLS LAST, ord, line LIMIT 7 -- ordered
+SELECT ord, sum(amount) FROM items GROUP BY ord HAVING sum(amount) > 96
+SELECT count(*), sum(n) FROM (SELECT part, count(*) n FROM items GROUP BY part) g
+SELECT extract(month FROM i.day), o.status, count(*), sum(i.price) FROM orders o JOIN items i ON i.ord = o.id WHERE o.client % 7 = 0 GROUP BY 1, 2
+SELECT n, count(*) FROM (SELECT o.id, count(i.ord) n FROM orders o LEFT JOIN items i ON i.part = o.id AND i.note NOT LIKE '%1%2%' GROUP BY 1) c GROUP BY 1
+SELECT status, count(*) FROM orders o WHERE client < 500 AND NOT EXISTS (SELECT FROM items i WHERE i.part = o.id AND i.amount > o.client % 50) GROUP BY 1
+SELECT count(*) FROM orders WHERE id NOT IN (SELECT part FROM items WHERE part IS NOT NULL AND amount < 40)
+-- Single rows change, and then many; a column is added; a transaction sees its own writes.
+UPDATE items SET amount = amount + 40, mode = 'air', day = day + 70, note = 'late 771' WHERE ord % 1500 = 0
+DELETE FROM items WHERE ord IN (1, 4097, 21999)
+INSERT INTO items VALUES (5000, 9, 7, 99, 1e9, 0.05, 'NaN', 'infinity', true, 'rail', '7 71'), (30000, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL)
+SELECT flag, mode, count(*), sum(price * (1 - rebate)), avg(amount), min(day), max(price), count(DISTINCT part) FROM items GROUP BY 1, 2
+SELECT count(*), sum(price) FROM items WHERE day >= date '2020-03-01' AND day < date '2020-01-01' + interval '100 days 1 hour' AND rebate BETWEEN 0.015 AND 0.07 AND 24 > amount
+SELECT count(*), sum(weight), max(weight) FROM items WHERE weight * 2 > 30 AND amount <> 7 AND day <> date '2020-01-05'
+SELECT ord, line, note FROM items WHERE note LIKE '%7%71' AND mode IN ('air', 'rail')
+SELECT ord, line, price FROM items ORDER BY price DESC NULLS LAST, ord, line LIMIT 7 -- ordered
+SELECT ord, sum(amount) FROM items GROUP BY ord HAVING sum(amount) > 96
+SELECT count(*), sum(n) FROM (SELECT part, count(*) n FROM items GROUP BY part) g
+SELECT extract(month FROM i.day), o.status, count(*), sum(i.price) FROM orders o JOIN items i ON i.ord = o.id WHERE o.client % 7 = 0 GROUP BY 1, 2
+SELECT n, count(*) FROM (SELECT o.id, count(i.ord) n FROM orders o LEFT JOIN items i ON i.part = o.id AND i.note NOT LIKE '%1%2%' GROUP BY 1) c GROUP BY 1
+SELECT status, count(*) FROM orders o WHERE client < 500 AND NOT EXISTS (SELECT FROM items i WHERE i.part = o.id AND i.amount > o.client % 50) GROUP BY 1
+SELECT count(*) FROM orders WHERE id NOT IN (SELECT part FROM items WHERE part IS NOT NULL AND amount < 40)
+UPDATE items SET price = price + 1 WHERE ord BETWEEN 9000 AND 9500
+ALTER TABLE items ADD COLUMN tax int DEFAULT 3
+SELECT tax, sum(price) FROM items GROUP BY 1
+SELECT tax, sum(price) FROM items GROUP BY 1
+BEGIN
+UPDATE items SET tax = 4 WHERE ord = 77
+SELECT tax, sum(price) FROM items GROUP BY 1
+ROLLBACK
+SELECT tax, sum(price) FROM items GROUP BY 1
