@@ -111,6 +111,7 @@ let modules: [Target] = [
   module("Base/Batches", ["Coding", "Values"]),
   module("Base/Histograms", ["Coding"]),
   module("Base/Runtime", ["Mutants", nio, nioPosix, logging, deque, heap]),
+  module("Base/Traces"),
   module("Base/Passwords", ["COpenSSL"]),
   module("Base/Security", ["CLibSSL", "Passwords", "Runtime", nio, logging]),
 
@@ -124,14 +125,14 @@ let modules: [Target] = [
   module(
     "KeyValue/Storage", ["CRocksDB", "CRocksDBFiles", "CXXHash", "Coding", "Keys", "Mutants"], settings: strictMemory),
   module("KeyValue/WriteAheadLog", ["CISAL", "Coding", "Runtime", deque, logging]),
-  module("KeyValue/Transport", ["CISAL", "Coding", "Keys", "Mutants", "Runtime", nio, deque, logging]),
+  module("KeyValue/Transport", ["CISAL", "Coding", "Keys", "Mutants", "Runtime", "Traces", nio, deque, logging]),
   module(
     "KeyValue/MVCC", ["Batches", "CXXHash", "Coding", "Expressions", "Keys", "Schema", "Storage", "Values", deque]),
   module(
     "KeyValue/Tablet",
     [
       "Batches", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "PlacementRules", "Raft", "Runtime",
-      "Schema", "Storage", "Transport", "Values", "WriteAheadLog", nio, deque, logging,
+      "Schema", "Storage", "Traces", "Transport", "Values", "WriteAheadLog", nio, deque, logging,
     ]),
   module(
     "KeyValue/Catalog",
@@ -143,7 +144,7 @@ let modules: [Target] = [
     "KeyValue/Transactions",
     [
       "Batches", "Catalog", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Runtime", "Schema",
-      "Tablet", "Transport", "Values", nio, deque, logging,
+      "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
     ]),
   module(
     "KeyValue/Encryption",
@@ -157,7 +158,7 @@ let modules: [Target] = [
   module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"]),
   module(
     "SQL/SessionState",
-    ["Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Values"]),
+    ["Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Traces", "Values"]),
   module("SQL/Plan", ["Coding", "Expressions", "Keys", "Schema", "SessionState", "Syntax", "Values"]),
   module(
     "SQL/Planner",
@@ -189,7 +190,7 @@ let modules: [Target] = [
     "SQL/SQL",
     [
       "Definitions", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
-      "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
+      "Schema", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
     ]),
 
   // Cluster: a node without its fronts, backups, and streams of changes.
@@ -248,6 +249,7 @@ let modules: [Target] = [
     ]),
 
   // Process: settings, sockets and HTTP pages around a node.
+  module("Process/TraceExport", ["CCurl", "Runtime", "Traces", logging]),
   module(
     "Process/Console", ["CConsoleFiles", "Keys", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "Values"],
     exclude: ["Web"], settings: cold),
@@ -258,7 +260,7 @@ let modules: [Target] = [
       "Mutants", "Node",
       "Passwords", "Subscriptions",
       "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
-      "Tablet", "Console",
+      "Tablet", "Console", "TraceExport", "Traces",
       "Standby",
       "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
     ], settings: cold),
@@ -273,7 +275,8 @@ let modules: [Target] = [
       "Runtime", "SQL",
       "Schema",
       "Standby",
-      "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
+      "SessionState", "Storage", "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque,
+      heap, logging,
     ]),
   module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
 
@@ -295,6 +298,7 @@ let suites: [Target] = [
   suite("Base/ValuesTests", ["Coding", "Values"]),
   suite("Base/KeysTests", ["Keys", "TestSupport", "Values"], settings: strict),
   suite("Base/RuntimeTests", ["Runtime"]),
+  suite("Base/TracesTests", ["Traces"]),
   suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
   suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Functions", "TestSupport", "Values"]),
@@ -339,7 +343,7 @@ let suites: [Target] = [
     [
       "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "RedisWire",
       "Runtime", "Schema",
-      "Simulation", "Tablet", "TestSupport", "Values", logging,
+      "Simulation", "Tablet", "TestSupport", "Traces", "Transport", "Values", logging,
     ]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
   suite(
@@ -354,7 +358,7 @@ let suites: [Target] = [
       "BackupFiles", "Backups", "Batches", "Catalog", "Coding", "Executor", "Expressions", "Histograms", "Keys", "MVCC",
       "Encryption", "Node",
       "Plan", "Raft", "RedisWire", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions",
-      "Transport",
+      "Traces", "Transport",
       "Values", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),
   suite("Product/RepositoryTests"),

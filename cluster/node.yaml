@@ -36,6 +36,10 @@ loops: 0                       # event loops, and threads for queries; 0 for one
 log_level: info                # trace, debug, info, notice, warning, error, critical
 log_format: text               # text or json
 log_min_duration_statement: -1 # log statements that take so long, as 250ms or 2s; -1 for none
+trace_endpoint: ""             # the URL of a collector that takes traces as OTLP over HTTP; empty for none
+trace_sample_rate: 0.01        # the share of transactions without a traceparent that are traced
+trace_headers_file: ""         # headers for the collector, as for authentication: one "Name: value" a line
+trace_ca_file: ""              # the authorities of the collector's certificate, in place of the system's
 block_cache_mib: 128           # memory for stored blocks that were read
 row_cache_mib: 256             # memory for rows that are read by key; 0 for none
 column_cache_mib: -1           # memory for columns that are scanned often; 0 for none; -1: an eighth of the machine's or container's

@@ -33,6 +33,8 @@ package enum ClusterVersion {
   package static let roundTrips: UInt32 = 12
   /// From here on a read may use the column cache, and test keys against an `IntegerSet`.
   package static let columnCache: UInt32 = 12
+  /// From here on a request may carry the context of a trace.
+  package static let traces: UInt32 = 12
   /// From here on a mutation may be blind.
   package static let blindWrites: UInt32 = 12
   /// A lock request can ask which version of each row it has found, and a version says that it follows a deleted row.

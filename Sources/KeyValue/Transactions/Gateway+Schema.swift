@@ -4,6 +4,7 @@ import Keys
 import Schema
 import Synchronization
 import Tablet
+import Traces
 import Values
 
 /// Changes of the catalog, and who waits for whom because of them.
@@ -199,14 +200,20 @@ extension Gateway {
     let began = router.now
     var reportAt = began
     let (statement, timeout) = transaction?.beginWaiting() ?? (0, lockTimeoutMilliseconds)
-    var hasWaited = false
+    var (hasWaited, span): (Bool, TraceSpan?) = (false, nil)
     defer {
+      span?.end()
       transaction?.endWaiting(statement)
       if hasWaited { tableWaits.withLock { $0.add(nanoseconds: router.now &- began) } }
     }
     while true {
-      let blockers = await blockers()
+      // The repeated questions would use up the statement's spans.
+      let blockers = span == nil ? await blockers() : await TraceSpan.$current.withValue(nil) { await blockers() }
       guard let first = blockers.first else { return }
+      if !hasWaited {
+        span = TraceSpan.current?.child("table lock wait", began: began)
+        span?.set("apus.lock.holder", first.description)
+      }
       hasWaited = true
       let now = router.now
       if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
@@ -222,10 +229,9 @@ extension Gateway {
       if let transaction, reportAt <= now {
         // As leaders do for rows, so that a deadlock is found, and everybody sees who waits.
         reportAt = now + Self.reportNanoseconds
-        report([
-          WaitReport(
-            waiting: transaction.id, statement: statement, blockers: blockers, tablet: .catalog, table: table)
-        ])
+        let wait = WaitReport(
+          waiting: transaction.id, statement: statement, blockers: blockers, tablet: .catalog, table: table)
+        TraceSpan.$current.withValue(nil) { report([wait]) }
       }
       await router.loop.sleep(nanoseconds: Self.waitNanoseconds)
     }

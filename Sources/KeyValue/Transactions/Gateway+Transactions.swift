@@ -3,6 +3,7 @@ import Keys
 import Runtime
 import Schema
 import Tablet
+import Traces
 import Transport
 import Values
 
@@ -26,13 +27,15 @@ extension Gateway {
   func spread(_ decision: Decision, keptBy keepers: [TabletID]) {
     // No statement waits for it.
     _ = RoundTripMeter.$current.withValue(nil) {
-      router.loop.spawn {
-        guard (try? await self.router.pass(.resolve)) != nil else { return }
-        guard await self.resolve(decision), (try? await self.router.pass(.forget)) != nil else { return }
-        if self.transactions.forget(decision.transaction, at: keepers) {
-          self.router.loop.schedule(after: Self.forgetDelay) { self.forget() }
-        }
-      }
+      TraceSpan.$current.withValue(nil) { router.loop.spawn { await self.resolve(decision, keptBy: keepers) } }
+    }
+  }
+
+  private func resolve(_ decision: Decision, keptBy keepers: [TabletID]) async {
+    guard (try? await router.pass(.resolve)) != nil else { return }
+    guard await resolve(decision), (try? await router.pass(.forget)) != nil else { return }
+    if transactions.forget(decision.transaction, at: keepers) {
+      router.loop.schedule(after: Self.forgetDelay) { self.forget() }
     }
   }
 

@@ -1,11 +1,26 @@
 import Keys
 import Schema
 import Tablet
+import Traces
 import Values
 
 /// How a transaction ends: the shell around `CommitCoordinator`.
 extension GatewayTransaction {
   package func commit(deadline: Deadline?) async throws(SQLError) {
+    let parent = TraceSpan.current
+    parent?.releaseReserve()
+    guard let span = parent?.child("commit") else { return try await runCommit(deadline: deadline) }
+    span.set("apus.transaction.id", id.description)
+    defer { span.end() }
+    do throws(SQLError) {
+      try await span.whileCurrent { () throws(SQLError) in try await runCommit(deadline: deadline) }
+    } catch {
+      span.fail(error.state.code)
+      throw error
+    }
+  }
+
+  private func runCommit(deadline: Deadline?) async throws(SQLError) {
     do throws(SQLError) {
       try requireActive()
       // Its tables may have been emptied since, and a leader that is cut off from the catalog, too, would not know.

@@ -1,5 +1,6 @@
 import Keys
 import Runtime
+import Traces
 
 /// A connection that a peer dialed: its posts and requests come in, our answers go out.
 final class AcceptedLink: @unchecked Sendable {
@@ -132,10 +133,11 @@ final class AcceptedLink: @unchecked Sendable {
       guard core.admit(frame.time, from: node, meter) else { return }
       core.handlers.post(frame.selector)?.deliver(from: node, frame.payload)
       repeatByChance(frame, from: node)
-    case .request:
+    case .request, .tracedRequest:
       guard core.admit(frame.time, from: node, meter) else {
         return respond(frame.id, .refused, Array("the clock of \(node) is too far ahead".utf8))
       }
+      if frame.kind == .tracedRequest { return runTraced(frame, from: node) }
       run(frame, from: node)
       repeatByChance(frame, from: node)
     case .cancel:
@@ -169,13 +171,30 @@ final class AcceptedLink: @unchecked Sendable {
     }
   }
 
-  private func run(_ frame: Frame, from node: NodeID) {
+  private func runTraced(_ traced: Frame, from node: NodeID) {
+    guard let caller = TraceContext(bytes: traced.payload) else {
+      return stream.close(because: "a traced request has no context")
+    }
+    var frame = traced
+    frame.kind = .request
+    frame.payload.removeFirst(TraceContext.byteCount)
+    if let span = core.settings.tracing?.serverSpan(of: frame.selector, from: node.rawValue, under: caller) {
+      span.asCurrent { run(frame, from: node, in: span) }
+    } else {
+      run(frame, from: node)
+    }
+    repeatByChance(frame, from: node)
+  }
+
+  /// - Parameter span: ends with the handler. A request that is refused has only its caller's span.
+  private func run(_ frame: Frame, from node: NodeID, in span: TraceSpan? = nil) {
     guard running[frame.id] == nil else { return stream.close(because: "request \(frame.id) came twice") }
     guard running.count < core.settings.requestsRunningMax else { return respond(frame.id, .overloaded) }
     guard let handler = core.handlers.request(frame.selector) else {
       return respond(frame.id, .refused, Array("there is no service \(frame.selector)".utf8))
     }
     if let answer = handler.answerAtOnce(from: node, frame.payload), answer.count <= core.settings.payloadBytesMax {
+      span?.end()
       return respond(frame.id, .answer, answer)
     }
     let (deadline, overflow) = core.now.addingReportingOverflow(frame.argument)
@@ -183,6 +202,7 @@ final class AcceptedLink: @unchecked Sendable {
     running[frame.id] = context
     let (id, core) = (frame.id, core)
     handler.run(from: node, frame.payload, context: context) { [self] outcome in
+      span?.end()
       core.onLoop { self.finished(id, context, outcome) }
     }
   }

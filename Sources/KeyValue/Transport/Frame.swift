@@ -18,6 +18,8 @@ package struct Frame: Hashable, Sendable {
     case request = 17
     case response = 18
     case cancel = 19
+    /// A request whose payload begins with a `TraceContext`.
+    case tracedRequest = 20
   }
 
   package var kind: Kind

@@ -12,6 +12,8 @@ final class OutgoingCall: @unchecked Sendable {
   let deadlineNanoseconds: UInt64
   let isObsolete: (@Sendable () async -> Bool)?
   var payload: [UInt8]
+  /// Set where the context of a trace stands before the payload.
+  var isTraced = false
   /// Numbers the calls of one link; 0 before it has one.
   var id: UInt64 = 0
   /// How often the stream had flushed when the call's frame was written; nil before that.

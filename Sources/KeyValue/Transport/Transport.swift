@@ -1,6 +1,7 @@
 import Keys
 import Logging
 import Runtime
+import Traces
 
 /// Messages between the nodes of a cluster: posts that may be lost, and calls that are answered.
 ///
@@ -178,6 +179,8 @@ package final class Transport: @unchecked Sendable {
     let call = OutgoingCall(
       node: node, service: service, payload: payload, deadlineNanoseconds: overflow ? .max : deadline,
       isObsolete: isObsolete)
+    let span = core.settings.tracing?.clientSpan(of: service, at: node.rawValue)
+    if let span, carriesContext(call) { (call.payload, call.isTraced) = (span.context.bytes + payload, true) }
     let answer = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         core.onLoop { [self] in begin(call, continuation) }
@@ -186,7 +189,13 @@ package final class Transport: @unchecked Sendable {
       // Not at once, even on the loop: the cancellation may come from inside the code that begins the call.
       core.loop.execute { [self] in cancel(call) }
     }
+    span?.end(with: answer)
     return try answer.get()
+  }
+
+  private func carriesContext(_ call: OutgoingCall) -> Bool {
+    call.node != core.identity.node && versions.current >= ClusterVersion.traces
+      && call.payload.count + TraceContext.byteCount <= core.settings.payloadBytesMax
   }
 
   private func begin(_ call: OutgoingCall, _ continuation: CheckedContinuation<OutgoingCall.Answer, Never>) {

@@ -35,6 +35,8 @@ package struct TransportSettings: Sendable {
   package var delaysNanoseconds: [NodeID: UInt64] = [:]
   /// For simulations: one in so many posts and requests of peers is delivered a second time; 0 for none.
   package var repeatsOneIn: UInt64 = 0
+  /// Nil on a node that records no spans.
+  package var tracing: CallTracing?
 
   package init() {}
 }

@@ -35,6 +35,7 @@ package final class ApusNode: Sendable {
 
   private let keyValues: KeyValueService
   private let subscriptions: SubscriptionService
+  private let traces: TraceService?
   private let passwords: PasswordChecker?
   private let files: SecurityFiles?
   private let standby: StandbyService
@@ -42,7 +43,7 @@ package final class ApusNode: Sendable {
   private let changes: ChangeService
 
   private init(
-    standby: StandbyService,
+    standby: StandbyService, traces: TraceService?,
     core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
     files: SecurityFiles?, backups: BackupService, changes: ChangeService, subscriptions: SubscriptionService,
     runtime: Runtime
@@ -51,6 +52,7 @@ package final class ApusNode: Sendable {
     self.backups = backups
     self.keyValues = keyValues
     self.standby = standby
+    self.traces = traces
     self.passwords = passwords
     self.files = files
     self.core = core
@@ -110,6 +112,9 @@ package final class ApusNode: Sendable {
     core.replicationFactor = configuration.replicationFactor
     core.moves.nodeDeadAfterNanoseconds = UInt64(configuration.nodeDeadAfterSeconds) * 1_000_000_000
     core.transport.delaysNanoseconds = try configuration.linkDelaysNanoseconds()
+    let traces = try TraceService(configuration, runtime: runtime, logger: logger)
+    core.transport.tracing = traces?.calls
+    await traces?.exporter.start()
     core.maxSkewMicroseconds = UInt64(configuration.maxClockSkewMilliseconds) * 1000
     core.tablets.share(amongLoops: loops)
     core.tablets.spillBytes = configuration.transactionMebibytes << 20
@@ -162,6 +167,7 @@ package final class ApusNode: Sendable {
     limits.publishers = subscriptions
     limits.connectionsMax = configuration.connectionsMax
     limits.logMinDurationMilliseconds = configuration.logMinDurationMilliseconds
+    limits.tracer = traces?.tracer
     limits.logSlowStatement = { $0.write(to: logger) }
     let encryption = ClusterEncryption(node: node)
     encryption.serve()
@@ -221,7 +227,7 @@ package final class ApusNode: Sendable {
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       standby: standby, backups: backups, log: log, recent: recent,
       alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep, subscriptions: subscriptions),
-      console: console, started: runtime.clock.wallMicroseconds()
+      console: console, started: runtime.clock.wallMicroseconds(), traces: traces
     )
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
@@ -237,7 +243,7 @@ package final class ApusNode: Sendable {
         "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
     return ApusNode(
-      standby: standby,
+      standby: standby, traces: traces,
       core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
       changes: changes, subscriptions: subscriptions, runtime: runtime)
   }
@@ -272,6 +278,7 @@ package final class ApusNode: Sendable {
     passwords?.stop()
     files?.stop()
     await core.stop()
+    await traces?.exporter.stop()
     await runtime.shutdown()
   }
 }

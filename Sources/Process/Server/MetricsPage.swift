@@ -8,6 +8,7 @@ import RedisWire
 import SessionState
 import Standby
 import Tablet
+import TraceExport
 
 /// `/metrics` in Prometheus' text format (version 0.0.4). Per node; tablets only where asked for, and with a limit, since
 /// their number is not bounded.
@@ -23,6 +24,7 @@ struct MetricsPage {
   var backups: BackupStatus
   /// Microseconds since the Unix epoch.
   var started: UInt64
+  var spans: TraceExporter.Counts?
 
   func text(tabletLimit: Int) async -> String {
     var page = Page()
@@ -104,6 +106,15 @@ struct MetricsPage {
     }
 
     addSlots(to: &page)
+    if let spans {
+      page.gauge("apus_trace_spans_queued", "Spans that wait for their export.", Double(spans.queued))
+      page.counter("apus_trace_spans_exported_total", "Spans that the collector has taken.", Double(spans.exported))
+      page.begin("apus_trace_spans_dropped_total", "Spans that are lost.", "counter")
+      page.sample("apus_trace_spans_dropped_total", Double(spans.overflowed), [("reason", "queue_full")])
+      page.sample("apus_trace_spans_dropped_total", Double(spans.undelivered), [("reason", "export_failed")])
+      page.counter(
+        "apus_trace_requests_failed_total", "Requests to the collector that failed.", Double(spans.failedRequests))
+    }
 
     for name in RedisCounters.Name.allCases {
       let (metric, help) = KeyValueService.metric(for: name)

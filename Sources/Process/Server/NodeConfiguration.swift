@@ -70,6 +70,12 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var logFormat = LogFormat.text
   /// Statements that take so long are logged; negative for none.
   package var logMinDurationMilliseconds = -1
+  /// The URL of an OpenTelemetry collector; empty for none.
+  package var traceEndpoint = ""
+  package var traceSampleRate = 0.01
+  /// Files for the requests to the collector; empty for none.
+  package var traceHeadersFile = ""
+  package var traceAuthorityFile = ""
   /// Memory for blocks of stored data that were read, in MiB.
   package var blockCacheMebibytes = 128
   /// Memory for the newest versions of rows that are read by key, in MiB; 0 for none.
@@ -200,6 +206,20 @@ extension NodeConfiguration {
         throw ConfigurationError("log_min_duration_statement is \"\(value)\"; it must be a time, as 250ms or 2s, or -1")
       }
       configuration.logMinDurationMilliseconds = settings.logMinDurationMilliseconds
+    },
+    optional("trace_endpoint", "The URL of a collector that takes traces as OTLP over HTTP.") { $0.traceEndpoint = $1 },
+    Key(name: "trace_sample_rate", help: "The share of transactions without a traceparent that are traced, 0 to 1.") {
+      configuration, value throws(ConfigurationError) in
+      guard let rate = Double(value), (0...1).contains(rate) else {
+        throw ConfigurationError("trace_sample_rate is \"\(value)\"; it must be a number from 0 to 1")
+      }
+      configuration.traceSampleRate = rate
+    },
+    optional("trace_headers_file", "A file with headers for the collector, one Name: value a line.") {
+      $0.traceHeadersFile = $1
+    },
+    optional("trace_ca_file", "The authorities of the collector's certificate, in place of the system's.") {
+      $0.traceAuthorityFile = $1
     },
     number("block_cache_mib", "Memory for stored blocks that were read, in MiB.", 1...1_048_576) {
       $0.blockCacheMebibytes = $1

@@ -9,6 +9,7 @@ extension SlowStatement {
     ]
     if !applicationName.isEmpty { fields["application"] = "\(applicationName)" }
     if let state { fields["sqlstate"] = "\(state.code)" }
+    if let trace { fields["trace_id"] = "\(trace)" }
     // The setting has asked for the line, whatever `log_level` is.
     var logger = logger
     logger.logLevel = min(logger.logLevel, .notice)

@@ -30,6 +30,7 @@ struct StatusPages: Sendable {
   var console: Console
   /// Microseconds since the Unix epoch.
   var started: UInt64
+  var traces: TraceService?
 
   func respond(to request: HTTPRequest, of visitor: Visitor?) async -> HTTPResponse {
     switch request.path {
@@ -46,7 +47,7 @@ struct StatusPages: Sendable {
           node: node, sql: sql, keyValues: keyValues, sessions: sessions, droppedLogLines: log.droppedCount,
           standstills: standstills.counts,
           security: security, standby: await standbyStatus(), backups: backups.status,
-          started: started
+          started: started, spans: await traces?.exporter.counts
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
     case "/status": return await onQueryThread { json(await statusDocument()) }

@@ -91,6 +91,9 @@ enum SettingCatalog {
         "apus.sequence_cache", .integer(1...Int(Int32.max), unit: nil), String(SequenceDescriptor.cacheStandard),
         client,
         "Sets the CACHE of new sequences that name none; with 1 their values ascend across all nodes."),
+      setting(
+        "apus.traceparent", .string, "", "Reporting and Logging / What to Log",
+        "Sets the application's span, in whose trace the session's statements are recorded."),
       none("autovacuum_max_workers", "Shows the maximum number of simultaneously running autovacuum worker processes."),
       setting(
         "bytea_output", .choice(["escape", "hex"]), "hex", client, "Sets the output format for bytea."),

@@ -4,6 +4,7 @@ import Keys
 import Mutants
 import Schema
 import Syntax
+import Traces
 import Values
 
 /// A session's settings: what `SET`, `SHOW`, `RESET` and `set_config` see, and what execution needs of it ready to use.
@@ -32,6 +33,8 @@ package struct Settings: Sendable {
   package private(set) var copyRowsPerTransaction = 0
   /// Statements that take so long are logged; negative for none.
   package private(set) var logMinDurationMilliseconds = -1
+  /// `apus.traceparent`.
+  package private(set) var traceParent: TraceContext?
   /// The time as of which the session reads, as it was written; nil for now.
   package private(set) var readTime: String?
   /// How far in the past queries may read; the second is for read-only transactions alone, as in YugabyteDB.
@@ -110,7 +113,7 @@ package struct Settings: Sendable {
   /// Equal for two sessions whose settings give the same plans.
   package var planningValues: [String] {
     let own = values.filter { $0.key != "application_name" && !$0.key.contains(".") || $0.key.hasPrefix("apus.") }
-    return own.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
+    return own.filter { $0.key != Self.traceKey }.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
   }
 
   package var reported: [(name: String, value: String)] {
@@ -356,6 +359,13 @@ package struct Settings: Sendable {
     case "timezone":
       guard let zone = Self.timeZone(trimmed) else { throw Self.invalid("TimeZone", value) }
       return zone.name
+    case Self.traceKey:
+      guard trimmed.isEmpty || TraceContext(traceparent: trimmed.utf8) != nil else {
+        throw Self.invalid(
+          definition.name, value, hint: "A W3C traceparent is expected: 00-TRACE-SPAN-FLAGS, in lower-case hexadecimal."
+        )
+      }
+      return trimmed
     case "jit":
       // There is nothing to compile; clients switch it off around introspection and back.
       return try Self.boolean(definition.name, trimmed)
@@ -461,9 +471,12 @@ package struct Settings: Sendable {
   private mutating func settle(changed: [String: String].Keys? = nil) {
     changeCount += 1
     bytes = values.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
-    if changed?.contains(where: { !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil }) ?? true {
+    if changed?.contains(where: {
+      $0 != Self.traceKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
+    }) ?? true {
       readValues()
     }
+    if changed?.contains(Self.traceKey) ?? true { traceParent = TraceContext(traceparent: current(Self.traceKey).utf8) }
     sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
     chosenRole = UInt32(current("role id")).map { RoleID($0) }
     searchPath = Self.schemas(
@@ -473,6 +486,8 @@ package struct Settings: Sendable {
         roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
         searchPath: searchPath, format: format))
   }
+
+  private static let traceKey = "apus.traceparent"
 
   private func current(_ key: String) -> String { values[key] ?? "" }
 

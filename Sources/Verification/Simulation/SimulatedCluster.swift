@@ -43,6 +43,8 @@ package final class SimulatedCluster {
   package var payloadBytesMax = TransportSettings().payloadBytesMax
   /// One in so many messages between nodes is delivered twice; 0 for none.
   package var repeatsOneIn: UInt64 = 0
+  /// Of the nodes that record spans.
+  package var tracing: [Int: CallTracing] = [:]
 
   /// What tests have nodes log. `APUS_SIMULATION_LOG=debug` shows what led to a failure.
   package static let standardLogLevel =
@@ -109,6 +111,7 @@ package final class SimulatedCluster {
     configuration.tablets.flushTicks = 1
     configuration.transport.payloadBytesMax = payloadBytesMax
     configuration.transport.repeatsOneIn = repeatsOneIn
+    configuration.transport.tracing = tracing[node]
     if seed % 7 == 0 {
       (configuration.tablets.frameBytesMax, configuration.tablets.answerBytes) = (512, 1)
       (configuration.tablets.raft.maxAppendBytes, configuration.tablets.raft.maxInflightBytes) = (512, 2_048)

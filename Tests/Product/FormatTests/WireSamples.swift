@@ -13,6 +13,7 @@ import Server
 import SessionState
 import Tablet
 import Testing
+import Traces
 import Transactions
 import Transport
 import Values
@@ -26,6 +27,10 @@ extension Sample {
       return Array(buffer.readableBytesView)
     }
     let frame = Frame(kind: .request, selector: 2, id: 3, time: Example.time, argument: 4, payload: [5, 6])
+    let context = try #require(
+      TraceContext(traceparent: "00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01".utf8))
+    var traced = frame
+    (traced.kind, traced.payload) = (.tracedRequest, context.bytes + frame.payload)
     var introduction = Introduction(
       identity: NodeIdentity(cluster: ClusterID(high: 8, low: 9), node: NodeID(2), incarnation: 7),
       recipient: NodeID(3), address: "h:1", progress: 500)
@@ -36,6 +41,15 @@ extension Sample {
         decoder.append(ByteBuffer(bytes: bytes))
         let frame = try decoder.next()
         return encode(try #require(frame))
+      },
+      Sample("traced request", bytes: encode(traced)) { bytes in
+        var decoder = FrameDecoder(payloadBytesMax: 100)
+        decoder.append(ByteBuffer(bytes: bytes))
+        let next = try decoder.next()
+        var frame = try #require(next)
+        let context = try #require(TraceContext(bytes: frame.payload))
+        frame.payload = context.bytes + frame.payload.dropFirst(TraceContext.byteCount)
+        return encode(frame)
       },
       Sample("introduction", bytes: introduction.encoded()) { try Introduction(decoding: $0).encoded() },
     ]

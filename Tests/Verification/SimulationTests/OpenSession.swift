@@ -1,6 +1,7 @@
 import Node
 import SQL
 import Simulation
+import Traces
 import Values
 
 /// A client's session on one node of a simulated cluster, without a statement timeout.
@@ -9,10 +10,10 @@ struct OpenSession {
   private let node: Int
   private let session: any Session
 
-  init(on node: Int, of cluster: SimulatedCluster, database: String = "apus") throws {
+  init(on node: Int, of cluster: SimulatedCluster, database: String = "apus", tracer: Tracer? = nil) throws {
     self.cluster = cluster
     self.node = node
-    session = try cluster.run(on: node) { try await $0.openSession(timeout: "0", database: database) }
+    session = try cluster.run(on: node) { try await $0.openSession(timeout: "0", database: database, tracer: tracer) }
   }
 
   /// - Returns: the values of all rows, which are `bigint`s, with blanks between them.

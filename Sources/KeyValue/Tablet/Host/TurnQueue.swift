@@ -35,6 +35,7 @@ package enum ReplicaEffect {
 
 /// The replicas that have something to do at the end of this turn of the loop, and their effects. Used on its loop only.
 package final class TurnQueue {
+  let spans = RequestSpans()
   private var marked: [TabletReplica] = []
   private var markedForLater: [TabletReplica] = []
   private var effects: [ReplicaEffect] = []

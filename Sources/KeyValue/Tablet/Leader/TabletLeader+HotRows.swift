@@ -104,6 +104,7 @@ extension TabletLeader {
       return finish(operation, answer)
     }
     probe("an answer waits for the log")
+    turns.spans.beginConsensus(of: .write(operation), index: operation.answeredAfter)
     late.append((operation.answeredAfter, operation, answer))
   }
 

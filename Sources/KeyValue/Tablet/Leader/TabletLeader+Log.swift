@@ -22,6 +22,7 @@ extension TabletLeader {
         environment.counters.proposed(records: batch.count)
         let entry = InFlightEntry(index: first.raw, term: term.raw, operations: batch)
         inFlight.append(entry)
+        turns.spans.proposed(entry)
         handOn(locksOf: entry)
       case .notLeader: for operation in batch { refuse(operation, .notLeader(hint: tablet.leaderNode)) }
       case .overloaded, .transferring: for operation in batch { refuse(operation, .notReady) }
@@ -57,6 +58,7 @@ extension TabletLeader {
     for transaction in ended { letGo(of: transaction) }
     while let first = inFlight.first, first.index <= index.raw {
       inFlight.removeFirst()
+      turns.spans.applied(first)
       for operation in first.operations {
         switch operation {
         case .write(let write): complete(write, write.answer)

@@ -23,6 +23,7 @@ extension TabletLeader {
     askForHorizon(above: time)
     // Fails soon rather than hang where the lease is lost: the gateway asks again.
     readWaiters.append(wish)
+    turns.spans.beginReadWait(of: token)
     proposePostponed()
   }
 

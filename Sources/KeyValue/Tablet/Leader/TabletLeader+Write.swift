@@ -142,6 +142,9 @@ extension TabletLeader {
     probe("write waits for a row lock")
     operation.contenderCount = 1
     waitingForLocks[operation.lockRequest] = operation
+    turns.spans.beginLockWait(
+      of: operation,
+      holder: locks.blockers(of: operation.lockRequest)?.owners.compactMap { transactionOwners[$0] }.first)
     if waitsForPostponed(operation) { proposePostponed() }
     handOn(to: operation)
   }
@@ -499,6 +502,7 @@ extension TabletLeader {
   func endWait(_ request: LockTable.RequestNumber) -> WriteOperation? {
     guard let operation = waitingForLocks.removeValue(forKey: request) else { return nil }
     environment.counters.waitedForLock(nanoseconds: now &- operation.waitBegan)
+    turns.spans.endLockWait(of: operation)
     return operation
   }
 

@@ -94,7 +94,14 @@ extension TabletReplica {
 extension TabletHost {
   /// As `readAtOnce`, on any thread. Off the host's loop it serves only reads that have no writes of their own to see.
   nonisolated package func readOnCallingThread(_ request: ReadRequest, from origin: NodeID? = nil) -> ReadAnswer? {
-    if loop.isCurrent { return assumeIsolated { $0.readAtOnce(request, from: origin) } }
+    let span = beginSpan("read", in: request.tablet, table: request.read.table)
+    let answer =
+      loop.isCurrent ? assumeIsolated { $0.readAtOnce(request, from: origin) } : readOffered(request, from: origin)
+    if answer != nil { span?.end() }
+    return answer
+  }
+
+  private nonisolated func readOffered(_ request: ReadRequest, from origin: NodeID?) -> ReadAnswer? {
     guard request.transaction == nil, let view = view(of: request.tablet, at: request.time, from: origin),
       let (reader, bounds) = view.reader(of: request.read.table, version: request.read.schemaVersion),
       view.offer.has(request.read.selection),

@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import Traces
 import Values
 
 /// Whole queries ("A query at the node" on the page of reads).
@@ -7,24 +8,34 @@ extension TabletDirectory {
   /// Runs a query now, on the calling thread.
   /// - Returns: `notReady` where it would have to wait; `failed` where it stops before it has finished a read.
   package func runAtOnce(_ request: LeaderRequest, from origin: NodeID? = nil) -> TabletAnswer<LeaderAnswer> {
-    guard let host = hosts.first(where: \.loop.isCurrent) else {
-      return NodeRows(request, in: self, replicas: [:], from: origin).run(mayWait: true).answer
-    }
-    return host.assumeIsolated { $0.attempt(request, in: self, from: origin, mayWait: true) }.answer
+    let span = hosts[0].beginSpan("query", in: request.read.tablet)
+    let answer =
+      if let host = hosts.first(where: \.loop.isCurrent) {
+        host.assumeIsolated { $0.attempt(request, in: self, from: origin, mayWait: true) }.answer
+      } else {
+        NodeRows(request, in: self, replicas: [:], from: origin).run(mayWait: true).answer
+      }
+    if case .done = answer { span?.end() }
+    return answer
   }
 
   /// Runs a query. Where one of its reads has to wait, the whole query runs again afterwards. Where that happens too often, the gateway
   /// goes on at a snapshot, which new writes cannot hold up.
   package func run(_ request: LeaderRequest, from origin: NodeID? = nil) async -> TabletAnswer<LeaderAnswer> {
+    let span = hosts[0].beginSpan("query", in: request.read.tablet)
+    defer { span?.end() }
     var waits: [TabletID] = []
     var (mayWait, isElsewhere) = (true, false)
     while true {
       let host = host(of: request.read.tablet)
       let (answer, wait) = await host.attempt(request, in: self, from: origin, mayWait: mayWait)
-      guard let wait else { return answer }
+      guard let wait else {
+        span?.note(answer)
+        return answer
+      }
       guard mayWait else { return isElsewhere ? .failed(NodeRows.stopped) : .moved }
       waits.append(wait.tablet)
-      let leads = await self.host(of: wait.tablet).prepare(wait, for: request.read.plan.relations)
+      let leads = await self.host(of: wait.tablet).prepare(wait, for: request.read.plan.relations, in: span)
       isElsewhere = !leads && wait.tablet != request.read.tablet
       mayWait =
         !isElsewhere && waits.count < Self.waitsMax && waits.count { $0 == wait.tablet } < Self.waitsPerTabletMax
@@ -57,9 +68,9 @@ extension TabletHost {
 
   /// Waits until a read can be served, also on another loop.
   /// - Returns: false where the replica does not lead.
-  fileprivate func prepare(_ wait: NodeRows.Wait, for relations: [RelationUse]) async -> Bool {
+  fileprivate func prepare(_ wait: NodeRows.Wait, for relations: [RelationUse], in span: TraceSpan?) async -> Bool {
     guard let replica = replicas[wait.tablet] else { return false }
-    let answer = await readTime {
+    let answer = await readTime(in: span) {
       replica.beginRead(at: wait.time, of: wait.selection, for: wait.transaction, token: $0)
     }
     guard replica.leader != nil else { return false }

@@ -10,6 +10,8 @@ extension TabletHost {
   package func readPast(_ request: ReadRequest) async -> TabletAnswer<ReadAnswer> {
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     guard !replica.leads, let time = request.time else { return await read(request) }
+    let span = beginSpan("read", in: request.tablet, table: request.read.table)
+    defer { span?.end() }
     if replica.closedTimes.isDue(for: time, now: environment.clock.latest()) { askClosedTime(for: replica) }
     guard let closed = replica.closedTimes.closed(at: time, applied: replica.raft.appliedIndex),
       let known = environment.catalog.current.readableRelation(

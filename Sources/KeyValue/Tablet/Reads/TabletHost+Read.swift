@@ -10,6 +10,8 @@ extension TabletHost {
   /// by the gateway on this node, or by the transport when the gateway elsewhere gave up or is gone.
   /// - Parameter origin: the node that asks; nil for this one.
   package func read(_ request: ReadRequest, from origin: NodeID? = nil) async -> TabletAnswer<ReadAnswer> {
+    let span = beginSpan("read", in: request.tablet, table: request.read.table)
+    defer { span?.end() }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     replica.origins.count(origin ?? environment.node)
     let catalog = environment.catalog.current
@@ -19,9 +21,10 @@ extension TabletHost {
     sample(request)
     guard let held = replica.held(known.relation) else { return replica.answerToUnheld(known.relation) }
     let time: HybridTime
-    switch await readTime({
+    let begun = await readTime(in: span) {
       replica.beginRead(at: request.time, of: request.read.selection, for: request.transaction?.id, token: $0)
-    }) {
+    }
+    switch begun {
     case .done(let safe): time = safe
     case .failed(let error): return .failed(error)
     case .notLeader(let hint): return .notLeader(hint: hint)

@@ -92,7 +92,11 @@ extension TabletHost {
     // A prepared transaction may be acknowledged already, with a commit time from another tablet's clock. Transactions that
     // prepare from now on are concurrent with the statement, so a stream of them cannot starve it.
     let now = environment.clock.now()
-    let answer = await readTime { replica.beginRead(at: now, of: .ranges(request.ranges), for: nil, token: $0) }
+    let span = beginSpan("snapshot", in: request.tablet)
+    defer { span?.end() }
+    let answer = await readTime(in: span) {
+      replica.beginRead(at: now, of: .ranges(request.ranges), for: nil, token: $0)
+    }
     guard case .done = answer else { return .notReady }
     // The decisions have moved the clock past their commit times.
     return has(request, in: replica) ? .done(max(environment.clock.now(), replica.appliedTime)) : .moved

@@ -4,10 +4,12 @@ import Schema
 extension TabletHost {
   /// Carries out a step of a transaction at this node's replica, if it leads.
   package func step(_ request: TransactionRequest) async -> TabletAnswer<TransactionAnswer> {
+    let span = beginSpan(request.step.name, in: request.tablet)
+    defer { span?.end() }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     if case .validate(_, _, let through) = request.step {
       // From here on nobody writes at or before `through`.
-      let begun = await readTime {
+      let begun = await readTime(in: span) {
         replica.beginRead(at: through, of: .points([]), for: request.transaction, token: $0)
       }
       guard case .done = begun else { return begun.map { _ in .done } }
@@ -16,7 +18,7 @@ extension TabletHost {
       return await surrender(replica, to: successor, after: key)
     }
     if case .prepare = request.step { await sortWrites(of: request.transaction, in: replica) }
-    return await stepAnswer { replica.begin(request, token: $0) }
+    return await stepAnswer(in: span) { replica.begin(request, token: $0) }
   }
 
   /// Puts what a large transaction has written into key order, on another thread.

@@ -2,6 +2,7 @@ import Keys
 import MVCC
 import Runtime
 import Schema
+import Traces
 import Values
 
 /// Requests that change or lock rows. The host finds the rows that a request does not name, and the leader does the rest.
@@ -10,16 +11,18 @@ extension TabletHost {
   /// - Parameter origin: the node that asks; nil for this one.
   package func mutate(_ request: MutateRequest, from origin: NodeID? = nil) async -> TabletAnswer<MutateAnswer> {
     if case .entries(let changes) = request.payload { return await mutate(changes, of: request, from: origin) }
+    let span = beginSpan("write", in: request.tablet, table: request.table?.id)
+    defer { span?.end() }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     replica.origins.count(origin ?? environment.node)
     var (request, found): (MutateRequest, FoundRows?) = (request, nil)
     if request.searches, replica.leader?.hasMet(request) != true {
-      if let refusal = await find(rowsOf: &request, &found, at: replica) { return refusal }
+      if let refusal = await find(rowsOf: &request, &found, at: replica, in: span) { return refusal }
     }
     sample(request.payload, in: request.tablet, request.transaction)
     // The gateway's rollback may have overtaken it, and found no transaction. Nothing would stop it then, or free its rows.
     if request.transaction != nil, Task.isCancelled { return .failed(.withdrawn) }
-    return await writeAnswer { replica.begin(request, found: found, token: $0) }
+    return await writeAnswer(in: span) { replica.begin(request, found: found, token: $0) }
   }
 
   /// Carries out a whole statement of a transaction of this node, if that needs no waiting.
@@ -27,7 +30,9 @@ extension TabletHost {
   package func attempt(_ request: MutateRequest) -> MutateAnswer? {
     guard let replica = replicas[request.tablet] else { return nil }
     lastToken.number += 1
+    let span = beginSpan("write", in: request.tablet, table: request.table?.id)
     guard let answer = replica.attempt(request, token: lastToken) else { return nil }
+    span?.end()
     replica.origins.count(environment.node)
     sample(request.payload, in: request.tablet, request.transaction)
     return answer
@@ -39,11 +44,11 @@ extension TabletHost {
   /// The rows are found as of a time at which nothing more can appear, so that none that is committed is missed.
   /// - Returns: the answer, where the request cannot go on.
   private func find(
-    rowsOf request: inout MutateRequest, _ found: inout FoundRows?, at replica: TabletReplica
+    rowsOf request: inout MutateRequest, _ found: inout FoundRows?, at replica: TabletReplica, in span: TraceSpan?
   ) async -> TabletAnswer<MutateAnswer>? {
     let context = request.transaction
     func safeTime(of selection: KeySelection) async -> TabletAnswer<HybridTime> {
-      await readTime { replica.beginRead(at: context?.readTime, of: selection, for: context?.id, token: $0) }
+      await readTime(in: span) { replica.beginRead(at: context?.readTime, of: selection, for: context?.id, token: $0) }
     }
     if let source = request.whole?.keySource {
       let begun = await safeTime(of: source.selection)

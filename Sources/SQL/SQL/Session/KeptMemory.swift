@@ -7,6 +7,8 @@ import Values
 /// Prepared statements by their names, and what they take together.
 struct PreparedStatements {
   private var statements: TextMap<CachedStatement> = [:]
+  /// Apart from the statements, which texts with different comments share.
+  private var comments: TextMap<TraceComment> = [:]
   private(set) var bytes = 0
 
   var count: Int { statements.count }
@@ -24,10 +26,21 @@ struct PreparedStatements {
       let before = statements.removeValue(forKey: name)
       statements[name] = newValue
       bytes += (newValue?.sizeEstimate ?? 0) - (before?.sizeEstimate ?? 0)
+      if newValue == nil { self[commentOf: name] = nil }
     }
   }
 
-  mutating func removeAll() { (statements, bytes) = ([:], 0) }
+  subscript(commentOf name: String) -> TraceComment? {
+    get { comments.count == 0 ? nil : comments[name] }
+    set {
+      if newValue == nil, comments.count == 0 { return }
+      let before = comments.removeValue(forKey: name)
+      comments[name] = newValue
+      bytes += (newValue?.sent.utf8.count ?? 0) - (before?.sent.utf8.count ?? 0)
+    }
+  }
+
+  mutating func removeAll() { (statements, comments, bytes) = ([:], [:], 0) }
 }
 
 extension CachedStatement {

@@ -13,6 +13,7 @@ final class Portal {
   let parameters: [Datum]
   /// The text that the parameters were lifted from.
   var sentText: String?
+  var comment: TraceComment?
   /// Nil where these are small.
   var parameterMemory: MemoryShare?
   var columns: [ResultColumn]?
@@ -47,6 +48,9 @@ final class Portal {
     self.parameters = parameters
     self.columns = columns
   }
+
+  /// The text as the client sent it.
+  var clientText: String { comment?.sent ?? sentText ?? statement.text }
 
   /// At most `count` more rows, as the client sees them; nil at the end.
   func take(_ count: Int) async throws(SQLError) -> [Row]? {

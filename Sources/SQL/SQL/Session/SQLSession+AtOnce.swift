@@ -35,7 +35,7 @@ extension SQLSession {
         portal.rows == nil, !portal.isDone
       else { return nil }
       if session.declinedStatement.take() === portal.statement { return nil }
-      return session.measured(portal.statement, sentText: portal.sentText) {
+      return session.measured(session.beginRun(of: portal, isLast: syncFollows)) {
         if let begun = session.beginBlock(portal) { return begun }
         guard session.transaction == nil ? syncFollows : session.transaction?.phase == .block else { return nil }
         return session.isReady(portal.statement) ? session.answer(portal) : nil
@@ -53,7 +53,7 @@ extension SQLSession {
       session.statementTime = session.now()
       guard let statements = try? session.statements(of: sql) else { return nil }
       if statements.count == 1, let portal = statements.first {
-        let result = session.measured(portal.statement, sentText: portal.sentText) {
+        let result = session.measured(session.beginRun(of: portal, isLast: true)) {
           if let begun = session.beginBlock(portal) { return begun }
           guard session.isReady(portal.statement), (try? session.requireNotFailed(portal.statement)) != nil else {
             return nil
@@ -94,7 +94,8 @@ extension SQLSession {
       // A row that cannot be converted would fail after its statement has run.
       guard !session.settings.clientEncoding.converts, let statement = session.prepared[name] else { return nil }
       let sentText = statement.lifted == nil ? nil : session.liftedStatements.unnamed?.sql
-      let result = session.measured(statement, sentText: sentText) {
+      let run = session.beginRun(of: statement, sentText, session.prepared[commentOf: name], isLast: true)
+      let result = session.measured(run) {
         session.transaction == nil
           ? try? session.lookUp(statement, name, parameters, parameterFormats, resultFormats)
           : try? session.answerInBlock(statement, name, parameters, parameterFormats, resultFormats)
@@ -130,7 +131,7 @@ extension SQLSession {
     guard let query = statement.query, statement.lifted == nil, isReady(statement), let plan = statement.plan
     else { return nil }
     try requireNotFailed(statement)
-    messageCame(statement.text)
+    messageCame(prepared[commentOf: name]?.sent ?? statement.text)
     let format = formatSettings
     let values = try plan.values(
       of: parameters, parameterFormats, named: name, format, settings.clientEncoding, now: statementTime)
@@ -155,7 +156,7 @@ extension SQLSession {
     guard transaction == nil, !advisoryLocks.areLost, portal.statement.statement.readTime == nil,
       case .transaction(.begin(let tag, let options)) = portal.statement.statement.syntax, options.isEmpty
     else { return nil }
-    messageCame(portal.statement.text)
+    messageCame(portal.clientText)
     beginImplicitTransaction()
     transaction?.phase = .block
     portal.isDone = true
@@ -165,7 +166,7 @@ extension SQLSession {
   /// Runs a query of a few rows, alone or in a block, or a block's write of a few.
   private func answer(_ portal: Portal) -> ImmediateResult? {
     do throws(SQLError) {
-      messageCame(portal.sentText ?? portal.statement.text)
+      messageCame(portal.clientText)
       if let write = portal.statement.writePlan { return try attempt(write, portal) }
       guard let found = try rows(of: portal) else { return nil }
       if transaction != nil {

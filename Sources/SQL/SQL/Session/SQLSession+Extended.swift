@@ -11,13 +11,17 @@ import Values
 
 extension SQLSession {
   package func parse(name: String, sql: String, parameterTypes: [UInt32]) async throws(SQLError) {
+    let sql = standardText(sql)
+    let comment = TraceComment(in: sql)
     do throws(SQLError) {
-      try await parsePrepared(name: name, sql: standardText(sql), parameterTypes: parameterTypes)
+      try await parsePrepared(name: name, sql: comment?.text ?? sql, parameterTypes: parameterTypes)
+      comment?.preparation = (clock.monotonicNanoseconds(), settings.traceParent)
+      prepared[commentOf: name] = comment
     } catch {
       // A Bind that follows must not run the statement before.
       if name.isEmpty { close(statement: name) }
       await fail(with: error)
-      throw error
+      throw comment?.located(error) ?? error
     }
   }
 
@@ -95,7 +99,7 @@ extension SQLSession {
       try makePortal(portal, of: name, parameters, parameterFormats, resultFormats)
     } catch {
       await fail(with: error)
-      throw error
+      throw prepared[commentOf: name]?.located(error) ?? error
     }
   }
 
@@ -130,7 +134,7 @@ extension SQLSession {
     let memory = try memory(for: parameters)
     let columns = try columns(of: statement, plan)?.formatted(resultFormats)
     let made = Portal(statement: statement, parameters: values, columns: columns)
-    (made.parameterMemory, made.sentText) = (memory, lifted?.sql)
+    (made.parameterMemory, made.sentText, made.comment) = (memory, lifted?.sql, prepared[commentOf: name])
     add(made, as: portal)
     return made
   }
@@ -175,7 +179,7 @@ extension SQLSession {
         columns: columns)
     } catch {
       await fail(with: error)
-      throw error
+      throw prepared[commentOf: name]?.located(error) ?? error
     }
   }
 
@@ -193,13 +197,14 @@ extension SQLSession {
   package func execute(
     portal name: String, maxRows: Int, syncFollows: Bool, sink: any ResultSink
   ) async throws(SQLError) -> ExecuteOutcome {
+    let portal = portals[name]
     do throws(SQLError) {
-      guard let portal = portals[name] else {
+      guard let portal else {
         // A failure drops the portals of its transaction.
         throw transaction?.phase == .failed ? Self.abortedTransaction : Self.noPortal(name)
       }
       if portal.statement.isEmpty { return .empty }
-      messageCame(portal.sentText ?? portal.statement.text)
+      messageCame(portal.clientText)
       if portal.isDone {
         throw SQLError(
           .objectNotInPrerequisiteState, "portal \"\(name)\" cannot be run")
@@ -210,13 +215,13 @@ extension SQLSession {
       func rows(_ outcome: ExecuteOutcome) -> Int {
         if case .complete(let tag) = outcome { CommandTag.count(in: tag) } else { maxRows }
       }
-      let started = beginRun(of: portal)
+      let started = beginRun(of: portal, isLast: syncFollows)
       return try await measured(started, rows: rows) { session throws(SQLError) in
         try await session.execute(maxRows: maxRows, sink: sink)
       }
     } catch {
       await fail(with: error)
-      throw error
+      throw portal?.comment?.located(error) ?? error
     }
   }
 
@@ -275,7 +280,9 @@ extension SQLSession {
       if transaction?.data == nil {
         try await commitImplicitTransaction()
       } else {
-        try await run { session throws(SQLError) in try await session.commitImplicitTransaction() }
+        try await run(in: trace?.spanOfTransaction) { session throws(SQLError) in
+          try await session.commitImplicitTransaction()
+        }
       }
       dropPortals()
     } catch {

@@ -29,7 +29,7 @@ extension SQLSession {
     case .query:
       switch current {
       case .statement(let statement)?: return .text(statement.text)
-      case .portal(let portal)?: return .text(portal.sentText ?? portal.statement.text)
+      case .portal(let portal)?: return .text(portal.clientText)
       case nil: return .null
       }
     // The time at which the transaction began, by a clock that gives no time twice.

@@ -16,6 +16,15 @@ extension SQLSession {
     }
   }
 
+  func statements(of script: ParsedScript, long sql: String) -> [Portal] {
+    let comment = TraceComment(in: sql)
+    return script.statements.map { written in
+      let portal = Portal(statement: CachedStatement(written, text: sql), parameters: [], columns: nil)
+      portal.comment = comment
+      return portal
+    }
+  }
+
   /// Makes the first plan of a long statement, which `plan(of:)` then finds.
   func planIfLong(_ statement: CachedStatement) async throws(SQLError) {
     // The names of a query of the past mean something only once its transaction has begun.
@@ -23,7 +32,8 @@ extension SQLSession {
       statement.statement.readTime == nil
     else { return }
     try requireNotFailed(statement)
-    let data = transaction?.data
+    let (data, began) = (transaction?.data, trace?.now)
+    defer { trace?.planned(since: began) }
     try await statement.plan(
       on: queryLoop, in: bindingContext(), viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
       settingsGeneration: planGeneration, clock: clock)

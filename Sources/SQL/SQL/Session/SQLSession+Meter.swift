@@ -3,6 +3,7 @@ import Schema
 import SessionState
 import Syntax
 import SystemCatalog
+import Traces
 import Values
 
 /// A statement that took at least `log_min_duration_statement`.
@@ -17,6 +18,8 @@ package struct SlowStatement: Sendable {
   package var applicationName: String
   /// Nil if it succeeded.
   package var state: SQLState?
+  /// Nil unless it was traced.
+  package var trace: TraceContext.TraceID?
 }
 
 /// One run of a client's statement, from its start.
@@ -28,6 +31,8 @@ struct StatementRun {
   var beganNanoseconds: UInt64
   /// False for a further Execute of a portal.
   var isNewCall: Bool
+  var comment: TraceComment?
+  var span: TraceSpan?
   /// Nil for most runs: counting costs a short statement some per cent of its time.
   var roundTrips: RoundTripMeter?
 
@@ -35,21 +40,28 @@ struct StatementRun {
   static let sampledCalls = 16
 }
 
-// Counts statements for the metrics and `pg_stat_statements`, and logs slow ones.
+// Counts statements for the metrics and `pg_stat_statements`, traces them, and logs slow ones.
 extension SQLSession {
-  func beginRun(of statement: CachedStatement, isNewCall: Bool = true) -> StatementRun {
+  /// - Parameter isLast: whether no other statement can follow in its implicit transaction.
+  func beginRun(
+    of statement: CachedStatement, _ sentText: String?, _ comment: TraceComment?, isLast: Bool, isNewCall: Bool = true
+  ) -> StatementRun {
+    let now = clock.monotonicNanoseconds()
     var run = StatementRun(
-      statement: statement, role: settings.role, beganNanoseconds: clock.monotonicNanoseconds(), isNewCall: isNewCall)
+      statement: statement, sentText: sentText, role: settings.role, beganNanoseconds: now, isNewCall: isNewCall,
+      comment: comment)
+    if let trace {
+      let given = comment?.context(at: now, setting: settings.traceParent) ?? settings.traceParent
+      run.span = trace.begin(statement, under: given, in: transaction, isLast: isLast)
+    }
     guard isNewCall, statement.callCount % StatementRun.sampledCalls == 0 else { return run }
     // EXPLAIN ANALYZE has a meter of its own.
     if case .explain = statement.statement.syntax {} else { run.roundTrips = RoundTripMeter() }
     return run
   }
 
-  func beginRun(of portal: Portal) -> StatementRun {
-    var run = beginRun(of: portal.statement, isNewCall: portal.rows == nil)
-    run.sentText = portal.sentText
-    return run
+  func beginRun(of portal: Portal, isLast: Bool) -> StatementRun {
+    beginRun(of: portal.statement, portal.sentText, portal.comment, isLast: isLast, isNewCall: portal.rows == nil)
   }
 
   /// Runs a statement that may have to wait, and counts it.
@@ -61,9 +73,9 @@ extension SQLSession {
     do throws(SQLError) {
       let outcome =
         if let meter = started.roundTrips {
-          try await meter.counting { () throws(SQLError) in try await run(work) }
+          try await meter.counting { () throws(SQLError) in try await run(in: started.span, work) }
         } else {
-          try await run(work)
+          try await run(in: started.span, work)
         }
       end(started, rows: rows(outcome))
       return outcome
@@ -74,13 +86,12 @@ extension SQLSession {
   }
 
   /// Answers a statement without waiting, and counts it. Where `answer` declines, the general path counts it.
-  func measured(_ statement: CachedStatement, sentText: String? = nil, _ answer: () -> ImmediateResult?)
-    -> ImmediateResult?
-  {
+  func measured(_ started: StatementRun, _ answer: () -> ImmediateResult?) -> ImmediateResult? {
     stoppedQuery = nil
-    var started = beginRun(of: statement)
-    started.sentText = sentText
-    let result = started.roundTrips.map { RoundTripMeter.$current.withValue($0, operation: answer) } ?? answer()
+    func counted() -> ImmediateResult? {
+      if let meter = started.roundTrips { RoundTripMeter.$current.withValue(meter, operation: answer) } else { answer() }
+    }
+    let result = if let span = started.span { span.asCurrent(counted) } else { counted() }
     guard let result else { return nil }
     end(started, rows: CommandTag.count(in: result.tag))
     return result
@@ -99,6 +110,7 @@ extension SQLSession {
       default: break
       }
     }
+    trace?.ran(counted, rows: rows, failure: failure, in: transaction)
     let normalized = counted.normalized
     let key = StatementTotals.Key(id: normalized.id, role: run.role, database: facts.database)
     if hasRow {
@@ -114,7 +126,8 @@ extension SQLSession {
     limits.logSlowStatement?(
       SlowStatement(
         text: loggedText(of: run), key: key, user: facts.user, nanoseconds: nanoseconds, rows: rows,
-        processID: facts.processID, applicationName: settings.applicationName, state: failure))
+        processID: facts.processID, applicationName: settings.applicationName, state: failure,
+        trace: run.span?.context.trace))
   }
 
   /// Constants are values of rows. Once there are tablespaces, a rule may forbid storing them on this node.
@@ -124,7 +137,7 @@ extension SQLSession {
     guard dataPlane.catalog.tablespaces.isEmpty, text.utf8.count <= NormalizedStatement.textBytesMax else {
       return statement.normalized.text
     }
-    return SQLParser.redacted(text)
+    return SQLParser.redacted(text) + (run.comment?.removedText ?? "")
   }
 
   /// `pg_stat_statements_reset(userid, dbid, queryid)`, on all live nodes; 0 matches all.
@@ -146,7 +159,9 @@ extension SQLSession {
     (declinedBind, stoppedQuery) = (nil, nil)
     meter.count(error)
     if error.state == .deadlockDetected { counts.deadlocks += 1 }
+    trace?.failed(error.state)
     await fail()
+    trace?.follow(transaction)
   }
 
   /// Counts the commit of a transaction that has written.

@@ -22,7 +22,7 @@ extension SQLSession {
       prepared.named.map { name, statement in
         let types = statement.plan?.shownParameterTypes ?? []
         return [
-          ("name", .string(name)), ("statement", .string(statement.statement.text)),
+          ("name", .string(name)), ("statement", .string(prepared[commentOf: name]?.sent ?? statement.statement.text)),
           ("prepare_time", time(statement.preparedAt)),
           ("parameter_types", .string("{\(types.map { "\($0.oid)" }.joined(separator: ","))}")),
           ("from_sql", .bool(statement.isOfSQL)), ("generic_plans", .number("0")), ("custom_plans", .number("0")),

@@ -7,6 +7,7 @@ import Runtime
 import Schema
 import SessionState
 import SystemCatalog
+import Traces
 import Values
 
 /// One run of a statement: its plan, and what is fixed for it.
@@ -102,14 +103,17 @@ extension SQLSession {
   }
 
   /// Runs the work of one statement in a task that `cancel` and the statement's timeout can stop.
+  /// - Parameter span: the parent of the spans that the work begins.
   func run<T: Sendable>(
-    isTimed: Bool = true, _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> T
+    isTimed: Bool = true, in span: TraceSpan? = nil,
+    _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> T
   ) async throws(SQLError) -> T {
     let number = running.begin()
     // It begins here and now: a statement that need not wait has ended before this call could wait for it.
     let task = Task.immediate(executorPreference: loop) { () -> Result<T, SQLError> in
       do throws(SQLError) {
-        return .success(try await work(self))
+        guard let span else { return .success(try await work(self)) }
+        return .success(try await span.whileCurrent { () throws(SQLError) in try await work(self) })
       } catch {
         return .failure(self.shown(error))
       }

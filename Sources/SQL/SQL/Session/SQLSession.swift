@@ -55,6 +55,8 @@ package actor SQLSession: Session {
   nonisolated let activity: SessionActivity
   let registry: SessionRegistry
   let meter: StatementMeter
+  /// Nil on a node that records no spans.
+  let trace: SessionTrace?
   var cache: StatementCache
   var liftedStatements: LiftedStatements
   let sharedPlans: SharedPlans
@@ -108,6 +110,7 @@ package actor SQLSession: Session {
     reported = (settings.changeCount, settings.reported)
     self.registry = registry
     meter = facts.isObserver ? StatementMeter() : registry.statements.meter(of: loop)
+    trace = facts.isObserver ? nil : limits.tracer.map { SessionTrace($0, facts: facts) }
     activity = SessionActivity(facts: facts, startMicroseconds: clock.wallMicroseconds())
     advisoryLocks = AdvisoryLocks(shownIn: activity)
     if !facts.isObserver { registry.add(activity, cancel: { [running] in running.cancel($0) }) }
@@ -128,6 +131,7 @@ package actor SQLSession: Session {
     if usesSlots { await limits.replication?.end(activity.status) }
     liftedStatements.shapes.removeAll()
     await rollBackTransaction()
+    trace?.follow(nil)
     giveBackMemory()
     await advisoryLocks.releaseAll()
     await dropTemporaryTables()
@@ -145,7 +149,7 @@ package actor SQLSession: Session {
         if let declined = declinedQuery.take(), declined.sql.utf8.elementsEqual(sql.utf8) {
           declined.statements
         } else if let script = try await scriptIfLong(sql) {
-          script.statements.map { Portal(statement: CachedStatement($0, text: sql), parameters: [], columns: nil) }
+          statements(of: script, long: sql)
         } else {
           try self.statements(of: sql)
         }
@@ -157,13 +161,14 @@ package actor SQLSession: Session {
         place = StatementPlace(isAlone: statements.count == 1, isLast: index == statements.count - 1)
         current = .portal(portal)
         defer { current = nil }
-        _ = try await measured(beginRun(of: portal), rows: CommandTag.count(in:)) { session throws(SQLError) in
+        _ = try await measured(beginRun(of: portal, isLast: place.isLast), rows: CommandTag.count(in:)) {
+          session throws(SQLError) in
           try await session.runSimple(sink: sink)
         }
       }
     } catch {
       await fail(with: error)
-      throw error
+      throw TraceComment(in: sql)?.located(error) ?? error
     }
   }
 

@@ -2,6 +2,7 @@ import Executor
 import Runtime
 import Schema
 import SessionState
+import Traces
 import Values
 
 /// Bounds of one session.
@@ -27,6 +28,8 @@ package struct SessionLimits: Sendable {
   /// The node's `log_min_duration_statement`, with which sessions begin.
   package var logMinDurationMilliseconds = -1
   package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
+  /// Nil on a node that records no spans.
+  package var tracer: Tracer?
   /// Nil without a cluster.
   package var standby: (any StandbyPlane)?
   /// Gives each encrypted node a new key, and returns their number. Nil without a cluster.

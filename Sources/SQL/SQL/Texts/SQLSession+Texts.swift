@@ -31,6 +31,13 @@ struct LiftedStatements {
 extension SQLSession {
   /// The statements of a simple query, each with the values of its lifted literals.
   func statements(of sql: String) throws(SQLError) -> [Portal] {
+    guard let comment = TraceComment(in: sql) else { return try statements(ofPlain: sql) }
+    let portals = try statements(ofPlain: comment.text)
+    for portal in portals { portal.comment = comment }
+    return portals
+  }
+
+  private func statements(ofPlain sql: String) throws(SQLError) -> [Portal] {
     let known = cache.known(sql, catalogVersion: catalog.version, settingsGeneration: planGeneration)
     var script: ParsedScript?
     if known == nil, let portal = try lifted(sql, script: &script) { return [portal] }
@@ -112,7 +119,8 @@ extension SQLSession {
   func sharedPlan(
     of statement: CachedStatement, given: [SQLType], in context: BindingContext
   ) throws(SQLError) -> StatementPlan {
-    let written = statement.statement
+    let (written, began) = (statement.statement, trace?.now)
+    defer { trace?.planned(since: began) }
     guard statement.isOfParse, written.parameterCount > 0, written.readTime == nil, routines.frames.isEmpty,
       mayUseLiftedPlans,
       statement.text.utf8.count <= StatementCache.textBytesMax, case let scope = currentScope(),
@@ -178,6 +186,8 @@ extension SQLSession {
       return nil
     case nil, .seen: break
     }
+    let began = trace?.now
+    defer { trace?.planned(since: began) }
     guard let written = try parsed() else { return nil }
     switch LiftedPlan.make(written, text, mask: mask, context: bindingContext) {
     // Another literal may be right.

@@ -4,6 +4,7 @@ import SQL
 import Schema
 import SessionState
 import Synchronization
+import Traces
 import Values
 
 extension NodeCore {
@@ -21,12 +22,15 @@ extension NodeCore {
     }
   }
 
-  package func openSession(timeout: String, database: String = "apus") async throws(SQLError) -> any Session {
+  package func openSession(timeout: String, database: String = "apus", tracer: Tracer? = nil) async throws(SQLError)
+    -> any Session
+  {
     // One of its own: to the search for deadlocks, all transactions of a session are one.
     let processID = Int32(truncatingIfNeeded: clock.now().rawValue & 0x7fff_ffff)
     // The few rows of a simulation take the ways of many.
     var limits = SessionLimits()
     (limits.execution.queriedBatchRows, limits.execution.runBytesMax) = (8, 256)
+    limits.tracer = tracer
     return try await SQLSessionFactory(dataPlane: gateway, runtime: runtime, limits: limits).makeSession(
       user: "client", database: database, settings: [(name: "statement_timeout", value: timeout)], processID: processID,
       loop: runtime.loops[0])

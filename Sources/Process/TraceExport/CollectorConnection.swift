@@ -1,0 +1,79 @@
+import CCurl
+
+/// Posts requests to a collector by libcurl, and keeps its connection between them.
+final class CollectorConnection: @unchecked Sendable {
+  // `@unchecked`: only the exporter's thread posts.
+
+  enum Outcome: Sendable {
+    case accepted
+    /// The reason is made of fixed words and numbers: nothing that the collector has sent gets into the log.
+    case failed(reason: String, mayRetry: Bool)
+  }
+
+  private let collector: Collector
+  private let transfers: UnsafeMutableRawPointer?
+
+  private static let isInitialized = curl_global_init(Int(CURL_GLOBAL_SSL)) == CURLE_OK
+  private static let timeoutSeconds = 10
+  /// An answer has a few bytes. A longer one is cut off, since only its status counts.
+  private static let answerBytesMax = 64 << 10
+
+  init(to collector: Collector) {
+    self.collector = collector
+    transfers = Self.isInitialized ? curl_multi_init() : nil
+  }
+
+  deinit { curl_multi_cleanup(transfers) }
+
+  /// Blocks until the collector has answered.
+  /// - Parameter givesUp: called every few milliseconds; true ends the request.
+  func post(_ body: [UInt8], givesUp: () -> Bool) -> Outcome {
+    guard let transfers, let request = curl_easy_init() else {
+      return .failed(reason: "libcurl cannot start", mayRetry: false)
+    }
+    // Without the empty `Expect`, libcurl waits for a "100 Continue" before a large body.
+    let lines = ["Content-Type: application/x-protobuf", "Expect:"] + collector.headers
+    let headers = lines.reduce(nil) { curl_slist_append($0, $1) }
+    let answerBytesLeft = UnsafeMutablePointer<Int>.allocate(capacity: 1)
+    answerBytesLeft.initialize(to: Self.answerBytesMax)
+    defer {
+      curl_easy_cleanup(request)
+      curl_slist_free_all(headers)
+      answerBytesLeft.deallocate()
+    }
+    curl_set_text(request, CURLOPT_URL, collector.url)
+    curl_set_text(request, CURLOPT_USERAGENT, "apus")
+    // A proxy of the environment would get the headers.
+    curl_set_text(request, CURLOPT_PROXY, "")
+    if let authorities = collector.authorities {
+      curl_set_text(request, CURLOPT_CAINFO, authorities)
+      curl_set_pointer(request, CURLOPT_CAPATH, nil)
+    }
+    curl_set_number(request, CURLOPT_NOSIGNAL, 1)
+    curl_set_number(request, CURLOPT_TIMEOUT, Self.timeoutSeconds)
+    // Otherwise a request that is given up waits for the lookup of the collector's name.
+    curl_set_number(request, CURLOPT_QUICK_EXIT, 1)
+    curl_set_pointer(request, CURLOPT_HTTPHEADER, headers)
+    curl_set_number(request, CURLOPT_POSTFIELDSIZE, body.count)
+    curl_set_pointer(request, CURLOPT_COPYPOSTFIELDS, body)
+    curl_set_pointer(request, CURLOPT_WRITEDATA, answerBytesLeft)
+    curl_set_writer(request) { _, _, count, left in
+      guard let left = left?.assumingMemoryBound(to: Int.self), count <= left.pointee else { return 0 }
+      left.pointee -= count
+      return count
+    }
+    curl_multi_add_handle(transfers, request)
+    defer { curl_multi_remove_handle(transfers, request) }
+    var (running, waiting): (Int32, Int32) = (0, 0)
+    while curl_multi_perform(transfers, &running) == CURLM_OK, running > 0, !givesUp() {
+      curl_multi_poll(transfers, nil, 0, 20, nil)
+    }
+    let result = curl_multi_info_read(transfers, &waiting)?.pointee.data.result ?? CURLE_ABORTED_BY_CALLBACK
+    switch curl_status(request) {
+    case 200..<300: return .accepted
+    case ..<200: return .failed(reason: String(cString: curl_easy_strerror(result)), mayRetry: true)
+    // OTLP allows another attempt only after these.
+    case let status: return .failed(reason: "status \(status)", mayRetry: [429, 502, 503, 504].contains(status))
+    }
+  }
+}
