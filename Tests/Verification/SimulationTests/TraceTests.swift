@@ -30,7 +30,7 @@ struct TraceTests {
       for sql in [
         "INSERT INTO t VALUES (\(node), 0), (1\(node), 0)", "SELECT v FROM t WHERE k = \(node)", "BEGIN",
         "UPDATE t SET v = 1 WHERE k = \(node)", "UPDATE t SET v = 2 WHERE k = 1\(node)", "SELECT count(*) FROM t",
-        "COMMIT",
+        "COMMIT AND CHAIN", "ROLLBACK",
       ] { try session.run(sql) }
     }
     cluster.advance(seconds: 1)
@@ -48,7 +48,7 @@ struct TraceTests {
     let ids = Set(first.spans.map(\.context.span))
     #expect(first.spans.allSatisfy { $0.parent.map(ids.contains) ?? true })
     let roots = first.spans.filter { $0.parent == nil }.map(\.name)
-    #expect(roots == Array(repeatElement(["INSERT t", "SELECT t", "transaction"], count: 3).joined()))
+    #expect(roots == Array(repeatElement(["INSERT t", "SELECT t", "transaction", "transaction"], count: 3).joined()))
     #expect(servedRequests(among: first.spans) > 0)
   }
 

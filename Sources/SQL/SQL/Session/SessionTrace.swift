@@ -21,6 +21,8 @@ final class SessionTrace {
   private let facts: SessionFacts
   /// Whether the next transaction is traced if it has no context. It is drawn ahead, so that two attempts have one chance.
   private var isNextSampled: Bool
+  /// When the transaction of the last statement began. One that `AND CHAIN` begins is there before its first statement.
+  private var lastStart: UInt64?
   private var statement: OpenStatement?
   private var transaction: (span: TraceSpan, parent: TraceContext?)?
   /// The transaction that the open spans belong to, once that has begun.
@@ -59,7 +61,9 @@ final class SessionTrace {
   {
     if let statement, !statement.hasRun { return statement.span }
     endStatement()
-    guard given?.isSampled ?? (transaction != nil || current == nil && isNextSampled), !next.isEmpty else { return nil }
+    let isFirst = current == nil || current?.chained != nil && current?.startNanoseconds != lastStart
+    lastStart = current?.startNanoseconds
+    guard given?.isSampled ?? (transaction != nil || isFirst && isNextSampled), !next.isEmpty else { return nil }
     let time = now
     let planned = planning.take().flatMap { planned in
       let isRecent = time - planned.upperBound < Self.planningAgeNanosecondsMax

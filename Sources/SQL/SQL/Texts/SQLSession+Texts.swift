@@ -119,7 +119,7 @@ extension SQLSession {
   func sharedPlan(
     of statement: CachedStatement, given: [SQLType], in context: BindingContext
   ) throws(SQLError) -> StatementPlan {
-    let (written, began) = (statement.statement, trace?.now)
+    let (written, began) = (statement.statement, statement.kind == .transaction ? nil : trace?.now)
     defer { trace?.planned(since: began) }
     guard statement.isOfParse, written.parameterCount > 0, written.readTime == nil, routines.frames.isEmpty,
       mayUseLiftedPlans,
