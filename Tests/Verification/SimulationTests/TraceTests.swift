@@ -30,7 +30,7 @@ struct TraceTests {
       for sql in [
         "INSERT INTO t VALUES (\(node), 0), (1\(node), 0)", "SELECT v FROM t WHERE k = \(node)", "BEGIN",
         "UPDATE t SET v = 1 WHERE k = \(node)", "UPDATE t SET v = 2 WHERE k = 1\(node)", "SELECT count(*) FROM t",
-        "COMMIT AND CHAIN", "ROLLBACK",
+        "COMMIT AND CHAIN", "SELECT 1::bigint", "ROLLBACK",
       ] { try session.run(sql) }
     }
     cluster.advance(seconds: 1)

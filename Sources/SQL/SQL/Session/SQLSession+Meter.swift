@@ -89,7 +89,11 @@ extension SQLSession {
   func measured(_ started: StatementRun, _ answer: () -> ImmediateResult?) -> ImmediateResult? {
     stoppedQuery = nil
     func counted() -> ImmediateResult? {
-      if let meter = started.roundTrips { RoundTripMeter.$current.withValue(meter, operation: answer) } else { answer() }
+      if let meter = started.roundTrips {
+        RoundTripMeter.$current.withValue(meter, operation: answer)
+      } else {
+        answer()
+      }
     }
     let result = if let span = started.span { span.asCurrent(counted) } else { counted() }
     guard let result else { return nil }

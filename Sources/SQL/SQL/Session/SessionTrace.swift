@@ -21,8 +21,8 @@ final class SessionTrace {
   private let facts: SessionFacts
   /// Whether the next transaction is traced if it has no context. It is drawn ahead, so that two attempts have one chance.
   private var isNextSampled: Bool
-  /// When the transaction of the last statement began. One that `AND CHAIN` begins is there before its first statement.
-  private var lastStart: UInt64?
+  /// The start of the last transaction that has had this chance.
+  private var decided: UInt64?
   private var statement: OpenStatement?
   private var transaction: (span: TraceSpan, parent: TraceContext?)?
   /// The transaction that the open spans belong to, once that has begun.
@@ -61,9 +61,10 @@ final class SessionTrace {
   {
     if let statement, !statement.hasRun { return statement.span }
     endStatement()
-    let isFirst = current == nil || current?.chained != nil && current?.startNanoseconds != lastStart
-    lastStart = current?.startNanoseconds
-    guard given?.isSampled ?? (transaction != nil || isFirst && isNextSampled), !next.isEmpty else { return nil }
+    // The rest of a transaction that this node has sampled belongs to the application's trace.
+    if given != nil, let transaction, transaction.parent == nil { follow(nil) }
+    let isSampledHere = isNextSampled && !next.isPreamble && (current == nil || current?.startNanoseconds != decided)
+    guard given?.isSampled ?? (transaction != nil || isSampledHere), !next.isEmpty else { return nil }
     let time = now
     let planned = planning.take().flatMap { planned in
       let isRecent = time - planned.upperBound < Self.planningAgeNanosecondsMax
@@ -89,6 +90,7 @@ final class SessionTrace {
   /// - Parameter counted: for `EXECUTE`, the prepared statement.
   func ran(_ counted: CachedStatement, rows: Int, failure: SQLState?, in current: SessionTransaction?) {
     (planning, isNextSampled) = (nil, tracer.samples())
+    if !counted.isPreamble { decided = current?.startNanoseconds }
     guard statement != nil || transaction != nil else { return }
     if let span = statement?.span {
       statement = OpenStatement(span: span, statement: counted, hasRun: true)
@@ -159,6 +161,11 @@ extension TraceSpan {
 }
 
 extension CachedStatement {
+  /// Drivers send these without a context, so they begin no trace: the application's may come with the next statement.
+  fileprivate var isPreamble: Bool {
+    if kind == .other, case .set = statement.syntax { true } else { kind == .transaction }
+  }
+
   /// The key word that says what it does.
   fileprivate var operationName: String {
     switch kind {
