@@ -97,6 +97,8 @@ let libraries: [Target] = [
   .target(
     name: "CLua", path: "Sources/Base/C/CLua",
     linkerSettings: [":liblua5.1-cjson.a", ":liblua5.1-bitop.a", ":liblua5.1.a"].map { .linkedLibrary($0) }),
+  // Optimized in a debug build, too: tests train indexes.
+  .target(name: "CVectors", path: "Sources/Base/C/CVectors", cSettings: [.unsafeFlags(["-O3", "-fno-math-errno"])]),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
   .target(name: "CConsoleFiles", path: "Sources/Base/C/CConsoleFiles"),
 ]
@@ -119,6 +121,7 @@ let modules: [Target] = [
   module("Model/PlacementRules", ["Keys", "Values"]),
   module("Model/Expressions", ["Batches", "Coding", "Encodings", "Mutants", "Values"]),
   module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
+  module("Model/VectorIndex", ["CVectors", "Coding", "Expressions", "Schema", "Values"]),
 
   // KeyValue: replicated tablets, the map of them, and transactions across them.
   module("KeyValue/Raft", ["Coding", "Mutants", deque]),
@@ -154,7 +157,7 @@ let modules: [Target] = [
   // SQL: from the text of a statement to its rows.
   module(
     "SQL/Functions",
-    ["CCrypt", "CICU", "COpenSSL", "CStemmer", "Coding", "Encodings", "Expressions", "Mutants", "Values"]),
+    ["CCrypt", "CICU", "COpenSSL", "CStemmer", "CVectors", "Coding", "Encodings", "Expressions", "Mutants", "Values"]),
   module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"]),
   module(
     "SQL/SessionState",
@@ -177,14 +180,14 @@ let modules: [Target] = [
     "SQL/SystemCatalog",
     [
       "Encodings", "Expressions", "Histograms", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState",
-      "Syntax", "Values",
+      "Syntax", "Values", "VectorIndex",
     ]),
   module(
     "SQL/Definitions",
     [
       "Batches", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Passwords",
       "PlacementRules", "Plan",
-      "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
+      "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values", "VectorIndex",
     ]),
   module(
     "SQL/SQL",
@@ -359,7 +362,7 @@ let suites: [Target] = [
       "Encryption", "Node",
       "Plan", "Raft", "RedisWire", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions",
       "Traces", "Transport",
-      "Values", "WriteAheadLog", nio,
+      "Values", "VectorIndex", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),
   suite("Product/RepositoryTests"),
 ]

@@ -26,6 +26,8 @@ public enum Format: String, CaseIterable, Sendable {
   case key
   /// A packed row.
   case row
+  /// The centers of a vector index, and the codes of its entries. The codes do not carry their version.
+  case vectorModel
   /// The records of the catalog, with the expressions and values in them.
   case descriptor
   /// Reads, mutations, catalog changes and their results. The results of mutations are stored, in logs and retry tables.
@@ -59,6 +61,7 @@ public enum Format: String, CaseIterable, Sendable {
     case .link: 1
     case .key: 1
     case .row: 1
+    case .vectorModel: 1
     case .descriptor: 8
     case .operation: 1
     case .backup: 1
@@ -74,7 +77,7 @@ public enum Format: String, CaseIterable, Sendable {
   public var isStored: Bool {
     switch self {
     case .directory, .folderRecord, .reachedTime, .logSegment, .raftRecord, .logCommand, .tabletMeta, .link, .key, .row,
-      .descriptor, .operation, .backup:
+      .vectorModel, .descriptor, .operation, .backup:
       true
     case .encryption: true
     case .nodeProtocol, .raftFrame, .pipeline, .aggregateState, .resumeToken: false

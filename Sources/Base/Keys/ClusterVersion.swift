@@ -53,6 +53,8 @@ package enum ClusterVersion {
   package static let binaryJSON: UInt32 = 12
   /// From here on nodes know the type `point`.
   package static let points: UInt32 = 12
+  /// From here on a database may have the extension `vector`.
+  package static let vectors: UInt32 = 12
   /// From here on a grant may have the privilege `MAINTAIN`.
   package static let maintainPrivilege: UInt32 = 12
   /// From here on the catalog may hold publications, subscriptions and slots, and an export may ask for the versions before.

@@ -14,6 +14,10 @@ extension Datum {
     case (.numeric(let value), .precisionScale(let precision, let scale)):
       return .numeric(try value.rounded(precision: Int(precision), scale: Int(scale)))
     case (.time(let value), .fraction(let digits)): return .time(Datum.rounded(value, fraction: digits) ?? value)
+    case (.bytes(let held), .length(let length)) where type.kind.isFloatVector:
+      try VectorRules(type.kind).require(
+        dimensions: FloatVector.dimensions(of: held, as: type.kind), expected: Int(length))
+      return self
     case (.bytes(let held), .length(let length)):
       return .bytes(try BitString(held: held).fitted(to: Int(length), as: type.kind, explicitCast: explicitCast).held)
     case (.interval(let value), .fields(let mask, let digits)):

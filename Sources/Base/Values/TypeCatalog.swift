@@ -197,6 +197,7 @@ extension TypeCatalog {
         throw SQLError(.invalidParameterValue, "length for type \(shown) cannot exceed \(lengthMax)")
       }
       return SQLType(kind, .length(Int32(first)))
+    case .vector, .halfvec, .sparsevec: return try VectorRules(kind).type(modifiers: modifiers)
     case .numeric:
       let scale = modifiers.count > 1 ? modifiers[1] : 0
       guard modifiers.count <= 2 else { throw SQLError(.invalidParameterValue, "invalid NUMERIC type modifier") }
@@ -233,6 +234,7 @@ extension TypeCatalog {
     switch type.modifier {
     case .none, .shape, .composite: -1
     case .fields(let mask, let digits): mask << 16 | digits & 0xffff
+    case .length(let length) where (type.kind.element ?? type.kind).isFloatVector: length
     case .length(let length): (type.kind.element ?? type.kind).isBitString ? length : length &+ 4
     case .precisionScale(let precision, let scale): ((precision << 16) | (scale & 0x7ff)) &+ 4
     case .fraction(let digits):
@@ -246,6 +248,7 @@ extension TypeCatalog {
     switch kind.element ?? kind {
     case .varchar where typmod > 4, .char where typmod > 4: return SQLType(kind, .length(typmod - 4))
     case .bit where typmod > 0, .varbit where typmod > 0: return SQLType(kind, .length(typmod))
+    case let held where held.isFloatVector && typmod > 0: return SQLType(kind, .length(typmod))
     case .interval where IntervalMask(typmod >> 16) != nil:
       return SQLType(kind, .fields(typmod >> 16, fraction: typmod & 0xffff <= 6 ? typmod & 0xffff : -1))
     case .numeric where typmod >= 4:

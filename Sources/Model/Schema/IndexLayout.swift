@@ -13,7 +13,7 @@ import Values
 /// tie, which is empty, so that a second row with the same keys meets the first; where a key is NULL, the tie is the
 /// row's own document key, and it meets nobody. So is the tie of a new entry of a deferred constraint, until duplicates are looked for.
 ///
-/// An inverted index has one key, the term, which begins with the number of the user's key.
+/// An inverted index has one key, the term. Its `AccessMethod` may add a payload as the last column.
 package struct IndexLayout: Sendable {
   package fileprivate(set) var columns: [ColumnDescriptor]
   package let keyColumns: [KeyColumn]
@@ -70,8 +70,14 @@ extension IndexDescriptor {
     let term = IndexKey(expression: .constant(.null, .bytea), sql: "term", isDescending: false)
     var layout = IndexLayout(
       keys: Array(keys.prefix(leadingKeyCount)) + [term], includes: [], isUnique: false, of: table)
-    // The lock of an `Exclusion` belongs to no row.
+    // The lock of an `Exclusion` belongs to no row, and neither do `IndexModels`.
     for position in layout.primaryKeyPositions { layout.columns[position].isNotNull = false }
+    if access?.hasPayloads == true {
+      layout.columns.append(
+        ColumnDescriptor(
+          id: UInt16(layout.columns.count + 1), name: "payload", type: .bytea, isNotNull: true, defaultValue: nil,
+          isHidden: true))
+    }
     return layout
   }
 
@@ -88,6 +94,10 @@ extension IndexDescriptor {
 package struct IndexEntries: Sendable {
   package let table: TableDescriptor
   package let index: IndexDescriptor
+  /// Whether `models` must have those of the rows' partitions.
+  package let hasModels: Bool
+  package var models = IndexModels()
+  private let access: (any AccessMethod)?
   private let keys: [CompiledExpression]
   private let predicate: CompiledExpression?
   /// Of the columns that follow the keys in an entry.
@@ -98,32 +108,29 @@ package struct IndexEntries: Sendable {
   package init(of index: IndexDescriptor, on table: TableDescriptor) {
     self.table = table
     self.index = index
+    (access, hasModels) = (index.access, index.nearest != nil)
     copied = index.includes + table.keyPositions
     keys = index.keys.map { CompiledExpression($0.expression) }
     predicate = index.predicate.map { CompiledExpression($0.expression) }
   }
 
   /// The values of the keys; nil where the predicate leaves the row out.
-  func keys(of row: Row) throws(SQLError) -> Row? {
+  package func keys(of row: Row) throws(SQLError) -> Row? {
     if let predicate, try !predicate.isTrue(row, Self.context) { return nil }
     return try keys.map { key throws(SQLError) in try key.evaluate(row, Self.context) }
   }
 
   /// All entries of a row, in key order.
   package func entries(for row: Row) throws(SQLError) -> [Row] {
-    guard let method = index.method, method.isInverted else { return try entry(for: row).map { [$0] } ?? [] }
+    guard let access else { return try entry(for: row).map { [$0] } ?? [] }
     guard let values = try keys(of: row) else { return [] }
-    let leading = Array(values.prefix(index.leadingKeyCount))
-    var terms: Set<IndexTerm> = []
-    for (number, value) in values.dropFirst(leading.count).enumerated() where !value.isNull {
-      let type = index.keys[leading.count + number].expression.type
-      for term in try method.keys[number].terms.terms(of: value, as: type) {
-        terms.insert(term.stored(behind: [UInt8(truncatingIfNeeded: number)]))
-      }
+    let model = hasModels ? try models.model(ofPartition: table.partition(of: row)) : nil
+    let (leading, owner) = (Array(values.prefix(index.leadingKeyCount)), table.keyPositions.map { row[$0] })
+    return try access.postings(of: values, by: model).map { posting -> Row in
+      var entry = leading + [.bytes(posting.term)] + owner
+      if let payload = posting.payload { entry.append(.bytes(payload)) }
+      return entry
     }
-    if method.isExclusion, let term = try index.conflictTerm(of: values) { terms.insert(term) }
-    let owner = table.keyPositions.map { row[$0] }
-    return terms.sorted(by: KeyRange.isLess).map { leading + [.bytes($0)] + owner }
   }
 
   /// The entries of an inverted index that a change takes away, and those that it brings.

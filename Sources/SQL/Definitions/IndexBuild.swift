@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import KeyValueLayer
 import Keys
 import MVCC
 import Runtime
@@ -63,6 +64,7 @@ struct IndexBuild {
       return true
     }
     do throws(SQLError) {
+      if made.nearest != nil { try await trainBesideWriters(made, of: table.id) }
       try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero)
       try await fill(relation, of: table.id)
       if made.isExclusion { try await changes.validateExclusion(relation, of: table.id) }
@@ -83,6 +85,42 @@ struct IndexBuild {
   ) async throws(SQLError) {
     try await changes.change(
       .alterTable(table, .setIndexState(relation: relation, state, readableFrom: readableFrom)))
+  }
+
+  // MARK: - Models
+
+  /// Writes them while the index takes no entries. Without its model a partition is slower, and no less right.
+  private func trainBesideWriters(_ index: IndexDescriptor, of table: TableID) async throws(SQLError) {
+    let reader = changes.dataPlane.begin(
+      TransactionOptions(isolation: .repeatableRead, isReadOnly: true, processID: changes.options.processID))
+    var failure: SQLError?
+    do throws(SQLError) {
+      try await reader.fixSnapshot()
+      try await train(index, of: table, in: reader) { mutation throws(SQLError) in
+        _ = try await changes.dataPlane.mutate(mutation, deadline: changes.deadline)
+      }
+    } catch {
+      // Another statement has changed the table. A write that fails so has not happened.
+      if error.state != .serializationFailure { failure = error }
+    }
+    await reader.rollback()
+    if let failure { throw failure }
+  }
+
+  private func train(
+    _ index: IndexDescriptor, of id: TableID, partition: Int16? = nil, in transaction: any Transaction,
+    write: @escaping @Sendable (TableMutation) async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    let (table, relation) = (try changes.table(id), try changes.table(index.relation))
+    let training = IndexTraining(index, of: table, in: transaction, limits: changes.limits, deadline: changes.deadline)
+    try await queryLoop.compute { () throws(SQLError) in
+      _ = try await training.run(partition: partition) { entries throws(SQLError) in
+        try await write(
+          TableMutation(
+            table: relation.id, schemaVersion: relation.version, mutation: .insert(rows: entries, onConflict: .fail),
+            returning: nil))
+      }
+    }
   }
 
   // MARK: - Entries of the rows that are there
@@ -109,6 +147,13 @@ struct IndexBuild {
       }
     }
     _ = try await changes.transaction?.confirmSnapshot(of: table, deadline: changes.deadline)
+    if let transaction = changes.transaction, let index = try changes.table(table).index(relation: relation),
+      index.nearest != nil
+    {
+      try await train(index, of: table, partition: partition, in: transaction) { mutation throws(SQLError) in
+        _ = try await transaction.mutateAlone(mutation, deadline: changes.deadline)
+      }
+    }
     if changes.transaction == nil, try await ingestBesideWriters(relation, of: table, add) { return }
     activity.advance { ($0.phase, $0.rowsRead) = (.scanning, 0) }
     let scope = partition.map { PartitionScope(numbers: [$0]) }
@@ -163,7 +208,10 @@ struct IndexBuild {
     _ rows: [Row], to index: IndexDescriptor, _ target: TableDescriptor, of table: TableDescriptor,
     _ transaction: any Transaction, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let maker = IndexEntries(of: index, on: table)
+    var maker = IndexEntries(of: index, on: table)
+    if maker.hasModels {
+      maker.models = try await KeyValueTransaction(transaction, deadline: changes.deadline).models(of: maker, for: rows)
+    }
     var entries: [Row] = []
     for row in rows { entries += try maker.entries(for: row) }
     if entries.isEmpty { return }
@@ -232,7 +280,9 @@ struct IndexBuild {
   /// some of each tablet. Of few rows nothing can be learned.
   private func sampledSplits(_ new: NewIndex, _ table: TableDescriptor) async throws(SQLError) -> [[UInt8]] {
     let parts = changes.catalog.parts(of: table)
-    guard parts.count > 1, table.partitioning == nil else { return [] }
+    // The terms of an index with a model are not known yet.
+    guard parts.count > 1, table.partitioning == nil, new.descriptor(relation: TableID(0), state: .ready).nearest == nil
+    else { return [] }
     let relation = new.relation(TableID(0), of: table, storage: table.storage)
     let projection = table.columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
     let maker = IndexEntries(of: new.descriptor(relation: TableID(0), state: .ready), on: table)

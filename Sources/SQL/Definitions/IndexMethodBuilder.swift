@@ -4,14 +4,17 @@ import Schema
 import Syntax
 import SystemCatalog
 import Values
+import VectorIndex
 
 extension IndexMethod {
   /// Finds the operator classes of an index's keys. Nil for a plain btree.
   init?(_ syntax: CreateIndexSyntax, keys: [IndexKey], in catalog: CatalogSnapshot) throws(SQLError) {
-    if syntax.method == .bloom, catalog.installed(extension: "bloom") == nil {
-      throw SQLError(.undefinedObject, "access method \"bloom\" does not exist")
+    let isOfVectors = syntax.method == .hnsw || syntax.method == .ivfflat
+    if syntax.method == .bloom || isOfVectors, catalog.installed(extension: isOfVectors ? "vector" : "bloom") == nil {
+      throw SQLError(.undefinedObject, "access method \"\(syntax.method)\" does not exist")
     }
     let options = try Self.options(syntax.options, known: syntax.method.parameters)
+    if isOfVectors { try VectorClass.require(options: options) }
     let isExclusion = syntax.keys.first?.exclusionOperator != nil
     guard syntax.method != .btree || isExclusion else {
       let classes = zip(syntax.keys, keys).map { Key(ofBtree: $0.operatorClass, for: $1.expression.type) }
@@ -23,9 +26,12 @@ extension IndexMethod {
     }
     let lacks: [(Bool, String)] = [
       (syntax.isUnique, "unique indexes"),
-      (keys.count > 1 && [.hash, .spgist].contains(syntax.method), "multicolumn indexes"),
-      (!syntax.includes.isEmpty && [.hash, .gin, .brin, .bloom].contains(syntax.method), "included columns"),
-      (isExclusion && [.gin, .brin, .bloom].contains(syntax.method), "exclusion constraints"),
+      (keys.count > 1 && [.hash, .spgist, .hnsw, .ivfflat].contains(syntax.method), "multicolumn indexes"),
+      (
+        !syntax.includes.isEmpty && [.hash, .gin, .brin, .bloom, .hnsw, .ivfflat].contains(syntax.method),
+        "included columns"
+      ),
+      (isExclusion && [.gin, .brin, .bloom, .hnsw, .ivfflat].contains(syntax.method), "exclusion constraints"),
       (syntax.keys.contains(where: \.isHashed) || syntax.split != nil, "HASH or SPLIT"),
     ]
     if let (_, feature) = lacks.first(where: \.0) {
@@ -78,6 +84,7 @@ extension IndexMethod {
       throw SQLError(.datatypeMismatch, "operator class \"\(chosen.name)\" does not accept data type \(typeName)")
     }
     guard let terms = chosen.terms else { throw .unsupported("the operator class \"\(chosen.name)\"") }
+    try chosen.vector?.require(key: type)
     if terms == .value || terms == .elements { try KeyEncoder.requireOrder(of: type) }
     if let exclusion { try require(exclusion, of: type, chosen, terms) }
     return Key(operatorClass: chosen.oid, options: options, terms: terms, exclusionOperator: exclusion)
@@ -140,6 +147,8 @@ extension IndexMethod.Name {
     case .hash, .spgist: ["fillfactor"]
     case .gist: ["fillfactor", "buffering"]
     case .gin: ["fastupdate", "gin_pending_list_limit"]
+    case .hnsw: ["m", "ef_construction"]
+    case .ivfflat: ["lists"]
     case .brin: ["pages_per_range", "autosummarize"]
     case .bloom: ["length"] + (1...32).map { "col\($0)" }
     }

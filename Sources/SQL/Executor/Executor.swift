@@ -190,6 +190,7 @@ package struct Executor: Sendable {
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
     let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation).passingDemand(evaluation)
     if let locking = plan.locking, let cursor = try await open(plan, locking: locking) { return cursor }
+    if let rows = try await nearestRows(of: plan) { return ListCursor(rows) }
     if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
     return try run(steps(of: plan))
   }

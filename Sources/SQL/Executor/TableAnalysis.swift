@@ -140,8 +140,8 @@ package struct TableSample {
 }
 
 extension ColumnDescriptor {
-  /// Conditions are seldom on whole documents and arrays, which may be large; a dropped column is read by no query.
+  /// Conditions are seldom on whole documents, arrays and vectors, which may be large; a dropped column is read by no query.
   fileprivate var isAnalyzed: Bool {
-    !isHidden && type.kind != .json && type.kind != .jsonb && type.kind.element == nil
+    !isHidden && type.kind != .json && type.kind != .jsonb && type.kind.element == nil && !type.kind.isFloatVector
   }
 }

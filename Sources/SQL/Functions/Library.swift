@@ -34,6 +34,7 @@ package func makeLibrary() -> FunctionLibrary {
   library.defineCaselessFunctions()
   library.defineKeyValueFunctions()
   library.defineLabelPathFunctions()
+  library.defineFloatVectorFunctions()
   library.defineBitFunctions()
   library.defineMoneyFunctions()
   library.defineLogPositions()

@@ -279,8 +279,19 @@ extension SelectPlan {
 
   package var readsTable: Bool { source.isTable || inner.contains(where: \.readsTable) }
 
+  /// The operator of an extension by whose result it takes its first rows. An index may serve that (`NearestSearch`).
+  package var distanceOrder: (function: FunctionID, operands: [Expression])? {
+    guard limit != nil, let first = sort.first, !first.descending, !first.nullsFirst, case .plain(let output) = shape,
+      case .call(let function, let operands, let type) = output[first.column], type.kind == .float8,
+      operands.count == 2,
+      Extension.owning(function.rawValue) != nil
+    else { return nil }
+    return (function, operands)
+  }
+
   /// How many reads of tables it takes; where it is more than one, they are of one snapshot.
   private var readCount: Int {
+    if distanceOrder != nil, readsTable { return 2 }
     let own =
       switch source {
       case .index: 2

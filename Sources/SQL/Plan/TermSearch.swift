@@ -4,6 +4,7 @@ import Values
 
 /// Turns conditions into the terms that an inverted index has to look for.
 package struct TermSearch: Sendable {
+  private let access: (any AccessMethod)?
   private let kinds: [TermKind]
   /// Each key as it is stored, and as it is in a condition whose constants are folded.
   private let keys: [[Expression]]
@@ -12,6 +13,7 @@ package struct TermSearch: Sendable {
 
   package init(in index: IndexDescriptor, _ context: EvaluationContext? = nil) {
     let folding = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true })
+    access = index.access
     kinds = index.method?.keys.map(\.terms) ?? []
     keys = index.keys.dropFirst(index.leadingKeyCount).map { key in
       let expression = key.expression.withoutRecord
@@ -42,9 +44,10 @@ package struct TermSearch: Sendable {
 
   private func query(_ operand: Expression, _ name: String?, _ value: Expression, isList: Bool = false) -> TermQuery {
     let type = SQLType(isList ? value.type.kind.element ?? value.type.kind : value.type.kind)
-    guard let name, !value.readsColumns, !value.isVolatile,
+    guard let access, let name, !value.readsColumns, !value.isVolatile,
       let number = kinds.indices.first(where: { number in
-        kinds[number].operators.contains(name) && keys[number].contains { $0.isSame(as: operand.withoutRelabeling) }
+        access.operators(ofKey: number).contains(name)
+          && keys[number].contains { $0.isSame(as: operand.withoutRelabeling) }
           && kinds[number].compares(operand.type.kind, with: type.kind)
       })
     else { return .all }
@@ -59,8 +62,7 @@ package struct TermSearch: Sendable {
     var alternatives = [datum]
     if isList, case .array(let array) = datum { alternatives = array.elements }
     let settings = context?.settings.search ?? SearchSettings()
-    return TermQuery.or(alternatives.map { (try? kinds[number].query(name, $0, as: type, settings)) ?? .all }).ofKey(
-      number)
+    return .or(alternatives.map { (try? access.query(ofKey: number, name, $0, as: type, settings)) ?? .all })
   }
 
   /// A key of plain values has one term, so its two bounds make one range.

@@ -39,7 +39,9 @@ package struct SettingDefinition: Sendable {
 enum SettingCatalog {
   /// The settings that Apus acts on.
   static let own: [SettingDefinition] = make() + SearchSettings.definitions
-  static let definitions = (own + PostgresSettings.definitions).sorted { $0.name.lowercased() < $1.name.lowercased() }
+  static let definitions = (own + PostgresSettings.definitions + VectorSettings.definitions).sorted {
+    $0.name.lowercased() < $1.name.lowercased()
+  }
   static let byName: [String: SettingDefinition] = Dictionary(
     uniqueKeysWithValues: definitions.map { ($0.name.lowercased(), $0) })
 

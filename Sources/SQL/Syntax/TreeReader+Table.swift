@@ -89,7 +89,7 @@ extension TreeReader {
     "timestamptz_ops", "uuid_ops", "varchar_ops", "array_ops", "cidr_ops", "enum_ops", "inet_ops", "macaddr_ops",
     "macaddr8_ops", "range_ops", "timetz_ops", "bit_ops", "varbit_ops", "money_ops", "pg_lsn_ops", "xid8_ops",
     "citext_ops",
-    "citext_pattern_ops", "btree_hstore_ops", "ltree_ops",
+    "citext_pattern_ops", "btree_hstore_ops", "ltree_ops", "vector_ops", "halfvec_ops", "sparsevec_ops",
   ]
 
   package mutating func constraint(_ body: ParseNode) throws(SQLError) -> ConstraintSyntax {

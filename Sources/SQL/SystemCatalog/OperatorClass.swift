@@ -1,5 +1,6 @@
 import Schema
 import Values
+import VectorIndex
 
 /// A row of `pg_opclass`.
 package struct OperatorClass: Sendable {
@@ -38,6 +39,13 @@ package struct OperatorClass: Sendable {
       made(15_971, .bloom, "int4_ops", .int4), made(15_972, .bloom, "text_ops", .text),
       made(15_598, .btree, "citext_ops", .citext),
     ]
+    all += [(16_202, TypeKind.vector), (16_203, .halfvec), (16_204, .sparsevec)].map {
+      made($0, .btree, "\(TypeCatalog.entry($1).internalName)_ops", $1)
+    }
+    for vector in VectorClass.all {
+      all.append(made(Int(vector.oid), vector.method, vector.name, vector.type))
+      all[all.count - 1].isStandard = vector.isStandard
+    }
     for (place, type) in scalars.enumerated() {
       let name = type == .anyEnum ? "enum" : TypeCatalog.entry(type).internalName
       all.append(made(15_210 + place, .gin, "\(name)_ops", type))
@@ -60,8 +68,12 @@ package struct OperatorClass: Sendable {
 
   /// The class of an extension that a definition has to name, by that name.
   static func named(in token: ArraySlice<UInt8>) -> OperatorClass? {
-    token.starts(with: "gi".utf8) ? ofExtensions.first { token.elementsEqual($0.name.utf8) } : nil
+    guard token.suffix(4).elementsEqual("_ops".utf8) else { return nil }
+    let isOfTerms = token.starts(with: "gi".utf8)
+    return ofExtensions.first { (isOfTerms || $0.vector != nil) && token.elementsEqual($0.name.utf8) }
   }
+
+  package var vector: VectorClass? { VectorClass.all.first { $0.oid == oid } }
 
   package func accepts(_ kind: TypeKind) -> Bool {
     let general: TypeKind =
@@ -91,6 +103,7 @@ package struct OperatorClass: Sendable {
     case (_, "gin_hstore_ops"), (_, "gist_hstore_ops"): .pairs
     case (_, "gist_ltree_ops"): .labels
     case (.gist, "tsquery_ops"): nil
+    case (.hnsw, _), (.ivfflat, _): vector?.isServed == true ? .neighbours : nil
     default: .value
     }
   }
@@ -107,6 +120,8 @@ extension IndexMethod.Name {
     case .spgist: (4000, "spghandler")
     case .brin: (3580, "brinhandler")
     case .bloom: (15_970, "blhandler")
+    case .hnsw: (16_200, "hnswhandler")
+    case .ivfflat: (16_201, "ivfflathandler")
     }
   }
 }

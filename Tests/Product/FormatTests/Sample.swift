@@ -43,6 +43,7 @@ struct Sample {
     case .link: links()
     case .key: try keys()
     case .row: try rows()
+    case .vectorModel: try vectorModels()
     case .descriptor: try catalogRecords()
     case .operation: try mutationResults()
     case .backup: try backupFiles()

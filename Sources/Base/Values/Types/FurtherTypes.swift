@@ -24,7 +24,8 @@ extension TypeKind {
   /// Those that a cluster before version 11 cannot hold.
   package static let further: [TypeKind] =
     [
-      .money, .bit, .varbit, .lsn, .xid8, .tid, .citext, .hstore, .ltree, .lquery, .ltxtquery,
+      .money, .bit, .varbit, .lsn, .xid8, .tid, .citext, .hstore, .ltree, .lquery, .ltxtquery, .vector, .halfvec,
+      .sparsevec,
     ] + multiranges.map(\.multirange)
 
   /// Whether it exists only in a database that has its extension. Stored SQL names such a type by its id.
@@ -48,6 +49,8 @@ enum HeldBytes {
     case .lsn: try parseLogPosition(text).held
     case .xid8: try parseTransaction(text).held
     case .tid: try parseTuple(text)
+    case .vector, .halfvec: try FloatVector(parsing: text, as: kind).held
+    case .sparsevec: try SparseVector(parsing: text).held
     case .snapshot, .txidSnapshot: try parseSnapshot(text)
     default: nil
     }
@@ -63,6 +66,8 @@ enum HeldBytes {
       return Array(halves.map { String($0, radix: 16, uppercase: true) }.joined(separator: "/").utf8)
     case .snapshot, .txidSnapshot: return Array((SnapshotValue(held: held)?.text ?? "").utf8)
     case .xid8: return Array(String(UInt64(held: held)).utf8)
+    case .vector, .halfvec: return FloatVector(held: held, as: kind).text
+    case .sparsevec: return SparseVector(held: held).text
     case .tid: return Array("(\(UInt64(held: held) >> 16),\(UInt64(held: held) & 0xffff))".utf8)
     default: return nil
     }
@@ -81,6 +86,8 @@ enum HeldBytes {
     case .snapshot, .txidSnapshot:
       guard let snapshot = SnapshotValue(held: bytes) else { throw malformed }
       return snapshot.held
+    case .vector, .halfvec: return try FloatVector(binary: bytes, as: kind).held
+    case .sparsevec: return try SparseVector(binary: bytes).held
     case .lsn, .xid8, .tid, .point:
       guard bytes.count == (kind == .tid ? 6 : kind == .point ? 16 : 8) else { throw malformed }
       return bytes
@@ -94,6 +101,8 @@ enum HeldBytes {
     case .bit, .varbit: BitString(held: held).binary
     // The version of the format comes first.
     case .ltree, .lquery, .ltxtquery: [1] + held
+    case .vector, .halfvec: FloatVector(held: held, as: kind).binary
+    case .sparsevec: SparseVector(held: held).binary
     default: nil
     }
   }

@@ -28,8 +28,18 @@ private struct TableCheck {
   func run(_ id: TableID) async throws(SQLError) -> [String] {
     let catalog = gateway.catalog
     guard let table = catalog.tables[id] else { throw Gateway.dropped }
-    var indexes = table.indexes.filter { $0.state.isReadable && $0.readableFrom <= time }.compactMap { index in
-      catalog.tables[index.relation].map { IndexComparison(of: index, relation: $0, on: table) }
+    var indexes: [IndexComparison] = []
+    for index in table.indexes where index.state.isReadable && index.readableFrom <= time {
+      guard let relation = catalog.tables[index.relation] else { continue }
+      let models = try await IndexModels(
+        of: index, in: relation, partitions: table.partitions(in: index), keptBy: nil, seesAll: false
+      ) { read throws(SQLError) in
+        let batches = try await transaction.read(read, locking: nil, deadline: deadline)
+        var entries: [Row] = []
+        while let more = try await batches.next() { entries += more }
+        return entries
+      }
+      indexes.append(IndexComparison(of: index, relation: relation, on: table, models: models))
     }
     var found = try await compareReplicas(of: table) { rows throws(SQLError) in
       for place in indexes.indices { try indexes[place].expect(entriesOf: rows) }

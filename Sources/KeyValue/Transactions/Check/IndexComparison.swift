@@ -6,7 +6,7 @@ import Values
 /// sums hashes in buckets. If a bucket's sums differ, a second pass keeps that bucket's entries, to name one.
 struct IndexComparison {
   let relation: TableDescriptor
-  private let maker: IndexEntries
+  private var maker: IndexEntries
   private let codec: RowCodec
   /// The hashes of expected entries, less those of found ones.
   private var sums = [UInt](repeating: 0, count: 4_096)
@@ -16,9 +16,10 @@ struct IndexComparison {
   private var missing: [[UInt8]: Row] = [:]
   private var surplus: Row?
 
-  init(of index: IndexDescriptor, relation: TableDescriptor, on table: TableDescriptor) {
+  init(of index: IndexDescriptor, relation: TableDescriptor, on table: TableDescriptor, models: IndexModels) {
     self.relation = relation
     maker = IndexEntries(of: index, on: table)
+    maker.models = models
     codec = RowCodec(table: relation)
   }
 
@@ -38,7 +39,7 @@ struct IndexComparison {
 
   /// Comes after all rows of the table.
   mutating func find(_ entries: [Row]) throws(SQLError) {
-    for entry in entries {
+    for entry in entries where !(maker.hasModels && IndexModels.isPart(entry, in: maker.index)) {
       let (bytes, hash, bucket) = try digest(entry)
       if focus == nil {
         sums[bucket] &-= hash

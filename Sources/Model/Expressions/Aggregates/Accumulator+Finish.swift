@@ -39,6 +39,7 @@ extension Accumulator {
       if count == 0 || isSample && count == 1 { return .null }
       let variance = squares / (isSample ? count - 1 : count)
       return .float8(isRoot ? variance.squareRoot() : variance)
+    case .vectors(let sum): return try sum.result(of: kind, as: result.kind)
     case .pairMoments(let moments):
       guard case .pairs(let statistic) = kind else { return .null }
       if statistic == .count { return .int8(Int64(exactly: moments.count) ?? 0) }

@@ -24,6 +24,7 @@ enum Accumulator: Sendable {
   /// Count, sum, and sum of squared differences from the mean (Youngs and Cramer).
   case floatMoments(count: Double, sum: Double, squares: Double)
   case pairMoments(PairMoments)
+  case vectors(VectorSum)
 
   /// The start, for an aggregate over an argument type.
   init(_ kind: AggregateKind, _ argument: TypeKind?) {
@@ -34,6 +35,8 @@ enum Accumulator: Sendable {
     case .sum where argument == .money: self = .integers(sum: 0, count: 0)
     case .bitAnd where argument == .bit, .bitOr where argument == .bit, .bitXor where argument == .bit:
       self = .extreme(.null)
+    case .sum where argument?.isFloatVector == true, .average where argument?.isFloatVector == true:
+      self = .vectors(VectorSum())
     case .sum where argument == .float4: self = .single(nil)
     case .sum where argument == .float8: self = .double(nil)
     case .average where isFloat: self = .floatMoments(count: 0, sum: 0, squares: 0)
@@ -117,6 +120,8 @@ enum Accumulator: Sendable {
     case .pairMoments(var moments):
       try moments.add(y: try value.double(), x: try second.double())
       self = .pairMoments(moments)
+    case .vectors(let sum):
+      self = .vectors(try sum.adding(try VectorSum(value, as: type.kind), for: kind, as: type.kind))
     }
   }
 
@@ -152,6 +157,7 @@ enum Accumulator: Sendable {
       self = .floatMoments(
         count: m + n, sum: a + b, squares: aSquares + bSquares + m * n * difference * difference / (m + n))
     case (.pairMoments(let a), .pairMoments(let b)): self = .pairMoments(a.merged(with: b))
+    case (.vectors(let a), .vectors(let b)): self = .vectors(try a.adding(b, for: kind, as: type.kind))
     default: throw SQLError(.internalError, "partial aggregates of different kinds")
     }
   }

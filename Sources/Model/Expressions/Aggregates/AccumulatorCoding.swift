@@ -18,6 +18,7 @@ extension Accumulator {
     case .floatMoments: 12
     case .elements: 13
     case .pairMoments: 14
+    case .vectors: 15
     }
   }
 
@@ -58,6 +59,9 @@ extension ByteWriter {
       write(count)
       write(sum)
       write(squares)
+    case .vectors(let sum):
+      writeArray(sum.sums) { $0.write($1) }
+      writeSigned(sum.count)
     case .pairMoments(let moments):
       for value in [moments.count, moments.x, moments.y, moments.xx, moments.yy, moments.xy] { write(value) }
     }
@@ -97,6 +101,9 @@ extension ByteReader {
         PairMoments(
           count: try readDouble(), x: try readDouble(), y: try readDouble(), xx: try readDouble(),
           yy: try readDouble(), xy: try readDouble()))
+    case 15:
+      let sums = try readArray(minimumSize: 8) { (reader) throws(CodingError) in try reader.readDouble() }
+      return .vectors(VectorSum(sums: sums, count: try readSigned()))
     default: throw .malformed(what: "accumulator")
     }
   }

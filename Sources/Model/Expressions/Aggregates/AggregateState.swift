@@ -126,6 +126,8 @@ package struct AggregateState: Sendable {
     switch accumulator {
     case .text(let bytes, _): size += bytes?.count ?? 0
     case .extreme(let datum): size += datum.heapSizeEstimate
+    // A grouping measures such a state only at its start.
+    case .vectors: if case .length(let dimensions) = argumentType.modifier { size += 8 * Int(dimensions) }
     case .elements(let values):
       size += values.count * (MemoryLayout<Datum>.stride + (values.first?.heapSizeEstimate ?? 0))
     default: break

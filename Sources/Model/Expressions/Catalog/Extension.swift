@@ -66,6 +66,9 @@ package struct Extension: Sendable {
     Extension(
       name: "uuid-ossp", version: "1.1", comment: "generate universally unique identifiers (UUIDs)",
       oids: 15_900..<15_910),
+    Extension(
+      name: "vector", version: "0.8.1", comment: "vector data type and ivfflat and hnsw access methods",
+      oids: 16_000..<16_300),
   ]
 
   package static func named(_ name: String) -> Extension? { all.first { $0.name == name } }

@@ -29,6 +29,7 @@ package struct Cast: Sendable {
 
   private func convert(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
     if let converted = try further(datum) { return converted }
+    if let converted = try ofVector(datum) { return converted }
     switch to.representation {
     case .text: return to.kind == .quotedChar ? try toQuotedChar(datum) : try toText(datum, context)
     case .int2, .int4, .int8, .oid, .float4, .float8, .numeric:
@@ -202,7 +203,7 @@ extension Cast {
     }
   }
 
-  private func fromNumeric(_ value: Numeric) throws(SQLError) -> Datum {
+  func fromNumeric(_ value: Numeric) throws(SQLError) -> Datum {
     switch to.kind {
     case .numeric: return .numeric(value)
     case .float8:

@@ -2,7 +2,7 @@ import Coding
 
 /// What an index has beyond a btree: another access method, an exclusion constraint, or operator classes and options to show.
 package struct IndexMethod: Sendable {
-  package enum Name: String, Sendable, CaseIterable { case btree, hash, gist, gin, spgist, brin, bloom }
+  package enum Name: String, Sendable, CaseIterable { case btree, hash, gist, gin, spgist, brin, bloom, hnsw, ivfflat }
 
   package struct Key: Sendable {
     /// `pg_opclass.oid`.
@@ -24,7 +24,7 @@ package struct IndexMethod: Sendable {
   package var name: Name
   /// One for each key that the user has named.
   package var keys: [Key]
-  /// The storage parameters, each as `name=value`. They tune PostgreSQL's pages, and are only shown.
+  /// The storage parameters, each as `name=value`. Most tune PostgreSQL's pages, and are only shown.
   package var options: [String]
 
   package init(name: Name, keys: [Key], options: [String]) {

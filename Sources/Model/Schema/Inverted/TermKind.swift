@@ -20,6 +20,8 @@ package enum TermKind: UInt8, Sendable {
   case pairs = 8
   /// An `ltree`, and each of its ancestors.
   case labels = 9
+  /// A vector. Its terms come from a `NearestMethod`, which serves no condition.
+  case neighbours = 10
 
   /// The operators that it serves, with the key on their left.
   package var operators: [String] {
@@ -30,6 +32,7 @@ package enum TermKind: UInt8, Sendable {
     case .jsonPaths: ["@>", "@?", "@@"]
     case .pairs: ["@>", "?", "?|", "?&"]
     case .labels: ["@>", "<@", "="]
+    case .neighbours: []
     case .lexemes: ["@@", "@@@"]
     case .trigrams: ["~~", "~~*", "~", "~*", "=", "%", "%>", "%>>"]
     case .interval: ["&&", "@>", "<@", "-|-", "=", ">>=", "<<="]
@@ -58,7 +61,7 @@ package enum TermKind: UInt8, Sendable {
   }
 
   /// The rows for which `key operator value` can be true.
-  package func query(_ name: String, _ value: Datum, as type: SQLType, _ settings: SearchSettings) throws(SQLError)
+  func query(_ name: String, _ value: Datum, as type: SQLType, _ settings: SearchSettings) throws(SQLError)
     -> TermQuery
   {
     switch (self, value) {

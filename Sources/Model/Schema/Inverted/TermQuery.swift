@@ -10,6 +10,8 @@ package struct TermRange: Sendable {
   package var first: IndexTerm
   package var last: IndexTerm
 
+  package init(first: IndexTerm, last: IndexTerm) { (self.first, self.last) = (first, last) }
+
   package var isSingle: Bool { first == last }
 
   func prefixed(by prefix: IndexTerm) -> TermRange {
@@ -68,7 +70,7 @@ package enum TermQuery: Sendable {
   private var depth: Int { if case .atLeast(_, let parts) = self { 1 + (parts.map(\.depth).max() ?? 0) } else { 0 } }
 
   /// The same over the stored terms of one key of an index.
-  package func ofKey(_ number: Int) -> TermQuery {
+  func ofKey(_ number: Int) -> TermQuery {
     switch self {
     case .all: .all
     case .any(let ranges): .any(ranges.map { $0.prefixed(by: [UInt8(truncatingIfNeeded: number)]) })

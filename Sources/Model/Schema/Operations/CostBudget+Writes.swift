@@ -24,6 +24,8 @@ extension CostBudget {
     for index in indexes {
       for key in index.keys { charge(key.expression) }
       charge(index.predicate?.expression)
+      // A row is compared with the whole model.
+      if index.nearest != nil { exhaust() }
     }
   }
 }

@@ -26,6 +26,7 @@ extension Definer {
       return
     }
     try requireUpgradedCluster(for: "extensions")
+    if name == "vector" { try catalog.requireUpgrade(for: "vectors", to: ClusterVersion.vectors) }
     try rights.require(.create, on: shown(facts.databaseObject(in: catalog)))
     var given: String?
     for option in options {

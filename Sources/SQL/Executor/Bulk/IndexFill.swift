@@ -1,3 +1,4 @@
+import KeyValueLayer
 import Keys
 import MVCC
 import Runtime
@@ -10,6 +11,7 @@ package struct IndexFill: Sendable {
   private let index: IndexDescriptor
   private let transaction: any Transaction
   private let ingester: any Ingester
+  private let limits: ExecutionLimits
   private let deadline: Deadline?
   package let writer: BulkWriter
   /// Called with the number of rows of each batch that was read.
@@ -25,7 +27,7 @@ package struct IndexFill: Sendable {
       let target = catalog.tables[relation]
     else { throw SQLError(.undefinedObject, "the index was dropped by another statement") }
     (self.table, self.index, self.transaction) = (table, index, transaction)
-    (self.ingester, self.deadline) = (ingester, deadline)
+    (self.ingester, self.limits, self.deadline) = (ingester, limits, deadline)
     writer = BulkWriter(for: target, in: catalog, limits: limits, loop: loop)
     limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
   }
@@ -40,7 +42,8 @@ package struct IndexFill: Sendable {
         return true
       }
     }
-    let maker = IndexEntries(of: index, on: table)
+    var maker = IndexEntries(of: index, on: table)
+    maker.models = try await models(partition: partition)
     var scan = WholeScan(
       of: table, positions: index.columnsUsed(of: table),
       scope: partition.map { PartitionScope(numbers: [$0]) } ?? table.scope(of: index), in: transaction,
@@ -52,5 +55,16 @@ package struct IndexFill: Sendable {
       if try await !writer.makeRoom() { try await ingest() }
     }
     try await ingest()
+  }
+
+  /// A build beside writers has written them before. Any other has the index to itself, and learns them now.
+  private func models(partition: Int16?) async throws(SQLError) -> IndexModels {
+    guard transaction.changesSchema else {
+      return try await IndexModels(
+        of: index, in: writer.codec.table, partitions: table.partitions(in: index), keptBy: nil, seesAll: false
+      ) { read throws(SQLError) in try await transaction.read(read, locking: nil, deadline: deadline).all() }
+    }
+    return try await IndexTraining(index, of: table, in: transaction, limits: limits, deadline: deadline)
+      .run(partition: partition) { entries throws(SQLError) in for entry in entries { try writer.add(entry) } }
   }
 }

@@ -42,7 +42,7 @@ package final class ExecutionCounters: Sendable {
 
   package init() {}
 
-  /// Records the query that has run in the place of a part (`FirstRowsBound`).
+  /// Records the query that has run in the place of a part (`FirstRowsBound`, `NearestSearch`).
   func note(narrowed query: SelectPlan, as part: String) { narrowedQueries.withLock { $0[part] = query } }
 
   func narrowed(_ part: String) -> SelectPlan? { narrowedQueries.withLock { $0[part] } }

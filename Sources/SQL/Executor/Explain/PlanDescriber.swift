@@ -83,6 +83,11 @@ package struct PlanDescriber {
     var describer = self
     let subplans = describer.nameSubqueries(of: plan, part)
     let late = plan.plannedLate(in: executor.catalog, executor.evaluation)
+    // After a run, only if the index has answered.
+    let mayBeNearest = executor.counters == nil || part.map { executor.counters?.narrowed($0) != nil } ?? true
+    if mayBeNearest, let (search, _) = executor.nearestSearch(of: late) {
+      return describer.describe(search.restricted(to: []), part, with: subplans)
+    }
     guard let (bound, _) = executor.firstRowsBound(of: late) else {
       return describer.describe(late, part, with: subplans)
     }
@@ -305,6 +310,17 @@ package struct PlanDescriber {
     let deparser = self.deparser(table.columns.map(\.name))
     var node: ExplainNode
     var conditions: [String] = []
+    if let proposed = keys.proposed {
+      node = ExplainNode(
+        title: "Index Scan using \(Deparser.quoted(proposed.index)) on \(name)",
+        members: [
+          ("Node Type", "Index Scan"), ("Scan Direction", "Forward"), ("Index Name", proposed.index),
+          ("Relation Name", table.name), ("Alias", table.name),
+        ], rows: 0, width: width(of: table))
+      node.details.append(.init(name: "Order By", value: .text(deparser.text(proposed.order))))
+      node.addFilter("Storage Filter", filter, besides: [], deparser)
+      return node
+    }
     if !isOrdered, keys.isWhole || read.isWhole || selection == table.allKeys {
       if read.isWhole { conditions = self.conditions(of: keys, table, deparser) }
       node = ExplainNode(

@@ -78,7 +78,7 @@ package struct EntryChanges {
     }
     if index.isUnique {
       batch.insert(entries, into: relation)
-    } else if index.isExclusion || !hasAllEntries && (index.includes.isEmpty || index.isInverted) {
+    } else if index.isExclusion || !hasAllEntries && !(index.access?.hasPayloads ?? !index.includes.isEmpty) {
       batch.putIfAbsent(entries, into: relation)
     } else {
       batch.put(entries, into: relation)

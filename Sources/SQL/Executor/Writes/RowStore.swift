@@ -25,7 +25,12 @@ struct RowStore: Sendable {
     _ changes: [RowChange], _ parts: Parts = .all, pinning pins: [KeyValueTransaction.Pin] = [],
     in session: SessionContext? = nil
   ) async throws(SQLError) -> [Set<[UInt8]>] {
-    var own = try writes.writes(of: changes, parts)
+    var models: [TableID: IndexModels] = [:]
+    for index in writes.indexes where index.entries.hasModels && !parts.isDisjoint(with: .indexes) {
+      let rows = changes.filter { !$0.keeps(index.columns) }.flatMap { [$0.old, $0.new].compactMap { $0 } }
+      if !rows.isEmpty { models[index.relation.id] = try await keyValues.models(of: index.entries, for: rows) }
+    }
+    var own = try writes.writes(of: changes, parts, models: models)
     if let session { own.batch.check(table.id, in: session) }
     _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     do throws(SQLError) {

@@ -109,7 +109,9 @@ struct TableWrites: Sendable {
   func hasIndex(on columns: [Int]) -> Bool { indexes.contains { $0.columns.contains(where: columns.contains) } }
 
   /// The rows that an update or a delete replaces are locked, and no key occurs twice.
-  func writes(of changes: [RowChange], _ parts: Parts) throws(SQLError) -> Writes {
+  /// - Parameter models: by the relations of the indexes that have some.
+  func writes(of changes: [RowChange], _ parts: Parts, models: [TableID: IndexModels] = [:]) throws(SQLError) -> Writes
+  {
     var writes = Writes()
     if parts.contains(.locks) { writes.rekeyed = try rekeyed(by: changes) }
     if parts.contains(.rows) { try addRows(of: changes, areLeaving: parts.contains(.leaving), to: &writes.batch) }
@@ -119,9 +121,11 @@ struct TableWrites: Sendable {
     var additions = WriteBatch()
     for index in indexes {
       let concernedCount = changes.count { !$0.keeps(index.columns) }
-      if concernedCount == 0 { continue }
+      if concernedCount == 0 || parts.isDisjoint(with: .indexes) { continue }
+      var maker = index.entries
+      if let own = models[index.relation.id] { maker.models = own }
       func entries(of changes: [RowChange]) throws(SQLError) -> EntryChanges {
-        var entries = EntryChanges(index.entries, relation: index.relation)
+        var entries = EntryChanges(maker, relation: index.relation)
         for change in changes { try entries.add(change) }
         return entries
       }

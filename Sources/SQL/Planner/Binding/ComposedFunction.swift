@@ -85,7 +85,8 @@ enum ComposedFunction {
     "pg_database_collation_actual_version": "datcollversion FROM pg_catalog.pg_database WHERE oid = $1",
     "pg_indexam_has_property": """
     CASE lower($2) WHEN 'can_order' THEN amname = 'btree' WHEN 'can_unique' THEN amname = 'btree'
-    WHEN 'can_multi_col' THEN amname NOT IN ('hash', 'spgist') WHEN 'can_exclude' THEN amname NOT IN ('gin', 'brin')
+    WHEN 'can_multi_col' THEN amname NOT IN ('hash', 'spgist', 'hnsw', 'ivfflat')
+    WHEN 'can_exclude' THEN amname NOT IN ('gin', 'brin', 'hnsw', 'ivfflat')
     WHEN 'can_include' THEN amname IN ('btree', 'gist', 'spgist') END FROM pg_catalog.pg_am WHERE oid = $1 AND amtype = 'i'
     """,
     "pg_index_has_property": """

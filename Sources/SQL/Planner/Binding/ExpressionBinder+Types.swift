@@ -37,7 +37,9 @@ extension ExpressionBinder {
       guard error.state == .undefinedObject, let own = madeByUser(syntax.names) else {
         throw error.at(syntax.location)
       }
-      type = own
+      do {
+        type = own.kind.isFloatVector && !modifiers.isEmpty ? try VectorRules(own.kind).type(modifiers: modifiers) : own
+      } catch { throw error.at(syntax.location) }
     }
     if type.representation == .none, TypeCatalog.entry(type.kind).type != "p" {
       throw .unsupported("the type \(TypeCatalog.format(type))", at: syntax.location)

@@ -107,6 +107,8 @@ package struct ExpressionBinder {
       var plain = given.type.kind == type.kind ? SQLType(type.kind) : type.forInput
       // The length says how many of an integer's bits are taken.
       if type.kind == .bit, given.type.kind == .int4 || given.type.kind == .int8 { plain = type }
+      // pgvector's casts take the modifier themselves, and the definition of an index shows that.
+      if type.kind.isFloatVector, given.type.kind != .unknown { plain = type }
       expression = try FunctionCatalog.coerce(
         expression, to: plain, context: castContext, settings: context.format, now: context.now)
       context.names?.note(literal: given, as: expression, at: location)

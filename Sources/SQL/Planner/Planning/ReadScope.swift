@@ -69,7 +69,9 @@ package struct ReadScope {
     case .keys(let own): keys = own
     case .index(let path):
       keys = path.keys
-      if path.others.isEmpty, keepsWays { indexes = [path.relation] }
+      if path.others.isEmpty, keepsWays {
+        indexes = [path.relation] + indexes.filter { table.index(relation: $0.id)?.nearest != nil }
+      }
       // They may be about other partitions.
       if table.partitioning != nil { for other in path.others { add(table, other, filter: nil) } }
     }

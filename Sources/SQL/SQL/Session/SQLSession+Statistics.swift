@@ -1,3 +1,4 @@
+import Definitions
 import Executor
 import Keys
 import Schema
@@ -16,6 +17,22 @@ extension SQLSession {
       registry.rowsChanged.begin(table.id)
       registry.rowsChanged.noteAnalysis(of: table.id, isAutomatic: false, at: clock.wallMicroseconds())
     }
+    // A build would wait for the session's own transaction.
+    guard transaction?.phase == .implicit, transaction?.data == nil, !settings.isReadOnly else { return }
+    for table in tables {
+      do throws(SQLError) {
+        try await retraining(deadline: statementDeadline(), shownAs: activity).run(table.id)
+      } catch {
+        // After any other error the old index stays, and the next analysis tries again.
+        if error.state == .queryCanceled { throw error }
+      }
+    }
+  }
+
+  private func retraining(deadline: Deadline?, shownAs activity: SessionActivity) -> IndexRetraining {
+    IndexRetraining(
+      dataPlane: dataPlane, loop: loop, queryLoop: queryLoop, limits: limits.execution, deadline: deadline,
+      activity: activity)
   }
 
   /// For a scan that a leader has run. The executor counts those of the gateway.
@@ -32,6 +49,7 @@ extension SQLSession {
       guard registry.rowsChanged.add(changes, to: table, in: catalog), limits.analyzesByItself else { continue }
       let (dataPlane, loop, changed) = (self.dataPlane, queryLoop, registry.rowsChanged)
       let node = ProcessID.node(of: facts.processID)
+      let retraining = retraining(deadline: nil, shownAs: SessionActivity(facts: facts, startMicroseconds: 0))
       loop.spawn { [clock] in
         // A load often comes in several transactions.
         await loop.sleep(nanoseconds: Self.analysisDelayNanoseconds)
@@ -41,6 +59,7 @@ extension SQLSession {
           // Where it fails, the next change tries again.
           if (try? await TableAnalysis(dataPlane: dataPlane, deadline: nil, node: node).run(table)) != nil {
             changed.noteAnalysis(of: table, isAutomatic: true, at: clock.wallMicroseconds())
+            try? await retraining.run(table)
           }
           let took = clock.monotonicNanoseconds() - began
           await loop.sleep(nanoseconds: max(Self.analysisPauseNanoseconds, 20 * took))

@@ -52,6 +52,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case queue
   case alter
   case load
+  case vector
   case trigger
   case keyValue = "kv"
   case tenant
@@ -61,6 +62,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   /// and reads whose first tablets have been answered before others are asked.
   var judgesRealTime: Bool {
     switch self {
+    case .vector: false
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
       .alter, .keyValue:
       true
@@ -95,6 +97,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .shape: ShapeWorkload(scale: scale)
     case .alter: AlterWorkload(scale: scale)
     case .load: LoadWorkload(scale: scale)
+    case .vector: VectorWorkload(scale: scale)
     case .keyValue: KeyValueWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
     case .tenant: TenantWorkload(scale: scale)

@@ -116,7 +116,7 @@ extension ClusterTests {
         ("CREATE RULE r AS ON INSERT TO t DO NOTHING", "RULE"),
         ("CREATE FOREIGN TABLE t () SERVER s", "FOREIGN TABLE"), ("SELECT lo_create(1)", "lo_create"),
         ("CREATE TABLE t (x xml)", "xml"), ("CREATE TABLE t (x polygon)", "polygon"),
-        ("CREATE EXTENSION vector", "vector"),
+        ("CREATE EXTENSION postgis", "postgis"),
         ("CREATE EXTENSION pgagent", "pgagent"),
         ("CREATE DATABASE bytes TEMPLATE template0 ENCODING 'SQL_ASCII'", "sql_ascii"),
         ("CREATE EVENT TRIGGER e ON sql_drop EXECUTE FUNCTION f()", "EVENT TRIGGER"),

@@ -107,5 +107,6 @@ plpgsql|t
 tsm_system_rows|f
 unaccent|f
 uuid-ossp|f
-SELECT 19
+vector|f
+SELECT 20
 

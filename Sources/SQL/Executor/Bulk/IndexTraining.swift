@@ -1,0 +1,47 @@
+import Keys
+import Schema
+import Values
+
+/// Learns the models of an index from the rows that a transaction sees. It computes for long, so it belongs on a thread for queries.
+package struct IndexTraining: Sendable {
+  private let maker: IndexEntries
+  private let transaction: any Transaction
+  private let limits: ExecutionLimits
+  private let deadline: Deadline?
+
+  package init(
+    _ index: IndexDescriptor, of table: TableDescriptor, in transaction: any Transaction, limits: ExecutionLimits,
+    deadline: Deadline?
+  ) {
+    (maker, self.transaction) = (IndexEntries(of: index, on: table), transaction)
+    (self.limits, self.deadline) = (limits, deadline)
+  }
+
+  /// Does nothing for an index that has no models.
+  /// - Parameter partition: the number of the only one that needs its model.
+  /// - Parameter store: gets the entries of each model, all at once.
+  package func run(partition: Int16? = nil, store: ([Row]) async throws(SQLError) -> Void) async throws(SQLError)
+    -> IndexModels
+  {
+    let (table, index) = (maker.table, maker.index)
+    var models = IndexModels()
+    guard let method = index.nearest else { return models }
+    for number in partition.map({ [$0] }) ?? table.partitions(in: index) {
+      let trainer = method.trainer(memoryBytesMax: limits.memoryBytesMax)
+      var scan = WholeScan(
+        of: table, positions: index.columnsUsed(of: table),
+        scope: table.partitioning == nil ? nil : PartitionScope(numbers: [number]), in: transaction, deadline: deadline)
+      while try await scan.next({ row throws(SQLError) in
+        if table.partition(of: row) == number, let value = try maker.keys(of: row)?.last { trainer.add(value) }
+      }) != nil {}
+      while trainer.step() { try await Pace.breathe() }
+      guard let bytes = trainer.model else {
+        models.set(nil, ofPartition: number)
+        continue
+      }
+      try await store(IndexModels.entries(holding: bytes, ofPartition: number, of: index, on: table))
+      models.set(try method.model(from: bytes), ofPartition: number)
+    }
+    return models
+  }
+}

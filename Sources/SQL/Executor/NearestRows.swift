@@ -1,0 +1,195 @@
+import Expressions
+import KeyValueLayer
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Values
+
+/// Finds the first rows of a query by a distance through an index (`NearestSearch`), at one snapshot.
+///
+/// Tablets score the entries of the most promising terms, and return the best. The query runs over the rows of these, until the next
+/// entry cannot beat the last row that is needed. Where the query drops rows, the search takes more entries and more terms.
+struct NearestRows {
+  private struct Candidate {
+    /// The distance of its row is at least this.
+    var bound: Double
+    var key: [UInt8]
+  }
+
+  private let search: NearestSearch
+  private let executor: Executor
+  private let relation: TableDescriptor
+  private let needed: Int
+  private let sorter: RowSorter
+  private let distanceColumn: Int
+  private let distanceMax: Double?
+  /// Nil where the query may yield a row with any key.
+  private let keys: [KeyRange]?
+  private var rankings: [(partition: Int16, ranking: any Ranking)] = []
+
+  /// The first rows so far, sorted, with all columns of the query's shape.
+  private var best: [Row] = []
+  private var examined: Set<[UInt8]> = []
+  private var passedCount = 0
+
+  private static let candidatesMax = 4_096.0...100_000.0
+  private static let keysAtOnce = 1_024
+  /// More terms are worth another round only from this factor on.
+  private static let growthMin = 1.25
+
+  /// Nil where the query has to run without the index.
+  /// - Parameter plan: the one of the search.
+  init?(_ search: NearestSearch, of plan: SelectPlan, needed: Int, _ executor: Executor) async throws(SQLError) {
+    let (catalog, context) = (executor.catalog, executor.evaluation)
+    guard let relation = catalog.tables[search.index.relation], case .constant(let target, _) = search.target,
+      let selection = try executor.selection(of: search.keys, in: search.table)
+    else { return nil }
+    (self.search, self.executor, self.relation, self.needed) = (search, executor, relation, needed)
+    sorter = RowSorter(keys: plan.sort, types: plan.shape.projection.map(\.type))
+    (distanceColumn, distanceMax) = (plan.sort[0].column, search.distanceMax(context))
+    keys = search.keys.isWhole(of: search.table) ? nil : selection.asRanges
+
+    let partitions = try search.partitions(context)
+    let models = try await IndexModels(
+      of: search.index, in: relation, partitions: partitions,
+      keptBy: executor.transaction?.changesSchema == true ? nil : catalog, seesAll: false
+    ) { read throws(SQLError) in
+      let own = executor.tableRead(relation, read.selection, read.pipeline, direction: nil)
+      return if let found = executor.readAtOnce(own) { found } else { try await executor.read(own).all() }
+    }
+    for number in partitions {
+      let model = try models.model(ofPartition: number)
+      guard let ranking = search.method.ranking(near: target, by: model, setting: { try? executor.settings.value($0) })
+      else { return nil }
+      rankings.append((number, ranking))
+    }
+    if rankings.isEmpty { return nil }
+    executor.count(Scan(relation.id))
+  }
+
+  /// The first `needed` rows; nil where reading all rows is the better way, or the only one that finds rows without an entry.
+  mutating func run() async throws(SQLError) -> [Row]? {
+    let budget = min(Self.candidatesMax.upperBound, max(Self.candidatesMax.lowerBound, search.rowCount / 8))
+    let perRow = rankings[0].ranking.candidatesPerRow.map(Double.init)
+    // Among so many nearest rows of the table are those that the query needs.
+    var rank = Double(needed) / search.share
+    var limit = max(perRow ?? 0, 3) * rank + 32
+    while rank <= budget {
+      let count = Int(min(limit, budget))
+      let candidates = try await candidates(amongNearest: rank, limit: count)
+      guard try await examine(candidates, expecting: rank) else { return nil }
+      let isCut = candidates.count == count
+      let expected = search.mayDropRows ? Double(needed * examined.count) / max(0.5, Double(passedCount)) : rank
+      if let reach {
+        let within = candidates.count { $0.bound <= reach }
+        guard within < count || perRow.map({ Double(count) >= $0 * rank }) == true else {
+          if limit >= budget { return nil }
+          limit *= 4
+          continue
+        }
+        let found = min(expected, Double(within))
+        guard termCount(for: found) > Self.growthMin * termCount(for: rank) else { return best }
+        rank = found
+      } else {
+        let hasAllTerms = rankings.allSatisfy { $0.ranking.termCount(forRows: rank) == $0.ranking.termCount }
+        if isCut ? limit >= budget : hasAllTerms { return nil }
+        rank = max(expected, 2 * rank)
+      }
+      limit = max(limit, max(perRow ?? 0, 3) * rank + 32)
+    }
+    return nil
+  }
+
+  /// The distance beyond which no row changes the result; nil while any may.
+  private var reach: Double? {
+    guard best.count == needed, case .float8(let distance) = best[needed - 1][distanceColumn] else {
+      return distanceMax
+    }
+    return distance.isNaN ? .infinity : distance
+  }
+
+  private func termCount(for rank: Double) -> Double {
+    Double(rankings.reduce(0) { $0 + $1.ranking.termCount(forRows: rank) })
+  }
+
+  /// The best entries, the best first.
+  private func candidates(amongNearest rank: Double, limit: Int) async throws(SQLError) -> [Candidate] {
+    let owner = (search.index.leadingKeyCount + 1..<relation.columns.count - 1).map {
+      Expression.column($0, relation.columns[$0].type)
+    }
+    let order = [SortKey(column: 0, descending: false, nullsFirst: false)]
+    var found: [(bound: Double, row: Row)] = []
+    for (partition, ranking) in rankings {
+      let terms = ranking.terms(first: ranking.termCount(forRows: rank))
+      guard
+        let entries = try relation.entries(withTermsIn: terms, behind: [search.index.prefix(ofPartition: partition)])
+      else { continue }
+      let score = ranking.score(of: .column(relation.columns.count - 1, .bytea))
+      let pipeline = RowPipeline(filter: nil, output: .top(projection: [score] + owner, keys: order, limit: limit))
+      let batches = try await executor.read(executor.tableRead(relation, entries, pipeline, direction: nil))
+      while let rows = try await batches.next() {
+        for row in rows { found.append((ranking.distance(atLeastFor: try row[0].double()), row)) }
+        found.sort { $0.bound < $1.bound }
+        found.removeLast(max(0, found.count - limit))
+      }
+    }
+    return try found.map { bound, row throws(SQLError) in
+      Candidate(bound: bound, key: try search.table.documentKey(keyValues: Array(row.dropFirst())))
+    }
+  }
+
+  /// Runs the query over the rows of the candidates that may change the result.
+  /// - Returns: false where the rows do not fit into memory.
+  private mutating func examine(_ candidates: [Candidate], expecting rank: Double) async throws(SQLError) -> Bool {
+    var rest = candidates.filter { !examined.contains($0.key) }[...]
+    let memory = executor.limits.share()
+    while true {
+      // Twice the rows that are needed mostly end the search.
+      let most = min(Self.keysAtOnce, best.count == needed ? .max : Int(rank) + min(Int(rank), 16) + 4)
+      let reach = reach ?? .infinity
+      let next = rest.prefix(most).prefix { $0.bound <= reach }.map(\.key)
+      if next.isEmpty { return true }
+      rest = rest.dropFirst(next.count)
+      examined.formUnion(next)
+      var query = search.restricted(to: next.filter { keys?.contains($0) ?? true }.sorted(by: KeyRange.isLess))
+      // Only all rows tell how many pass.
+      let limit = search.mayDropRows ? max(needed, next.count) : needed
+      (query.limit, query.offset) = (.constant(.int8(Int64(limit)), .int8), nil)
+      (query.visibleCount, query.keepsSkippedRows) = (query.shape.projection.count, false)
+      let cursor = try executor.run(PlanNode(of: query))
+      while let rows = try await cursor.next() {
+        passedCount += rows.count
+        best += rows
+        sorter.sort(&best)
+        best.removeLast(max(0, best.count - needed))
+        guard memory.holds(best.reduce(0) { $0 + $1.sizeEstimate }) else { return false }
+      }
+    }
+  }
+}
+
+extension Executor {
+  /// Nil where no index serves the order of a query, or it is not to be used.
+  func nearestSearch(of plan: SelectPlan) -> (search: NearestSearch, slice: Slice)? {
+    guard plan.distanceOrder != nil, settings.optimizes, (try? settings.value("enable_indexscan")) != "off",
+      let slice = try? Slice(RowLimit(of: plan), evaluation), let needed = slice.needed, slice.limit != 0,
+      let search = NearestSearch(plan, needed: needed, RowEstimator(catalog: catalog, context: evaluation)),
+      (try? requireReadable(search.index)) != nil
+    else { return nil }
+    return (search, slice)
+  }
+
+  /// - Returns: nil where the whole query has to run.
+  func nearestRows(of given: SelectPlan) async throws(SQLError) -> [Row]? {
+    guard given.distanceOrder != nil, transaction != nil, !given.isVolatile else { return nil }
+    var plan = given
+    plan.shape = plan.shape.mapped { $0.foldConstants(evaluation) }
+    guard let (search, slice) = nearestSearch(of: plan), let needed = slice.needed,
+      var rows = try await NearestRows(search, of: plan, needed: needed, self), let first = try await rows.run()
+    else { return nil }
+    counters?.note(narrowed: search.restricted(to: []), as: part)
+    return first.dropFirst(slice.offset).map { Array($0.prefix(plan.visibleCount)) }
+  }
+}
