@@ -1,0 +1,68 @@
+"""One set of vectors in one database, and queries whose exact answers numpy knows."""
+
+import itertools
+import time
+from typing import Any
+
+import numpy
+import psycopg
+from pgvector import Vector
+from pgvector.psycopg import register_vector
+
+
+class Search:
+    def __init__(
+        self, url: dict[str, Any], table: str, index_class: str, operator: str, rows: Any, queries: Any, neighbours: int, shelves: int
+    ) -> None:
+        self.table, self.index_class, self.operator = table, index_class, operator
+        self.rows, self.queries, self.neighbours, self.shelves = rows, [Vector(query) for query in queries], neighbours, shelves
+        # The texts have the length 1, so their order by the angle is the same.
+        wide = rows.astype(numpy.float64)
+        self.order = numpy.argsort((wide * wide).sum(axis=1) - 2 * queries @ wide.T, axis=1)
+        self.connect(url)
+
+    def connect(self, url: dict[str, Any]) -> None:
+        self.connection = psycopg.connect(**url, autocommit=True)
+        self.connection.execute("CREATE EXTENSION IF NOT EXISTS vector")
+        register_vector(self.connection)
+
+    def load(self) -> None:
+        self.connection.execute(f"CREATE TABLE {self.table} (id int PRIMARY KEY, shelf int, v vector({self.rows.shape[1]}))")
+        with self.connection.cursor().copy(f"COPY {self.table} FROM STDIN (FORMAT binary)") as copy:
+            copy.set_types(["int4", "int4", "vector"])
+            for number, row in enumerate(self.rows):
+                copy.write_row((number, number % self.shelves, Vector(row)))
+        self.connection.execute(f"VACUUM ANALYZE {self.table}")
+
+    def build(self) -> None:
+        # pgvector builds many times faster if its graph fits.
+        self.connection.execute("SET maintenance_work_mem = '512MB'")
+        self.connection.execute(f"CREATE INDEX ON {self.table} USING hnsw (v {self.index_class})")
+
+    def run(self, effort: int, seconds: float, is_filtered: bool) -> tuple[float, float]:
+        """The recall, and the queries a second. With the filter, pgvector goes on until it has its rows, as Apus always does."""
+        self.connection.execute(f"SET hnsw.ef_search = {effort}")
+        self.connection.execute(f"SET hnsw.iterative_scan = {'strict_order' if is_filtered else 'off'}")
+        condition = "WHERE shelf = 7" if is_filtered else ""
+        text = f"SELECT id FROM {self.table} {condition} ORDER BY v {self.operator} $1 LIMIT {self.neighbours}"
+        # libpq's own calls, so that the client's time hardly counts.
+        wire, name = self.connection.pgconn, f"search {effort} {is_filtered}".encode()
+        wire.prepare(name, text.encode())
+        values = [query.to_binary() for query in self.queries]
+
+        def answer(value: bytes) -> Any:
+            result = wire.exec_prepared(name, [value], [1])
+            if result.status != psycopg.pq.ExecStatus.TUPLES_OK:
+                raise RuntimeError(result.error_message.decode())
+            return result
+
+        hits = 0
+        for value, order in zip(values, self.order, strict=True):
+            exact = (order[order % self.shelves == 7] if is_filtered else order)[: self.neighbours]
+            result = answer(value)
+            hits += len({int(result.get_value(row, 0)) for row in range(result.ntuples)} & set(exact.tolist()))
+        began, count = time.monotonic(), 0
+        for value in itertools.takewhile(lambda _: time.monotonic() < began + seconds, itertools.cycle(values)):
+            answer(value)
+            count += 1
+        return hits / (len(values) * self.neighbours), count / (time.monotonic() - began)
