@@ -22,6 +22,7 @@ package struct IndexLayout: Sendable {
   package let includePositions: Range<Int>
   /// Position of the tie of a unique index.
   package let tiePosition: Int?
+  fileprivate static let payloadName = "payload"
 
   package init(
     keys: [IndexKey], includes: [Int], isUnique: Bool, of table: TableDescriptor
@@ -64,6 +65,13 @@ package struct IndexLayout: Sendable {
   }
 }
 
+extension TableDescriptor {
+  /// Whether it is the relation of an index whose entries have payloads. A user's column with that name would be part of the key.
+  package var hasPayloads: Bool {
+    isIndex && columns.last?.name == IndexLayout.payloadName && !keyPositions.contains(columns.count - 1)
+  }
+}
+
 extension IndexDescriptor {
   package func layout(of table: TableDescriptor) -> IndexLayout {
     guard isInverted else { return IndexLayout(keys: keys, includes: includes, isUnique: isUnique, of: table) }
@@ -75,7 +83,8 @@ extension IndexDescriptor {
     if access?.hasPayloads == true {
       layout.columns.append(
         ColumnDescriptor(
-          id: UInt16(layout.columns.count + 1), name: "payload", type: .bytea, isNotNull: true, defaultValue: nil,
+          id: UInt16(layout.columns.count + 1), name: IndexLayout.payloadName, type: .bytea, isNotNull: true,
+          defaultValue: nil,
           isHidden: true))
     }
     return layout

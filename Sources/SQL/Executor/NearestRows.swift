@@ -146,8 +146,8 @@ struct NearestRows {
     var rest = candidates.filter { !examined.contains($0.key) }[...]
     let memory = executor.limits.share()
     while true {
-      // Twice the rows that are needed mostly end the search.
-      let most = min(Self.keysAtOnce, best.count == needed ? .max : Int(rank) + min(Int(rank), 16) + 4)
+      // A few more rows than are needed mostly end the search.
+      let most = min(Self.keysAtOnce, best.count == needed ? .max : Int(rank) + 8)
       let reach = reach ?? .infinity
       let next = rest.prefix(most).prefix { $0.bound <= reach }.map(\.key)
       if next.isEmpty { return true }
@@ -158,7 +158,7 @@ struct NearestRows {
       let limit = search.mayDropRows ? max(needed, next.count) : needed
       (query.limit, query.offset) = (.constant(.int8(Int64(limit)), .int8), nil)
       (query.visibleCount, query.keepsSkippedRows) = (query.shape.projection.count, false)
-      let cursor = try executor.run(PlanNode(of: query))
+      let cursor = try executor.run(executor.steps(of: query))
       while let rows = try await cursor.next() {
         passedCount += rows.count
         best += rows
@@ -175,7 +175,7 @@ extension Executor {
   func nearestSearch(of plan: SelectPlan) -> (search: NearestSearch, slice: Slice)? {
     guard plan.distanceOrder != nil, settings.optimizes, (try? settings.value("enable_indexscan")) != "off",
       let slice = try? Slice(RowLimit(of: plan), evaluation), let needed = slice.needed, slice.limit != 0,
-      let search = NearestSearch(plan, needed: needed, RowEstimator(catalog: catalog, context: evaluation)),
+      let search = NearestSearch(plan, needed: needed, estimator),
       (try? requireReadable(search.index)) != nil
     else { return nil }
     return (search, slice)

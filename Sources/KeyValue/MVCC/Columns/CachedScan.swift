@@ -19,21 +19,29 @@ struct CachedScan {
   private let positions: [Int]
   /// A read of many ranges looks rows up. It uses the columns that are there, and makes none.
   private let isScan: Bool
+  /// Every search of a vector index reads many ranges, and no scan would ever make its columns. So each search makes some, around its ranges.
+  private var fillsLeft: Int
+  private let bounds: [KeyRange]
   private var ranges: ArraySlice<KeyRange>
   /// They come before `ranges`.
   private var steps: ArraySlice<Step> = []
 
   private static let scannedRangesMax = 64
+  private static let fillsMax = 2
   private static let segmentBytesMax = 4 << 20
 
   /// Nil where the read has to go past the cache.
   /// - Parameter ranges: sorted and disjoint, none of them empty.
-  init?(_ reader: RowReader, _ ranges: [KeyRange], columns positions: [Int], at time: HybridTime) {
+  /// - Parameter bounds: the tablet's keys.
+  init?(
+    _ reader: RowReader, _ ranges: [KeyRange], within bounds: [KeyRange], columns positions: [Int], at time: HybridTime
+  ) {
     guard let first = ranges.first, let last = ranges.last,
       reader.overlay?.leavesAlone(KeyRange(lower: first.lower, upper: last.upper)) ?? true
     else { return nil }
     (self.reader, self.ranges, self.positions, self.time) = (reader, ranges[...], positions, time)
-    (cache, isScan) = (reader.store.rows.columns, ranges.count <= Self.scannedRangesMax)
+    (self.bounds, fillsLeft) = (bounds, reader.codec.table.hasPayloads ? Self.fillsMax : 0)
+    (cache, isScan) = (reader.store.rows.columns, fillsLeft == 0 && ranges.count <= Self.scannedRangesMax)
   }
 
   /// Where the next step begins; nil at the end.
@@ -56,6 +64,7 @@ struct CachedScan {
 
   private mutating func plan(from first: KeyRange) throws(MVCCError) {
     let stretch = cache.stretch(from: first.lower, at: time)
+    if fillsLeft > 0, try fill(stretch, around: first.lower) { return }
     let upper = stretch.upper
     let reach = upper.map { first.intersection(KeyRange(lower: first.lower, upper: $0)) } ?? first
     switch stretch.way {
@@ -75,6 +84,23 @@ struct CachedScan {
         steps = [.stored(take(before: upper), isFirst: false)]
       }
     }
+  }
+
+  /// Makes columns from the beginning of a stretch on, if it needs new ones. They may not reach the key yet.
+  private mutating func fill(_ stretch: ColumnCache.Stretch, around key: [UInt8]) throws(MVCCError) -> Bool {
+    switch stretch.way {
+    case .stored: return false
+    case .cached(let contents, _, let isWorn):
+      if !isWorn, (contents.columns as? ColumnSegment)?.has(positions, of: reader.codec) == true { return false }
+    case .first, .making: break
+    }
+    guard let own = bounds.first(where: { $0.contains(key) })?.intersection(StorageID(startOf: key).wholeRange),
+      cache.makeRoom(for: stretch)
+    else { return false }
+    fillsLeft -= 1
+    _ = try read(
+      own.intersection(KeyRange(lower: stretch.lower, upper: stretch.upper ?? own.upper)), positions, rowsMin: 0)
+    return true
   }
 
   /// Takes the keys below a bound off the ranges.
@@ -115,8 +141,19 @@ struct CachedScan {
     if !rows.isEmpty { steps.append(.columns(segment, rows: rows, isKept: true)) }
   }
 
-  /// Reads the first rows of a range into a segment, and offers that to the cache.
+  /// Serves the first rows of a range from new columns.
   private mutating func make(_ range: KeyRange, _ positions: [Int]) throws(MVCCError) {
+    let (segment, upper, isKept) = try read(range, positions, rowsMin: cache.settings.rows.lowerBound)
+    _ = take(before: upper)
+    if segment.keys.count > 0 {
+      steps = [.columns(segment, rows: [Int32](rows: 0..<segment.keys.count), isKept: isKept)]
+    }
+  }
+
+  /// Reads the first rows of a range into a segment, and offers that to the cache.
+  private func read(_ range: KeyRange, _ positions: [Int], rowsMin: Int) throws(MVCCError)
+    -> (segment: ColumnSegment, upper: [UInt8], isKept: Bool)
+  {
     let (settings, watch) = (cache.settings, cache.watch(range))
     defer { cache.end(watch) }
     var scan = try RowScan(reader.store, range, at: time)
@@ -136,13 +173,12 @@ struct CachedScan {
       throw .unreadableRow(of: reader.codec, error)
     }
     var isKept = false
-    if isFull || keys.count >= settings.rows.lowerBound {
+    if isFull || keys.count >= rowsMin {
       let contents = ColumnCache.Contents(segment, byteCount: segment.byteCount, since: time)
       isKept = cache.keep(contents, of: span, newer: scan.newer.filter(span.contains), under: watch)
     } else {
       cache.forget(span)
     }
-    _ = take(before: span.upper)
-    if keys.count > 0 { steps = [.columns(segment, rows: [Int32](rows: 0..<keys.count), isKept: isKept)] }
+    return (segment, span.upper, isKept)
   }
 }

@@ -8,6 +8,7 @@ import Values
 /// One batch of a read that works column by column. It brings the rows of the store, or of the column cache, to a `ColumnPipeline`.
 struct ColumnRun {
   private let reader: RowReader
+  private let bounds: [KeyRange]
   private let time: HybridTime
   private let limits: BatchLimits
   private let usesCache: Bool
@@ -34,7 +35,7 @@ struct ColumnRun {
     _ executor: ReadExecutor, _ read: TableRead, at time: HybridTime, from token: ResumeToken, limits: BatchLimits,
     _ context: EvaluationContext
   ) throws(MVCCError) {
-    (reader, self.time, self.limits) = (executor.reader, time, limits)
+    (reader, bounds, self.time, self.limits) = (executor.reader, executor.bounds, time, limits)
     (wantsColumns, rowCountBefore) = (read.wantsColumns, token.rowCount)
     // A read with a bound on its versions runs on an event loop.
     usesCache =
@@ -65,7 +66,7 @@ struct ColumnRun {
   mutating func visit(ranges: [KeyRange]) throws(MVCCError) {
     let ranges = ranges.filter { !$0.isEmpty }
     guard usesCache, pipeline.hasFilter || pipeline.rowsWanted == .max,
-      var scan = CachedScan(reader, ranges, columns: pipeline.columns, at: time)
+      var scan = CachedScan(reader, ranges, within: bounds, columns: pipeline.columns, at: time)
     else { return try visitStored(ranges[...], over: reader.overlay) }
     while !isOver, let key = scan.nextKey, !isFull(before: key) {
       try checkCancellation()

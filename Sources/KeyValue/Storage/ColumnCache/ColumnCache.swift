@@ -53,6 +53,8 @@ package final class ColumnCache: Sendable {
   /// The next keys of a scan that are all read in one way.
   package struct Stretch: Sendable {
     package let way: Way
+    /// Where the span of these keys begins, or the gap between spans.
+    package let lower: [UInt8]
     /// Nil where it goes on to the end of the store.
     package let upper: [UInt8]?
     /// The cache's clock at the last scan of these keys.

@@ -62,8 +62,10 @@ struct ColumnSpans: Sendable {
     -> ColumnCache.Stretch
   {
     let index = spans.partitionPoint { !key.isBefore($0.range.upper) }
-    guard index < spans.count else { return .init(way: .first, upper: nil) }
-    guard !key.isBefore(spans[index].range.lower) else { return .init(way: .first, upper: spans[index].range.lower) }
+    guard index < spans.count, !key.isBefore(spans[index].range.lower) else {
+      let (lower, upper) = (index > 0 ? spans[index - 1].range.upper : [], spans.dropFirst(index).first?.range.lower)
+      return .init(way: .first, lower: lower, upper: upper)
+    }
     if spans[index].time != time {
       (spans[index].time, spans[index].usedBefore) = (time, spans[index].used)
       spans[index].writes = spans[index].writes.map { Writes(busy: $0.count > settings.changesMax ? $0.hull : nil) }
@@ -72,7 +74,7 @@ struct ColumnSpans: Sendable {
     spans[index].detours += spans[index].changed.count
     let span = spans[index]
     func stretch(_ way: ColumnCache.Way, to upper: [UInt8]) -> ColumnCache.Stretch {
-      ColumnCache.Stretch(way: way, upper: upper, usedBefore: span.usedBefore)
+      ColumnCache.Stretch(way: way, lower: span.range.lower, upper: upper, usedBefore: span.usedBefore)
     }
     if let contents = span.contents {
       let isWorn = span.detours > Self.detoursForEachChange * settings.changesMax

@@ -111,6 +111,7 @@ extension BuiltinFunction {
   private static let linearNames: Set<String> = [
     "numeric_add", "numeric_sub", "numeric_uminus", "abs", "round", "length", "char_length", "octet_length", "textcat",
     "substr", "left", "right", "lower", "upper", "md5", "in_hash_partition", "in_integer_set", "array_element",
+    "l2_distance", "cosine_distance", "l1_distance", "vector_negative_inner_product", "halfvec_negative_inner_product",
   ]
 
   /// What a call costs in a `CostBudget`; nil where it may take long.

@@ -23,7 +23,7 @@ struct LeaderFitness {
   mutating func admits(_ plan: SelectPlan) -> Bool {
     queriesLeft -= 1
     guard queriesLeft >= 0, plan.locking == nil, plan.joinLocks.isEmpty, plan.sets.isEmpty, plan.windows.isEmpty,
-      plan.groupingSets == nil, !plan.isSingleRow
+      plan.groupingSets == nil, !plan.isSingleRow, plan.distanceOrder == nil
     else { return false }
     var expressions = plan.ownExpressions
     for subquery in plan.subqueries {
