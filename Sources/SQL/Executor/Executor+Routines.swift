@@ -5,6 +5,13 @@ import Runtime
 import Schema
 import Values
 
+/// A function of the session that a query calls row after row. A call that only computes stays on the query's thread.
+package protocol RepeatedFunction: AnyObject {
+  /// - Returns: nil where the call needs the session. `value(for:)` has to follow then, and goes on where this has stopped.
+  func valueAtOnce(for arguments: Row) -> Datum?
+  func value(for arguments: Row) async throws(SQLError) -> Datum
+}
+
 /// Calls of functions that the session runs.
 extension Executor {
   /// The row of a query that `isRowOfValues`, without any operator.

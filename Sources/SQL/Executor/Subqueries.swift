@@ -16,6 +16,8 @@ final class AppliedSubquery {
   private let parameters: [CompiledExpression]
   private let premises: [CompiledExpression]
   private let isVolatile: Bool
+  /// Set for a call whose arguments are the parameters, or that has none.
+  private var function: (calls: any RepeatedFunction, hasArguments: Bool)?
   /// By the bytes of the values: a month equals 30 days, and may give another result.
   private var known: [[UInt8]: SubqueryResult] = [:]
   private var knownSize = 0
@@ -39,6 +41,11 @@ final class AppliedSubquery {
             if case .parameter(let number, _) = node { outer[number] } else { nil }
           }.foldConstants(executor.evaluation))
       }
+    guard case .call(.routine(let call, let arguments)) = plan.kind else { return }
+    let numbers = arguments.map { if case .parameter(let number, _) = $0 { number } else { -1 } }
+    if numbers.isEmpty || numbers == plan.outer.map(\.parameter), let calls = executor.calls?.repeated(call) {
+      function = (calls, !numbers.isEmpty)
+    }
   }
 
   var type: TypeKind { plan.type.kind }
@@ -76,15 +83,22 @@ final class AppliedSubquery {
     }
     var values: Row = []
     for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
-    if isVolatile { return try await executor.run(plan, with: values).value(for: row, executor.evaluation) }
-    var writer = ByteWriter()
-    for value in values { writer.write(value) }
-    let key = writer.bytes
+    var key: [UInt8] = []
+    if !isVolatile {
+      var writer = ByteWriter()
+      for value in values { writer.write(value) }
+      key = writer.bytes
+      if let found = known[key] { return try found.value(for: row, executor.evaluation) }
+    }
     let result: SubqueryResult
-    if let found = known[key] {
-      result = found
+    if let (calls, hasArguments) = function {
+      // Such a call costs less than keeping its value.
+      if let value = calls.valueAtOnce(for: hasArguments ? values : []) { return value }
+      result = .value(try await calls.value(for: hasArguments ? values : []))
     } else {
       result = try await executor.run(plan, with: values)
+    }
+    if !isVolatile {
       knownSize += result.sizeEstimate + values.sizeEstimate
       if !memory.holds(knownSize) {
         known = [:]

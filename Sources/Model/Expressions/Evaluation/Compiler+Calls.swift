@@ -8,6 +8,7 @@ func compileCall(_ function: BuiltinFunction, _ arguments: [Expression]) -> Lane
     }
   }
   let lanes = arguments.map(compile)
+  if let body = partBody(function, lanes, arguments) { return .value(body) }
   guard let implementation = function.implementation else { return .value(boxed(function, lanes, arguments)) }
   switch implementation {
   case .integer(let operation, let width):
@@ -35,6 +36,37 @@ func compileCall(_ function: BuiltinFunction, _ arguments: [Expression]) -> Lane
     let body = boxed(function, lanes, arguments)
     guard function.returnType == .boolean else { return .value(body) }
     return .truth { (row, context) throws(SQLError) -> Truth in try Truth(try body(row, context)) }
+  }
+}
+
+/// A field of a row or an element of a flat array, without a list of the arguments. The function gets all other cases.
+private func partBody(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [Expression]) -> ValueBody? {
+  guard function.id == .field || function.id == .element else { return nil }
+  let (whole, types) = (lanes[0].value, arguments.map(\.type))
+  if function.id == .field {
+    guard case .constant(.int4(let number), _) = arguments[1], case .constant(.oid(let type), _) = arguments[2] else {
+      return nil
+    }
+    let place = Int(number)
+    return { (row, context) throws(SQLError) -> Datum in
+      let value = try whole(row, context)
+      if case .record(let record) = value, record.fields.indices.contains(place),
+        record.fields[place].type.kind.oid == type
+      {
+        return record.values[place]
+      }
+      return try function.call([value, .int4(number), .oid(type)], types: types, context)
+    }
+  }
+  guard lanes.count == 2, types[1].kind == .int4, let index = lanes[1].integer(.int4) else { return nil }
+  return { (row, context) throws(SQLError) -> Datum in
+    let value = try whole(row, context)
+    guard let number = try index(row, context) else { return .null }
+    guard case .array(let array) = value, array.dimensions.count == 1 else {
+      return try function.call([value, .int8(number)], types: types, context)
+    }
+    let place = Int(number) - Int(array.dimensions[0].lowerBound)
+    return array.elements.indices.contains(place) ? array.elements[place] : .null
   }
 }
 

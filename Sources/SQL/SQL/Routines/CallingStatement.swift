@@ -46,6 +46,11 @@ final class CallsOfStatement: SessionCalls {
     return try await session.rows(of: call, arguments, from: caller, sink: sink)
   }
 
+  func repeated(_ call: RoutineCall) -> (any RepeatedFunction)? {
+    guard let session, call.runsInMachine else { return nil }
+    return FunctionOfRows(call, from: caller, in: session, sink: sink)
+  }
+
   func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32 {
     versions.version(of: table, planned: planned, in: transaction)
   }

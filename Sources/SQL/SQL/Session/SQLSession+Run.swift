@@ -147,6 +147,7 @@ extension SQLSession {
   /// Plans a statement and fixes what one execution sees.
   func begin(_ statement: CachedStatement, parameters: [Datum]) throws(SQLError) -> Execution {
     try requireNotFailed(statement)
+    routines.doubtEnvironment()
     beginImplicitTransaction()
     completeStatistics()
     try takeReadTime(of: statement)

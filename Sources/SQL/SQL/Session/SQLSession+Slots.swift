@@ -79,8 +79,6 @@ extension SQLSession {
     case .routine(let call, let arguments):
       var values: Row = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
-      // The function's own settings end with it.
-      defer { publishedSettings.current = settings }
       return try await value(of: call, values, from: caller, sink: sink)
     case .fold(let step, let operands, let inputs, let first):
       var state = FoldState(try await evaluate(first, context), isStrict: step.function.isStrict)
@@ -168,7 +166,7 @@ extension SQLSession {
       guard case .oid(let oid) = try await evaluate(table, context) else { return .null }
       return .bool(isLocalTable(oid))
     case .cursorKey(let cursor, let table, let place):
-      let named = routines.frames.last.flatMap { Interpreter(frame: $0).portalName(ofVariable: cursor) }
+      let named = routines.frames.last?.portalName(ofVariable: cursor)
       return try currentKey(of: named ?? cursor, in: table, place)
     case .sequenceState(let sequence, let lastAlone):
       guard case .oid(let oid) = try await evaluate(sequence, context) else { return .null }

@@ -57,9 +57,9 @@ extension SQLSession {
   {
     var executor = given
     attachValues(to: &executor, sink: sink)
-    let caller = CallingStatement(of: given, in: catalog)
+    let triggers = TriggerCalls(from: CallingStatement(of: given, in: catalog), in: self, sink: sink)
     executor.writing = WritingStatement(
-      SessionOfWrites(session: self, caller: caller, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
+      SessionOfWrites(session: self, triggers: triggers, scope: scope), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart, moves: portals.values.compactMap(\.current?.moves), for: executor)
     if facts.isSubscriber, routines.frames.isEmpty, runningPortal?.statement.isOfParse == true {
       executor.writing?.skipsStatementTriggers = true
@@ -139,19 +139,18 @@ extension SQLSession {
 
 private struct SessionOfWrites: WritingSession {
   let session: SQLSession
-  let caller: CallingStatement
-  let sink: any ResultSink
+  let triggers: TriggerCalls
   let scope: @Sendable () -> [KeyRange]
 
   func transaction() async throws(SQLError) -> any Transaction { try await session.beginWrites(reading: scope) }
 
   func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
     if event.trigger.condition == nil { return true }
-    return try await session.holds(event, sink: sink)
+    return try await triggers.holds(event)
   }
 
   func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? {
-    try await session.fire(event, from: caller, sink: sink)
+    try await triggers.fire(event)
   }
 }
 

@@ -24,7 +24,9 @@ package actor SQLSession: Session {
   let queryLoop: any Loop
   nonisolated let running = RunningStatement()
 
-  var settings: Settings
+  var settings: Settings {
+    didSet { routines.doubtEnvironment() }
+  }
   let publishedSettings = PublishedSettings()
   var prepared = PreparedStatements()
   var portals: TextMap<Portal> = [:]
@@ -47,7 +49,9 @@ package actor SQLSession: Session {
   /// Temporary tables that were made `ON COMMIT DELETE ROWS`.
   var emptiedAtCommit: [TableID] = []
   /// When the client's latest message came: `statement_timestamp()`.
-  var statementTime: Int64 = 0
+  var statementTime: Int64 = 0 {
+    didSet { routines.doubtEnvironment() }
+  }
   /// What the client was last told of the settings that it is told.
   var reported: (generation: Int, values: [(name: String, value: String)])
   /// As of the settings' `changeCount`.
@@ -72,7 +76,9 @@ package actor SQLSession: Session {
   /// What currval and lastval answer.
   let sequenceValues = SequenceValues()
   /// Set by `setseed`.
-  var seededRandom: SeededRandom?
+  var seededRandom: SeededRandom? {
+    didSet { routines.doubtEnvironment() }
+  }
   let advisoryLocks: AdvisoryLocks
   /// Nil until it makes a temporary table.
   var temporarySchema: String?

@@ -13,9 +13,10 @@ extension Interpreter {
   /// - Parameter query: nil for that of the variable's declaration.
   /// - Returns: the name of the portal, which the variable has from now on.
   func open(
-    _ variable: Int, _ query: Program.Query?, isScrolled: Bool?, _ arguments: [Fragment], _ session: isolated SQLSession
+    _ variable: Int, _ query: Program.Query?, _ operands: [TypedValue], isScrolled: Bool?,
+    _ session: isolated SQLSession
   ) async throws(SQLError) -> String {
-    let given = try name(of: variable)
+    let given = try frame.cursorName(of: variable)
     if let given, session.portals[given] != nil {
       throw SQLError(.duplicateCursor, "cursor \"\(given)\" already in use")
     }
@@ -23,14 +24,10 @@ extension Interpreter {
       throw SQLError("22005", "variable \"\(frame.program.variables[variable].name)\" is declared CONSTANT")
     }
     let declared = frame.program.variables[variable].cursor
-    for (parameter, argument) in zip(declared?.parameters ?? [], arguments) {
-      try await initialize(parameter, session)
-      try await assign(try await evaluate(argument, session), to: Program.Target(variable: parameter), session)
-    }
     guard let query = query ?? declared.map({ .written($0.query) }) else {
       throw SQLError(.internalError, "a cursor without a query")
     }
-    let (statement, parameters) = try await only(query, session)
+    let (statement, parameters) = try await only(query, operands, session)
     let name = given ?? unusedPortalName(session)
     try await session.open(
       DeclareCursorSyntax(name: name, query: statement.statement.syntax, isScrolled: isScrolled),
@@ -40,9 +37,17 @@ extension Interpreter {
     return name
   }
 
-  /// - Returns: the name of the portal.
-  func openLoop(_ query: Program.Query, _ session: isolated SQLSession) async throws(SQLError) -> String {
-    let prepared = try await only(query, session)
+  // MARK: - Loops
+
+  func openLoop(over query: Program.Query, _ operands: [TypedValue], _ use: RowLoop.Use, _ session: isolated SQLSession)
+    async throws(SQLError)
+  {
+    let loop = RowLoop(use)
+    guard case .variables = use else {
+      loop.statements = try await prepare(query, operands, session)[...]
+      return frame.scopes.append(.rows(loop))
+    }
+    let prepared = try await only(query, operands, session)
     guard case .rows(let rows, let columns, _, _) = try await start(prepared, session) else {
       throw SQLError("42P11", "cannot open a statement without rows as cursor")
     }
@@ -51,40 +56,58 @@ extension Interpreter {
     portal.rows = PortalRows(cursor: rows, tagName: .select, count: nil, memory: session.limits.execution.memory)
     let name = unusedPortalName(session)
     session.add(portal, as: name)
-    return name
+    begin(loop, over: name, batchCount: 100, session)
   }
 
-  /// Runs the body of a loop for the rows of a portal, and closes that.
-  func forEachRow(
-    of name: String, into targets: [Program.Target], batchCount: Int, _ loop: LoopRun, _ session: isolated SQLSession
-  ) async throws(SQLError) {
-    guard let portal = session.portals[name] else { return }
-    session.routines.loopPortals.append(portal)
-    defer {
-      session.routines.loopPortals.removeLast()
-      if session.portals[name] === portal { session.portals[name] = nil }
-    }
-    let fields = (portal.columns ?? []).map(\.field)
-    var isEmpty = true
-    while let rows = try await portal.take(batchCount) {
-      isEmpty = false
-      for row in rows {
-        try await assign(row, fields, to: targets, session)
-        guard try await iterate(loop, session) else { return }
-      }
-    }
-    if isEmpty { try await assign(nil, fields, to: targets, session) }
+  func openLoop(overCursor cursor: Int, into variable: Int, _ session: isolated SQLSession) async throws(SQLError) {
+    let loop = RowLoop(.variables([Program.Target(variable: variable)]))
+    loop.restored = (cursor, frame.values[cursor])
+    let name = try await open(cursor, nil, [], isScrolled: false, session)
+    frame.declare(variable, TypedValue(.null, .record))
+    // The body may ask for the row that the cursor stands on.
+    begin(loop, over: name, batchCount: 1, session)
   }
+
+  private func begin(_ loop: RowLoop, over name: String, batchCount: Int, _ session: isolated SQLSession) {
+    if let portal = session.portals[name] {
+      (loop.portal, loop.fields) = ((name, portal, batchCount), (portal.columns ?? []).map(\.field))
+      session.routines.loopPortals.append(portal)
+    }
+    frame.scopes.append(.rows(loop))
+  }
+
+  /// Gives a loop its next batch, or its end.
+  func fetchRows(of loop: RowLoop, _ session: isolated SQLSession) async throws(SQLError) {
+    if let (_, portal, count) = loop.portal, let rows = try await portal.take(count) { return loop.take(rows) }
+    while loop.portal == nil {
+      if let rows = try await loop.cursor?.next() { return loop.take(rows) }
+      guard let next = loop.statements.popFirst() else { break }
+      let started = try await rows(of: next, session)
+      (loop.cursor, loop.fields) = (started?.cursor, started?.fields ?? [])
+    }
+    loop.isOver = true
+  }
+
+  /// Ends a loop that no error has stopped.
+  func end(_ loop: RowLoop, _ session: isolated SQLSession) {
+    session.close(loop)
+    guard case .variables(let targets) = loop.use else { return frame.note(rowCount: loop.count) }
+    if let (variable, value) = loop.restored { frame.values[variable] = value }
+    if loop.count == 0 { frame.queue(nil, loop.fields, for: targets) }
+    frame.setFound(loop.count > 0)
+  }
+
+  // MARK: - Cursors
 
   /// `FETCH` and `MOVE`.
   func fetch(
-    _ variable: Int, _ given: CursorMotion, count: Fragment?, into targets: [Program.Target],
+    _ variable: Int, _ given: CursorMotion, count: Datum?, into targets: [Program.Target],
     _ session: isolated SQLSession
   ) async throws(SQLError) {
     let name = try openName(of: variable, session)
     var motion = given
-    if let count {
-      let number = try await integer(count, "relative or absolute cursor position", session)
+    if case .int4(let count)? = count {
+      let number = Int(count)
       motion =
         switch given {
         case .forward: .forward(number)
@@ -103,37 +126,24 @@ extension Interpreter {
         RecordValue.Field(name: column.name, type: frame.routine.type(of: row?[place] ?? .null, column.type))
       }
       frame.rowCount = row == nil ? 0 : 1
-      try await assign(row, fields, to: targets, session)
+      frame.queue(row, fields, for: targets)
     }
     frame.setFound(frame.rowCount > 0)
   }
 
   /// The name of the open portal that a variable stands for.
   func openName(of variable: Int, _ session: isolated SQLSession) throws(SQLError) -> String {
-    guard let name = try self.name(of: variable) else {
+    guard let name = try frame.cursorName(of: variable) else {
       throw SQLError("22004", "cursor variable \"\(frame.program.variables[variable].name)\" is null")
     }
     guard session.portals[name] != nil else { throw SQLError(.invalidCursorName, "cursor \"\(name)\" does not exist") }
     return name
   }
 
-  /// The portal that `WHERE CURRENT OF` means where it names a variable.
-  func portalName(ofVariable name: String) -> String? {
-    let variables = frame.program.variables.indices.reversed().filter { frame.program.variables[$0].name == name }
-    return variables.lazy.compactMap { try? self.name(of: $0) }.first
-  }
-
-  private func name(of variable: Int) throws(SQLError) -> String? {
-    let refcursor: UInt32 = 1790
-    guard frame.types[variable].kind.oid == refcursor else {
-      let name = frame.program.variables[variable].name
-      throw SQLError(.datatypeMismatch, "variable \"\(name)\" must be of type cursor or refcursor")
-    }
-    return if case .text(let name) = frame.values[variable] { name } else { nil }
-  }
-
-  private func only(_ query: Program.Query, _ session: isolated SQLSession) async throws(SQLError) -> Prepared {
-    let all = try await prepare(query, session)
+  private func only(_ query: Program.Query, _ operands: [TypedValue], _ session: isolated SQLSession)
+    async throws(SQLError) -> Prepared
+  {
+    let all = try await prepare(query, operands, session)
     guard all.count == 1 else { throw SQLError("42P11", "cannot open multi-query plan as cursor") }
     guard case .execute(let name, let arguments) = all[0].statement.statement.syntax else { return all[0] }
     let bound = try await session.bindPrepared(
@@ -147,5 +157,30 @@ extension Interpreter {
       let name = "<unnamed portal \(session.routines.unnamedPortalCount)>"
       if session.portals[name] == nil { return name }
     }
+  }
+}
+
+extension RoutineFrame {
+  /// The portal that `WHERE CURRENT OF` means where it names a variable.
+  func portalName(ofVariable name: String) -> String? {
+    let variables = program.variables.indices.reversed().filter { program.variables[$0].name == name }
+    return variables.lazy.compactMap { try? self.cursorName(of: $0) }.first
+  }
+
+  fileprivate func cursorName(of variable: Int) throws(SQLError) -> String? {
+    let refcursor: UInt32 = 1790
+    guard declarations[variable].type.kind.oid == refcursor else {
+      let name = program.variables[variable].name
+      throw SQLError(.datatypeMismatch, "variable \"\(name)\" must be of type cursor or refcursor")
+    }
+    return if case .text(let name) = values[variable] { name } else { nil }
+  }
+}
+
+extension SQLSession {
+  func close(_ loop: RowLoop) {
+    guard let (name, portal, _) = loop.portal else { return }
+    routines.loopPortals.removeLast()
+    if portals[name] === portal { portals[name] = nil }
   }
 }

@@ -8,29 +8,20 @@ import SessionState
 import Syntax
 import Values
 
-/// The SQL of a program: expressions, statements, and `EXECUTE`.
+/// The statements of a program, and `EXECUTE`.
 extension Interpreter {
   /// A statement with the values of its parameters.
   typealias Prepared = (statement: CachedStatement, parameters: Row)
 
-  func evaluate(_ fragment: Fragment, _ session: isolated SQLSession) async throws(SQLError) -> TypedValue {
-    let statement = cached(fragment, session)
-    let plan = try session.plan(of: statement)
+  /// The value of an expression that is no formula.
+  func value(ofQuery fragment: Fragment, _ session: isolated SQLSession) async throws(SQLError) -> TypedValue {
+    let prepared = prepare(fragment, session)
+    let plan = try session.plan(of: prepared.statement)
     guard plan.columns?.count == 1, let type = plan.columns?.first?.type else {
       throw SQLError(.syntaxError, "query returned \(plan.columns?.count ?? 0) columns")
     }
     var value = Datum.null
-    if case .select(let query) = plan.body, query.isRowOfValues, plan.changes.isEmpty {
-      if plan.slots.isEmpty {
-        value = try await session.evaluate(query.shape.projection[0], session.evaluation(parameters: frame.values))
-      } else {
-        let executor = try await session.filled(
-          try session.begin(statement, parameters: frame.values), sink: frame.sink)
-        value = try await executor.row(of: query, computingOn: session.queryLoop)[0]
-      }
-    } else if case .rows(let cursor, _, _, _) = try await start(prepare(fragment, session), session),
-      let rows = try await cursor.next()
-    {
+    if case .rows(let cursor, _, _, _) = try await start(prepared, session), let rows = try await cursor.next() {
       guard rows.count == 1, try await cursor.next() == nil else {
         throw SQLError(.cardinalityViolation, "query returned more than one row")
       }
@@ -40,15 +31,16 @@ extension Interpreter {
   }
 
   /// The fragment's statement. It is planned anew when a variable that it names has another type, as a `record` may.
-  private func cached(_ fragment: Fragment, _ session: isolated SQLSession) -> CachedStatement {
+  func cached(_ fragment: Fragment, _ session: isolated SQLSession) -> CachedStatement {
     if let known = frame.routine.statements[fragment.number],
-      fragment.mentioned.allSatisfy({ known.given[$0] == frame.types[$0] }),
+      fragment.mentioned.allSatisfy({ known.given[$0] == frame.declarations[$0].type }),
       known.arguments?.tables.allSatisfy({ own in frame.tables.contains { $0 == own } }) ?? true
     {
       return known
     }
     frame.routine.shapes = frame.routine.shapes.with(session.catalog)
-    let statement = CachedStatement(fragment.statement, text: fragment.statement.text, given: frame.types)
+    let statement = CachedStatement(
+      fragment.statement, text: fragment.statement.text, given: frame.declarations.map(\.type))
     statement.arguments = RoutineVariables(
       fragment.names, conflict: frame.program.conflict, shapes: frame.routine.shapes)
     statement.arguments?.tables = frame.tables(in: statement.text)
@@ -60,26 +52,28 @@ extension Interpreter {
   func prepare(_ fragment: Fragment, _ session: isolated SQLSession) -> Prepared {
     let statement = cached(fragment, session)
     // The other variables need not travel to the tablets.
-    var parameters = Row(repeating: .null, count: frame.values.count)
+    var parameters = Row(repeating: .null, count: frame.declarations.count)
     for variable in fragment.mentioned { parameters[variable] = frame.values[variable] }
     for (_, variable) in statement.arguments?.tables ?? [] { parameters[variable] = frame.values[variable] }
     return (statement, parameters)
   }
 
   /// The statements of a query. The text of `EXECUTE` may have any number of them.
-  func prepare(_ query: Program.Query, _ session: isolated SQLSession) async throws(SQLError) -> [Prepared] {
+  /// - Parameter operands: of `EXECUTE`: its text, then its arguments.
+  func prepare(_ query: Program.Query, _ operands: [TypedValue], _ session: isolated SQLSession) async throws(SQLError)
+    -> [Prepared]
+  {
     switch query {
     case .written(let fragment): return [prepare(fragment, session)]
-    case .dynamic(let command, let arguments):
-      guard let sql = text(of: try await evaluate(command, session), session) else {
+    case .dynamic:
+      guard let sql = text(of: operands[0], session) else {
         throw SQLError("22004", "query string argument of EXECUTE is null")
       }
-      var values: [TypedValue] = []
-      for argument in arguments { values.append(try await evaluate(argument, session)) }
+      var values = Array(operands.dropFirst())
       var variables = RoutineVariables(VariableNames(), conflict: .error, shapes: frame.routine.shapes)
       for (name, variable) in frame.tables(in: sql) {
         variables.tables.append((name, values.count))
-        values.append(TypedValue(frame.values[variable], frame.types[variable]))
+        values.append(TypedValue(frame.values[variable], frame.declarations[variable].type))
       }
       let script = if let long = try await session.scriptIfLong(sql) { long } else { try SQLParser.parse(sql) }
       return script.statements.map { parsed in
@@ -110,7 +104,7 @@ extension Interpreter {
     }
     do throws(SQLError) {
       let execution = try session.begin(statement, parameters: parameters)
-      if frame.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
+      if frame.routine.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
       if frame.isOfPolicy, execution.plan.rowAccess != .none, session.transaction?.data?.options.readTime != nil {
         throw SQLError(
           .insufficientPrivilege, "a policy whose function reads a table cannot judge rows of the past",
@@ -119,8 +113,7 @@ extension Interpreter {
       session.routines.allowsTransactionEnd = mayEndTransaction
       return try await session.start(execution, sink: frame.sink)
     } catch {
-      throw frame.function.traits.language == .sql
-        ? error : error.leaving("SQL statement \"\(SQLParser.redacted(statement.text))\"")
+      throw frame.routine.function.traits.language == .sql ? error : error.leaving(statement: statement.text)
     }
   }
 
@@ -137,38 +130,35 @@ extension Interpreter {
     throw SQLError(.featureNotSupported, "\(command) is not allowed in a non-volatile function")
   }
 
-  /// Runs a query to its end, and sets `FOUND` and `ROW_COUNT`.
-  func forEachRow(
-    of query: Program.Query, _ session: isolated SQLSession,
-    _ body: (Row, [RecordValue.Field]) async throws(SQLError) -> Void
-  ) async throws(SQLError) {
+  /// Runs a statement to its end, and drops its rows.
+  func perform(_ query: Fragment, _ session: isolated SQLSession) async throws(SQLError) {
     var count = 0
-    for prepared in try await prepare(query, session) {
-      guard case .rows(let cursor, let columns, _, _) = try await start(prepared, session) else {
-        if frame.function.traits.language == .sql { continue }
-        throw SQLError(.syntaxError, "query does not return tuples")
-      }
-      let fields = (columns ?? []).map(\.field)
-      while let rows = try await cursor.next() {
-        for row in rows {
-          try await session.routines.step()
-          try await body(row, fields)
-        }
-        count += rows.count
-      }
+    if let (cursor, _) = try await rows(of: prepare(query, session), session) {
+      while let rows = try await cursor.next() { count += rows.count }
     }
-    frame.rowCount = count
-    frame.setFound(count > 0)
+    frame.note(rowCount: count)
+  }
+
+  /// - Returns: nil for a statement without rows, which only a function in SQL may have in the place of a query.
+  func rows(of prepared: Prepared, _ session: isolated SQLSession) async throws(SQLError)
+    -> (cursor: any RowCursor, fields: [RecordValue.Field])?
+  {
+    if case .rows(let cursor, let columns, _, _) = try await start(prepared, session) {
+      return (cursor, (columns ?? []).map(\.field))
+    }
+    if frame.function.traits.language == .sql { return nil }
+    throw SQLError(.syntaxError, "query does not return tuples")
   }
 
   /// A statement of SQL, or `EXECUTE`.
   func execute(
-    _ query: Program.Query, into targets: [Program.Target], isStrict: Bool, _ session: isolated SQLSession
+    _ query: Program.Query, _ operands: [TypedValue], into targets: [Program.Target], isStrict: Bool,
+    _ session: isolated SQLSession
   ) async throws(SQLError) {
     let isWritten = if case .written = query { true } else { false }
     var last: (rows: [Row], fields: [RecordValue.Field], isChange: Bool)?
-    for prepared in try await prepare(query, session) {
-      let mayEnd = isWritten && frame.mayEndTransaction && frame.protectedDepth == 0
+    for prepared in try await prepare(query, operands, session) {
+      let mayEnd = isWritten && frame.mayEndTransaction && !frame.isProtected
       switch try await start(prepared, session, mayEndTransaction: mayEnd) {
       case .command(let tag):
         (last, frame.rowCount) = (nil, CommandTag.count(in: tag))
@@ -184,7 +174,7 @@ extension Interpreter {
         frame.rowCount = count ?? (readsAll ? seen : min(seen, 1))
         last = (rows, (columns ?? []).map(\.field), count != nil)
         if tag == .call, isWritten, let row = rows.first, let fields = last?.fields {
-          return try await assignOutputs(row, fields, of: prepared.statement, session)
+          return try assignOutputs(row, fields, of: prepared.statement)
         }
       }
     }
@@ -203,13 +193,13 @@ extension Interpreter {
         "P0003", "query returned more than one row", hint: "Make sure the query returns a single row, or use LIMIT 1.")
     }
     if isWritten { frame.setFound(!rows.isEmpty) }
-    try await assign(rows.first, fields, to: targets, session)
+    frame.queue(rows.first, fields, for: targets)
   }
 
   /// Gives the variables among the arguments of `CALL` the procedure's outputs.
   private func assignOutputs(
-    _ row: Row, _ fields: [RecordValue.Field], of statement: CachedStatement, _ session: isolated SQLSession
-  ) async throws(SQLError) {
+    _ row: Row, _ fields: [RecordValue.Field], of statement: CachedStatement
+  ) throws(SQLError) {
     guard case .call(let call) = statement.statement.syntax, case .routine(let plan)? = statement.plan?.body else {
       return
     }
@@ -218,7 +208,8 @@ extension Interpreter {
       let index = call.argumentNames.firstIndex { !$0.isEmpty && $0 == name } ?? output.argument ?? 0
       let target: Program.Target? =
         switch call.arguments.dropFirst(index).first {
-        case .column(let names, _): statement.arguments?.names.target(names) { frame.types[$0].kind == .record }
+        case .column(let names, _):
+          statement.arguments?.names.target(names) { frame.declarations[$0].type.kind == .record }
         case .parameter(let number, _): Program.Target(variable: number - 1)
         default: nil
         }
@@ -227,7 +218,7 @@ extension Interpreter {
           .syntaxError,
           "procedure parameter \"\(name)\" is an output parameter but corresponding argument is not writable")
       }
-      try await assign(TypedValue(row[place], fields[place].type), to: target, session)
+      frame.assignments.insert((TypedValue(row[place], fields[place].type), target), at: 0)
     }
   }
 }

@@ -4,7 +4,7 @@ import Values
 
 /// `RAISE` and `GET DIAGNOSTICS`.
 extension Interpreter {
-  func raise(_ raise: Program.Raise, _ session: isolated SQLSession) async throws(SQLError) {
+  func raise(_ raise: Program.Raise, _ operands: [TypedValue], _ session: isolated SQLSession) async throws(SQLError) {
     if raise.repeatsError {
       guard let error = frame.handled else {
         throw SQLError("0Z002", "RAISE without parameters cannot be used outside an exception handler")
@@ -15,13 +15,13 @@ extension Interpreter {
     var fields: [String: String] = [:]
     fields["errcode"] = raise.condition?.name
     if var message = raise.format.first {
-      for (argument, rest) in zip(raise.arguments, raise.format.dropFirst()) {
-        message += (self.text(of: try await evaluate(argument, session), session) ?? "<NULL>") + rest
+      for (argument, rest) in zip(operands, raise.format.dropFirst()) {
+        message += (self.text(of: argument, session) ?? "<NULL>") + rest
       }
       fields["message"] = message
     }
-    for (name, value) in raise.options {
-      guard let text = self.text(of: try await evaluate(value, session), session) else {
+    for (name, value) in zip(raise.options.map(\.name), operands.dropFirst(raise.arguments.count)) {
+      guard let text = self.text(of: value, session) else {
         throw SQLError("22004", "RAISE statement option cannot be null")
       }
       guard fields.updateValue(text, forKey: name) == nil else {
@@ -46,12 +46,12 @@ extension Interpreter {
 
   func assignDiagnostics(
     _ items: [(target: Program.Target, item: String)], isStacked: Bool, _ session: isolated SQLSession
-  ) async throws(SQLError) {
+  ) throws(SQLError) {
     let error = frame.handled
     if isStacked, error == nil {
       throw SQLError("0Z002", "GET STACKED DIAGNOSTICS cannot be used outside an exception handler")
     }
-    for (target, item) in items {
+    for (target, item) in items.reversed() {
       let text: String? =
         switch item {
         case "pg_context": callStack(session)
@@ -69,7 +69,7 @@ extension Interpreter {
         }
       let value =
         item == "row_count" ? TypedValue(.int8(Int64(frame.rowCount)), .int8) : TypedValue(.text(text ?? ""), .text)
-      try await assign(value, to: target, session)
+      frame.assignments.append((value, target))
     }
   }
 

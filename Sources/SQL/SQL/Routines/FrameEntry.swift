@@ -1,0 +1,88 @@
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Values
+
+/// What the session had before it entered a call, and gets back when it leaves it.
+final class FrameEntry {
+  fileprivate let place: StatementPlace
+  fileprivate let function: FunctionContext
+  /// Set where the transaction had begun at the data plane.
+  fileprivate let transaction: (state: SessionTransaction, statementCount: Int)?
+  fileprivate let changeCount: Int
+  fileprivate var replaced: [RoutineTraits.Setting] = []
+  /// Gives the calling statement its snapshot back, where the function has had others.
+  var resumeCaller: (@Sendable () -> Void)?
+
+  fileprivate init(_ session: isolated SQLSession) {
+    (place, function, changeCount) = (session.place, session.settings.function, session.settings.changeCount)
+    transaction = session.transaction.flatMap { $0.data == nil ? nil : ($0, $0.statementCount) }
+  }
+}
+
+extension SQLSession {
+  /// Makes a call the session's innermost one: its statements get its snapshot, its role and its settings.
+  /// The caller has to `leave` it also where this throws.
+  func enter(_ frame: RoutineFrame) throws(SQLError) {
+    let (site, entry, outer) = (frame.site, FrameEntry(self), routines.frames.last)
+    if frame.routine.function.volatility != .volatile,
+      let caller = site.isOfFormula ? outer.map(formulaAsStatement) : site.statement
+    {
+      frame.beginning = caller.beginning
+      frame.snapshot = caller.hasSnapshot || routines.keepsSnapshot ? .ofCaller : .own
+      let inherited = site.triggerDepth == 0 ? outer?.catalogOfSnapshot : nil
+      frame.catalogOfSnapshot = inherited ?? (frame.snapshot == .ofCaller ? caller.catalog : nil) ?? catalog
+    } else if site.isOfFormula, let outer {
+      // Before this function writes.
+      _ = formulaAsStatement(of: outer)
+    }
+    frame.isOfPolicy = site.isOfPolicy || outer?.isOfPolicy == true
+    frame.entry = entry
+    if frame.snapshot != .ofCaller { entry.resumeCaller = transaction?.data?.suspendStatement() }
+    if frame.snapshot == .own { transaction?.data?.beginStatement() }
+    // No statement of the function is the first or the last of its transaction.
+    place = StatementPlace(isAlone: false, isLast: false)
+    entry.transaction?.state.statementCount += 1
+    routines.frames.append(frame)
+    routines.triggerDepth += site.triggerDepth
+    let around = entry.place.callerOfPart ?? entry.function
+    settings.function = around
+    guard site.hasOwnContext else { return }
+    let (own, caller) = (site.context, site.around)
+    if own != FunctionContext() || caller != FunctionContext() {
+      var context = bindingContext()
+      context.enter(caller)
+      context.enter(own)
+      settings.function = FunctionContext(
+        role: own.role ?? caller.role ?? around.role,
+        searchPath: (own.searchPath ?? caller.searchPath) == nil ? around.searchPath : context.searchPath)
+    }
+    for setting in frame.routine.function.traits.settings {
+      entry.replaced.append(.init(name: setting.name, value: try settings.exchange(setting.name, for: setting.value)))
+    }
+  }
+
+  /// Does nothing for a call that the session has not entered.
+  func leave(_ frame: RoutineFrame) {
+    guard let entry = frame.entry.take() else { return }
+    for setting in entry.replaced.reversed() { _ = try? settings.exchange(setting.name, for: setting.value) }
+    routines.frames.removeLast()
+    routines.triggerDepth -= frame.site.triggerDepth
+    (place, settings.function) = (entry.place, entry.function)
+    if let (state, count) = entry.transaction { state.statementCount = count }
+    // What it did in the transaction must not go when a later statement begins anew.
+    if frame.site.isOfFormula, transaction?.data != nil { transaction?.statementCount += 1 }
+    entry.resumeCaller?()
+    // The function's own settings end with it.
+    if settings.changeCount != entry.changeCount { publishedSettings.current = settings }
+  }
+
+  /// The formula that a frame is computing, as the caller of its functions. Nothing was written since the formula began, if this is
+  /// the first time that it needs the session.
+  func formulaAsStatement(of frame: RoutineFrame) -> CallingStatement {
+    if frame.beginningOfFormula == nil { frame.beginningOfFormula = frame.beginning ?? writtenSoFar }
+    return CallingStatement(beginning: frame.beginningOfFormula)
+  }
+}

@@ -1,0 +1,61 @@
+import Schema
+import Values
+
+/// What a session knows of the functions that it runs.
+final class RoutineState {
+  private var catalog: CatalogSnapshot?
+  private var catalogNumber = 0
+  private var compiled: [CompiledRoutine.Key: CompiledRoutine] = [:]
+  /// The one that was made last.
+  var environment: RoutineEnvironment?
+  /// The functions that are running and have needed the session, the innermost last.
+  var frames: [RoutineFrame] = []
+  var triggerDepth = 0
+  let lockedVersions = LockedVersions()
+  /// Whether the statement that a function is starting may end the transaction.
+  var allowsTransactionEnd = false
+  /// The portals of the running `FOR` loops, which outlive a `COMMIT`.
+  var loopPortals: [Portal] = []
+  var unnamedPortalCount = 0
+  /// What its functions may do on the session's loop before others get a turn (`RoutineMachine.fuel`).
+  var fuel = RoutineMachine.fuelOnLoop
+  /// How many statements have read the snapshot of a function's caller.
+  var sharedReadCount = 0
+
+  private static let countMax = 1_000
+
+  deinit { evictAll() }
+
+  /// Whether the running statement belongs to a function whose statements all read one snapshot.
+  var keepsSnapshot: Bool { frames.last.map { $0.snapshot != .forEachStatement } ?? false }
+
+  /// The session calls this where it may change what a `RoutineEnvironment` holds.
+  func doubtEnvironment() { environment?.isCurrent = false }
+
+  /// Forgets the functions of another catalog.
+  @discardableResult
+  func number(of current: CatalogSnapshot) -> Int {
+    if catalog !== current {
+      (catalog, catalogNumber) = (current, catalogNumber + 1)
+      doubtEnvironment()
+      evictAll()
+    }
+    return catalogNumber
+  }
+
+  func routine(
+    _ key: CompiledRoutine.Key, in current: CatalogSnapshot, _ compile: () throws(SQLError) -> CompiledRoutine
+  ) throws(SQLError) -> CompiledRoutine {
+    number(of: current)
+    if let known = compiled[key] { return known }
+    if compiled.count >= Self.countMax { evictAll() }
+    let made = try compile()
+    compiled[key] = made
+    return made
+  }
+
+  private func evictAll() {
+    for routine in compiled.values { routine.evict() }
+    compiled = [:]
+  }
+}

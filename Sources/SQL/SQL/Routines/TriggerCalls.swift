@@ -1,0 +1,181 @@
+import Executor
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// Runs the functions and the conditions of one statement's triggers.
+final class TriggerCalls: @unchecked Sendable {
+  // `@unchecked`: it belongs to one statement, whose parts run one at a time.
+
+  /// The events that run with the same function and the same variables, but for their rows.
+  fileprivate struct Kind: Hashable {
+    var table: TableID
+    var version: UInt32
+    var trigger: String
+    var owner: TableID?
+    var operation: TriggerDescriptor.Operation
+    var partition: Int16?
+    var actionOwner: RoleID?
+    var isCondition: Bool
+
+    init(_ event: TriggerEvent, isCondition: Bool) {
+      (table, version, trigger) = (event.table.id, event.table.version, event.trigger.name)
+      (owner, operation, actionOwner) = (event.trigger.owner?.partition, event.operation, event.actionOwner)
+      self.isCondition = isCondition
+      if let place = event.table.partitionPosition,
+        case .int2(let number)? = (event.change.old ?? event.change.new)?[place]
+      {
+        partition = number
+      }
+    }
+  }
+
+  private let session: SQLSession
+  private let caller: CallingStatement
+  private let sink: any ResultSink
+  private let calls = RepeatedCalls()
+  private var known: [Kind: TriggerFunction] = [:]
+  /// The call that the session is to finish, or has finished.
+  private var running: (function: TriggerFunction, frame: RoutineFrame)?
+
+  init(from caller: CallingStatement, in session: SQLSession, sink: any ResultSink) {
+    (self.caller, self.session, self.sink) = (caller, session, sink)
+  }
+
+  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
+    if case .bool(true)? = try await run(event, isCondition: true)?.frame.result { true } else { false }
+  }
+
+  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? {
+    guard let (function, frame) = try await run(event, isCondition: false), case .record(let result)? = frame.result,
+      var row = event.change.new ?? event.change.old
+    else { return nil }
+    var isChanged = frame.hasAssignedToNew
+    let isPartitioned = event.table.partitioning != nil
+    for (position, value) in zip(function.layout.positions, result.values) {
+      isChanged = isChanged || isPartitioned && !row[position].isIdentical(to: value)
+      row[position] = value
+    }
+    if isChanged, event.operation == .insert, let place = event.table.partitionPosition { row[place] = .null }
+    return row
+  }
+
+  private func run(_ event: TriggerEvent, isCondition: Bool) async throws(SQLError)
+    -> (function: TriggerFunction, frame: RoutineFrame)?
+  {
+    let kind = Kind(event, isCondition: isCondition)
+    var stop: Result<RoutineMachine.Stop, SQLError>?
+    if let function = known[kind], calls.isReady(for: function.site) {
+      let frame = function.frame(for: event, sink: sink)
+      stop = calls.begin(frame, for: session)
+      if stop == nil { return (function, frame) }
+      running = (function, frame)
+    }
+    defer { running = nil }
+    try await finish(event, kind, after: stop, in: session)
+    return running
+  }
+
+  private func finish(
+    _ event: TriggerEvent, _ kind: Kind, after stop: Result<RoutineMachine.Stop, SQLError>?,
+    in session: isolated SQLSession
+  ) async throws(SQLError) {
+    if running == nil {
+      session.routines.number(of: session.catalog)
+      let function =
+        if let function = known[kind], !function.site.routine.isEvicted {
+          function
+        } else if kind.isCondition {
+          try TriggerFunction(conditionOf: event, in: session)
+        } else {
+          try TriggerFunction(of: event, partition: kind.partition, from: caller, in: session)
+        }
+      (known[kind], running) = (function, (function, function.frame(for: event, sink: sink)))
+    }
+    if let frame = running?.frame { try await calls.finish(frame, after: stop, in: session) }
+  }
+}
+
+/// The function or the condition of a trigger, for one kind of event.
+private final class TriggerFunction {
+  let site: CallSite
+  let layout: RowLayout
+  /// `TG_OP` and its kin.
+  private var facts: [(variable: Int, value: TypedValue)] = []
+
+  init(conditionOf event: TriggerEvent, in session: isolated SQLSession) throws(SQLError) {
+    let key = CompiledRoutine.Key(id: event.trigger.owner?.partition ?? event.table.id, trigger: event.trigger.name)
+    let routine = try session.routines.routine(key, in: session.catalog) { () throws(SQLError) in
+      guard let function = event.trigger.conditionFunction(on: event.table) else {
+        throw SQLError(.internalError, "no condition")
+      }
+      return try CompiledRoutine(function, in: session.bindingContext())
+    }
+    (site, layout) = (CallSite(routine), RowLayout(of: event.table, as: nil))
+  }
+
+  init(of event: TriggerEvent, partition: Int16?, from caller: CallingStatement, in session: isolated SQLSession)
+    throws(SQLError)
+  {
+    let (table, trigger, catalog) = (event.table, event.trigger, session.catalog)
+    guard let object = trigger.functionObject(in: catalog), let function = object.function else {
+      throw SQLError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" was dropped")
+    }
+    // For a row, the function sees the partition as its table.
+    let shown = partition.flatMap { number in catalog.partitions(of: table).first { $0.partition?.number == number } }
+    layout = RowLayout(of: table, as: (shown ?? table).partition)
+    let key = CompiledRoutine.Key(
+      id: object.id, fields: layout.fields, table: trigger.owner?.partition ?? table.id,
+      trigger: trigger.builtIn.map { _ in trigger.name })
+    let routine = try session.routines.routine(key, in: catalog) { () throws(SQLError) in
+      try CompiledRoutine(function, fields: key.fields, in: session.bindingContext())
+    }
+    site = CallSite(routine, of: object, within: FunctionContext(role: event.actionOwner))
+    site.triggerDepth = event.actionOwner == nil ? 1 : 2
+    if event.actionOwner == nil, caller.hasSnapshot { site.statement = caller }
+    for (place, variable) in TriggerVariable.allCases.enumerated()
+    where ![.new, .old, .newTable, .oldTable].contains(variable) {
+      let (value, type) = variable.value(in: trigger, of: shown ?? table, event.operation)
+      facts.append(((routine.program.firstOfTrigger ?? 0) + place, TypedValue(value, type)))
+    }
+  }
+
+  func frame(for event: TriggerEvent, sink: any ResultSink) -> RoutineFrame {
+    let (new, old) = (layout.record(event.change.new), layout.record(event.change.old))
+    guard let first = site.routine.program.firstOfTrigger else { return RoutineFrame(site, [new, old], sink: sink) }
+    let (frame, rowType) = (RoutineFrame(site, [], sink: sink), site.routine.result.type)
+    frame.declare(first, TypedValue(new, rowType))
+    frame.declare(first + 1, TypedValue(old, rowType))
+    for (variable, value) in facts { frame.declare(variable, value) }
+    guard event.trigger.hasTransitionTable else { return frame }
+    for (place, variable) in TriggerVariable.allCases.enumerated() where [.newTable, .oldTable].contains(variable) {
+      guard let name = variable == .newTable ? event.trigger.newTable : event.trigger.oldTable else { continue }
+      // A row that has left its partition and reached no other is only among the old ones.
+      let rows = event.transitions.compactMap { variable == .newTable ? $0.new : $0.old }.map { layout.record($0) }
+      let type = SQLType(TypeKind.record.array ?? .record, rowType.modifier)
+      frame.declare(first + place, TypedValue(.array(ArrayValue(rows, of: .record)), type))
+      frame.tables.append((name, first + place))
+    }
+    return frame
+  }
+}
+
+/// A row as `NEW` and `OLD` have it: without the hidden columns, and in the order of its partition.
+private struct RowLayout {
+  let positions: [Int]
+  let fields: [RecordValue.Field]
+
+  init(of table: TableDescriptor, as partition: Partition?) {
+    positions = (partition?.positions(of: table) ?? Array(table.columns.indices)).filter { !table.columns[$0].isHidden }
+    fields = positions.map { RecordValue.Field(name: table.columns[$0].name, type: table.columns[$0].type) }
+  }
+
+  func record(_ row: Row?) -> Datum {
+    row.map { row in .record(RecordValue(positions.map { row[$0] }, fields: fields)) } ?? .null
+  }
+}
