@@ -7,7 +7,7 @@ import Testing
 @Suite("Encryption at rest, on real processes", .serialized)
 struct EncryptedClusterTests {
   private var cluster: LocalCluster
-  private static let rowCount = 600
+  private static let rowCount = 300
   private static let tables = ["early", "loaded", "dropped"]
 
   init() throws {
@@ -17,9 +17,12 @@ struct EncryptedClusterTests {
 
   private static func key(_ number: Int) -> String { "exec:echo " + String(repeating: "0\(number)", count: 32) }
 
-  /// Digests do not compress, so they show in the files of stores. The rows are enough for sorted runs and spills.
+  /// Digests do not compress, so they show in the files of stores. The rows are enough for sorted runs, spills and linked branches.
   private static func rows(of table: String) -> String {
-    "SELECT md5('\(table)' || g) AS k, md5('\(table)' || -g) AS v, repeat('x', 2000) AS pad FROM generate_series(1, \(rowCount)) g"
+    """
+    SELECT md5('\(table)' || g) AS k, md5('\(table)' || -g) AS v, pad FROM generate_series(1, \(rowCount)) g,
+      (SELECT string_agg(md5(i::text), '') AS pad FROM generate_series(1, 270) i) pads
+    """
   }
 
   private static func create(_ table: String) -> [String] {
