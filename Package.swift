@@ -151,7 +151,7 @@ let modules: [Target] = [
     ]),
   module(
     "KeyValue/Encryption",
-    ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging], settings: cold),
+    ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging]),
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.

@@ -143,6 +143,8 @@ package final class KeyRotation: Sendable {
       }
     } catch {
       try? await work { try self.removeCopy() }
+      // Its store was removed meanwhile.
+      if case StorageError.missing = error { return }
       throw error
     }
     shown.withLock { shown in
@@ -163,9 +165,10 @@ package final class KeyRotation: Sendable {
       let count = min(Self.pieceBytes, byteCount - offset)
       let isCopied = try await work {
         do {
+          guard try file.isAt(source) else { return false }
           let piece = try storeFiles.read(source, offset: offset, count: count)
           try storeFiles.append(piece, to: copy)
-          return piece.count == count
+          return try piece.count == count && file.isAt(source)
         } catch StorageError.missing {
           return false
         }

@@ -9,6 +9,12 @@ struct StoreSurvey: Sendable {
     var keyID: UInt64
     /// Its hard links.
     var paths: [String]
+
+    /// Whether the path still leads to this file. A checkpoint that is made again may have another one of the same name.
+    func isAt(_ path: String) throws -> Bool {
+      let now = try StoreFiles.inspect(path)
+      return now.inode == found.inode && now.byteCount == found.byteCount && now.keyID == keyID
+    }
   }
 
   private(set) var files: [File] = []
