@@ -75,7 +75,7 @@ extension CatalogPlanner {
   private func blocker(
     ofNames names: Set<TableName>, besides owner: TransactionID?
   ) -> CatalogChangeOutcome.Blocker? {
-    for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner != owner {
+    for (id, pending) in catalog.pending(besides: owner) {
       let known = [catalog.tables[id], pending.newest].compactMap { $0 }
       if known.contains(where: { names.contains(TableName(schema: $0.schema, name: $0.name)) }) {
         return .init(transaction: pending.owner, table: id)

@@ -26,6 +26,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var isBalancing = true
     var clusterVersion = ClusterVersion.initial
     var revisions = Revisions()
+    var views: TransactionViews?
     /// Counts the calls that have changed the state.
     var generation = 0
     var waiters: [(version: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
@@ -179,6 +180,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
   private func publish(ifNewerThan before: UInt64) {
     let (snapshot, ready) = state.withLock { state -> (CatalogSnapshot?, [CheckedContinuation<Void, Never>]) in
       guard state.version > before else { return (nil, []) }
+      state.views = state.pending.isEmpty ? nil : state.views ?? TransactionViews()
       let snapshot = CatalogSnapshot(
         version: state.version, tables: state.tables, tablets: state.tablets, nodes: state.nodes,
         tablespaces: state.tablespaces, pending: state.pending, retired: state.retired,
@@ -186,7 +188,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
           table: state.counters.table, storage: state.counters.storage, tablet: state.counters.tablet,
           nodes: state.nodeNumbers, tokens: state.spentTokens),
         statistics: state.statistics, isBalancing: state.isBalancing, clusterVersion: state.clusterVersion,
-        revisions: state.revisions)
+        revisions: state.revisions, views: state.views)
       let version = state.version
       let ready = state.waiters.filter { $0.version <= version }.map(\.continuation)
       state.waiters.removeAll { $0.version <= version }

@@ -55,8 +55,8 @@ struct ChangeConflicts {
   private func overMembers(of changes: [CatalogPlanner.Plan.ChangedObject]) -> Conflict? {
     for (id, object) in changes {
       guard let schema = view.tables[id], schema.isSchema, schema.name != object?.name else { continue }
-      for (member, pending) in catalog.pending.sorted(by: { $0.key < $1.key })
-      where pending.owner != owner && pending.states.contains(where: { $0.table?.schema == schema.name }) {
+      for (member, pending) in catalog.pending(besides: owner)
+      where pending.states.contains(where: { $0.table?.schema == schema.name }) {
         return .blocked(.init(transaction: pending.owner, table: member))
       }
     }
@@ -89,8 +89,8 @@ struct ChangeConflicts {
           && reference.isDisturbed(by: after[reference.target] ?? nil)
       }
     }
-    for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key })
-    where pending.owner != owner && pending.states.contains(where: { $0.table.map(isDisturbed) ?? false }) {
+    for (id, pending) in catalog.pending(besides: owner)
+    where pending.states.contains(where: { $0.table.map(isDisturbed) ?? false }) {
       return .blocked(.init(transaction: pending.owner, table: id))
     }
     let users = narrowed.compactMap { view.tables[$0] }.flatMap(view.possibleUsers)
@@ -122,5 +122,12 @@ extension CatalogChange {
       [object.partition?.table, catalog.relation(schema: object.schema, name: object.name)?.id].compactMap { $0 }
     default: changedTable.map { [$0] } ?? []
     }
+  }
+}
+
+extension CatalogSnapshot {
+  /// What the other transactions have made of tables, by id.
+  func pending(besides owner: TransactionID?) -> [(key: TableID, value: PendingTable)] {
+    pending.lazy.filter { $0.value.owner != owner }.sorted { $0.key < $1.key }
   }
 }

@@ -29,6 +29,8 @@ package final class CatalogSnapshot: Sendable {
   package let isBalancing: Bool
   /// Which formats the nodes may write and send.
   package let clusterVersion: UInt32
+  /// Set for the snapshots of a replica.
+  let views: TransactionViews?
   package let derived = DerivedValues()
   private let knownFewestVoters = Mutex<Int?>(nil)
   private let knownPartitions = Mutex<[TableID: Partitions]>([:])
@@ -59,8 +61,10 @@ package final class CatalogSnapshot: Sendable {
     nodes: [NodeID: NodeDescriptor], tablespaces: [TableID: TablespaceDescriptor] = [:],
     pending: [TableID: PendingTable] = [:], retired: [StorageID: RetiredRelation] = [:],
     drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true,
-    clusterVersion: UInt32 = ClusterVersion.initial, revisions: Revisions = Revisions(), incomplete: Set<TableID> = []
+    clusterVersion: UInt32 = ClusterVersion.initial, revisions: Revisions = Revisions(), incomplete: Set<TableID> = [],
+    views: TransactionViews? = nil
   ) {
+    self.views = views
     self.incomplete = incomplete
     self.revisions = revisions
     self.isBalancing = isBalancing

@@ -61,8 +61,7 @@ extension CatalogSnapshot {
 
   /// The catalog as a transaction sees it: with its own changes.
   package func view(of transaction: TransactionID) -> CatalogSnapshot {
-    var tables = tables
-    for (id, own) in pending where own.owner == transaction { tables[id] = own.newest }
+    let tables = (views ?? TransactionViews()).tables(of: transaction, over: tables, pending)
     return CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
       retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion)

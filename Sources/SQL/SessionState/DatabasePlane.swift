@@ -202,16 +202,24 @@ package final class DatabasePlanes: Sendable {
 
 /// The last views of the catalog: sessions ask for the same one again and again.
 private final class DatabaseViews: Sendable {
-  private let last = Mutex<[(outer: CatalogSnapshot, inner: CatalogSnapshot)]>([])
+  private let last = Mutex<[(outer: CatalogSnapshot, inner: CatalogSnapshot, viewer: TransactionID?)]>([])
 
-  func view(of catalog: CatalogSnapshot, _ database: DatabaseName) -> CatalogSnapshot {
+  /// - Parameter viewer: the transaction whose changes the catalog has. Its last catalog differs least from this one.
+  func view(of catalog: CatalogSnapshot, _ database: DatabaseName, for viewer: @autoclosure () -> TransactionID? = nil)
+    -> CatalogSnapshot
+  {
     if let known = last.withLock({ $0.first { $0.outer === catalog }?.inner }) { return known }
-    let made = database.view(of: catalog, after: last.withLock { $0.last })
+    let viewer = viewer()
+    let nearest = last.withLock { $0.last { $0.viewer == viewer } ?? $0.last { $0.viewer == nil } }
+    let made = database.view(of: catalog, after: nearest.map { ($0.outer, $0.inner) })
     return last.withLock { last in
       // Whoever was first: a view is known by its identity.
       if let known = last.first(where: { $0.outer === catalog }) { return known.inner }
-      last.append((catalog, made))
-      if last.count > 8 { last.removeFirst() }
+      last.append((catalog, made, viewer))
+      // The oldest that is not the only one of its viewer, if there is one.
+      if last.count > 8 {
+        last.remove(at: last.firstIndex { old in last.count { $0.viewer == old.viewer } > 1 } ?? 0)
+      }
       return made
     }
   }
@@ -230,7 +238,9 @@ private final class DatabaseTransaction: Transaction {
 
   var id: TransactionID { cluster.id }
   var options: TransactionOptions { cluster.options }
-  var catalog: CatalogSnapshot { views.view(of: cluster.catalog, database) }
+  var catalog: CatalogSnapshot {
+    views.view(of: cluster.catalog, database, for: cluster.changesSchema ? cluster.id : nil)
+  }
   var changesSchema: Bool { cluster.changesSchema }
   var seesOwnCatalog: Bool { cluster.seesOwnCatalog }
   var hasSnapshot: Bool { cluster.hasSnapshot }
