@@ -38,7 +38,7 @@ final class SourceService: Sendable {
         takeover: node.catalogReplica.note(.takeover).map { try Takeover(json: $0) }
       ).json
     case .register:
-      try await StandbySlot(of: request.standby, on: node).create(at: try await gateway.timeForBackup())
+      try await StandbySlot(of: request.standby, on: node).create()
       return []
     case .window(let since): return try await window(since: since, for: request.standby).encoded
     case .catalog(let time): return try await gateway.exportCatalog(since: nil, at: try await past(time)).run

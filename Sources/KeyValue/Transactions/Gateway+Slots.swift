@@ -2,6 +2,7 @@ import Keys
 import Schema
 import Tablet
 import Transport
+import Values
 
 /// Every node has the replication slots in its catalog, so none has to report their history holds.
 extension Gateway {
@@ -13,6 +14,13 @@ extension Gateway {
 
   /// - Returns: whether this node's catalog now has all that was committed before the call.
   package func catchUpWithCatalog() async -> Bool { await router.tablets.host(of: .catalog).catchUp(.catalog) }
+
+  /// The same for a caller that cannot go on without it.
+  package func requireCaughtUpCatalog() async throws(SQLError) {
+    guard await catchUpWithCatalog() else {
+      throw SQLError(.serializationFailure, "the catalog has no leader that answers")
+    }
+  }
 
   /// How far a slot may fall behind, in microseconds.
   package var slotLagMax: UInt64 { router.tablets.hosts[0].historyHoldMicroseconds }

@@ -103,7 +103,7 @@ package final class ChangeStream {
       history = try await CatalogHistory(of: order.database, at: time, reader)
     }
     // A node that does not know the tablets of a new table would ask the wrong ones.
-    if try await history.read(through: end, reader) || known == nil { try await catchUp() }
+    if try await history.read(through: end, reader) || known == nil { try await gateway.requireCaughtUpCatalog() }
     known = if let known { (history, known.epoch) } else { (history, try epoch(from: .zero, history.catalog)) }
   }
 
@@ -208,19 +208,13 @@ package final class ChangeStream {
         after.wanted.compactMap { before.leaves[$0.object.id] }
       }
     if read.allSatisfy({ [catalog = gateway.catalog] in isCurrent($0, in: catalog) }) { return }
-    try await catchUp()
+    try await gateway.requireCaughtUpCatalog()
     let catalog = gateway.catalog
     let retired = Set(
       catalog.retired.values.flatMap { old in
         ([old.relation] + old.partitions).compactMap { try? Leaf.range(of: $0, in: old.relation) }
       })
     guard read.allSatisfy({ retired.contains($0.range) || isCurrent($0, in: catalog) }) else { throw .snapshotTooOld }
-  }
-
-  private func catchUp() async throws(SQLError) {
-    guard await gateway.catchUpWithCatalog() else {
-      throw SQLError(.serializationFailure, "the catalog has no leader that answers")
-    }
   }
 }
 
