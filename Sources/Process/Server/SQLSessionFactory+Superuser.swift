@@ -12,22 +12,8 @@ extension SQLSessionFactory {
     ]
     let session = try await makeSession(user: "apus", database: "apus", settings: settings, processID: 0, loop: loop)
     var failure: SQLError?
-    do throws(SQLError) { try await session.simpleQuery(sql, sink: NoClient()) } catch { failure = error }
+    do throws(SQLError) { try await session.simpleQuery(sql, sink: RowSink()) } catch { failure = error }
     await session.terminate()
     if let failure { throw failure }
   }
-}
-
-private struct NoClient: ResultSink {
-  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) {}
-  func columns(_ columns: [ResultColumn]) {}
-  func complete(tag: String) {}
-  func emptyQuery() {}
-  func notice(_ notice: SQLError, severity: NoticeSeverity) {}
-  func parameterStatus(name: String, value: String) {}
-  func copyInBegin(format: DataFormat, columnCount: Int) {}
-  func copyData() -> [UInt8]? { nil }
-  func copyOutBegin(format: DataFormat, columnCount: Int) {}
-  func copyOut(_ bytes: [UInt8], rowEnds: [Int]) {}
-  func copyOutEnd() {}
 }

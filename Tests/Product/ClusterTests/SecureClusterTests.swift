@@ -126,6 +126,11 @@ extension ClusterTests {
       try secure.expect("\(get) -u bo:planted https://$HTTP/status", " 403")
       try secure.expect("PGUSER=bo PGPASSWORD=planted apus node drain 1", "superuser")
 
+      // The node's environment names the superuser's certificate, which a subscription must not borrow.
+      try secure.expect(
+        #"sql '\#(certificate)' "CREATE SUBSCRIPTION s CONNECTION 'host=$PGHOST port=$PGPORT user=apus' PUBLICATION p""#,
+        "could not connect to the publisher")
+
       let (redis, bo) = ("exec 3<>/dev/tcp/$PGHOST/$KV; printf", "PGUSER=bo PGPASSWORD=planted apus kv")
       try secure.expect(#"\#(redis) 'GET a\nQUIT\n' >&3; cat <&3"#, "-NOAUTH")
       try secure.expect(

@@ -1,6 +1,5 @@
 import SQL
 import SessionState
-import Synchronization
 import Values
 
 /// The worker's own session of this node. Cancelling the worker's task cancels its statement.
@@ -29,8 +28,10 @@ final class LocalSession {
 
   /// - Parameter input: yields the data of `COPY FROM STDIN`, and nil at its end.
   @discardableResult
-  func run(_ sql: String, input: @escaping Sink.Input = { nil }) async throws(SQLError) -> [Row] {
-    try await call(Sink(input)) { session, sink throws(SQLError) in try await session.simpleQuery(sql, sink: sink) }
+  func run(_ sql: String, input: @escaping RowSink.Input = { nil }) async throws(SQLError) -> [Row] {
+    try await call(RowSink(input: input)) { session, sink throws(SQLError) in
+      try await session.simpleQuery(sql, sink: sink)
+    }
   }
 
   /// Within a transaction block.
@@ -45,7 +46,7 @@ final class LocalSession {
       if case .binary = field { formats.append(.binary) } else { formats.append(.text) }
     }
     let name = try await name(of: statement)
-    return try await call(Sink { nil }) { session, sink throws(SQLError) in
+    return try await call(RowSink()) { session, sink throws(SQLError) in
       try await session.bind(
         portal: "", statement: name, parameters: values, parameterFormats: formats, resultFormats: [])
       _ = try await session.execute(portal: "", maxRows: 0, syncFollows: false, sink: sink)
@@ -69,7 +70,8 @@ final class LocalSession {
     return name
   }
 
-  private func call(_ sink: Sink, _ body: (any Session, Sink) async throws(SQLError) -> Void) async throws(SQLError)
+  private func call(_ sink: RowSink, _ body: (any Session, RowSink) async throws(SQLError) -> Void)
+    async throws(SQLError)
     -> [Row]
   {
     if Task.isCancelled { throw RunningStatement.Reason.userRequest.error }
@@ -82,28 +84,6 @@ final class LocalSession {
     }
     _ = await session.ready()
     if let failure { throw failure }
-    return sink.rows.withLock { $0 }
-  }
-
-  final class Sink: ResultSink {
-    typealias Input = @Sendable () async throws(SQLError) -> [UInt8]?
-
-    fileprivate let rows = Mutex<[Row]>([])
-    private let input: Input
-
-    init(_ input: @escaping Input) { self.input = input }
-
-    func rows(_ new: [Row], columns: [ResultColumn], settings: FormatSettings) { rows.withLock { $0 += new } }
-    func copyData() async throws(SQLError) -> [UInt8]? { try await input() }
-
-    func columns(_ columns: [ResultColumn]) {}
-    func complete(tag: String) {}
-    func emptyQuery() {}
-    func notice(_ notice: SQLError, severity: NoticeSeverity) {}
-    func parameterStatus(name: String, value: String) {}
-    func copyInBegin(format: DataFormat, columnCount: Int) {}
-    func copyOutBegin(format: DataFormat, columnCount: Int) {}
-    func copyOut(_ bytes: [UInt8], rowEnds: [Int]) {}
-    func copyOutEnd() {}
+    return sink.rows
   }
 }

@@ -47,23 +47,3 @@ extension Session {
     return sink.rows
   }
 }
-
-/// Keeps the rows, and nothing else.
-final class RowSink: ResultSink {
-  private let kept = Mutex<[Row]>([])
-  var rows: [Row] { kept.withLock { $0 } }
-
-  func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) {
-    kept.withLock { $0.append(contentsOf: rows) }
-  }
-  func columns(_ columns: [ResultColumn]) {}
-  func complete(tag: String) {}
-  func emptyQuery() {}
-  func notice(_ notice: SQLError, severity: NoticeSeverity) {}
-  func parameterStatus(name: String, value: String) {}
-  func copyInBegin(format: DataFormat, columnCount: Int) {}
-  func copyData() -> [UInt8]? { nil }
-  func copyOutBegin(format: DataFormat, columnCount: Int) {}
-  func copyOut(_ bytes: [UInt8], rowEnds: [Int]) {}
-  func copyOutEnd() {}
-}
