@@ -21,6 +21,8 @@ import Testing
     "CREATE TABLE tasks (id int PRIMARY KEY, done bool)",
     "INSERT INTO tasks SELECT id, active FROM users",
     "CREATE INDEX ON tasks (done)",
+    "CREATE TABLE cells (x int, y bigint, PRIMARY KEY (x, y))",
+    "INSERT INTO cells SELECT g / 60, g % 60 FROM generate_series(1, 1200) g",
     "ANALYZE",
   ]
 
@@ -39,6 +41,7 @@ import Testing
     "SELECT * FROM posts WHERE id = 9 AND id IN (SELECT post FROM likes)",
     "SELECT * FROM posts WHERE author = 900 AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)",
     "SELECT * FROM users WHERE NOT active AND name = 'n100'",
+    "SELECT * FROM cells JOIN (VALUES \((0..<20).map { "(\($0), \($0 * 3))" }.joined(separator: ", "))) v (x, y) USING (x, y)",
     "SELECT * FROM tasks WHERE NOT done",
     "SELECT * FROM tasks WHERE done IS FALSE",
     "SELECT * FROM tasks t JOIN users u USING (id) ORDER BY t.id LIMIT 1 FOR UPDATE OF t SKIP LOCKED",

@@ -18,6 +18,8 @@ struct JoinKeyFilter {
     /// Of values by which rows are looked up: of several columns each is looked up with each.
     var combinations = 1
     var lookups: [JoinKey] = []
+    /// Of the rows, what the lookups leave.
+    var share = 1.0
     let columns = keys.map { $0.right.mapColumns { $0 - relation.offset } }
     for key in keys {
       guard case .column(let place, let type) = key.right, leaf.range.contains(place) else { continue }
@@ -31,10 +33,18 @@ struct JoinKeyFilter {
       if let (test, count) = values.list(atMost: min(Int(lookupsMax), combinationsMax)) {
         combinations *= count
         lookups.append(key)
+        if keys.count > 1, leaf.lookup(by: key.right, estimator) != nil {
+          share *= min(1, Double(count) / max(1, estimator.distinctCount(of: column, in: leaf.query.source)))
+        }
         leaf.query.filter = Expression.conjunction((leaf.query.filter?.conjuncts ?? []) + [test])
       } else if let test = values.sieve(atMost: Int(usefulMax), listedMax: Int(listedMax)) {
         leaf.query.add(sieve: test)
       }
+    }
+    if let combined = KeyCombinations(keys, of: relation, beyond: lookups),
+      let filter = try combined.filter(for: batches, reading: share, executor)
+    {
+      (leaf.query.filter, lookups) = (filter, combined.keys)
     }
     executor.counters?.note(lookups, of: executor.part + PlanStep.relation(leaf))
     return leaf
@@ -137,7 +147,7 @@ extension RowSource {
 
 extension Datum {
   /// The same number or text as a value of another type of its kind; nil where that type cannot hold it.
-  fileprivate func converted(from: TypeKind, to: TypeKind) -> Datum? {
+  func converted(from: TypeKind, to: TypeKind) -> Datum? {
     if from == to { return self }
     let value: Int64
     switch self {

@@ -75,10 +75,15 @@ struct AccessPlanner {
   private func union(for condition: Expression?, narrowerThan whole: Merit) -> Access? {
     guard !whole.isOneRow, let conjuncts = condition?.conjuncts else { return nil }
     let common = conjuncts.filter { if case .or = $0 { false } else { true } }
-    for case .or(let branches) in conjuncts {
+    for case (let place, .or(let branches)) in conjuncts.enumerated() {
       var (keys, paths): ([KeyPlan], [IndexPath]) = ([], [])
       let all = branches.flatMap(\.disjuncts)
-      guard all.count <= Self.branchesMax else { continue }
+      guard all.count <= Self.branchesMax else {
+        if let keys = self.keys(ofMany: all, beside: common, narrowerThan: whole) {
+          return .table(keys, filter: Expression.conjunction(Array(conjuncts[..<place] + conjuncts[(place + 1)...])))
+        }
+        continue
+      }
       for branch in all {
         let own = Expression.conjunction(branch.conjuncts + common)
         let (access, merit) = best(for: own, isSorted: { _, _, _ in false }, covers: { _ in false })
@@ -100,6 +105,22 @@ struct AccessPlanner {
       return .index(first)
     }
     return nil
+  }
+
+  /// The keys of a long OR; nil unless they are exactly its rows, as testing each row against all branches would take too long.
+  private func keys(ofMany branches: [Expression], beside common: [Expression], narrowerThan whole: Merit) -> KeyPlan? {
+    guard branches.count <= RowChoice.branchesOfKeysMax else { return nil }
+    let short = common.filter { !$0.isLarger(than: 100) }
+    var union = KeyPlan.whole
+    for branch in branches {
+      let (keys, rest) = KeyPlanner(table: table).plan(Expression.conjunction(branch.conjuncts + short))
+      let merit = merit(
+        of: keys, isOneRow: keys.isPoints && !keys.hasSpan, isSorted: false, needsNoLookup: true, isUnique: false)
+      guard merit.isNarrower(than: whole), (rest?.conjuncts ?? []).allSatisfy({ short.contains(where: $0.isSame) })
+      else { return nil }
+      union.alternatives.append(keys)
+    }
+    return union
   }
 
   /// Each branch by an index is a request of its own.
@@ -223,6 +244,9 @@ struct AccessPlanner {
 }
 
 extension RowChoice {
+  /// The longest OR whose branches become keys.
+  package static let branchesOfKeysMax = 10_000
+
   /// The best way to the rows that a condition lets through, and what is left to be tested.
   package static func choice(
     of table: TableDescriptor, _ condition: Expression?, in catalog: CatalogSnapshot
