@@ -17,6 +17,8 @@ final class InsertOperator: WriteOperator {
   private var maker: RowMaker?
   /// Rows that are made and not admitted yet.
   private var proposed: ArraySlice<Row> = []
+  /// Rows that are admitted and not stored yet.
+  private var window: [Row] = []
   private var values: ArraySlice<[ColumnSource]> = []
   private var query: (any RowCursor)?
   private var inputs: ArraySlice<Row> = []
@@ -42,13 +44,14 @@ final class InsertOperator: WriteOperator {
       try await inserter.finish()
       return false
     }
-    var (rows, failure): ([Row], SQLError?) = ([], nil)
+    var failure: SQLError?
     do throws(SQLError) {
-      isAtEnd = try await admit(into: &rows, by: inserter)
+      isAtEnd = try await admit(by: inserter)
     } catch {
       guard error.isOfRow, load == nil else { throw error }
       failure = error
     }
+    let rows = exchange(&window, with: [])
     // The rows before one that fails come first, and may fail first.
     if let failure {
       try await inserter.store(rows)
@@ -91,19 +94,25 @@ final class InsertOperator: WriteOperator {
 
   /// Admits the rows of one window.
   /// - Returns: whether they are the last.
-  private func admit(into rows: inout [Row], by inserter: RowInserter) async throws(SQLError) -> Bool {
-    let rowsMax = inserter.isRowByRow ? 1 : executor.limits.queriedBatchRows
-    var bytes = 0
-    while rows.count < rowsMax, bytes < Self.windowBytesMax {
+  private func admit(by inserter: RowInserter) async throws(SQLError) -> Bool {
+    let rowsMax = inserter.isRowByRow && !inserter.mayWaitForTriggers ? 1 : executor.limits.queriedBatchRows
+    let storing: RowStoring = { [self] () throws(SQLError) in
+      if window.isEmpty { return }
+      if exchange(&isFirstWindow, with: false) { try await beginMany(inserter) }
+      try await inserter.store(exchange(&window, with: []))
+    }
+    var (count, bytes) = (0, 0)
+    while count < rowsMax, bytes < Self.windowBytesMax {
       guard let row = proposed.popFirst() else {
         // Reading on may run another part of the statement, which has to find these rows stored.
-        if statement.hasParts, !rows.isEmpty, inputs.isEmpty, query != nil { return false }
-        guard try await propose(upTo: rowsMax - rows.count) else { return true }
+        if statement.hasParts, !window.isEmpty, inputs.isEmpty, query != nil { return false }
+        // A trigger may read or move the sequence of a default.
+        guard try await propose(upTo: inserter.isRowByRow ? 1 : rowsMax - count) else { return true }
         continue
       }
-      guard let admitted = try await inserter.admit(row) else { continue }
-      rows.append(admitted)
-      bytes += admitted.sizeEstimate
+      guard let admitted = try await inserter.admit(row, storing: storing) else { continue }
+      window.append(admitted)
+      (count, bytes) = (count + 1, bytes + admitted.sizeEstimate)
     }
     try await Pace.breathe()
     return proposed.isEmpty && values.isEmpty && query == nil

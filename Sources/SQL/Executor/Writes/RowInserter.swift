@@ -19,6 +19,8 @@ package final class RowInserter: @unchecked Sendable {
   private var conflicts: ConflictResolver?
   /// Whether each row has to be stored before the next one is made.
   package let isRowByRow: Bool
+  /// Whether that holds only where a `BEFORE` trigger runs a statement (`admit(_:storing:)`).
+  let mayWaitForTriggers: Bool
 
   /// Fires the `BEFORE` triggers of the statement.
   init(_ plan: InsertPlan, _ executor: Executor, _ output: WriteOutput) async throws(SQLError) {
@@ -43,9 +45,13 @@ package final class RowInserter: @unchecked Sendable {
       case .values(let rows): table.hasRoutineDefaults ? Array(rows.joined()) : []
       case .query(_, let sources): sources
       }
-    isRowByRow =
-      try executor.writingStatement.isRowByRow || insert.callsBetweenRows || update?.callsBetweenRows == true
-      || sources.contains(where: \.callsRoutine)
+    let statement = try executor.writingStatement
+    let hasOtherCause = statement.isRowByRow || sources.contains(where: \.callsRoutine)
+    isRowByRow = hasOtherCause || insert.callsBetweenRows || update?.callsBetweenRows == true
+    let failsOnConflict = if case .fail = plan.onConflict { true } else { false }
+    mayWaitForTriggers =
+      insert.callsOnlyTriggersBetweenRows && !hasOtherCause && failsOnConflict && !statement.hasParts && table.isStored
+      && !insert.hasCheckOptions
     (self.plan, self.insert, self.update, self.output, self.executor) = (plan, insert, update, output, executor)
     try await insert.begin()
     try await update?.begin()
@@ -73,6 +79,13 @@ package final class RowInserter: @unchecked Sendable {
     try await insert.admit(RowChange(old: nil, new: row))?.new
   }
 
+  /// - Parameter storing: stores the earlier rows, where a trigger could see them.
+  func admit(_ row: Row, storing: @escaping RowStoring) async throws(SQLError) -> Row? {
+    insert.storeAdmitted = storing
+    defer { insert.storeAdmitted = nil }
+    return try await insert.admit(RowChange(old: nil, new: row))?.new
+  }
+
   /// Stores rows that it has admitted.
   /// - Parameter areAll: whether the command has no others.
   package func store(_ rows: [Row], areAll: Bool = false) async throws(SQLError) {
@@ -97,7 +110,8 @@ package final class RowInserter: @unchecked Sendable {
     if let writer { return writer }
     let executor = try await executor.inTransaction()
     let operations = [insert] + (update.map { [$0] } ?? [])
-    let writer = try RowWriter(operations, of: plan.table, output: output, holdsClaims: false, executor)
+    let writer = try RowWriter(
+      operations, of: plan.table, output: output, holdsClaims: false, takesWindows: mayWaitForTriggers, executor)
     self.writer = writer
     guard let store = writer.store else { return writer }
     writer.changedKeys = try executor.writingStatement.changedKeys(in: plan.table.id, isNeeded: update != nil)

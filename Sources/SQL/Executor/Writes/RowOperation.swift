@@ -16,6 +16,10 @@ final class RowOperation {
   let reactions: [Reaction]
   /// Whether a function may read or write the table between two rows.
   let callsBetweenRows: Bool
+  /// Whether only `BEFORE` triggers may do that.
+  let callsOnlyTriggersBetweenRows: Bool
+  /// Stores the rows that it has admitted, where a trigger is about to run a statement.
+  var storeAdmitted: RowStoring?
   /// How it locks a stored row, unless the new values change a key.
   let strength: RowLockStrength
   var returning: RowProgram?
@@ -79,9 +83,8 @@ final class RowOperation {
     reactions = Reaction.all(
       of: kind, on: table, changing: open, triggers: triggers, ofMoves: ofMoves, skipsForeignKeys: isReplica,
       in: catalog)
-    callsBetweenRows =
-      !before.isEmpty || movesInSteps
-      || called.contains { catalog.tables[$0]?.function?.volatility == .volatile }
+    let callsOthers = movesInSteps || called.contains { catalog.tables[$0]?.function?.volatility == .volatile }
+    (callsBetweenRows, callsOnlyTriggersBetweenRows) = (!before.isEmpty || callsOthers, !before.isEmpty && !callsOthers)
   }
 
   /// Whether the session runs no function for it.
@@ -240,8 +243,8 @@ final class RowOperation {
     for trigger in triggers
     where trigger.operations.contains(operation) && trigger.applies(to: given.old ?? given.new, of: table) {
       let event = event(trigger, operation, change)
-      guard try await statement.session.holds(event) else { continue }
-      guard var row = try await statement.session.fire(event) else { return nil }
+      guard try await statement.session.holds(event, beforeStatements: storeAdmitted) else { continue }
+      guard var row = try await statement.session.fire(event, beforeStatements: storeAdmitted) else { return nil }
       if let place, row[place].isNull, let number = given.new?[place] {
         hasLeft = try !constraints.partition(of: row, executor.evaluation).isIdentical(to: number)
         if hasLeft, trigger.owner == nil {

@@ -57,9 +57,10 @@ final class RowWriter {
   ///   - operations: all kinds of change that the command makes.
   ///   - output: nil for the action of a foreign key.
   ///   - holdsClaims: for rows that a search yields. They come in key order, which is not the order that PostgreSQL would take.
+  ///   - takesWindows: for a caller that itself flushes before a function could tell.
   init(
     _ operations: [RowOperation], of table: TableDescriptor, output: WriteOutput?, holdsClaims: Bool,
-    _ executor: Executor
+    takesWindows: Bool = false, _ executor: Executor
   ) throws(SQLError) {
     let (statement, keyValues) = (try executor.writingStatement, try executor.keyValues)
     (self.table, self.operations, self.output, self.executor, self.statement) = (
@@ -67,7 +68,7 @@ final class RowWriter {
     )
     store = table.isStored ? try RowStore(table, keyValues) : nil
     let isRowByRow = statement.isRowByRow || operations.contains(where: \.callsBetweenRows)
-    windowRows = isRowByRow ? 1 : executor.limits.queriedBatchRows
+    windowRows = isRowByRow && !takesWindows ? 1 : executor.limits.queriedBatchRows
     self.holdsClaims = holdsClaims
     mayPassKeys = operations.contains(where: \.mayUpdateReferenced) && operations.contains(where: \.mayDeleteReferenced)
     standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.isQuiet)

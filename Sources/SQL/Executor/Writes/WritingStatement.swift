@@ -9,10 +9,18 @@ package protocol WritingSession: Sendable {
   /// The statement's transaction. A statement that is one request to a leader never asks for it.
   func transaction() async throws(SQLError) -> any Transaction
   /// Evaluates the trigger's `WHEN`.
-  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool
+  /// - Parameter beforeStatements: runs first, unless the function only computes. So it may store the rows that the function could see.
+  func holds(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Bool
   /// - Returns: the row that the trigger's function returns, with all columns of the table. The number of a new row's partition is
   ///   NULL where the function has assigned to the row, or returns another one.
-  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row?
+  func fire(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Row?
+}
+
+package typealias RowStoring = () async throws(SQLError) -> Void
+
+extension WritingSession {
+  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool { try await holds(event, beforeStatements: nil) }
+  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? { try await fire(event, beforeStatements: nil) }
 }
 
 /// What the parts of one attempt of a statement share: the queue of AFTER events, and the rows that they have changed.

@@ -38,7 +38,7 @@ final class TriggerCalls: @unchecked Sendable {
   private let session: SQLSession
   private let caller: CallingStatement
   private let sink: any ResultSink
-  private let calls = RepeatedCalls()
+  private var calls = RepeatedCalls()
   private var known: [Kind: TriggerFunction] = [:]
   /// The call that the session is to finish, or has finished.
   private var running: (function: TriggerFunction, frame: RoutineFrame)?
@@ -47,12 +47,17 @@ final class TriggerCalls: @unchecked Sendable {
     (self.caller, self.session, self.sink) = (caller, session, sink)
   }
 
-  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
-    if case .bool(true)? = try await run(event, isCondition: true)?.frame.result { true } else { false }
+  func holds(_ event: TriggerEvent, _ beforeStatements: RowStoring?) async throws(SQLError) -> Bool {
+    if case .bool(true)? = try await run(event, isCondition: true, beforeStatements)?.frame.result {
+      true
+    } else {
+      false
+    }
   }
 
-  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? {
-    guard let (function, frame) = try await run(event, isCondition: false), case .record(let result)? = frame.result,
+  func fire(_ event: TriggerEvent, _ beforeStatements: RowStoring?) async throws(SQLError) -> Row? {
+    guard let (function, frame) = try await run(event, isCondition: false, beforeStatements),
+      case .record(let result)? = frame.result,
       var row = event.change.new ?? event.change.old
     else { return nil }
     var isChanged = frame.hasAssignedToNew
@@ -65,17 +70,21 @@ final class TriggerCalls: @unchecked Sendable {
     return row
   }
 
-  private func run(_ event: TriggerEvent, isCondition: Bool) async throws(SQLError)
+  private func run(_ event: TriggerEvent, isCondition: Bool, _ beforeStatements: RowStoring?) async throws(SQLError)
     -> (function: TriggerFunction, frame: RoutineFrame)?
   {
     let kind = Kind(event, isCondition: isCondition)
+    var begun: (function: TriggerFunction, frame: RoutineFrame)?
     var stop: Result<RoutineMachine.Stop, SQLError>?
     if let function = known[kind], calls.isReady(for: function.site) {
       let frame = function.frame(for: event, sink: sink)
-      stop = calls.begin(frame, for: session)
-      if stop == nil { return (function, frame) }
-      running = (function, frame)
+      (begun, stop) = ((function, frame), calls.begin(frame, for: session))
+      if stop == nil { return begun }
     }
+    // Storing rows may run the conditions of other triggers.
+    let waiting = exchange(&calls, with: RepeatedCalls())
+    try await beforeStatements?()
+    (calls, running) = (waiting, begun)
     defer { running = nil }
     try await finish(event, kind, after: stop, in: session)
     return running

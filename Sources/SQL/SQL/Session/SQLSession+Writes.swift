@@ -144,13 +144,13 @@ private struct SessionOfWrites: WritingSession {
 
   func transaction() async throws(SQLError) -> any Transaction { try await session.beginWrites(reading: scope) }
 
-  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
+  func holds(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Bool {
     if event.trigger.condition == nil { return true }
-    return try await triggers.holds(event)
+    return try await triggers.holds(event, beforeStatements)
   }
 
-  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? {
-    try await triggers.fire(event)
+  func fire(_ event: TriggerEvent, beforeStatements: RowStoring?) async throws(SQLError) -> Row? {
+    try await triggers.fire(event, beforeStatements)
   }
 }
 

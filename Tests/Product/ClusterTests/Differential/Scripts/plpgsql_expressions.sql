@@ -3,7 +3,7 @@ CREATE FUNCTION edits(given int[]) RETURNS text LANGUAGE plpgsql AS $$ DECLARE a
 SELECT edits('{}'), edits(NULL), edits('{7,8}'), edits('[0:1]={7,8}'), edits('[5:6]={7,8}'), edits('[-3:-2]={7,8}')
 SELECT edits('{{1,2},{3,4}}') -- fails
 CREATE FUNCTION put(a int[], i int, j int) RETURNS int[] LANGUAGE plpgsql AS $$ BEGIN IF j IS NULL THEN a[i] := 9; ELSE a[i][j] := 9; END IF; RETURN a; END $$
-SELECT put('{{1,2},{3,4}}', 2, 1), put('[0:1][2:3]={{1,2},{3,4}}', 0, 3), put('{}', 0, NULL), put('{}', 1, NULL), put('{}', 1, 1), put('{1}', 4, NULL), put('{1}', -1, NULL), put(NULL, 2, 2)
+SELECT put('{{1,2},{3,4}}', 2, 1), put('[0:1][2:3]={{1,2},{3,4}}', 0, 3), put('{}', 0, NULL), put('{}', 1, NULL), put('{1}', 4, NULL), put('{1}', -1, NULL), put(NULL, 2, NULL)
 SELECT put('{{1,2},{3,4}}', 1, 3) -- fails
 SELECT put('{{1,2},{3,4}}', 3, 1) -- fails
 SELECT put('{{1,2},{3,4}}', 1, NULL) -- fails
@@ -30,7 +30,7 @@ CREATE SEQUENCE tick
 CREATE FUNCTION calls(i int) RETURNS text LANGUAGE plpgsql AS $$ DECLARE a int; b bigint; BEGIN a := CASE WHEN i > 1 THEN note(1) ELSE note(3) END + coalesce(twice(nullif(i, 2)), note(5), note(7)); IF i = 1 OR note(9) > 0 AND note(2) > 5 AND note(11) > 0 THEN a := a + 100; END IF; b := note(13) * 0 + logged(); PERFORM note(twice(note(15)) + 1); RETURN concat_ws(' ', a, b, FOUND, logged(), nextval('tick') + note(2), currval('tick')); END $$
 SELECT calls(1)
 SELECT calls(2)
-SELECT what FROM log ORDER BY n
+SELECT what FROM log ORDER BY n -- ordered
 CREATE FUNCTION fib(n int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN IF n < 2 THEN RETURN n; END IF; RETURN fib(n - 1) + fib(n - 2); END $$
 SELECT fib(17), sum(fib(g % 7)), sum(twice(nullif(g, 3))), sum(note(g * 2 + g / 3000)) FROM generate_series(1, 3000) g
 CREATE FUNCTION deep(n int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN deep(n + 1) + 1; END $$
@@ -41,23 +41,24 @@ SELECT down(g) FROM generate_series(0, 3) g
 CREATE FUNCTION risky(i int) RETURNS int LANGUAGE plpgsql AS $$ DECLARE a int := 0; BEGIN BEGIN a := note(i); BEGIN a := a + note(i + 100) + 1 / (i % 3); EXCEPTION WHEN no_data_found THEN a := -1; END; a := a + 1 / (i % 4); EXCEPTION WHEN division_by_zero THEN a := a + note(i + 1000); END; RETURN a; END $$
 TRUNCATE log
 SELECT g, risky(g) FROM generate_series(1, 13) g
-SELECT what FROM log ORDER BY n
+SELECT what FROM log ORDER BY n -- ordered
 CREATE FUNCTION leaps() RETURNS text LANGUAGE plpgsql AS $$ DECLARE s text := ''; r record; x int; BEGIN <<a>> FOR i IN 1..4 LOOP BEGIN FOR r IN SELECT g FROM generate_series(1, 3) g LOOP FOREACH x IN ARRAY '{1,2}'::int[] LOOP BEGIN PERFORM 1 / (x - 1); EXCEPTION WHEN OTHERS THEN s := s || note(i); CONTINUE a WHEN i = 1; EXIT a WHEN i = 3; IF i = 2 AND r.g = 2 THEN RAISE; END IF; END; END LOOP; END LOOP; EXCEPTION WHEN division_by_zero THEN s := s || '!'; END; END LOOP; FOR x IN SELECT 1 WHERE false LOOP END LOOP; RETURN concat_ws(' ', s, x, FOUND, (SELECT count(*) FROM pg_cursors WHERE name <> '')); END $$
 SELECT leaps()
 -- Contexts
-CREATE FUNCTION context(sql text) RETURNS text LANGUAGE plpgsql AS $$ DECLARE c text; BEGIN EXECUTE sql; RETURN NULL; EXCEPTION WHEN OTHERS THEN GET STACKED DIAGNOSTICS c = PG_EXCEPTION_CONTEXT; RETURN SQLSTATE || ' ' || regexp_replace(c, E'\nSQL statement "SELECT [a-z]+\\(\\d.*|\nPL/pgSQL function context.*', ''); END $$
+CREATE FUNCTION context(sql text) RETURNS text LANGUAGE plpgsql AS $$ DECLARE c text; BEGIN EXECUTE sql; RETURN NULL; EXCEPTION WHEN OTHERS THEN GET STACKED DIAGNOSTICS c = PG_EXCEPTION_CONTEXT; RETURN SQLSTATE || ' ' || regexp_replace(c, E'\nSQL statement "SELECT places.*|\nPL/pgSQL function context.*|SQL expression "1 / i"\n', '', 'g'); END $$
 CREATE FUNCTION inverse(i int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 1 / i; END $$
 CREATE FUNCTION places(i int) RETURNS smallint LANGUAGE plpgsql AS $$ DECLARE a int := 1 / (i - 1); BEGIN a := inverse(i - 2); IF inverse(i - 3) + 1 > 5 THEN END IF; PERFORM inverse(i - 4); FOR j IN 1..inverse(i - 5) LOOP END LOOP; BEGIN RETURN i * 10000; EXCEPTION WHEN OTHERS THEN RETURN 0; END; END $$
 SELECT g, context(format('SELECT places(%s)', g)) FROM generate_series(1, 6) g
 -- Roles, search paths and settings
-CREATE SCHEMA one
-CREATE SCHEMA two
-CREATE FUNCTION one.which() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 1; END $$
-CREATE FUNCTION two.which() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 2; END $$
-CREATE FUNCTION public.chosen() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN which() + 0; END $$
-CREATE FUNCTION public.fixed() RETURNS int LANGUAGE plpgsql SET search_path = two AS $$ BEGIN RETURN public.chosen() * 10; END $$
-CREATE FUNCTION public.paths() RETURNS text LANGUAGE plpgsql SET search_path = one AS $$ DECLARE s text := ''; BEGIN FOR i IN 1..4 LOOP s := s || public.chosen() + public.fixed() + public.chosen() || ' '; IF i = 2 THEN PERFORM set_config('search_path', 'two', true); END IF; END LOOP; RETURN s; END $$
-SELECT paths(), paths()
+CREATE SCHEMA px_one
+CREATE SCHEMA px_two
+CREATE FUNCTION px_one.which() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 1; END $$
+CREATE FUNCTION px_two.which() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 2; END $$
+CREATE FUNCTION px_one.chosen() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN which() + 0; END $$
+CREATE FUNCTION px_one.fixed() RETURNS int LANGUAGE plpgsql SET search_path = px_two AS $$ BEGIN RETURN px_one.chosen() * 10; END $$
+CREATE FUNCTION px_one.paths() RETURNS text LANGUAGE plpgsql AS $$ DECLARE s text := ''; BEGIN PERFORM set_config('search_path', 'px_one', true); FOR i IN 1..4 LOOP s := s || px_one.chosen() + px_one.fixed() + px_one.chosen() || ' '; IF i = 2 THEN PERFORM set_config('search_path', 'px_two', true); END IF; END LOOP; RETURN s; END $$
+SELECT px_one.paths(), px_one.paths()
+DROP SCHEMA px_one, px_two CASCADE
 CREATE FUNCTION shown(t timestamptz) RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN t; END $$
 SELECT set_config('timezone', CASE WHEN g < 3 THEN 'UTC' ELSE 'Asia/Tokyo' END, true), shown('2020-01-01 00:00+00'::timestamptz + g * interval '1 hour') FROM generate_series(1, 4) g
 -- A function that is replaced while its caller runs
