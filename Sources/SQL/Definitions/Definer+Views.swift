@@ -131,7 +131,13 @@ extension Definer {
       }
       let count = statement.parameterCount
       var binder = StatementBinder(context: context, parameters: ParameterTypes(count: count, given: []))
-      var columns = try columns(of: try binder.bindSelect(syntax.query), named: syntax.columnNames)
+      let plan = try binder.bindSelect(syntax.query)
+      var columns = try columns(of: plan, named: syntax.columnNames)
+      for (place, column) in plan.columns.enumerated() where !syntax.isMaterializedView {
+        guard let declared = column.domain, let domain = context.catalog.tables[declared.id]?.domain else { continue }
+        columns[place].domain = context.catalog.columnDomain(declared)
+        columns[place].type.modifier = domain.type.modifier
+      }
       for column in columns { try TableBuilder.requireStorable(column.type, in: column.name, at: nil) }
       let key = TableBuilder.rowIDKey(name: "\(syntax.relation.name)_pkey", of: &columns, isSpread: false)
       table = NewTable(

@@ -93,7 +93,9 @@ struct DomainBuilder {
     let catalog = self.context.catalog
     let base = domain.base.flatMap { catalog.tables[$0.id]?.domain }
     let type = SQLType(domain.type.kind.collated(by: base?.type.kind.collation), domain.type.modifier)
-    let value = Scope(name: name, columns: [ScopeColumn(name: "value", type: type)])
+    var column = ColumnDescriptor(id: 1, name: "value", type: type, isNotNull: false, defaultValue: nil)
+    column.collation = base?.collation
+    let value = Scope(name: name, columns: [ScopeColumn(name: column.name, type: column.collatedType)])
     var context = context
     context.calledFunctions = CalledFunctions()
     var binder = ExpressionBinder(

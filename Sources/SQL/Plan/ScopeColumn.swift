@@ -1,4 +1,6 @@
 import Expressions
+import Schema
+import SessionState
 import Values
 
 /// A column that expressions may name.
@@ -22,6 +24,10 @@ package struct ScopeColumn: Sendable {
   package var catalogName: String?
   /// Of a column of a join without an alias: the entry of FROM by which it can be named.
   package var origin: Origin?
+  /// As `ResultColumn.domain`.
+  package var domain: DeclaredType?
+  /// Of a column of the table that a statement changes: that change (`TargetReads`).
+  package var targetOf: Int?
 
   package struct Origin: Hashable, Sendable {
     /// Nil where no entry has it.
@@ -47,5 +53,12 @@ package struct ScopeColumn: Sendable {
     self.tableOID = tableOID
     self.attributeNumber = attributeNumber
     self.value = value
+  }
+}
+
+extension ScopeColumn {
+  package init(_ column: ResultColumn) {
+    self.init(name: column.name, type: column.type)
+    domain = column.domain
   }
 }

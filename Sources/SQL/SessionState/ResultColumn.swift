@@ -1,3 +1,4 @@
+import Schema
 import Values
 
 /// A column of a result (message RowDescription).
@@ -8,6 +9,8 @@ package struct ResultColumn: Sendable {
   package var tableOID: UInt32
   package var attributeNumber: Int16
   package var format: DataFormat
+  /// Set where its values have a domain, or are arrays of one. `type` is the type below that.
+  package var domain: DeclaredType?
   package init(
     name: String, type: SQLType, tableOID: UInt32 = 0, attributeNumber: Int16 = 0, format: DataFormat = .text
   ) {

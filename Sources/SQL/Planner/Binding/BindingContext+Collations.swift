@@ -201,7 +201,7 @@ extension TableDescriptor {
 
 extension ColumnDescriptor {
   /// As expressions see it: also with a collation such as `C`, which its type does not keep.
-  var collatedType: SQLType {
+  package var collatedType: SQLType {
     guard let collation, !type.kind.hasCollation else { return type }
     return SQLType(type.kind.collated(by: try? Collation.of(Collation.Definition(oid: collation))), type.modifier)
   }

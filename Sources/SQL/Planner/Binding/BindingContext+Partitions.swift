@@ -17,6 +17,12 @@ extension BindingContext {
         ColumnDescriptor(
           id: table.nextColumnID, name: "tableoid", type: .oid, isNotNull: true, defaultValue: nil, isHidden: true))
     }
+    if showsAddresses, table.column(named: "ctid") == nil {
+      items.append("t.ctid")
+      columns.append(
+        ColumnDescriptor(
+          id: table.nextColumnID &+ 1, name: "ctid", type: .text, isNotNull: true, defaultValue: nil, isHidden: true))
+    }
     let list = items.joined(separator: ", ")
     let numbers = numbers(of: object).map { "\($0)::int2" }
     let isOwn = numbers.count == 1 ? "= \(numbers[0])" : "IN (\(numbers.joined(separator: ", ")))"

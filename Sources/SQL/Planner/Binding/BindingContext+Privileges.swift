@@ -22,6 +22,11 @@ package struct BindingRoles: Sendable {
   var isTargetNext = false
   /// That table, or the partition that the statement names in its place.
   var target: TableID?
+  /// The `UPDATE` or `DELETE` that is being bound, as `TargetReads` knows it.
+  var change: Int?
+  /// Those that are known to read no column of their tables.
+  var blindChanges: Set<Int> = []
+  var targetReads = TargetReads()
   /// `row_security`, and `restrict_nonsystem_relation_kind`.
   package var (appliesRowSecurity, forbidsViews) = (true, false)
   /// The tables whose policies are being bound, in the present statement or function.
@@ -30,6 +35,8 @@ package struct BindingRoles: Sendable {
   /// Whether the stored condition judges a row that is written, and so chooses none.
   var isInRowCheck = false
   fileprivate let verdict = Verdict()
+
+  func forgetRefusal() { verdict.refusal.withLock { $0 = nil } }
 
   fileprivate final class Verdict: Sendable {
     let refusal = Mutex<SQLError?>(nil)
@@ -66,7 +73,14 @@ extension BindingContext {
   }
 
   /// The scope of the table that a statement changes. It needs `SELECT` only for the columns that the statement reads.
-  func authorized(target scope: Scope) -> Scope {
+  func authorized(target given: Scope) -> Scope {
+    var scope = given
+    if let change = roles.change {
+      // The binder itself reads the number of a row's partition.
+      for place in scope.columns.indices where scope.columns[place].name != Partitioning.columnName {
+        scope.columns[place].targetOf = change
+      }
+    }
     guard checksRelations, let object = roles.target.flatMap({ catalog.tables[$0] }) else { return scope }
     return marked(scope, of: object, readerRights)
   }
@@ -85,6 +99,7 @@ extension BindingContext {
   }
 
   func authorize(reading column: ScopeColumn) {
+    roles.targetReads.note(read: column)
     if column.needsSubquery {
       refuse(.unsupported("reading the column \"\(column.name)\" of a view that is written to, which has a subquery,"))
     }

@@ -32,6 +32,8 @@ package struct BindingContext: Sendable {
   var storedDependencies: [ViewDefinition.Dependency] = []
   /// Whether it binds the query that stands for a partition.
   var isInPartition = false
+  /// Whether that query yields `ctid`. A statement is bound without it first, as it reads all columns.
+  var showsAddresses = true
   /// For the query of `CREATE TABLE AS`: the catalog without the new table.
   package var catalogBeforeTable: CatalogSnapshot?
   /// Names that stand for parameters, in a function whose statements the session runs.

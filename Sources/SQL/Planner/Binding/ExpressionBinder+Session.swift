@@ -69,8 +69,8 @@ extension ExpressionBinder {
     }
     switch (name, count) {
     case ("pg_typeof", 1):
-      guard let declared = declaredType(of: call.arguments[0]) else { return nil }
-      _ = try bindUnsettled(call.arguments[0])
+      let value = try resolvedCall(name, call).1
+      guard let declared = declaredType(of: call.arguments[0]) else { return value }
       return .constant(.oid(context.catalog.oid(of: declared)), SQLType(.regtype))
     case ("pg_collation_for", 1): return try collationName(of: call.arguments[0])
     case ("version", 0): return .constant(.text(ServerVersion.text), .text)
@@ -171,33 +171,6 @@ extension ExpressionBinder {
     case (let name, 0): return placeFunction(name)
     default: return nil
     }
-  }
-
-  /// The domain or row type that a cast, a function or a column of a table names.
-  private func declaredType(of syntax: ExpressionSyntax) -> DeclaredType? {
-    if case .cast(_, let type, _) = syntax { return (try? context.valueType(type))?.declared }
-    /// A choice among values keeps a domain only if all of them have it.
-    func common(_ values: [ExpressionSyntax]) -> DeclaredType? {
-      let types = values.map { declaredType(of: $0) }
-      return types.allSatisfy { $0 == types[0] } ? types.first ?? nil : nil
-    }
-    switch syntax {
-    case .coalesce(let values, _), .extremum(let values, _, _): return common(values)
-    case .caseWhen(_, let branches, let otherwise?, _): return common(branches.map(\.1) + [otherwise])
-    case .collate(let value, _, _): return declaredType(of: value)
-    case .call(let call):
-      var binder = self
-      return (try? binder.resolvedOwnFunction(call))?.function.declaredResult
-    case .array(let values, _): return common(values).flatMap { $0.isArray ? nil : DeclaredType($0.id, isArray: true) }
-    case .subscripts(let array, let subscripts, _):
-      guard let type = declaredType(of: array), type.isArray else { return nil }
-      return DeclaredType(type.id, isArray: subscripts.contains(where: \.isSlice))
-    default: break
-    }
-    guard let column = scopes.column(of: syntax),
-      case let (table, number) = column.shown ?? (column.tableOID, column.attributeNumber), number > 0
-    else { return nil }
-    return context.catalog.tables[TableID(table)]?.columns.dropFirst(Int(number) - 1).first?.domain?.type
   }
 
   /// The first argument of `nextval` and its kin, which is a name or an object id, as a name.

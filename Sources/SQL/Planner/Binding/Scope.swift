@@ -48,6 +48,7 @@ package struct Scope: Sendable {
     self.init(
       name: alias ?? table.name, schema: alias == nil ? table.schema : nil,
       hiddenName: alias == nil ? nil : table.name, columns: columns)
+    for position in columns.indices { self.columns[position].domain = table.columns[position].domain?.type }
     try rename(columnAliases, at: location)
   }
 

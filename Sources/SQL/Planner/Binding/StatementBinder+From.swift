@@ -140,9 +140,11 @@ extension StatementBinder {
       var plan = try bindView(view, definition)
       if view.traits.isSecurityBarrier == true { plan.isBarrier = true }
       let columns = zip(view.columns, plan.columns).enumerated().map { index, column in
-        ScopeColumn(
+        var own = ScopeColumn(
           name: column.0.name, type: column.1.type, isHidden: column.0.isHidden, tableOID: view.id.rawValue,
           attributeNumber: Int16(index + 1))
+        own.domain = column.1.domain
+        return own
       }
       let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
@@ -195,7 +197,7 @@ extension StatementBinder {
   package static func scope(named name: String, _ columnAliases: [String], over plan: SelectPlan) throws(SQLError)
     -> Scope
   {
-    var scope = Scope(name: name, columns: plan.columns.map { ScopeColumn(name: $0.name, type: $0.type) })
+    var scope = Scope(name: name, columns: plan.columns.map(ScopeColumn.init))
     for (place, column) in plan.columns.enumerated() where column.tableOID != 0 {
       scope.columns[place].shown = (column.tableOID, column.attributeNumber)
     }
@@ -359,7 +361,7 @@ extension ExpressionBinder {
       context.names?.note(read: side)
     }
     if kind == .full || column.type != type { column.origin = ScopeColumn.Origin() }
-    column.type = type
+    (column.type, column.domain) = (type, .common([leftColumn.domain, rightColumn.domain]))
     column.value =
       switch kind {
       case .inner, .left: values[0]

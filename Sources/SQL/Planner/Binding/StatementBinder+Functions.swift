@@ -62,6 +62,9 @@ extension StatementBinder {
     plan.setOutput(zip(plan.columns, plan.shape.projection).flatMap { binder.fields(of: $1) ?? [($0.name, $1)] })
     var scope = try Self.scope(named: relation, columnAliases, over: plan)
     scope.isScalar = isScalar
+    if functions.count == 1, scope.columns.count == (hasOrdinality ? 2 : 1), !columns.contains(where: \.type.hasShape) {
+      scope.columns[0].domain = binder.domain(of: functions[0])
+    }
     return (isPlain ? plan.source : .subquery(plan), scope)
   }
 }

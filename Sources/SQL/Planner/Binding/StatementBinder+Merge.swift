@@ -20,7 +20,7 @@ extension StatementBinder {
     }
     for action in syntax.clauses.compactMap(\.action) { context.authorize(change: action) }
     context.roles.target = object?.id
-    written = WrittenRelation()
+    (written, context.roles.change) = (WrittenRelation(), nil)
     let partition = try partition(writtenAs: &syntax.relation)
     syntax.join.left = .relation(syntax.relation)
     // As in PostgreSQL, the conditions for rows without a match run only where such a row may be inserted.

@@ -20,7 +20,7 @@ extension StatementBinder {
     for item in inWrittenOrder(try expandStars(items, scopes), of: table, scopes) {
       let bound = try binder.bind(item.value)
       expressions.append(bound)
-      columns.append(resultColumn(item, bound, scopes))
+      columns.append(resultColumn(item, bound, binder))
     }
     absorb(binder)
     return (Returning(expressions, subqueries: takeSubqueries()), columns)

@@ -101,7 +101,7 @@ extension StatementBinder {
         bound = try binder.coerce(bound, to: literal.forInput, .implicit, at: item.value.location)
       }
       output.append(bound)
-      columns.append(resultColumn(item, bound, scopes))
+      columns.append(resultColumn(item, bound, binder))
     }
     let visibleCount = output.count
     try Self.requireEquality((syntax.isDistinct && syntax.distinctOn.isEmpty ? output + keys : keys).map(\.type))
@@ -212,8 +212,13 @@ extension StatementBinder {
     let scopes = Scopes([scope])
     let items = scope.columns.map { TargetSyntax(name: $0.name, value: .column([$0.name], at: nil), location: nil) }
     var output = types.enumerated().map { Expression.column($0.offset, $0.element) }
-    let columns = zip(items, output).map { resultColumn($0, $1, scopes) }
     var binder = self.binder(scopes, clause: "ORDER BY")
+    var columns = zip(items, output).map { resultColumn($0, $1, binder) }
+    let ofValues = rowFreeBinder(clause: "VALUES")
+    for place in columns.indices {
+      columns[place].domain = .common(
+        syntax.values.lazy.map { place < $0.count ? ofValues.domain(of: $0[place]) : nil })
+    }
     let sort = try bindOrder(syntax.orderBy, items: items, output: &output, binder: &binder, isDistinct: false)
     absorb(binder)
     return SelectPlan(

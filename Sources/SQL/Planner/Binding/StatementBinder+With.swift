@@ -1,5 +1,6 @@
 import Expressions
 import Plan
+import Schema
 import SessionState
 import Syntax
 import Values
@@ -40,7 +41,7 @@ extension StatementBinder {
     let around = subqueries
     let (body, columns) = try bindChange(statement)
     subqueries = around
-    var scope = Scope(name: syntax.name, columns: (columns ?? []).map { ScopeColumn(name: $0.name, type: $0.type) })
+    var scope = Scope(name: syntax.name, columns: (columns ?? []).map(ScopeColumn.init))
     try scope.rename(syntax.columnAliases, at: syntax.location)
     let table = CommonTable(
       name: syntax.name, columns: scope.columns, rows: .change(body), isMaterialized: true)
@@ -92,10 +93,12 @@ extension StatementBinder {
     where branches[index].columns.contains(where: { $0.type.kind == .unknown }) {
       branches[index] = try bindSelect(branch, literals: types)
     }
+    let domains = (0..<width).map { place in DeclaredType.common(branches.lazy.map { $0.columns[place].domain }) }
     for index in branches.indices { branches[index] = try branches[index].converted(to: types, binder(clause: name)) }
 
     let names = branches[0].columns.map(\.name)
-    let columns = zip(names, types).map { ResultColumn(name: $0, type: $1) }
+    var columns = zip(names, types).map { ResultColumn(name: $0, type: $1) }
+    for place in columns.indices { columns[place].domain = domains[place] }
     let scopes = Scopes([Scope(name: "*SELECT*", columns: columns.map { ScopeColumn(name: $0.name, type: $0.type) })])
     let items = names.enumerated().map { position, name in
       TargetSyntax(

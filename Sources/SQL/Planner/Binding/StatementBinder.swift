@@ -56,6 +56,8 @@ package struct StatementBinder {
     if let other = statement.databases.first(where: { $0 != context.facts.database }) {
       throw .otherDatabase(other)
     }
+    var context = context
+    (context.showsAddresses, context.roles.targetReads) = (false, TargetReads())
     func bind(_ access: SessionAccess?) throws(SQLError) -> StatementPlan {
       var binder = StatementBinder(
         context: context, parameters: ParameterTypes(count: statement.parameterCount, given: given))
@@ -63,7 +65,19 @@ package struct StatementBinder {
       try binder.bindTransitionTables()
       return try binder.plan(statement.syntax)
     }
-    var plan = try bind(nil)
+    var plan: StatementPlan
+    do throws(SQLError) {
+      plan = try bind(nil)
+    } catch  where error.state == .featureNotSupported && error.message.contains("\"ctid\"") {
+      context.showsAddresses = true
+      plan = try bind(nil)
+    }
+    context.roles.blindChanges = context.roles.targetReads.blindChanges
+    if !context.roles.blindChanges.isEmpty {
+      // A policy that does not apply may have needed a privilege.
+      context.roles.forgetRefusal()
+      plan = try bind(nil)
+    }
     if let access = context.accessNeedingOrder(in: statement.syntax, boundAs: plan) { plan = try bind(access) }
     guard let refusal = context.refusal else { return plan }
     return StatementPlan(
@@ -128,6 +142,10 @@ package struct StatementBinder {
       writtenPartition = partition
       defer { writtenPartition = nil }
       var (plan, columns) = try bindInsert(insert)
+      // As in PostgreSQL, `CREATE TABLE AS` tests no domain: an outer join may yield NULL for one that forbids it.
+      for place in plan.table.columns.indices where context.catalogBeforeTable != nil {
+        plan.table.columns[place].domain = nil
+      }
       if let partition { plan.table.requireRows(of: partition, context.numbers(of: partition)) }
       return (.insert(plan), columns)
     case .update(var update):
@@ -293,12 +311,14 @@ package struct StatementBinder {
   }
 
   /// Describes an output column.
-  func resultColumn(_ item: TargetSyntax, _ bound: Expression, _ scopes: Scopes) -> ResultColumn {
+  func resultColumn(_ item: TargetSyntax, _ bound: Expression, _ binder: ExpressionBinder) -> ResultColumn {
     var column = ResultColumn(name: item.name ?? item.value.columnName ?? "?column?", type: bound.type)
-    if let source = scopes.column(of: item.value) {
+    if let source = binder.scopes.column(of: item.value) {
       column.tableOID = source.shown?.tableOID ?? source.tableOID
       column.attributeNumber = source.shown?.attributeNumber ?? source.attributeNumber
-      column.type = source.type
+      (column.type, column.domain) = (source.type, source.domain)
+    } else {
+      column.domain = binder.domain(of: item.value)
     }
     return column
   }

@@ -84,6 +84,7 @@ extension StatementBinder {
   /// Notes how a change comes to its table. If it names a view, its targets become columns of the table.
   mutating func beginWrite(_ change: StatementSyntax) throws(SQLError) -> StatementSyntax {
     written = WrittenRelation(change, context)
+    context.roles.change = written.change
     switch change {
     case .insert(var insert):
       guard let top = try openViews(insert.relation, action: "insert into") else { return change }
@@ -158,6 +159,7 @@ extension StatementBinder {
           name: column.name, type: value.type, tableOID: view.id.rawValue,
           attributeNumber: Int16(own.columns.count + 1), value: value))
       own.columns[own.columns.count - 1].needsSubquery = needsSubquery
+      own.columns[own.columns.count - 1].domain = binder.domain(of: item.value)
     }
     parameters = binder.parameters
     own.filter = query.filter.map { StoredCondition(syntax: $0, scope: scopes.list[0], context: inner) }

@@ -99,7 +99,12 @@ private struct SessionOfDefinition: DefiningSession {
   }
 
   func requireWritable(_ command: String) throws(SQLError) {
-    try ask { session throws(SQLError) in try session.requireWritable(command) }
+    try ask { session throws(SQLError) in
+      try session.requireWritable(command)
+      // It changes rows only together with the catalog.
+      session.transaction?.noteWrite(of: 0)
+      if command != "LOCK TABLE" { session.transaction?.hasDefined = true }
+    }
   }
 
   func requireNoBlock(_ command: String) throws(SQLError) {

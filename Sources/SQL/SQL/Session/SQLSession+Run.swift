@@ -264,7 +264,7 @@ extension SQLSession {
       if case .done(let locked) = try await send(execution) {
         transaction?.noteWrite(of: locked.returned.count)
         rows = ListCursor(locked.returned)
-      } else if plan.locking != nil || !plan.joinLocks.isEmpty, plan.offset == nil {
+      } else if execution.plan.writes, plan.yieldsAllThatItLocks(execution.executor) {
         rows = LockedRowsCursor(try await open(plan, of: execution), in: transaction)
       } else {
         rows = try await open(plan, of: execution)

@@ -98,6 +98,7 @@ extension SQLSession {
         settings.restore(savepoint.settings)
         portals = portals.filter { $0.value.number < savepoint.portalNumber || $0.value.hold == .held }
         // What came since is undone in any case: nobody need wait for its locks. Where this fails, ROLLBACK TO will say so.
+        transaction?.keepID()
         if let mark = savepoint.mark { try? await transaction?.data?.rollback(to: mark) }
         await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
         return
@@ -320,6 +321,7 @@ extension SQLSession {
   func rollBack(toSavepoint index: Int) async throws(SQLError) {
     guard let transaction else { return }
     let savepoint = transaction.savepoints[index]
+    transaction.keepID()
     if let mark = savepoint.mark { try await transaction.data?.rollback(to: mark) }
     await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
     routines.lockedVersions.forgetThose(notIn: catalog)

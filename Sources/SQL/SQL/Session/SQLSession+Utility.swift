@@ -217,6 +217,9 @@ extension SQLSession {
       return
     }
     let changes = try definer(execution, sink: sink).schemaChanges("LOCK TABLE", isOneStep: false)
+    // PostgreSQL logs this mode for its standbys, under the transaction's id.
+    let accessExclusive = 8
+    if mode == accessExclusive { transaction?.hasDefined = true }
     // The next statement sets it anew.
     if isNoWait { changes.transaction?.setLockTimeout(milliseconds: 1) }
     let owner = try beginData().id

@@ -1,4 +1,5 @@
 import Executor
+import Expressions
 import Keys
 import Plan
 import Schema
@@ -72,8 +73,10 @@ final class SessionTransaction {
   /// Its attempts to write, and how many of them have found no row to change.
   var writes = (begun: 0, idle: 0)
   var mayHaveWritten: Bool { writes.begun > 0 }
-  /// Whether a statement has asked for its id.
+  /// Whether a statement has asked for its id, or it had one at a rollback to a savepoint.
   var hasShownID = false
+  /// Whether it has begun a definition, which may have found nothing to do.
+  var hasDefined = false
   var lockedNames = LockedNames()
   /// The innermost last.
   var savepoints: [Savepoint] = []
@@ -95,7 +98,14 @@ final class SessionTransaction {
   }
 
   /// Whether PostgreSQL would have given it an id.
-  var hasID: Bool { hasShownID || writes.begun > writes.idle }
+  var hasID: Bool {
+    if hasShownID || writes.begun > writes.idle { return true }
+    guard hasDefined, let data else { return false }
+    return data.catalog.pending.values.contains { $0.owner == data.id }
+  }
+
+  /// Before a rollback to a savepoint, which may undo all of its definitions.
+  func keepID() { if hasDefined { hasShownID = hasID } }
 
   /// Notes the end of a statement that has written or locked no other rows than it counts.
   func noteWrite(of count: Int) {
@@ -127,6 +137,20 @@ final class LockedRowsCursor: RowCursor {
     let batch = try await rows.next()
     transaction.take()?.noteWrite(of: batch?.count ?? 0)
     return batch
+  }
+}
+
+extension SelectPlan {
+  /// Whether it locks rows, and yields none only where it has locked none.
+  func yieldsAllThatItLocks(_ executor: Executor) -> Bool {
+    guard offset.map({ $0.isCheap && (try? executor.count($0, "OFFSET")) == 0 }) ?? true else { return false }
+    if locking != nil || !joinLocks.isEmpty { return true }
+    guard filter == nil, sets.isEmpty, subqueries.isEmpty, case .plain = shape else { return false }
+    switch source {
+    case .subquery(let inner): return inner.yieldsAllThatItLocks(executor)
+    case .common(let table): return table.inlined?.yieldsAllThatItLocks(executor) ?? false
+    default: return false
+    }
   }
 }
 

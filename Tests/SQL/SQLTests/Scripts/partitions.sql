@@ -1018,13 +1018,6 @@ SELECT * FROM ONLY logs;
 ERROR: 0A000: ONLY for the partitioned table "logs" is not supported
 POSITION: 20
 
-# The name must not mean the outer row's address.
-DELETE FROM logs_2 WHERE ctid = (SELECT ctid FROM logs_2 LIMIT 1);
-----
-ERROR: 0A000: the system column "ctid" here is not supported
-POSITION: 41
-HINT: Identify rows by their primary key.
-
 DELETE FROM ONLY logs_2 WHERE day = 77;
 ----
 DELETE 0

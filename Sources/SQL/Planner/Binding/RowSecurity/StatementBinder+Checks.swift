@@ -12,6 +12,8 @@ struct WrittenRelation {
   var command = Policy.Command.select
   /// Whether it reads values of these rows: then the policies for SELECT apply, too.
   var readsRows = false
+  /// Of an `UPDATE` or `DELETE`: how `TargetReads` knows it.
+  var change: Int?
   /// The view that it names, and those below it.
   var views: [WrittenView] = []
   /// The partition below these views, or that of `MERGE`: the statement finds no other rows.
@@ -37,6 +39,8 @@ struct WrittenRelation {
       read = [delete.filter] + delete.returning.map(\.value)
     default: return
     }
+    if command != .insert { self.change = target.location }
+    if let own = self.change, context.roles.blindChanges.contains(own) { return }
     let object = context.object(target)
     let columns = (object?.partition.flatMap { context.catalog.tables[$0.table] } ?? object)?.columns
     func mayBeTarget(_ names: [String]) -> Bool {
@@ -69,7 +73,10 @@ extension StatementBinder {
     let table = secured(given)
     guard table.traits.hasRowSecurity else { return [] }
     let own = try contextOfTable.rules(of: table, for: command, areNew: areNew)
-    return written.readsRows && command != .select ? own.adding(try contextOfTable.rules(of: table, for: .select)) : own
+    guard written.readsRows, command != .select else { return own }
+    let ofReads = try contextOfTable.rules(of: table, for: .select)
+    if !ofReads.isEmpty { context.roles.targetReads.noteGuess(for: written.change) }
+    return own.adding(ofReads)
   }
 
   /// What chooses the rows: the policies, then each view from the table up. Each sees only the rows that those before it leave.

@@ -1,0 +1,37 @@
+-- A value keeps its domain through queries
+CREATE DOMAIN d AS int CHECK (VALUE > 0)
+CREATE DOMAIN n AS varchar(3) NOT NULL
+CREATE TYPE holder AS (f d)
+CREATE TABLE t (id int PRIMARY KEY, v d, a d[], s n, h holder)
+INSERT INTO t VALUES (1, 2, '{3}', 'a', ROW(4))
+CREATE VIEW vw AS SELECT id, v, a, 1::d AS w, v + 1 AS plain FROM t
+CREATE FUNCTION same(anyelement) RETURNS anyelement LANGUAGE sql AS 'SELECT $1'
+SELECT pg_typeof(v), pg_typeof(a), pg_typeof(a[1]), pg_typeof(w), pg_typeof(plain) FROM vw
+SELECT pg_typeof(x), pg_typeof(y) FROM (SELECT v x, 1::d y FROM t) s
+SELECT pg_typeof((SELECT v FROM t)), pg_typeof(coalesce((SELECT v FROM t), v)), pg_typeof(nullif(v, 1)), pg_typeof(ARRAY(SELECT v FROM t)), pg_typeof((h).f), pg_typeof(same(v)), pg_typeof(abs(v)) FROM t
+SELECT pg_typeof(array_append(a, v)), pg_typeof(array_append(a, 1)), pg_typeof(a || v), pg_typeof(a || a), pg_typeof(a || 1), pg_typeof(array_remove(a, NULL)), pg_typeof(cardinality(a)), pg_typeof(ARRAY[a]), pg_typeof(array_fill(v, '{2}')), pg_typeof(s || s) FROM t
+SELECT pg_typeof(min(v)), pg_typeof(array_agg(v)), pg_typeof(array_agg(a)), pg_typeof(max(a)), pg_typeof(max(s)) FROM t
+SELECT pg_typeof(lag(v) OVER ()), pg_typeof(lag(v, 1, 5) OVER ()), pg_typeof(unnest(a)) FROM t
+WITH w AS (SELECT v, 2::d z FROM t), u AS (UPDATE t SET v = 2 RETURNING v AS r) SELECT pg_typeof(v), pg_typeof(z), pg_typeof(r) FROM w, u
+SELECT pg_typeof(x), pg_typeof(y) FROM (SELECT v x, v y FROM t UNION ALL SELECT v, 1 FROM t) s
+SELECT pg_typeof(x), pg_typeof(y) FROM (VALUES (1::d, 1::d), (2::d, 2)) s (x, y)
+SELECT pg_typeof(x), (SELECT pg_typeof(x)) FROM t, unnest(a) WITH ORDINALITY u (x, o)
+SELECT pg_typeof(v) FROM t JOIN (SELECT 2 AS v) s USING (v)
+SELECT pg_typeof(v), pg_typeof(count(*)) FROM t GROUP BY v
+CREATE TABLE c AS SELECT g, v, s, 1::d AS w, v + 1 AS z, ARRAY[s] AS l FROM generate_series(1, 2) g LEFT JOIN t ON id = g
+SELECT attname, atttypid::regtype, atttypmod FROM pg_attribute WHERE attrelid = 'c'::regclass AND attnum > 0
+SELECT * FROM c
+INSERT INTO c (v, s) VALUES (-1, 'a') -- fails
+INSERT INTO c (v) VALUES (1) -- fails
+DROP TABLE t CASCADE
+DROP DOMAIN d -- fails
+-- A check sees the collation of the domain below its own
+CREATE DOMAIN bytes AS text COLLATE "C"
+CREATE DOMAIN capitals AS bytes CHECK (upper(VALUE) = VALUE)
+CREATE DOMAIN word AS bytes CHECK (VALUE ~ '^\w+$')
+SELECT 'é'::capitals, 'a'::word
+SELECT 'a'::capitals -- fails
+SELECT 'é'::word -- fails
+CREATE TABLE letters (c capitals, w word)
+INSERT INTO letters VALUES ('é', 'a')
+INSERT INTO letters VALUES ('A', 'é') -- fails

@@ -1,0 +1,84 @@
+-- The policies for SELECT limit only a change that reads its table
+DROP ROLE IF EXISTS ur_ann
+CREATE ROLE ur_ann
+CREATE SCHEMA ur AUTHORIZATION ur_ann
+SET search_path = ur
+CREATE TABLE t (id int PRIMARY KEY, v int)
+CREATE TABLE other (id int, w int)
+CREATE VIEW all_of_t WITH (security_invoker) AS SELECT * FROM t WHERE id > 0
+INSERT INTO t VALUES (1, 0), (2, 0)
+INSERT INTO other VALUES (1, 7), (2, 7)
+GRANT ALL ON t, other, all_of_t TO ur_ann
+ALTER TABLE t ENABLE ROW LEVEL SECURITY
+CREATE POLICY reads ON t FOR SELECT USING (id = 1)
+CREATE POLICY updates ON t FOR UPDATE USING (true)
+CREATE POLICY deletes ON t FOR DELETE USING (true)
+CREATE FUNCTION put(i int) RETURNS void LANGUAGE sql BEGIN ATOMIC UPDATE t SET v = i; END
+CREATE FUNCTION add(i int) RETURNS void LANGUAGE sql BEGIN ATOMIC UPDATE t SET v = v + i; END
+CREATE FUNCTION seen() RETURNS int[] LANGUAGE sql SECURITY DEFINER AS 'SELECT array_agg(v ORDER BY id) FROM t'
+SET ROLE ur_ann
+UPDATE t SET v = (SELECT max(id) FROM other)
+SELECT seen()
+UPDATE t SET v = 3 WHERE EXISTS (SELECT FROM t WHERE id = 1)
+SELECT seen()
+UPDATE t SET v = 4 FROM (SELECT w FROM other) o WHERE w IN (SELECT 7)
+SELECT seen()
+UPDATE all_of_t SET v = (SELECT 5)
+SELECT seen()
+UPDATE t SET v = (SELECT v + 1)
+UPDATE t SET v = (SELECT 10 FROM other WHERE other.id = t.id)
+UPDATE t SET v = 11 WHERE (SELECT t IS NOT NULL)
+UPDATE t SET v = 12 WHERE id IN (SELECT id FROM other)
+UPDATE t SET v = 13 WHERE (SELECT ctid IS NOT NULL)
+UPDATE t SET v = 14 WHERE tableoid <> 0
+UPDATE t SET v = 15 WHERE xmin::text <> ''
+UPDATE t SET v = (SELECT 16) RETURNING *
+UPDATE all_of_t SET v = (SELECT v + 1)
+UPDATE t SET v = 18 FROM other o, LATERAL (SELECT o.w) l WHERE EXISTS (SELECT FROM (SELECT t.*) s)
+SELECT seen()
+WITH a AS (UPDATE t SET v = (SELECT 19) RETURNING 1), b AS (DELETE FROM t WHERE (SELECT v) = 0) SELECT count(*) FROM a
+SELECT put(20), add(1), seen()
+SELECT seen()
+DELETE FROM t WHERE (SELECT true)
+SELECT seen()
+RESET ROLE
+-- A transaction that has touched no row has no id
+INSERT INTO t VALUES (1, 0)
+BEGIN
+SELECT * FROM t WHERE id = 9 FOR UPDATE OFFSET 0
+SELECT * FROM (SELECT * FROM t WHERE id = 9 FOR UPDATE) s
+LOCK t IN SHARE MODE
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+CREATE TABLE IF NOT EXISTS t (a int)
+DROP TABLE IF EXISTS missing
+SELECT txid_current_if_assigned() IS NULL
+SAVEPOINT s
+CREATE TABLE made (a int)
+ROLLBACK TO s
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+LOCK t
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+SELECT * FROM t FOR UPDATE OFFSET 1
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+-- The addresses of a partition's rows
+CREATE TABLE p (id int, v int) PARTITION BY RANGE (id)
+CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (10)
+CREATE TABLE p2 PARTITION OF p FOR VALUES FROM (10) TO (20)
+INSERT INTO p VALUES (1, 1), (1, 1), (2, 2), (3, 3), (11, 1)
+SELECT count(DISTINCT ctid) FROM p1
+SELECT * FROM p1 WHERE ctid IS NOT NULL
+DELETE FROM p1 a USING p1 b WHERE a.id = b.id AND a.ctid < b.ctid
+DELETE FROM p1 WHERE ctid = (SELECT ctid FROM p1 WHERE id = 2)
+UPDATE p1 SET v = 5 WHERE ctid IN (SELECT ctid FROM p1 ORDER BY id DESC LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING *
+CREATE VIEW addresses AS SELECT id, ctid::text AS address FROM p1
+SELECT id FROM addresses WHERE address IS NOT NULL
+SELECT * FROM p
+DROP SCHEMA ur CASCADE
+DROP ROLE ur_ann
