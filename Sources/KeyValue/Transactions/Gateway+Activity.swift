@@ -13,7 +13,7 @@ extension Gateway {
     return (ownTransactions() + others.joined()).sorted { $0.id < $1.id }
   }
 
-  func ownTransactions() -> [TransactionActivity] {
+  package func ownTransactions() -> [TransactionActivity] {
     let wall = router.runtime.clock.wallMicroseconds()
     return transactions.all.map { $0.activity(wallMicroseconds: wall) }
   }

@@ -1,5 +1,4 @@
 import SQL
-import Syntax
 import Values
 
 /// The plan of a statement in `sys.statements`. `EXPLAIN (GENERIC_PLAN)` makes it, which computes nothing and checks all privileges.
@@ -8,6 +7,8 @@ struct GenericPlan: Encodable {
   var role: String
   /// None for a kind of statement that has no plan.
   var lines: [String] = []
+  /// As "$2 is integer".
+  var assumptions: [String] = []
 
   /// A request names the statement and never gives its text.
   /// - Parameter given: `id`, `role` and `database`, and a `search_path` where the role's own does not find the tables.
@@ -20,40 +21,23 @@ struct GenericPlan: Encodable {
       throw SQLError(.undefinedObject, "no live node has statistics of this statement")
     }
     role = visitor.role
-    guard Self.hasPlan(text) else { return }
-    let path = given["search_path"].map { [("search_path", $0)] } ?? []
+    guard var explain = ExplainText(ofNormalized: text) else { return }
+    var settings = given["search_path"].map { [("search_path", $0)] } ?? []
     // The statement's own role has its policies. A visitor that is no member of it gets the plan for its own role.
-    let session: any Session
-    if let asOwner = try? await sessions.open(database, settings: path + [("role", owner)], for: visitor) {
-      (session, role) = (asOwner, owner)
-    } else {
-      session = try await sessions.open(database, settings: path, for: visitor)
+    if let asOwner = try? await sessions.open(database, settings: [("role", owner)], for: visitor) {
+      await asOwner.terminate()
+      settings.append(("role", owner))
+      role = owner
     }
-    lines = try await VisitorSessions.run("EXPLAIN (GENERIC_PLAN) " + Self.withCasts(text), [], in: session).texts
-  }
-
-  private static func hasPlan(_ text: String) -> Bool {
-    let word = text.drop { $0 == "(" || $0.isWhitespace }.prefix(while: \.isLetter).lowercased()
-    return ["select", "with", "values", "table", "insert", "update", "delete", "merge"].contains(word)
-  }
-
-  private static let typesOfLiterals: Set = [
-    "date", "time", "timestamp", "timestamptz", "interval", "numeric", "text", "uuid", "json", "jsonb",
-  ]
-
-  /// The statistics have `interval '1 day'` as `interval $1`, which is no SQL. This makes it `$1::interval`.
-  private static func withCasts(_ text: String) -> String {
-    var lexer = Lexer(Array(text.utf8))
-    var (result, copied, previous) = ("", 0, Token?.none)
-    func part(_ range: Range<Int>) -> String { String(decoding: lexer.bytes[range], as: UTF8.self) }
-    while let token = lexer.next() {
-      defer { previous = token }
-      guard token.kind == .parameter, let word = previous, word.kind == .word,
-        case let type = part(word.start..<word.end), typesOfLiterals.contains(type.lowercased())
-      else { continue }
-      result += part(copied..<word.start) + part(token.start..<token.end) + "::" + type
-      copied = token.end
+    while true {
+      let session = try await sessions.open(database, settings: settings, for: visitor)
+      do throws(SQLError) {
+        lines = try await VisitorSessions.run(explain.sql, [], types: explain.parameterTypes, in: session).texts
+        assumptions = explain.assumptions
+        return
+      } catch {
+        guard explain.assumeType(after: error) else { throw error }
+      }
     }
-    return result + part(copied..<lexer.bytes.count)
   }
 }

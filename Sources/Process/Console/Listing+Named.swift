@@ -9,10 +9,11 @@ extension Listing {
     "databases": Listing(query: "SELECT * FROM sys.databases", searched: ["database"], order: "database"),
     "tables": Listing(
       query: """
-        SELECT s.*, scans_per_second, rows_written_per_second, scans_per_second + rows_written_per_second AS load
+        SELECT s.*, cardinality(tablet_ids) AS tablets, scans_per_second, rows_written_per_second,
+          scans_per_second + rows_written_per_second AS load
         FROM sys.table_sizes s LEFT JOIN sys.table_load l USING (table_id)
-        WHERE kind <> 'index' AND $1 IN ('', s.database)
-        """, arguments: ["database"], searched: ["schema_name || '.' || table_name"],
+        WHERE kind <> 'index' AND $1 IN ('', s.database) AND ($2 = '' OR $2 = ANY (tablet_ids::text[]))
+        """, arguments: ["database", "tablet"], searched: ["schema_name || '.' || table_name"],
       order: "schema_name, table_name, table_id"),
     "hot-tables": Listing(
       query: "SELECT *, scans_per_second + rows_written_per_second AS load FROM sys.table_load",
@@ -27,10 +28,17 @@ extension Listing {
       query: """
         SELECT * FROM sys.tablets WHERE table_id IN (SELECT table_id FROM sys.table_sizes WHERE $1::oid IN (table_id, part_of))
         """, arguments: ["table"], order: "table_id, tablet_id"),
+    // `sys.tablets` may have only the relations of the session's database. The names count where a tablet has one relation.
     "hot-tablets": Listing(
       query: """
-        SELECT DISTINCT ON (tablet_id) *, count(table_id) OVER (PARTITION BY tablet_id) AS relations
-        FROM sys.tablets WHERE requests_per_second > 0 ORDER BY tablet_id, table_id
+        SELECT * FROM (
+          SELECT DISTINCT ON (tablet_id) tablet_id, requests_per_second, size_bytes, leader, replicas, places, lower_bound, upper_bound
+          FROM sys.tablets WHERE requests_per_second > 0
+        ) hot LEFT JOIN (
+          SELECT tablet_id, count(*) AS relations, min(table_id::int8) AS table_id, min(schema_name) AS schema_name,
+            min(table_name) AS table_name
+          FROM sys.table_sizes, unnest(tablet_ids) tablet_id WHERE kind <> 'partitioned table' GROUP BY tablet_id
+        ) contents USING (tablet_id)
         """, order: "requests_per_second DESC, tablet_id"),
     // JavaScript's numbers have too few digits for an id.
     "statements": Listing(

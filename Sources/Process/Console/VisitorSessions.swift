@@ -57,11 +57,15 @@ struct VisitorSessions: Sendable {
   }
 
   /// Runs one statement, and ends the session. The extended protocol refuses a text with several.
-  /// - Parameter values: further parameters are NULL.
-  static func run(_ sql: String, _ values: [String], in session: any Session) async throws(SQLError) -> ResultRows {
+  /// - Parameters:
+  ///   - values: further parameters are NULL.
+  ///   - types: the OIDs of the first parameters' types; 0 where the statement decides.
+  static func run(_ sql: String, _ values: [String], types: [UInt32] = [], in session: any Session)
+    async throws(SQLError) -> ResultRows
+  {
     let collector = RowCollector()
     do throws(SQLError) {
-      try await session.parse(name: "console", sql: sql, parameterTypes: [])
+      try await session.parse(name: "console", sql: sql, parameterTypes: types)
       let description = try await session.describe(statement: "console")
       let parameters = description.parameterTypes.indices.map { $0 < values.count ? ArraySlice(values[$0].utf8) : nil }
       try await session.bind(

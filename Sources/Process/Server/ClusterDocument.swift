@@ -94,7 +94,7 @@ package struct ClusterDocument: Codable, Sendable {
 extension ClusterDocument {
   package init(_ status: StatusDocument) {
     let placement = status.placement
-    let plan = try? PlacementPlan(nil, for: status)
+    let plan = try? PlacementPlan(nil, for: status, listsTables: false)
     node = status.node
     tables = status.tables.count { $0.indexOf == nil }
     tablets = status.tablets.count

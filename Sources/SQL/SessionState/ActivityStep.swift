@@ -47,8 +47,9 @@ package struct ActivityStep: Hashable, Sendable {
   /// Of the write-ahead log.
   package var syncs = Histogram()
   package var processorNanoseconds: UInt64 = 0
-  /// The most that a sample has found.
+  /// These two are the most that a sample has found.
   package var residentBytes: UInt64 = 0
+  package var waitingCount: UInt64 = 0
   /// At its end.
   package var diskFreeBytes: UInt64?
 
@@ -59,11 +60,12 @@ package struct ActivityStep: Hashable, Sendable {
     (counts, syncs) = (counts + later.counts, syncs + later.syncs)
     processorNanoseconds &+= later.processorNanoseconds
     (residentBytes, diskFreeBytes) = (max(residentBytes, later.residentBytes), later.diskFreeBytes)
+    waitingCount = max(waitingCount, later.waitingCount)
   }
 
   package func write(to writer: inout ByteWriter) {
     writer.writeFixed(node.rawValue)
-    for number in [time, nanoseconds, processorNanoseconds, residentBytes] { writer.writeVarint(number) }
+    for number in [time, nanoseconds, processorNanoseconds, residentBytes, waitingCount] { writer.writeVarint(number) }
     writer.writeOptional(diskFreeBytes) { $0.writeVarint($1) }
     counts.write(to: &writer)
     syncs.write(to: &writer)
@@ -72,6 +74,7 @@ package struct ActivityStep: Hashable, Sendable {
   package init(from reader: inout ByteReader) throws(CodingError) {
     (node, time, nanoseconds) = (NodeID(try reader.readFixed()), try reader.readVarint(), try reader.readVarint())
     (processorNanoseconds, residentBytes) = (try reader.readVarint(), try reader.readVarint())
+    waitingCount = try reader.readVarint()
     diskFreeBytes = try reader.readOptional { reader throws(CodingError) in try reader.readVarint() }
     (counts, syncs) = (try ActivityCounts(from: &reader), try Histogram(from: &reader))
   }

@@ -64,7 +64,7 @@ enum NodeViews {
     schema: "sys", name: "activity_history", oid: 15_042,
     columns: [
       ("step_seconds", .int8), ("start", .timestampTZ), ("node", .int8), ("statements_per_second", .float8),
-      ("errors_per_second", .float8), ("commits_per_second", .float8), ("waiting_for_locks", .float8),
+      ("errors_per_second", .float8), ("commits_per_second", .float8), ("waiting_for_rows", .float8),
       ("statement_median_seconds", .float8), ("statement_p99_seconds", .float8), ("commit_median_seconds", .float8),
       ("commit_p99_seconds", .float8), ("sync_mean_seconds", .float8), ("cpu_cores_used", .float8),
       ("memory_bytes", .int8), ("disk_free_bytes", .int8),
@@ -90,7 +90,7 @@ enum NodeViews {
     let numbers: [Double?] = [
       rate(of: steps) { Double($0.counts.statements.count) }, rate(of: steps) { Double($0.counts.errors) },
       rate(of: steps) { Double($0.counts.commits.count) },
-      rate(of: steps) { Double($0.counts.lockWaits.sumNanoseconds) / 1e9 }, counts.statements.quantileSeconds(0.5),
+      steps.reduce(0) { $0 + Double($1.waitingCount) }, counts.statements.quantileSeconds(0.5),
       counts.statements.quantileSeconds(0.99), counts.commits.quantileSeconds(0.5),
       counts.commits.quantileSeconds(0.99),
       steps.dropFirst().reduce(steps[0].syncs) { $0 + $1.syncs }.meanSeconds,
@@ -108,7 +108,7 @@ enum NodeViews {
 
   /// Other fields, as the reason of an error, may quote rows or name the places of backups.
   private static let harmlessFields: Set = [
-    "address", "index", "new", "node", "slot", "tablet", "tablets", "term", "to", "peer",
+    "address", "index", "new", "node", "slot", "tablet", "tablets", "term", "to",
   ]
 
   private static let events = VirtualTable(

@@ -33,7 +33,8 @@ enum TableViews {
     columns: [
       ("table_id", .oid), ("database", .text), ("schema_name", .text), ("table_name", .text), ("kind", .text),
       ("part_of", .oid), ("estimated_rows", .int8), ("size_bytes", .int8), ("index_bytes", .int8),
-      ("tablespace_name", .text), ("tablets", .int8), ("shares_tablet", .boolean), ("nodes", .text),
+      ("tablespace_name", .text), ("tablet_ids", SQLType(TypeKind.int8.array ?? .int8)), ("shares_tablet", .boolean),
+      ("nodes", .text),
     ]
   ) { input in
     let (names, sizes) = (ClusterNames(input), await MeasuredSizes(input))
@@ -43,7 +44,7 @@ enum TableViews {
       let tablets = catalog.allTablets(of: relation)
       let rows =
         relation.partition == nil ? catalog.statistics(of: relation)?.rowCount : catalog.rowCount(ofPartition: relation)
-      let indexes = relation.isStored ? relation.indexes.compactMap { catalog.tables[$0.relation] } : nil
+      let indexes = relation.isTable ? relation.indexes.compactMap { catalog.tables[$0.relation] } : nil
       let nodes = Set(tablets.flatMap(\.members)).sorted().map { "\($0.rawValue)" }
       let facts: Row = [
         .text(kind(of: relation)),
@@ -51,7 +52,7 @@ enum TableViews {
         .figure(rows.map { Int64(min($0, 1e18)) }), .figure(sizes.bytes(of: [relation])),
         .figure(indexes.flatMap(sizes.bytes(of:))),
         .text(catalog.tablespaces[relation.tablespace]?.name ?? TablespaceDescriptor.clusterName),
-        .figure(tablets.count),
+        .array(ArrayValue(tablets.map { .figure($0.id.rawValue) }, of: .int8)),
         .bool(tablets.contains { $0.table == nil }), .text(nodes.joined(separator: ", ")),
       ]
       return name + facts
@@ -98,21 +99,14 @@ private struct MeasuredSizes {
     leaderless = Set(await status.tablets.filter { $0.leader == nil }.map(\.tablet.id))
   }
 
-  /// A partitioned table has the rows of its partitions.
+  /// A partitioned table has the rows of its partitions. A relation that is newer than the measurement is left out of a sum.
   func bytes(of relations: [TableDescriptor]) -> UInt64? {
-    var sum: UInt64 = 0
-    for relation in relations {
-      guard leaderless.isEmpty || !catalog.allTablets(of: relation).contains(where: { leaderless.contains($0.id) })
-      else {
-        return nil
-      }
-      let partitions = relation.isTable && relation.partitioning != nil ? catalog.partitions(of: relation) : []
-      let sizes = ([relation] + partitions).compactMap { measured[$0.id] }
-      // A relation may be newer than the measurement. That changes a sum little.
-      if sizes.isEmpty, relations.count == 1 { return nil }
-      sum = sizes.reduce(sum, &+)
+    if !leaderless.isEmpty, relations.flatMap(catalog.allTablets).contains(where: { leaderless.contains($0.id) }) {
+      return nil
     }
-    return sum
+    let partitions = relations.filter { $0.isTable && $0.partitioning != nil }.flatMap(catalog.partitions(of:))
+    let sizes = (relations + partitions).compactMap { measured[$0.id] }
+    return sizes.isEmpty && !relations.isEmpty ? nil : sizes.reduce(0, &+)
   }
 }
 

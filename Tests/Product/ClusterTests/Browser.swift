@@ -14,8 +14,7 @@ enum Browser {
         "--user-data-dir=\(profile.path)/browser", "--virtual-time-budget=1000", "--dump-dom",
         "http://127.0.0.1:\(port)/",
       ])
-    let start = try #require(output.text.range(of: "<body>"), "\(output.text)")
-    let body = output.text[start.upperBound...].components(separatedBy: "<script>")[0]
-    return body.replacingOccurrences(of: "<[^>]*>", with: " ", options: .regularExpression)
+    let start = try #require(output.text.range(of: "<body"), "\(output.text)")
+    return output.text[start.lowerBound...].replacingOccurrences(of: "<[^>]*>", with: " ", options: .regularExpression)
   }
 }

@@ -32,11 +32,14 @@ export const latency = known(seconds => {
 export const offset = known(seconds => (seconds < 0 ? "−" : seconds > 0 ? "+" : "") + latency(Math.abs(seconds)));
 
 /** In the browser's time zone, with the day if that is not today. */
-export const moment = known(seconds => {
+function clockTime(seconds, options) {
   const date = new Date(seconds * 1000);
   const day = date.toDateString() === new Date().toDateString() ? {} : {month: "short", day: "numeric"};
-  return date.toLocaleString(undefined, {...day, hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23"});
-});
+  return date.toLocaleString(undefined, {...day, hour: "2-digit", minute: "2-digit", hourCycle: "h23", ...options});
+}
+
+export const minute = known(seconds => clockTime(seconds));
+export const moment = known(seconds => clockTime(seconds, {second: "2-digit"}));
 
 export function count(number, name) {
   return `${whole(number)} ${name}${number === 1 ? "" : "s"}`;

@@ -26,6 +26,7 @@ function open(page) {
   const panels = pages.get(page)?.() ?? [];
   main.replaceChildren(...panels.map(panel => panel.element));
   if (!panels.length) main.append(make("p", "note", "The console has no such page."));
+  document.body.dataset.page = page;
   document.title = "Apus";
   for (const link of document.querySelectorAll("nav a")) {
     const isCurrent = link.hash === to(tabs.get(page) ?? page);

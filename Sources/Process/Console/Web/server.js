@@ -1,6 +1,7 @@
 // Requests to the node that has served the page.
 import {queryOf} from "./route.js";
 
+/** The node gives a statement up before that. */
 const timeoutMilliseconds = 25000;
 
 export class ServerError extends Error {

@@ -2,6 +2,7 @@ import Coding
 import Histograms
 import Node
 import Runtime
+import Schema
 import SessionState
 import Synchronization
 import Tablet
@@ -87,6 +88,7 @@ final class RecentActivity: Sendable {
     // The log's first bucket ends at 64 µs, as a histogram's third does.
     now.syncs = Histogram(counts: [0, 0] + log.histogram.map { UInt64($0) }, sumNanoseconds: log.syncNanoseconds)
     (now.processorNanoseconds, now.residentBytes) = (UInt64(process.cpuSeconds * 1e9), UInt64(process.residentBytes))
+    now.waitingCount = UInt64(node.gateway.ownTransactions().count { $0.wait != nil })
     let free = try? node.runtime.files.freeByteCount(node.configuration.dataDirectory)
     now.diskFreeBytes = free == .max ? nil : free
     return now

@@ -39,9 +39,12 @@ package struct PlacementPlan: Sendable {
   /// The zones, regions and clouds whose loss stops the catalog afterwards, and with it the tables that lie elsewhere.
   package var catalogNeeds: [String] = []
 
-  /// - Parameter file: nil for what happens anyway.
+  /// - Parameters:
+  ///   - file: nil for what happens anyway.
+  ///   - listsTables: whether `tables` is filled, which takes most of the time where there are many.
   /// - Throws: where the cluster's nodes cannot keep a rule of the file, with its place in the file.
-  package init(_ file: PlacementFile?, for status: StatusDocument) throws(ConfigurationError) {
+  package init(_ file: PlacementFile?, for status: StatusDocument, listsTables: Bool = true) throws(ConfigurationError)
+  {
     let before = status.placement
     var after = before
     if let file { try planTablespaces(file, status, &after) }
@@ -77,8 +80,10 @@ package struct PlacementPlan: Sendable {
         table: table, nodes: new.map { $0.replicas.voters.sorted() },
         bytesMax: new.map { $0.byteCount * UInt64($0.replicas.voters.count) }.max() ?? 0)
     }
-    for table in status.tables where table.indexOf == nil {
-      let relations = [table] + status.tables.filter { $0.indexOf == table.id }
+    guard listsTables else { return }
+    let indexes = Dictionary(grouping: status.tables, by: \.indexOf)
+    for table in indexes[nil] ?? [] {
+      let relations = [table] + (indexes[table.id] ?? [])
       let old = Set(relations.flatMap(\.tabletIDs).map { TabletID($0) })
       // The indexes that lie elsewhere keep their tablets.
       let stays =

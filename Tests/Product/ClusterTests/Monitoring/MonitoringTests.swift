@@ -130,12 +130,11 @@ struct MonitoringTests {
     #expect(counted.suffix(2).allSatisfy { $0 > 0.05 }, "\(counted)")
   }
 
-  @Test("The web page has charts and the costliest statements of other nodes, as text")
-  func page() throws {
-    _ = try connect(2).execute(#"SELECT pg_stat_statements_reset(); SELECT pg_sleep(0.1) AS "<img src=x>""#)
-    let text = try Browser.text(ofPageAt: cluster.sqlPort + 3000, profile: cluster.directory)
-    #expect(text.contains(#"SELECT pg_sleep($1) AS "&lt;img src=x&gt;""#), "\(text)")
-    #expect(text.contains(/Statement latency\s+median [0-9.]+ m?s/), "\(text)")
+  @Test("/activity has the latencies and the costliest statements of other nodes")
+  func activity() throws {
+    _ = try connect(2).execute("SELECT pg_stat_statements_reset(); SELECT pg_sleep(0.1) AS costly")
+    let text = try Wire.http(cluster.sqlPort + 3000, "activity")
+    #expect(text.contains("SELECT pg_sleep($1) AS costly") && text.contains("statementMedianSeconds"), "\(text)")
   }
 
   @Test("Prometheus evaluates every alert, and has data for every panel of the dashboard")

@@ -9,7 +9,7 @@ function show(data, choices) {
   const chosen = Number(choices.node) || null;
   const options = [["", "All nodes"], ...nodes.map(node => [node, `node ${node}`])];
   return [
-    make("div", {class: "heading choice", role: "group", "aria-label": "Node"}, choiceLinks("node", options, choices)),
+    make("div", {class: "choice of-charts", role: "group", "aria-label": "Node"}, choiceLinks("node", options, choices)),
     make("div", "charts large", statementCharts(data, chosen), machineCharts(data, chosen ? [chosen] : nodes)),
     make("p", "soft", "Each node keeps its history in memory. A node that is silent is missing here, and a restart begins anew."),
   ];

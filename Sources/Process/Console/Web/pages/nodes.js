@@ -15,7 +15,6 @@ function name(node) {
     link(to("charts", {node: node.node}), `node ${node.node}`), " ",
     !node.is_live && badge("bad", silence), node.is_leaving && badge("warn", "leaving"), hasSlowDisk(node) && badge("warn", "slow disk"),
     aside(`${node.cloud} · ${node.region} · ${node.zone}`),
-    aside(`${count(node.leaders, "leader")}, ${count(node.replicas, "replica")}`),
   ];
 }
 
@@ -55,18 +54,18 @@ function delays([{rows: all}, {rows: links}]) {
   const byEnds = new Map(links.map(found => [`${found.node} ${found.peer}`, found]));
   function delay(from, peer) {
     const found = byEnds.get(`${from.node} ${peer.node}`);
-    if (from === peer) return "";
+    if (from === peer) return make("span", "soft", "·");
     return found && (found.is_connected ? latency(found.round_trip_seconds) : make("span", "bad", "no link"));
   }
   return grid([
     {title: "round trip from", cell: node => [`node ${node.node} `, make("span", "soft minor", node.zone)]},
-    ...all.map(peer => ({title: `to node ${peer.node}`, cell: from => delay(from, peer), style: "number"})),
+    ...all.map(peer => ({title: `to node\u00a0${peer.node}`, cell: from => delay(from, peer), style: "number"})),
   ], all);
 }
 
 export function nodes() {
   return [
-    listing({title: "Nodes", name: "nodes", sort: "node", columns, none: "This node has not joined a cluster yet."}),
+    listing({title: "Nodes", style: "stacked", name: "nodes", sort: "node", columns, none: "This node has not joined a cluster yet."}),
     panel({title: "Delays between nodes", load: () => Promise.all([list("nodes"), list("links")]), show: delays}),
   ];
 }

@@ -3,7 +3,7 @@ import {make} from "../dom.js";
 import {loadColumns, statementColumns} from "../parts/columns.js";
 import {more} from "../parts/controls.js";
 import {findings} from "../parts/findings.js";
-import {history, ranges, statementCharts} from "../parts/history.js";
+import {history, ranges, statementCharts, trimmed} from "../parts/history.js";
 import {shortList} from "../parts/listing.js";
 import {panel} from "../parts/panel.js";
 import {moves, nodeMap, tablespaces} from "../parts/placement.js";
@@ -15,9 +15,9 @@ export function overview() {
     findings(),
     nodeMap(),
     panel({
-      title: "The last hour", controls: [more(to("charts"), "All charts")], seconds: 10,
+      title: "Recent activity", controls: [more(to("charts"), "All charts")], seconds: 10,
       load: () => history(ranges.get(""), false),
-      show: data => make("div", "charts", statementCharts(data, null)),
+      show: data => make("div", "charts", statementCharts(trimmed(data), null)),
     }),
     shortList({
       title: "Hottest tables", controls: [more(to("tables"), "All tables")], seconds: 5,

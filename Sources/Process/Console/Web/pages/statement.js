@@ -18,11 +18,12 @@ function figures({rows}, {id, role, database}) {
   ];
 }
 
-function plan({lines, role}) {
+function plan({lines, role, assumptions}) {
   if (!lines.length) return empty("Only queries, INSERT, UPDATE, DELETE and MERGE have plans.");
   return [
     make("pre", "card plan", lines.join("\n")),
-    make("p", "soft", "Planned now for the role ", make("bdi", "", role), ", without the values of a call. Nothing was executed."),
+    make("p", "soft", "Planned now for the role ", make("bdi", "", role), ", without the values of a call. Nothing was executed.",
+      assumptions.length > 0 && ` It assumes that ${assumptions.join(", ")}.`),
   ];
 }
 

@@ -21,7 +21,7 @@ async function load({id}) {
 const partColumns = [
   {title: "index or partition", cell: row => [tableLink(row), aside(row.kind)], style: "long widest"},
   {title: "size", key: "size_bytes", format: size, style: "number"},
-  {title: "tablets", key: "tablets", format: whole, style: "number"},
+  {title: "tablets", cell: row => whole(row.tablet_ids.length), style: "number"},
   {title: "placement", cell: row => [row.tablespace_name, aside(`on nodes ${row.nodes}`)], style: "long minor"},
 ];
 
@@ -36,10 +36,12 @@ function show({own, parts, partCount}) {
       ...isCounted && {indexes: size(own.index_bytes)},
       "rows at ANALYZE": whole(own.estimated_rows),
       ...isCounted && {"scans/s": figure(own.scans_per_second ?? 0), "writes/s": figure(own.rows_written_per_second ?? 0)},
+      ...isCounted && {statements: link(to("statements", {search: own.table_name}), "that name it")},
       tablespace: own.tablespace_name,
       "on nodes": own.nodes,
     }),
-    own.shares_tablet && make("p", "soft", "It shares a tablet with other tables. The size and the requests of a tablet are those of all."),
+    own.shares_tablet && make("p", "soft", "It shares its tablet with ", link(to("tables", {tablet: own.tablet_ids[0]}), "other tables"),
+      ". The size and the requests of a tablet are those of all."),
     parts.length > 0 && make("div", "panel", grid(partColumns, parts)),
     partCount > parts.length && make("p", "soft", `and ${whole(partCount - parts.length)} more`),
   ];

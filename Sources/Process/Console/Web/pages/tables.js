@@ -1,7 +1,8 @@
 // The databases, their tables, and the hottest key ranges.
 import {make} from "../dom.js";
-import {count, size, whole} from "../format.js";
+import {count, figure, size, whole} from "../format.js";
 import {loadColumns, range, tabletColumns} from "../parts/columns.js";
+import {filter} from "../parts/controls.js";
 import {grid} from "../parts/grid.js";
 import {listing, shortList} from "../parts/listing.js";
 import {panel} from "../parts/panel.js";
@@ -9,14 +10,13 @@ import {aside, badge, link, tableLink} from "../parts/widgets.js";
 import {changed} from "../route.js";
 import {list} from "../server.js";
 
-const databasesMax = 8;
+const databasesMax = 5;
 
-function databases({rows, total}, choices) {
-  function name({database, may_connect: mayConnect}) {
-    if (!mayConnect) return [database, " ", badge("soft", "no CONNECT privilege")];
-    if (database !== choices.database) return link(changed({database, page: null}), database);
-    return [link(changed({database: null, page: null}), make("b", "", database), " ", badge("", "only this one ×"))];
-  }
+function name({database, may_connect: mayConnect}) {
+  return mayConnect ? link(changed({database, page: null}), database) : [database, " ", badge("soft", "closed", "No CONNECT privilege")];
+}
+
+function databases({rows, total}) {
   const columns = [
     {title: "database", cell: name, style: "long widest"},
     {title: "tables", key: "tables", format: whole, style: "number"},
@@ -31,19 +31,21 @@ function databases({rows, total}, choices) {
 }
 
 const columns = [
-  {title: "table", key: "table_name", style: "long", cell: row =>
-    [tableLink(row), aside(row.kind === "table" ? row.database : `${row.database} · ${row.kind}`)]},
-  ...loadColumns,
+  {title: "table", key: "table_name", cell: row => [tableLink(row), row.kind !== "table" && [" ", badge("soft", row.kind)]], style: "long"},
+  {title: "database", key: "database", style: "minor"},
+  {title: "load", key: "load", cell: row => figure(row.load ?? 0), style: "number", hint: "Scans and written rows a second"},
+  ...loadColumns.map(column => ({...column, style: "number minor"})),
   {title: "size", key: "size_bytes", format: size, style: "number"},
   {title: "indexes", key: "index_bytes", format: size, style: "number minor"},
   {title: "rows", key: "estimated_rows", format: whole, style: "number minor", hint: "As of the last ANALYZE"},
-  {title: "tablets", key: "tablets", cell: row => [whole(row.tablets), row.shares_tablet && aside("shared")], style: "number minor"},
-  {title: "placement", key: "tablespace_name", cell: row => [row.tablespace_name, aside(`on nodes ${row.nodes}`)], style: "long minor"},
+  {title: "tablets", key: "tablets", cell: row => row.shares_tablet ? "shared" : whole(row.tablets), style: "number minor"},
+  {title: "tablespace", key: "tablespace_name", style: "minor"},
+  {title: "on nodes", key: "nodes", style: "minor"},
 ];
 
 function contents(tablet) {
   if (tablet.relations === 1) return [tableLink(tablet), aside(range(tablet))];
-  return tablet.relations ? `${count(tablet.relations, "table")} and indexes` : null;
+  return tablet.relations && link(changed({tablet: tablet.tablet_id, page: null}), `${whole(tablet.relations)} tables and indexes`);
 }
 
 export function tables() {
@@ -55,8 +57,8 @@ export function tables() {
       none: "No tablet has had a request a second in its last 30 seconds.",
     }),
     listing({
-      title: "Tables", name: "tables", values: ({database}) => ({database}), sort: "-load", search: "Search tables", seconds: 5, columns,
-      none: "There are no tables yet.",
+      title: "Tables", name: "tables", values: ({database, tablet}) => ({database, tablet}), sort: "-load", seconds: 5, columns,
+      controls: [filter("database"), filter("tablet")], search: "Search tables", none: "There are no tables.",
     }),
   ];
 }

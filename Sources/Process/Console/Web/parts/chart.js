@@ -1,6 +1,6 @@
 // Lines over time. The pointer and the arrow keys choose the moment whose values the legend shows.
 import {draw, make, update} from "../dom.js";
-import {moment, size} from "../format.js";
+import {minute, moment, size} from "../format.js";
 
 const width = 1000;
 const colourCount = 6;
@@ -54,7 +54,7 @@ function content({title, span, series, format}) {
         draw("path", {class: "rules", d: `M0 0H${width}M0 50H${width}M0 100H${width}`}),
         series.map((line, index) => draw("path", {class: colour(index), d: path(line.points)})),
         pointed.has(title) && draw("path", {class: "cursor", d: `M${x(time)} 0V100`})),
-      make("div", "axis", make("span", "", moment(span.start)), make("span", "", "now"))),
+      make("div", "axis", [minute(span.start), minute((span.start + span.end) / 2), "now"].map(text => make("span", "", text)))),
   ];
 }
 

@@ -34,6 +34,14 @@ export function choice(name, label, options) {
   return {element, follow: choices => update(element, choiceLinks(name, options, choices))};
 }
 
+/** Shows a choice that a link has made, and takes it back. */
+export function filter(name) {
+  const element = make("div", "choice");
+  const chip = value => make("a", {href: changed({[name]: null, page: null}), "aria-current": "true"},
+    `${name} ${value} ×`);
+  return {element, follow: choices => update(element, choices[name] ? chip(choices[name]) : [])};
+}
+
 export function more(address, label) {
   return {element: make("a", {href: address}, label), follow() {}};
 }

@@ -27,7 +27,6 @@ function show([state, sessions, nodes]) {
 }
 
 export function findings() {
-  const part = panel({load: () => Promise.all([cluster(), list("sessions", {only: "locks", limit: 50}), list("nodes")]), show});
-  part.element.className = "";
-  return part;
+  const load = () => Promise.all([cluster(), list("sessions", {only: "locks", limit: 50}), list("nodes")]);
+  return panel({style: "findings", load, show});
 }

@@ -10,12 +10,12 @@ import {changed} from "../route.js";
  */
 export function grid(columns, rows, sorting) {
   const head = make("tr", "", columns.map(column => heading(column, sorting)));
-  const body = rows.map(row => make("tr", "", columns.map(column => make("td", column.style ?? "", content(column, row)))));
+  const body = rows.map(row => make("tr", "", columns.map(column => cellOf(column, row))));
   return make("div", "scroll", make("table", "", make("thead", "", head), make("tbody", "", body)));
 }
 
-function content({key, cell, format}, row) {
-  return (cell ? cell(row) : format ? format(row[key]) : row[key]) ?? unknown;
+function cellOf({title, key, cell, format, style}, row) {
+  return make("td", {class: style, "data-title": title}, (cell ? cell(row) : format ? format(row[key]) : row[key]) ?? unknown);
 }
 
 function heading({title, key, style = "", hint}, sorting) {

@@ -18,6 +18,12 @@ export async function history({seconds, step}, withNodes) {
   return {rows, span: {start: end - seconds, end, step}};
 }
 
+/** Leaves out the time before the first figure, down to five minutes. */
+export function trimmed({rows, span}) {
+  const first = Math.min(rows.at(-1)?.start ?? span.end, span.end - 300);
+  return {rows, span: {...span, start: Math.max(span.start, first)}};
+}
+
 function line(name, rows, node, column) {
   return {name, points: new Map(rows.filter(row => row.node === node && row[column] !== null).map(row => [row.start, row[column]]))};
 }
@@ -28,7 +34,7 @@ export function statementCharts({rows, span}, node) {
     ["Statements a second", figure, {all: "statements_per_second", errors: "errors_per_second"}],
     ["Statement latency", latency, {median: "statement_median_seconds", "99th": "statement_p99_seconds"}],
     ["Commit latency", latency, {median: "commit_median_seconds", "99th": "commit_p99_seconds"}],
-    ["Waiting for locks", figure, {statements: "waiting_for_locks"}],
+    ["Waiting for row locks", figure, {transactions: "waiting_for_rows"}],
   ].map(([title, format, columns]) =>
     chart({title, span, format, series: Object.entries(columns).map(([name, column]) => line(name, rows, node, column))}));
 }

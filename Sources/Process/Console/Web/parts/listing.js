@@ -11,10 +11,10 @@ import {empty} from "./widgets.js";
 const pageSize = 50;
 
 /** `name` is the server's listing, `values(choices)` are its arguments, and `search` labels a search field. */
-export function listing({title, name, values, sort, search, controls = [], columns, none, seconds, below}) {
+export function listing({name, values, sort, search, controls = [], columns, none, ...rest}) {
   const pageOf = choices => Math.max(1, parseInt(choices.page, 10) || 1);
   return panel({
-    title, seconds,
+    ...rest,
     controls: search ? [...controls, field("search", search)] : controls,
     async load(choices) {
       const page = pageOf(choices);
@@ -23,7 +23,7 @@ export function listing({title, name, values, sort, search, controls = [], colum
     },
     show({rows, total, sql}, choices) {
       const page = pageOf(choices);
-      if (rows.length) return [grid(columns, rows, choices.sort ?? sort ?? ""), pager(page, total), below?.(), source(sql)];
+      if (rows.length) return [grid(columns, rows, choices.sort ?? sort ?? ""), pager(page, total), source(sql)];
       if (page > 1) return empty(["The list has become shorter. ", make("a", {href: changed({page: null})}, "Go to its start")]);
       return empty(choices.search ? `Nothing matches “${choices.search}”.` : none);
     },

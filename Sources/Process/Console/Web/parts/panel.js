@@ -8,7 +8,7 @@ import {note} from "./widgets.js";
  * `load(choices)` fetches the data, and `show(data, choices)` returns its elements. `controls` stand beside the title.
  * After a failure the last data stays, dimmed. `advice(error)` may add what to do about it.
  */
-export function panel({title, controls = [], seconds = 3, load, show, advice}) {
+export function panel({title, style = "", controls = [], seconds = 3, load, show, advice}) {
   const problem = make("div", "problem");
   const body = make("div", "", make("div", "card soft", "Loading…"));
   const heading = title && make("div", "heading", make("h2", "", title), controls.map(control => control.element));
@@ -33,7 +33,7 @@ export function panel({title, controls = [], seconds = 3, load, show, advice}) {
   }
 
   return {
-    element: make("section", {class: "panel", "aria-label": title}, heading, problem, body),
+    element: make("section", {class: `panel ${style}`, "aria-label": title}, heading, problem, body),
     follow(choices, signal) {
       for (const control of controls) control.follow(choices);
       poll(() => refresh(choices, signal), seconds, signal);
