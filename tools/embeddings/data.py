@@ -1,14 +1,13 @@
-"""Fashion-MNIST, and WordNet's definitions as all-MiniLM-L6-v2 embeds them. Each set comes as rows and as queries that are no rows."""
+"""Fashion-MNIST, and WordNet's definitions as all-MiniLM-L6-v2 embeds them. Each set comes as rows and as queries."""
 
 import gzip
 import random
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-import numpy
-import onnxruntime
-from huggingface_hub import hf_hub_download
-from tokenizers import Tokenizer
+numpy, onnxruntime = import_module("numpy"), import_module("onnxruntime")
+hf_hub_download, Tokenizer = import_module("huggingface_hub").hf_hub_download, import_module("tokenizers").Tokenizer
 
 PACKAGES = ("dataset-fashion-mnist", "wordnet-base")
 IMAGES = Path("/usr/share/datasets/fashion-mnist")
@@ -44,7 +43,7 @@ def embed(texts: list[str]) -> Any:
     # Texts of about one length need little padding.
     order = sorted(range(len(texts)), key=lambda place: len(texts[place]))
     for start in range(0, len(order), TEXTS_AT_ONCE):
-        places = order[start:start + TEXTS_AT_ONCE]
+        places = order[start : start + TEXTS_AT_ONCE]
         tokens = [[token for token in tokenizer.encode(texts[place]).ids if token != PADDING] for place in places]
         length = max(map(len, tokens))
         ids = numpy.array([each + [PADDING] * (length - len(each)) for each in tokens])
@@ -56,11 +55,11 @@ def embed(texts: list[str]) -> Any:
 
 def texts(count: int, cache: Path) -> tuple[Any, Any]:
     """Embeds only the definitions that the cache lacks."""
-    path, wanted = cache / "wordnet.npy", definitions()[:QUERY_COUNT + count]
+    path, wanted = cache / "wordnet.npy", definitions()[: QUERY_COUNT + count]
     known = numpy.load(path) if path.exists() else numpy.zeros((0, 384), numpy.float32)
     if len(known) < len(wanted):
         print(f"embedding {len(wanted) - len(known):,} definitions", flush=True)
-        known = numpy.concatenate([known, embed(wanted[len(known):])])
+        known = numpy.concatenate([known, embed(wanted[len(known) :])])
         cache.mkdir(parents=True, exist_ok=True)
         numpy.save(path, known)
-    return known[QUERY_COUNT:len(wanted)], known[:QUERY_COUNT]
+    return known[QUERY_COUNT : len(wanted)], known[:QUERY_COUNT]

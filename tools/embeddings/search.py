@@ -2,17 +2,24 @@
 
 import itertools
 import time
+from importlib import import_module
 from typing import Any
 
-import numpy
-import psycopg
-from pgvector import Vector
-from pgvector.psycopg import register_vector
+numpy, psycopg = import_module("numpy"), import_module("psycopg")
+Vector, register_vector = import_module("pgvector").Vector, import_module("pgvector.psycopg").register_vector
 
 
 class Search:
     def __init__(
-        self, url: dict[str, Any], table: str, index_class: str, operator: str, rows: Any, queries: Any, neighbours: int, shelves: int
+        self,
+        url: dict[str, Any],
+        table: str,
+        index_class: str,
+        operator: str,
+        rows: Any,
+        queries: Any,
+        neighbours: int,
+        shelves: int,
     ) -> None:
         self.table, self.index_class, self.operator = table, index_class, operator
         self.rows, self.queries, self.neighbours, self.shelves = rows, [Vector(query) for query in queries], neighbours, shelves

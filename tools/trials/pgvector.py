@@ -1,10 +1,18 @@
-"""pgvector's Python package stores and searches vectors through Django, SQLAlchemy, and the binary formats of psycopg and asyncpg."""
+"""pgvector's Python package stores and searches vectors through Django, SQLAlchemy, psycopg and asyncpg."""
 
+from hosting.hosts import ROOT, run
 from hosting.site import Site, install
 
-from .common import database, finish
+from .common import database, finish, require_equal
 
-PACKAGES = ("pgvector==0.5.1", "Django==5.2.20", "SQLAlchemy==2.1.10", "psycopg[binary]==3.3.11", "asyncpg==0.32.0", "numpy==2.4.6")
+PACKAGES = (
+    "pgvector==0.5.1",
+    "Django==5.2.20",
+    "SQLAlchemy==2.1.10",
+    "psycopg[binary]==3.3.11",
+    "asyncpg==0.32.0",
+    "numpy==2.4.6",
+)
 POINTS = """
 import sys
 import numpy
@@ -121,3 +129,9 @@ def exercise(site: Site) -> None:
     python, address = install("pgvector", PACKAGES) / "python", database(site, "pgvector")
     for name, program in (("django", DJANGO), ("sqlalchemy", SQLALCHEMY), ("binary", BINARY)):
         finish(site, name, python, "-c", POINTS + program, address)
+    run(ROOT / "tools/install-dependencies", "postgresql-client")
+    copy = database(site, "restored")
+    finish(site, "dump", "pg_dump", "--no-owner", "--file=dump.sql", address)
+    finish(site, "restore", "psql", "-X", "--set=ON_ERROR_STOP=1", "--file=dump.sql", copy)
+    for query in ("SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1", "TABLE shop_item ORDER BY id"):
+        require_equal(site.sql(query, "restored"), site.sql(query, "pgvector"), "the restored dump")

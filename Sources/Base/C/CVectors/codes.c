@@ -110,7 +110,9 @@ __attribute__((target("avx2"))) static int32_t product_by_avx2(const uint8_t *le
                                         _mm256_loadu_si256((const __m256i *)(query + half + place)));
     sums = _mm256_add_epi32(sums, _mm256_madd_epi16(_mm256_add_epi16(low, high), _mm256_set1_epi16(1)));
   }
-  return __builtin_reduce_add((__v8si)sums);
+  __m128i four = _mm_add_epi32(_mm256_castsi256_si128(sums), _mm256_extracti128_si256(sums, 1));
+  __m128i two = _mm_add_epi32(four, _mm_unpackhi_epi64(four, four));
+  return _mm_cvtsi128_si32(two) + _mm_extract_epi32(two, 1);
 }
 #endif
 

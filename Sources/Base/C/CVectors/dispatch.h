@@ -1,4 +1,5 @@
-#pragma once
+#ifndef APUS_VECTORS_DISPATCH_H
+#define APUS_VECTORS_DISPATCH_H
 
 #include "CVectors.h"
 
@@ -11,4 +12,6 @@
 #define CLONED static __attribute__((target_clones("arch=x86-64-v4", "avx2", "default")))
 #else
 #define CLONED static
+#endif
+
 #endif

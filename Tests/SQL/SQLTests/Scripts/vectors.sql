@@ -881,4 +881,3 @@ DROP TABLE
 drop extension vector;
 ----
 DROP EXTENSION
-

@@ -2,7 +2,8 @@
 //
 // All processors give the same bits: sums of floats have a fixed order, no product is fused with a sum, and sums of integers are
 // exact. A delete finds its index entry only because of that.
-#pragma once
+#ifndef APUS_CVECTORS_H
+#define APUS_CVECTORS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -64,3 +65,5 @@ void vectors_prepare(const double *query, struct vectors_points centers, const d
 /// What the squared distance, or the negative inner product, is at least, with rare exceptions.
 /// Minus infinity where nothing can be said, also for bytes that are no code or no probe.
 double vectors_bound(const uint8_t *code, size_t code_size, const uint8_t *probe, size_t probe_size);
+
+#endif
