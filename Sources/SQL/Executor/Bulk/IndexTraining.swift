@@ -1,3 +1,4 @@
+import KeyValueLayer
 import Keys
 import Schema
 import Values
@@ -25,8 +26,16 @@ package struct IndexTraining: Sendable {
   {
     let (table, index) = (maker.table, maker.index)
     var models = IndexModels()
-    guard let method = index.nearest else { return models }
+    guard let method = index.nearest, let relation = transaction.catalog.tables[index.relation] else { return models }
     for number in partition.map({ [$0] }) ?? table.partitions(in: index) {
+      // A bulk load fills even an index that is being built. Its entries decide the model then.
+      let range = try relation.keyRange(prefix: index.prefix(ofPartition: number), lower: nil, upper: nil)
+      if try await !rows(of: TableRead(anyRowOf: relation, in: range)).isEmpty {
+        let stored = try await IndexModels(
+          of: index, in: relation, partitions: [number], keptBy: nil, seesAll: false, read: rows)
+        models.set(try stored.model(ofPartition: number), ofPartition: number)
+        continue
+      }
       let trainer = method.trainer(memoryBytesMax: limits.memoryBytesMax)
       var scan = WholeScan(
         of: table, positions: index.columnsUsed(of: table),
@@ -43,5 +52,9 @@ package struct IndexTraining: Sendable {
       models.set(try method.model(from: bytes), ofPartition: number)
     }
     return models
+  }
+
+  private func rows(of read: TableRead) async throws(SQLError) -> [Row] {
+    try await transaction.read(read, locking: nil, deadline: deadline).all()
   }
 }
