@@ -271,6 +271,7 @@ CREATE POLICY
 
 set role reader;
 ----
+PARAMETER: is_superuser = off
 SET
 
 select same($$select id from items where 1 / (shelf % 10) >= 0 order by v <-> place(4) limit 9$$);
@@ -287,6 +288,7 @@ SELECT 1
 
 reset role;
 ----
+PARAMETER: is_superuser = on
 RESET
 
 drop owned by reader;
@@ -320,6 +322,8 @@ CREATE INDEX
 
 begin; create index on items using hnsw (v vector_cosine_ops) where shelf < 40; commit;
 ----
+BEGIN
+CREATE INDEX
 COMMIT
 
 set ivfflat.probes = 4;
@@ -483,6 +487,10 @@ select same($$select id, kind from parts order by v <-> place(4) limit 9$$);
 same:text
 index, 9 rows, same
 SELECT 1
+
+drop table parts;
+----
+DROP TABLE
 
 # An index of an empty table learns when the table has grown.
 create table grown (v vector(4));
