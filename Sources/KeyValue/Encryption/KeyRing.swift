@@ -27,11 +27,11 @@ package struct KeyRing: Sendable, Equatable {
   package var generation: Int { Int(newestID & (1 << Self.generationBits - 1)) }
 
   /// Checks that the stores of a directory have no key of another ring, or of a later copy of this one. RocksDB would report
-  /// such a file as corruption. Blocks.
+  /// such a file as corruption. A file that cannot be read is left to its store. Blocks.
   /// - Returns: whether some of their files are plain.
   @discardableResult
   package func requireKeys(of directory: String, on disk: any FileSystem) throws -> Bool {
-    let survey = try StoreSurvey(of: directory, lacking: newestID, on: disk)
+    let survey = StoreSurvey(of: directory, lacking: newestID, on: disk)
     let own = newestID - UInt64(generation)...newestID
     if let foreign = survey.files.first(where: { $0.keyID != 0 && !own.contains($0.keyID) }) {
       throw EncryptionError(

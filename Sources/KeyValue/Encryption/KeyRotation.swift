@@ -78,6 +78,7 @@ package final class KeyRotation: Sendable {
           let remainder = try await work { try self.findRemainder() }
           // A walk of many stores is slow, and a node may wait long for its log.
           pause = max(pause, 4 * (runtime.clock.monotonicNanoseconds() - began))
+          problem = remainder.stores.failure
           if remainder.isNothing { try await work { try self.finish(remainder) } }
           for file in remainder.stores.files {
             do { try await rewrite(file) } catch { problem = problem ?? "\(file.paths[0]): \(error)" }
@@ -111,7 +112,7 @@ package final class KeyRotation: Sendable {
     }
     let logBytes = try log.byteCount(ofSegmentsThrough: lastSegment)
     let moves = storeFiles.moveCount
-    let stores = try StoreSurvey(of: keys.directory, lacking: goal, on: runtime.files)
+    let stores = StoreSurvey(of: keys.directory, lacking: goal, on: runtime.files)
     var status = keys.status
     (status.plainBytes, status.oldKeyBytes) = (stores.plainBytes, stores.encryptedBytes)
     if status.state == .encrypting {
@@ -123,8 +124,8 @@ package final class KeyRotation: Sendable {
       status.problem = shown.problem
       shown = status
     }
-    return Remainder(
-      goal: goal, stores: stores, isNothing: logBytes == nil && stores.files.isEmpty && moves == storeFiles.moveCount)
+    let isComplete = stores.failure == nil && moves == storeFiles.moveCount
+    return Remainder(goal: goal, stores: stores, isNothing: isComplete && logBytes == nil && stores.files.isEmpty)
   }
 
   /// Copies a file under the current key, and makes each of its names a hard link of the copy.

@@ -18,6 +18,8 @@ struct StoreSurvey: Sendable {
   }
 
   private(set) var files: [File] = []
+  /// Why the key of some file is not known. The error may pass, so every key has to stay meanwhile.
+  private(set) var failure: String?
   /// All that it has walked through.
   private(set) var directories: [String] = []
   /// Into `files`, by inode.
@@ -25,38 +27,44 @@ struct StoreSurvey: Sendable {
 
   /// Reads the header of each file. Blocks.
   /// - Parameter current: 0 finds all encrypted files.
-  init(of dataDirectory: String, lacking current: UInt64, on disk: any FileSystem) throws {
-    for name in ["tablets", "trash"] { try walk("\(dataDirectory)/\(name)", current, disk) }
+  init(of dataDirectory: String, lacking current: UInt64, on disk: any FileSystem) {
+    for name in ["tablets", "trash"] { walk("\(dataDirectory)/\(name)", current, disk) }
   }
 
   var plainBytes: Int { files.reduce(0) { $0 + ($1.keyID == 0 ? $1.found.byteCount : 0) } }
   var encryptedBytes: Int { files.reduce(0) { $0 + ($1.keyID == 0 ? 0 : $1.found.byteCount) } }
 
-  private mutating func walk(_ directory: String, _ current: UInt64, _ disk: any FileSystem) throws {
+  private mutating func walk(_ directory: String, _ current: UInt64, _ disk: any FileSystem) {
     directories.append(directory)
-    for name in try disk.list(directory) {
+    let names: [String]
+    do { names = try disk.list(directory) } catch { return fail("\(error)") }
+    for name in names {
       let path = "\(directory)/\(name)"
       var status = stat()
       if StoreFiles.holdsRows(name) {
-        try add(path, current)
-      } else if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
-        try walk(path, current, disk)
+        add(path, current)
+      } else if stat(path, &status) != 0 {
+        let code = errno
+        if code != ENOENT { fail("stat \(path): \(String(cString: strerror(code)))") }
+      } else if status.st_mode & S_IFMT == S_IFDIR {
+        walk(path, current, disk)
       }
     }
   }
 
-  private mutating func add(_ path: String, _ current: UInt64) throws {
+  private mutating func fail(_ reason: String) { failure = failure ?? reason }
+
+  private mutating func add(_ path: String, _ current: UInt64) {
     let found: StoreFiles.Found
     do {
       found = try StoreFiles.inspect(path)
     } catch {
       if case .missing = error { return }
-      // As with a damaged header, no key helps to read it. The store's reader or the scrub reports it.
-      if error.description.hasSuffix(String(cString: strerror(EIO))) { return }
-      throw error
+      return fail("\(error)")
     }
+    guard let keyID = found.keyID else { return fail("the header of \(path) is damaged") }
     // A crash may leave an empty file.
-    guard let keyID = found.keyID, keyID != current, keyID != 0 || found.byteCount > 0 else { return }
+    guard keyID != current, keyID != 0 || found.byteCount > 0 else { return }
     if let place = places[found.inode] {
       files[place].paths.append(path)
     } else {

@@ -73,6 +73,11 @@ struct RecoverCommand: AsyncParsableCommand {
     return given.filter { !$0.isEmpty && $0 != DirectoryKeys.off }
   }
 
+  /// The file of the new node's key. A command may have a secret, so the settings in the new directory leave it out.
+  private var keyFile: String? {
+    keySettings.first.flatMap { KeySource($0, setting: "").path }.map { URL(fileURLWithPath: $0).standardized.path }
+  }
+
   /// - Returns: the keys of all directories; nil where all are plain.
   private func readKeys(_ files: any FileSystem) throws -> FileKeys? {
     let keys = try keySettings.map { try KeySource($0, setting: "--encryption-key").read() }
@@ -163,11 +168,12 @@ struct RecoverCommand: AsyncParsableCommand {
     try files.rename(partial, to: target)
     try files.syncDirectory(URL(fileURLWithPath: target).deletingLastPathComponent().path)
     outcome.show("recovered")
+    let key = keySettings.isEmpty || keyFile != nil ? "" : " --set encryption_key=exec:COMMAND"
     print(
       """
 
       The new cluster \(cluster) has one node, which listens on this machine only, and has no certificates.
-        1. Start it:        apus start --config \(target)/apus.yaml
+        1. Start it:        apus start --config \(target)/apus.yaml\(key)
         2. Check it:        apus check
         3. Add empty nodes: apus start --join HOST:RPC_PORT
         4. Set a backup schedule, with a new destination.
@@ -188,12 +194,7 @@ struct RecoverCommand: AsyncParsableCommand {
 
   private func settings(of old: NodeDescriptor, in cluster: ClusterID, at directory: String) -> String {
     let ports = [("sql_port", old.sqlAddress), ("rpc_port", old.rpcAddress), ("http_port", old.httpAddress)]
-    let keys = keySettings.prefix(1).map { setting in
-      (
-        "encryption_key",
-        KeySource(setting, setting: "").path.map { URL(fileURLWithPath: $0).standardized.path } ?? setting
-      )
-    }
+    let keys = keyFile.map { [("encryption_key", $0)] } ?? []
     let texts =
       keys + [
         ("cluster", "\(cluster)"), ("cloud", old.cloud), ("region", old.region), ("zone", old.zone),

@@ -161,7 +161,8 @@ struct EncryptedClusterTests {
     #expect(try traces(in: "recovered") == [])
     let settings = try String(contentsOfFile: path("recovered/apus.yaml"), encoding: .utf8)
     try settings.write(toFile: path("node1/apus.yaml"), atomically: false, encoding: .utf8)
-    try start(1, [:])
+    #expect(!settings.contains("exec:"))
+    try start(1, ["encryption_key": Self.key(1)])
     try expectRows(of: "loaded")
     #expect(try settledStates() == ["encrypted 1"])
   }
@@ -216,7 +217,16 @@ struct EncryptedClusterTests {
       try String(repeating: "02", count: 32).write(toFile: file, atomically: false, encoding: .utf8)
       #expect(try cluster.apus("encryption", "rotate").status == 1)
     }
-    for step in steps + ["keys-retired"] { try crash(at: step) }
+    for step in steps { try crash(at: step) }
+    // A file whose header cannot be read may have the old key.
+    try FileManager.default.createDirectory(
+      atPath: path("node1/trash/unreadable.sst"), withIntermediateDirectories: true)
+    try start(1, settings)
+    try Wait.until("the node says why it waits") { try cluster.apus("status").text.contains("unreadable.sst") }
+    #expect(try cluster.apus("encryption", "status").text.contains("rotating"))
+    try cluster.node(1, "kill")
+    try FileManager.default.removeItem(atPath: path("node1/trash/unreadable.sst"))
+    try crash(at: "keys-retired")
     try expectAllRows("encrypted 2")
 
     settings = ["encryption_key": "none", "previous_encryption_key": Self.key(2)]
