@@ -99,7 +99,8 @@ struct FileTests {
       }
       _ = try scratch.keys(Scratch.key(1))
       let message = refusal {
-        let store = try engine.openStore(at: path, options: StoreOptions())
+        // With an empty block cache.
+        let store = try Self.engine(keys.fileKeys.storeFiles).openStore(at: path, options: StoreOptions())
         defer { store.close() }
         return try store.readAll()
       }

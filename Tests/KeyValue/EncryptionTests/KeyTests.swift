@@ -62,7 +62,10 @@ struct KeyTests {
 
     let key = try KeySource(Scratch.key(1), setting: "").read()
     for place in 0..<160 {
-      try scratch.change("keyring") { $0 = saved.enumerated().map { $0 == place ? ~$1 : $1 } }
+      try scratch.change("keyring") { bytes in
+        bytes = saved
+        bytes[place] ^= 0xff
+      }
       #expect(try KeyRing.Sealed.read(in: scratch.path, files: scratch.files)?.open(with: key) != nil, "\(place)")
     }
     try scratch.change("keyring") { for place in [40, 4096 + 40] { $0[place] ^= 1 } }
