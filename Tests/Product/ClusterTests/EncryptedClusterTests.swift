@@ -79,6 +79,12 @@ struct EncryptedClusterTests {
     }
   }
 
+  /// A dropped tablet gets there by hard links, too, but only after the history window.
+  private func fillTrash() throws {
+    _ = try Program.run("/bin/cp", ["-al", path("node1/tablets"), path("node1/trash")])
+    #expect(try !traces(in: "node1/trash").isEmpty)
+  }
+
   private func destroy() {
     _ = try? cluster.destroy()
     try? FileManager.default.removeItem(at: cluster.directory)
@@ -94,9 +100,7 @@ struct EncryptedClusterTests {
       try self.start(node, node == 3 ? [:] : ["encryption_key": Self.key(node)], waits: waits)
     }
     try cluster.node(1, "stop")
-    // A dropped tablet gets into the trash by hard links, too, but only after the history window.
-    _ = try Program.run("/bin/cp", ["-al", path("node1/tablets"), path("node1/trash")])
-    #expect(try !traces(in: "node1/trash").isEmpty)
+    try fillTrash()
     try start(1)
     // This one gets checkpoints of the others.
     try cluster.node(2, "kill")
@@ -175,6 +179,7 @@ struct EncryptedClusterTests {
     try run(Self.create("early") + ["CREATE DATABASE branch TEMPLATE apus"])
     #expect(try !traces(in: "node1").isEmpty)
     try cluster.node(1, "kill")
+    try fillTrash()
     let file = path("key")
     try String(repeating: "01", count: 32).write(toFile: file, atomically: false, encoding: .utf16)
     var settings = ["encryption_key": file]
