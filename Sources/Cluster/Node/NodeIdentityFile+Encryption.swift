@@ -3,21 +3,24 @@ import Keys
 import Runtime
 
 extension NodeIdentityFile {
-  /// Opens or makes the directory's key ring, and marks the directory before its first encrypted byte. Blocks.
-  /// - Throws: where the node must not start with these keys, or without any.
-  mutating func openKeys(of configuration: NodeCoreConfiguration, files: any FileSystem) throws {
-    let directory = configuration.dataDirectory
-    let hasRing = DirectoryKeys.hasRing(in: directory, files: files)
-    guard hasRing || !isEncrypted else { throw EncryptionError.missingRing(in: directory) }
-    guard let keys = configuration.encryption else {
-      if hasRing { throw EncryptionError.missingKey(for: directory) }
-      return
-    }
-    guard hasRing || founders == nil || format >= ClusterVersion.encryption else {
+  /// - Throws: where the node must not start on its directory with a key, or without one.
+  package func requireFit(isKeyGiven: Bool, in directory: String, files: any FileSystem) throws {
+    if DirectoryKeys.hasRing(in: directory, files: files) {
+      guard isKeyGiven else { throw EncryptionError.missingKey(for: directory) }
+    } else if isEncrypted {
+      throw EncryptionError.missingRing(in: directory)
+    } else if isKeyGiven, founders != nil, format < ClusterVersion.encryption {
       throw NodeStartError(
         "\(directory) cannot be encrypted yet: its cluster is at version \(format), and may go back to a release without encryption",
         hint: "Start the node without encryption_key, and run apus upgrade finalize first.")
     }
+  }
+
+  /// Opens or makes the directory's key ring, and marks the directory before its first encrypted byte. Blocks.
+  mutating func openKeys(of configuration: NodeCoreConfiguration, files: any FileSystem) throws {
+    let directory = configuration.dataDirectory
+    try requireFit(isKeyGiven: configuration.encryption != nil, in: directory, files: files)
+    guard let keys = configuration.encryption else { return }
     try keys.open(hasPlainData: !isEncrypted && files.exists("\(directory)/wal"))
     try mark(isEncrypted: true, files: files)
   }

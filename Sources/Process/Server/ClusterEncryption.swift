@@ -107,8 +107,12 @@ extension NodeConfiguration {
   /// Gets the operator's key, and checks it against the data directory, which it does not change. Blocks.
   /// - Returns: nil for a plain node.
   package func directoryKeys(for absoluteDataDirectory: String) throws -> DirectoryKeys? {
-    try DirectoryKeys(
-      directory: absoluteDataDirectory, key: encryptionKey, previousKey: previousEncryptionKey,
-      files: PosixFileSystem(), clock: RealClock())
+    let (directory, files) = (absoluteDataDirectory, PosixFileSystem())
+    let keys = try DirectoryKeys(
+      directory: directory, key: encryptionKey, previousKey: previousEncryptionKey, files: files, clock: RealClock())
+    // The start reports an identity that cannot be read.
+    let identity = try? NodeIdentityFile.read(from: directory, versions: ApusVersion.clusterVersions, files: files)
+    try identity?.requireFit(isKeyGiven: keys != nil, in: directory, files: files)
+    return keys
   }
 }

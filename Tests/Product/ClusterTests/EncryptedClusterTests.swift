@@ -206,8 +206,10 @@ struct EncryptedClusterTests {
       try Program.run("/usr/bin/find", [path("node1"), "-printf", "%p %s %T@\n"]).text
     }
     func expectRefusal(_ key: String, _ cause: String) throws {
-      let output = try apus("start", "--config", path("node1/apus.yaml"), "--set", "encryption_key=\(key)")
-      #expect(output.status == 1 && output.text.contains(cause), "\(output.text)")
+      for flag in ["--check", "--set=log_level=info"] {
+        let output = try apus("start", flag, "--config", path("node1/apus.yaml"), "--set", "encryption_key=\(key)")
+        #expect(output.status == 1 && output.text.contains(cause), "\(output.text)")
+      }
     }
     let before = try listing()
     try expectRefusal("", "no key is given")
