@@ -303,7 +303,8 @@ package struct Executor: Sendable {
       input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }
       return ListCursor(await view.rows(input))
     case .functions(let functions, let hasOrdinality):
-      return try FunctionCursor(functions, hasOrdinality: hasOrdinality, evaluation)
+      return try CompiledFunctions(functions, hasOrdinality: hasOrdinality, folding: evaluation).cursor(
+        for: [], evaluation)
     case .values(let rows):
       var evaluated: [Row] = []
       evaluated.reserveCapacity(rows.count)

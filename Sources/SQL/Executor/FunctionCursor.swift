@@ -6,10 +6,11 @@ import Values
 struct CompiledSetCall {
   private let function: BuiltinFunction?
   private let arguments: [CompiledExpression]
+  private let types: [SQLType]
   private let value: CompiledExpression?
 
-  init(_ call: Expression, _ context: EvaluationContext) {
-    let folded = call.mapOperands { $0.foldConstants(context) }
+  init(_ call: Expression, _ context: EvaluationContext?) {
+    let folded = context.map { context in call.mapOperands { $0.foldConstants(context) } } ?? call
     if case .call(let id, let operands, _) = folded, let found = FunctionCatalog.function(id), found.returnsSet {
       function = found
       arguments = operands.map { CompiledExpression($0) }
@@ -19,28 +20,45 @@ struct CompiledSetCall {
       arguments = []
       value = CompiledExpression(folded)
     }
+    types = arguments.map(\.type)
   }
 
   func rows(for row: Row, _ context: EvaluationContext) throws(SQLError) -> FunctionRows {
     guard let function else { return .list([[try value?.evaluate(row, context) ?? .null]]) }
     var values: Row = []
     for argument in arguments { values.append(try argument.evaluate(row, context)) }
-    return try function.rows(values, types: arguments.map(\.type), context)
+    return try function.rows(values, types: types, context)
+  }
+}
+
+/// The functions of one item of FROM, ready to run.
+struct CompiledFunctions {
+  private let calls: [CompiledSetCall]
+  private let widths: [Int]
+  private let hasOrdinality: Bool
+
+  init(_ functions: [FunctionSource], hasOrdinality: Bool, folding context: EvaluationContext?) {
+    (calls, widths) = (functions.map { CompiledSetCall($0.call, context) }, functions.map(\.types.count))
+    self.hasOrdinality = hasOrdinality
+  }
+
+  /// - Parameter row: what their arguments read.
+  func cursor(for row: Row, _ context: EvaluationContext) throws(SQLError) -> FunctionCursor {
+    let rows = try calls.map { call throws(SQLError) in try call.rows(for: row, context) }
+    return FunctionCursor(rows, widths: widths, hasOrdinality: hasOrdinality)
   }
 }
 
 /// The rows of functions in FROM, side by side.
 final class FunctionCursor: RowCursor {
-  private var rows: [FunctionRows] = []
+  private var rows: [FunctionRows]
   private let widths: [Int]
   private let hasOrdinality: Bool
   private var number: Int64 = 0
   private static let batchCount = 1_000
 
-  init(_ functions: [FunctionSource], hasOrdinality: Bool, _ context: EvaluationContext) throws(SQLError) {
-    for function in functions { rows.append(try CompiledSetCall(function.call, context).rows(for: [], context)) }
-    widths = functions.map(\.types.count)
-    self.hasOrdinality = hasOrdinality
+  fileprivate init(_ rows: [FunctionRows], widths: [Int], hasOrdinality: Bool) {
+    (self.rows, self.widths, self.hasOrdinality) = (rows, widths, hasOrdinality)
   }
 
   func next() throws(SQLError) -> [Row]? {

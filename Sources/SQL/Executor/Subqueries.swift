@@ -13,6 +13,7 @@ final class AppliedSubquery {
   let place: Int
   private let plan: SubqueryPlan
   let executor: Executor
+  private lazy var compiled = FunctionSubquery(plan, executor)
   private let parameters: [CompiledExpression]
   private let premises: [CompiledExpression]
   private let isVolatile: Bool
@@ -80,6 +81,11 @@ final class AppliedSubquery {
     try Pace.checkCancellation()
     for premise in premises {
       guard try premise.isTrue(row, executor.evaluation) else { return plan.skippedValue }
+    }
+    // Running it takes about as long as looking up an earlier result.
+    if let compiled {
+      let values = try parameters.map { parameter throws(SQLError) in try parameter.evaluate(row, executor.evaluation) }
+      return try await executor.run(plan, with: values, as: compiled).value(for: row, executor.evaluation)
     }
     var values: Row = []
     for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
@@ -196,6 +202,13 @@ extension Expression {
 extension Executor {
   /// Runs a subquery for one row of the query around it.
   package func run(_ subquery: SubqueryPlan, with values: [Datum]) async throws(SQLError) -> SubqueryResult {
+    try await run(subquery, with: values, as: nil)
+  }
+
+  fileprivate func run(_ subquery: SubqueryPlan, with values: [Datum], as compiled: FunctionSubquery?)
+    async throws(SQLError)
+    -> SubqueryResult
+  {
     var copy = self
     if subquery.isCorrelated {
       var parameters = evaluation.parameters
@@ -207,15 +220,12 @@ extension Executor {
       guard let calls else { throw SQLError(.internalError, "a function of the session without one") }
       return .value(try await calls.value(of: source, copy.evaluation))
     }
-    var query = subquery.query
-    if case .exists = subquery.kind {
-      query = query.computing(only: [])
-      query.limit = query.limit ?? .constant(.int8(1), .int8)
-    }
+    let query = subquery.query
     if case .scalar = subquery.kind, query.isRowOfValues, query.subqueries.isEmpty {
       return .value(try query.shape.projection[0].evaluate(row: [], copy.evaluation))
     }
-    let cursor = try await copy.open(query)
+    let cursor =
+      if let compiled { try compiled.open(copy.evaluation) } else { try await copy.open(subquery.neededQuery) }
     switch subquery.kind {
     case .exists: return .value(.bool(try await cursor.next() != nil))
     case .scalar: return .value(try await cursor.onlyRow()?[0] ?? .null)

@@ -92,9 +92,9 @@ package final class ExecutionCounters: Sendable {
     }
   }
 
-  fileprivate func began(_ step: String) { steps.withLock { $0[step, default: Step()].runs += 1 } }
+  func began(_ step: String) { steps.withLock { $0[step, default: Step()].runs += 1 } }
 
-  fileprivate func gave(_ rows: Int, _ step: String, after microseconds: Int64, isFirst: Bool) {
+  func gave(_ rows: Int, _ step: String, after microseconds: Int64, isFirst: Bool) {
     steps.withLock { steps in
       steps[step]?.rows += rows
       steps[step]?.total += UInt64(max(0, microseconds))

@@ -36,7 +36,7 @@ struct StageBuilder {
       if step.eachRow != nil, let name = node.step { own.executor = executor.within(name) }
       var rows: any BatchCursor =
         if join.isLateral {
-          LateralStage(left, step.kind, join, own)
+          LateralCallStage(left, step.kind, join, own) ?? LateralStage(left, step.kind, join, own)
         } else if join.keepsOrder {
           OrderedJoinStage(left, step.kind, join, own)
         } else {

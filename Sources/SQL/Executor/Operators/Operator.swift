@@ -49,6 +49,9 @@ final class Run {
   var counters: ExecutionCounters?
   /// What is left of the leader's budget, in rows.
   private(set) var workLeft = Int.max
+  /// Set where many short executions share the run. Otherwise an operator at the gateway yields for each batch.
+  var rowsBetweenYields = 0
+  private var rowsSinceYield = 0
   /// What one row costs: more than 1 where expressions read long values beside it.
   private var rowCost = 1
   private let context: EvaluationContext
@@ -86,6 +89,14 @@ final class Run {
   }
 
   func charge(for row: Row) throws(SQLError) { try charge(rowCost + row.sizeEstimate / Self.bytesPerRow) }
+
+  /// Counts the rows of a batch, and says whether the operator has to let other tasks run.
+  func isDueToYield(rows count: Int) -> Bool {
+    rowsSinceYield += count
+    guard tablet == nil, rowsSinceYield >= rowsBetweenYields else { return false }
+    rowsSinceYield = 0
+    return true
+  }
 
   /// Expressions may work through all of this value for each later row.
   func weigh(bytes: Int) { rowCost += bytes / Self.bytesPerRow }

@@ -102,6 +102,9 @@ struct PlanCompiler {
       let compiled = try LeaderScan.Compiled(scan.atNode, step: node.step)
       scans.append(compiled)
       return { run, context, demand throws(SQLError) in try LeaderScan(compiled, run, context, demand) }
+    case .source(.functions(let sources, let hasOrdinality), _):
+      let functions = CompiledFunctions(sources, hasOrdinality: hasOrdinality, folding: nil)
+      return { _, context, _ in FunctionScan(functions, context) }
     case .source, .relation, .block: throw Self.misplaced
     case .result: return { _, _, _ in ListedRows([[]]) }
     case .project(let input, let filter, let output):

@@ -72,7 +72,7 @@ final class ProjectOperator: Operator {
         guard case .rows(let rows) = step else { return step }
         waiting = rows[...]
       }
-      if run.tablet == nil, !hasYielded {
+      if !hasYielded, run.isDueToYield(rows: waiting.count) {
         hasYielded = true
         return .wait(Pace.breathe)
       }
@@ -152,11 +152,15 @@ final class GroupOperator: Operator {
         }
       }
       let bytesMax = memory?.bytesMax ?? .max
+      let count = waiting.count
       while table.memoryEstimate <= bytesMax, let row = waiting.popFirst() {
         if grouping.merges { try table.merge(row) } else { try table.add(row, context) }
       }
       guard let memory, let limits = run.executor?.limits else { continue }
-      if memory.holds(table.memoryEstimate) { return .wait(Pace.breathe) }
+      if memory.holds(table.memoryEstimate) {
+        guard run.isDueToYield(rows: count) else { continue }
+        return .wait(Pace.breathe)
+      }
       if spilled == nil { spilled = try SpilledGroups(by: grouping.keys, aggregates: grouping.aggregates, limits) }
       return .wait(spill)
     }

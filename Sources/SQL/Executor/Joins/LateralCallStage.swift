@@ -1,0 +1,129 @@
+import Batches
+import Expressions
+import Plan
+import Planner
+import Values
+
+/// Joins each row with the rows that functions yield for it: `FROM t, jsonb_each(t.doc)`. Nothing waits there, so the calls are compiled
+/// once, and one batch has the pairs of many rows.
+final class LateralCallStage: BatchCursor {
+  private let input: any BatchCursor
+  private let isOuter: Bool
+  private let types: [TypeKind]
+  private let executor: Executor
+  private let functions: CompiledFunctions
+  /// These three read a pair: the wide row, and behind it the row of the functions.
+  private let filter: CompiledExpression?
+  private let outputs: [(place: Int, value: CompiledExpression)]
+  private let condition: CompiledExpression?
+
+  private var batch = Batch(count: 0, columns: [])
+  private var nextRow = 0
+  private var pair: Row = []
+  private var partners: (cursor: FunctionCursor, waiting: ArraySlice<Row>, isMatched: Bool)?
+  /// Thrown after the pairs before it, which may be all that a limit wants.
+  private var failure: SQLError?
+
+  private static let workMax = 1_000
+  private static let bytesMax = 4 << 20
+
+  /// Nil where the right side is more than that.
+  init?(_ input: any BatchCursor, _ kind: JoinKind, _ join: BatchJoin, _ stages: StageBuilder) {
+    guard case .leaf(let leaf) = join.right, case let query = leaf.query,
+      case .functions(let sources, let hasOrdinality) = query.source, case .plain(let projection) = query.shape,
+      !query.needsBlock, !query.isDistinct, query.distinctOn.isEmpty, query.sort.isEmpty, query.limit == nil,
+      query.offset == nil, stages.subqueries.isEmpty
+    else { return nil }
+    let all =
+      sources.map(\.call) + projection + join.conditions + leaf.lateral.map(\.value) + [query.filter].compactMap { $0 }
+    guard all.allSatisfy({ $0.volatility != .volatile }) else { return nil }
+
+    let (width, context) = (join.types.count, stages.executor.evaluation)
+    func overPair(_ expression: Expression) -> Expression {
+      expression.replacing { node in
+        switch node {
+        case .column(let place, let type): .column(width + place, type)
+        case .parameter(let number, _): leaf.lateral.first { $0.parameter == number }?.value
+        default: nil
+        }
+      }
+    }
+    (self.input, isOuter, types) = (input, kind == .left, join.types.map(\.kind))
+    executor = stages.executor.within(PlanStep.relation(leaf))
+    functions = CompiledFunctions(
+      sources.map { FunctionSource(call: overPair($0.call), types: $0.types, name: $0.name) },
+      hasOrdinality: hasOrdinality, folding: context)
+    filter = query.filter.map { CompiledExpression(overPair($0).foldConstants(context)) }
+    outputs = zip(join.right.yieldedPlaces, projection).map { ($0, CompiledExpression(overPair($1))) }
+    condition = Expression.conjunction(join.conditions).map { CompiledExpression($0) }
+  }
+
+  func next() async throws(SQLError) -> Batch? {
+    while true {
+      if let failure { throw failure }
+      if partners == nil, nextRow == batch.count {
+        guard let more = try await input.next() else { return nil }
+        (batch, nextRow) = (more, 0)
+      }
+      var pairs = Pairs(right: outputs.map { ColumnBuilder(types[$0.place]) })
+      do throws(SQLError) { try fill(&pairs) } catch { failure = error }
+      await executor.budget?.charge(pairs.work)
+      try await Pace.breathe()
+      if pairs.left.isEmpty { continue }
+      var joined = batch.taking(pairs.left)
+      for index in outputs.indices { joined.columns[outputs[index].place] = pairs.right[index].finish() }
+      return joined
+    }
+  }
+
+  private struct Pairs {
+    /// Rows of the input's batch.
+    var left: [Int32] = []
+    var right: [ColumnBuilder]
+    var work = 0
+    var bytes = 0
+  }
+
+  private func fill(_ pairs: inout Pairs) throws(SQLError) {
+    let (context, step) = (executor.evaluation, executor.part + PlanStep.scan)
+    let start = executor.counters.map { _ in context.clock() }
+    var count = 0
+    defer { if let start { executor.counters?.gave(count, step, after: context.clock() - start, isFirst: true) } }
+    while pairs.work < Self.workMax, pairs.bytes < Self.bytesMax {
+      pairs.work += 1
+      if partners == nil {
+        guard nextRow < batch.count else { return }
+        pair = batch.row(nextRow, types: types)
+        nextRow += 1
+        executor.counters?.began(step)
+        partners = (try functions.cursor(for: pair, context), [], false)
+      }
+      if let partner = partners?.waiting.popFirst() {
+        pair.replaceSubrange(types.count..., with: partner)
+        guard try filter?.isTrue(pair, context) ?? true else { continue }
+        count += 1
+        for (place, value) in outputs { pair[place] = try value.evaluate(pair, context) }
+        guard try condition?.isTrue(pair, context) ?? true else { continue }
+        partners?.isMatched = true
+        append(to: &pairs)
+      } else if let more = try partners?.cursor.next() {
+        partners?.waiting = more[...]
+      } else {
+        if isOuter, partners?.isMatched == false {
+          for (place, _) in outputs { pair[place] = .null }
+          append(to: &pairs)
+        }
+        partners = nil
+      }
+    }
+  }
+
+  private func append(to pairs: inout Pairs) {
+    pairs.left.append(Int32(nextRow - 1))
+    for index in outputs.indices {
+      let value = pair[outputs[index].place]
+      pairs.bytes += value.heapSizeEstimate
+      pairs.right[index].append(value)
+    }
+  }
+}
