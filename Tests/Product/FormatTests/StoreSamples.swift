@@ -127,19 +127,28 @@ extension Sample {
   }
 
   static func rows() throws -> [Sample] {
-    func row(_ name: String, _ row: Row, in table: TableDescriptor) throws -> Sample {
+    func row(_ name: String, _ row: Row, in table: TableDescriptor, version: UInt32 = ClusterVersion.initial) throws
+      -> Sample
+    {
       let codec = RowCodec(table: table)
       func encode(_ row: Row) throws -> [UInt8] {
         var bytes: [UInt8] = []
-        try codec.encode(row, into: &bytes)
+        try codec.encode(row, into: &bytes, clusterVersion: version)
         return bytes
       }
       return Sample(name, bytes: try encode(row)) { bytes in try encode(codec.decode(bytes.span)) }
     }
     var sparse = Example.table([.int4, .text])
     sparse.columns[1].id = 5
+    let long = String(repeating: "x", count: 256)
+    let document = Datum.jsonb(
+      try JSONB(parsing: #"{"b": -1.50, "aa": [null, true, false, 1e20, {}], "c": "\#(long)"}"#))
+    let documents = try row(
+      "binary jsonb", [.int4(1), document, .array(ArrayValue([.jsonb(.null)], of: .jsonb))],
+      in: Example.table([.int4, .jsonb, SQLType(try #require(TypeKind.jsonb.array))]),
+      version: ClusterVersion.binaryJSON)
     return try Example.values().map { try row($0.name, [.int4(1), $0.value], in: Example.table([.int4, $0.type])) }
-      + [row("long, after a dropped column", [.int4(1), .text(String(repeating: "x", count: 256))], in: sparse)]
+      + [row("long, after a dropped column", [.int4(1), .text(long)], in: sparse), documents]
   }
 
   static func mutationResults() throws -> [Sample] {

@@ -48,12 +48,16 @@ extension ByteWriter {
   /// Without its length.
   package mutating func writeRaw(_ document: JSONB) {
     guard writesBinaryJSON else { return document.root.write(into: &bytes) }
+    // A very large document takes the shorter form, so that it fits every row that its text fits.
+    if document.byteCount > 8 << 20, case let text = document.description, text.utf8.count < document.byteCount {
+      return writeRaw(text.utf8)
+    }
     bytes.append(contentsOf: document.bytes)
     writeFixed(document.bytes.withUnsafeBufferPointer(JSONB.checksum))
   }
 
   mutating func write(_ document: JSONB) {
-    guard writesBinaryJSON else { return write(document.description) }
+    guard writesBinaryJSON, document.byteCount <= 8 << 20 else { return write(document.description) }
     writeCount(document.byteCount + MemoryLayout<UInt32>.size)
     writeRaw(document)
   }
