@@ -66,7 +66,7 @@ assert [item.id for item in Item.objects.order_by(vectors.CosineDistance("embedd
 assert Item.objects.order_by(vectors.L2Distance("half", HalfVector(query))).first().id == by_distance[0]
 assert Item.objects.order_by(vectors.L2Distance("sparse", SparseVector(query))).first().id == by_distance[0]
 assert Item.objects.filter(id=7).annotate(d=vectors.HammingDistance("bits", Bit(points[7] < 0).to_text())).get().d == 8
-assert numpy.array_equal(Item.objects.get(id=7).embedding, points[7])
+assert numpy.array_equal(numpy.float32(Item.objects.get(id=7).embedding), points[7])
 assert numpy.allclose(Item.objects.aggregate(mean=models.Avg("embedding"))["mean"], points.mean(axis=0), atol=1e-6)
 with connection.cursor() as cursor:
     assert connection.introspection.get_constraints(cursor, "shop_item")["by_angle"]["type"] == "ivfflat"
@@ -111,7 +111,8 @@ with psycopg.connect(address, autocommit=True) as connection:
             copy.write_row((n, *values(point)))
     for binary in (True, False):
         found = connection.execute("SELECT v, h, s, ARRAY[v, v] FROM copied WHERE id = 7", binary=binary).fetchone()
-        assert found[:3] == values(points[7]) and found[3] == [found[0]] * 2, found
+        assert [value.to_binary() for value in found[:3]] == [value.to_binary() for value in values(points[7])], found
+        assert found[3] == [found[0]] * 2
 
 async def search():
     connection = await asyncpg.connect(address)
