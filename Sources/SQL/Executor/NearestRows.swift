@@ -147,7 +147,8 @@ struct NearestRows {
     let memory = executor.limits.share()
     while true {
       // A few more rows than are needed mostly end the search.
-      let most = min(Self.keysAtOnce, best.count == needed ? .max : Int(rank) + 8)
+      let step = examined.isEmpty ? Int(rank) + 8 : max(32, examined.count / 3)
+      let most = min(Self.keysAtOnce, best.count == needed ? .max : step)
       let reach = reach ?? .infinity
       let next = rest.prefix(most).prefix { $0.bound <= reach }.map(\.key)
       if next.isEmpty { return true }

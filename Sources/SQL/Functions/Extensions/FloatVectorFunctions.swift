@@ -24,7 +24,7 @@ extension FunctionLibrary {
         id: .vectorBound, name: "vector_bound", kind: .function, argumentTypes: [.bytea, .bytea], variadicType: nil,
         returnType: .float8, isStrict: true, volatility: .immutable))
     binary(.id(FunctionID.vectorBound.rawValue)) { (a, b) throws(SQLError) in
-      let (code, probe) = (try a.byteArray(), try b.byteArray())
+      guard case .bytes(let code) = a, case .bytes(let probe) = b else { throw Datum.mismatch("bytea") }
       return .float8(vectors_bound(code, code.count, probe, probe.count))
     }
   }

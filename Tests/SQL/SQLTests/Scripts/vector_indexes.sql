@@ -1,5 +1,5 @@
 # Cluster version 12.
-# `same` says whether a query uses a vector index, and yields the rows that it yields without one.
+# `same` says whether a vector index has answered a query, and with the rows that it yields without one.
 create extension vector;
 ----
 CREATE EXTENSION
@@ -8,7 +8,7 @@ create function same(query text) returns text language plpgsql as $$
 declare
   line text; way text := 'scan'; found text; exact text; total int;
 begin
-  for line in execute 'explain ' || query loop
+  for line in execute 'explain analyze ' || query loop
     if line ~ 'Order By' then way := 'index'; end if;
   end loop;
   execute format('select string_agg(q::text, '' ''), count(*) from (%s) q', query) into found, total;
@@ -122,7 +122,7 @@ SELECT 1
 select same($$select id from items order by v <-> null limit 500$$);
 ----
 same:text
-index, 400 rows, same
+scan, 400 rows, same
 SELECT 1
 
 prepare nearest as select id from items order by v <-> $1 limit $2;
@@ -139,6 +139,18 @@ execute nearest(place(18), 1);
 ----
 id:integer
 18
+SELECT 1
+
+# The default effort finds nearly all.
+reset hnsw.ef_search;
+----
+RESET
+
+select count(*) >= 90 from generate_series(1001, 1010) n, lateral (
+  (select id from items order by v <-> place(n) limit 10) intersect (select id from items order by (v <-> place(n)) + 0 limit 10)) q;
+----
+?column?:boolean
+t
 SELECT 1
 
 # The least effort fills the limit, too.
@@ -207,7 +219,7 @@ COMMIT
 select same($$select id from items where shelf + 0 = 1 order by v <-> place(3) limit 20$$);
 ----
 same:text
-index, 11 rows, same
+scan, 11 rows, same
 SELECT 1
 
 # Joins, views and policies.
