@@ -89,18 +89,17 @@ extension RowPipeline {
     {
       return [position]
     }
-    var used = filter?.columnsUsed ?? []
-    switch output {
-    case .rows(let projection, _), .top(let projection, _, _), .sample(let projection, _):
-      for expression in projection { used.formUnion(expression.columnsUsed) }
-    case .groups(let groups, let aggregates):
-      for expression in groups { used.formUnion(expression.columnsUsed) }
-      for aggregate in aggregates {
-        for expression in aggregate.arguments { used.formUnion(expression.columnsUsed) }
-        if let filter = aggregate.filter { used.formUnion(filter.columnsUsed) }
-        for item in aggregate.order { used.formUnion(item.key.columnsUsed) }
-      }
+    return output.expressions.reduce(into: filter?.columnsUsed ?? []) { $0.formUnion($1.columnsUsed) }.sorted()
+  }
+}
+
+extension RowPipeline.Output {
+  /// All that it computes for a row.
+  package var expressions: [Expression] {
+    switch self {
+    case .rows(let projection, _), .top(let projection, _, _), .sample(let projection, _): projection
+    case .groups(let keys, let aggregates):
+      keys + aggregates.flatMap { $0.arguments + ($0.filter.map { [$0] } ?? []) + $0.order.map(\.key) }
     }
-    return used.sorted()
   }
 }

@@ -51,7 +51,7 @@ struct ColumnPipeline {
     }
 
     let conditions = pipeline.filter?.conjuncts ?? []
-    let outputUses = Set(RowPipeline(filter: nil, output: pipeline.output).columnsUsed)
+    let outputUses = Set(pipeline.output.expressions.flatMap(\.columnsUsed))
     var met: Set<Int> = []
     var steps: [Step] = []
     for (place, condition) in conditions.enumerated() {

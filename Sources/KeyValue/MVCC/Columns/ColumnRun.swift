@@ -17,6 +17,8 @@ struct ColumnRun {
   private var pipeline: ColumnPipeline
   /// Rows that the filter looks at together. Where the reader wants few, it grows only while the filter leaves fewer.
   private var rowsAtOnce: Int
+  /// Values that memory holds for a batch of the store must also fit for one of the cache.
+  private let rowsAtOnceMax: Int
 
   /// Rows of the store that the filter has not seen.
   private var rows: PackedRows
@@ -46,18 +48,23 @@ struct ColumnRun {
     do { pipeline = try ColumnPipeline(read.pipeline, reader.codec, behind: token.rowCount, context) } catch {
       throw .statement(error)
     }
-    rowsAtOnce = pipeline.heldBytes == nil ? min(Batch.usualCount, limits.rowsMax) : Batch.usualCount
+    rowsAtOnceMax =
+      read.pipeline.output.expressions.contains(where: \.mayYieldLongValues) ? Self.storedRowsAtOnce : Batch.usualCount
+    rowsAtOnce = pipeline.yieldsRowsAsTheyCome ? min(rowsAtOnceMax, limits.rowsMax) : rowsAtOnceMax
     rows = PackedRows(reader.codec)
   }
 
   private static func suits(_ read: TableRead, usesCache: Bool, _ limits: BatchLimits) -> Bool {
     switch read.pipeline.output {
     case .groups: return true
-    case .top(_, _, let limit): return usesCache && limit > 0
+    case .top(let projection, _, let limit):
+      return usesCache && limit > 0 && !projection.contains(where: \.mayYieldLongValues)
     case .sample: return false
     case .rows(let projection, let limit):
       if read.wantsColumns, limit == nil || read.pipeline.filter == nil { return true }
-      guard usesCache, let filter = read.pipeline.filter else { return false }
+      guard usesCache, let filter = read.pipeline.filter, !projection.contains(where: \.mayYieldLongValues) else {
+        return false
+      }
       // Loops look at rows behind those that a reader of the first few wants, and these must raise no error.
       return limit == nil && limits.rowsMax >= storedRowsAtOnce || ([filter] + projection).allSatisfy(\.cannotFail)
     }
@@ -169,7 +176,7 @@ struct ColumnRun {
     rowsRead += rows.count
     try pipeline.push(rows, of: source)
     if rows.count >= rowsAtOnce, 2 * pipeline.readyCount < limits.rowsMax {
-      rowsAtOnce = min(Batch.usualCount, 2 * rowsAtOnce)
+      rowsAtOnce = min(rowsAtOnceMax, 2 * rowsAtOnce)
     }
   }
 

@@ -245,6 +245,15 @@ extension Expression {
     }
   }
 
+  /// Whether a column of its values may be far larger than the columns that it reads.
+  package var mayYieldLongValues: Bool {
+    switch self {
+    case .column: false
+    case .constant(let value, _): value.heapSizeEstimate > Texts.codedByteCountMax
+    default: !type.kind.hasFixedSize && type.kind != .numeric
+    }
+  }
+
   /// Notes the type of each column that it reads, at the column's place.
   func collectColumnTypes(into types: inout [TypeKind]) {
     if case .column(let place, let type) = self { types[place] = type.kind }

@@ -145,7 +145,7 @@ extension BuiltinFunction {
 }
 
 extension TypeKind {
-  fileprivate var hasFixedSize: Bool {
+  var hasFixedSize: Bool {
     switch representation {
     case .boolean, .int2, .int4, .int8, .float4, .float8, .uuid, .date, .time, .timestamp, .timestampTZ, .interval,
       .oid:

@@ -31,9 +31,9 @@ struct JoinProber: Sendable {
     fileprivate var ready: ArraySlice<Pairs> = []
   }
 
-  /// A thread pairs a batch up to so many steps or bytes. The rest waits until these pairs are taken.
+  /// A thread pairs each batch up to so many steps, and all up to so many bytes. The rest waits until these pairs are taken.
   private static let stepsAheadMax = 16
-  private static let bytesAheadMax = 1 << 20
+  private static let bytesAheadMax = 4 << 20
 
   func begin(_ batch: Batch) throws(SQLError) -> Probed {
     var columns: [Column] = []
@@ -78,9 +78,9 @@ struct JoinProber: Sendable {
   }
 
   private func pairing(_ batches: ArraySlice<Batch>) throws(SQLError) -> [Probed] {
-    var all: [Probed] = []
+    var (all, bytes): ([Probed], Int) = ([], 0)
     for batch in batches {
-      var (probed, bytes) = (try begin(batch), 0)
+      var probed = try begin(batch)
       while probed.ready.count < Self.stepsAheadMax, bytes < Self.bytesAheadMax, let pairs = try step(&probed) {
         try Pace.checkCancellation()
         bytes += pairs.batch.sizeEstimate

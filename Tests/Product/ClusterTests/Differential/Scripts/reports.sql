@@ -40,3 +40,5 @@ UPDATE items SET tax = 4 WHERE ord = 77
 SELECT tax, sum(price) FROM items GROUP BY 1
 ROLLBACK
 SELECT tax, sum(price) FROM items GROUP BY 1
+-- Long values are computed for one row after the other.
+SELECT id, length(long) FROM (SELECT id, repeat(status, 100000) long FROM orders WHERE id < 1500 ORDER BY client, id LIMIT 1) o
