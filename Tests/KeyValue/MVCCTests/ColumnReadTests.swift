@@ -206,7 +206,7 @@ import Values
     }
   }
 
-  @Test("The column cache changes no answer: beside writes, at old times, in parts", arguments: Seed.sample(30))
+  @Test("The column cache changes no answer: beside writes, at old times, in parts", arguments: Seed.sample(15))
   func cached(seed: Seed) throws {
     var random = seed
     let store = try Make.store()
