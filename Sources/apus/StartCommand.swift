@@ -44,6 +44,7 @@ struct StartCommand: AsyncParsableCommand {
         let keys = try configuration.directoryKeys(for: directory)
         if let weakness = keys?.source?.weakness(for: directory) { print("warning: \(weakness)") }
         if configuration.joinToken.isEmpty { _ = try configuration.securityFiles() }
+        try configuration.checkTraceSettings()
       } catch {
         throw CleanExit.failure("error: \(error)")
       }

@@ -12,7 +12,7 @@ struct TraceService: Sendable {
 
   /// Nil for a node without `trace_endpoint`.
   init?(_ configuration: NodeConfiguration, runtime: Runtime, logger: Logger) throws(ConfigurationError) {
-    guard let collector = try configuration.collector(reading: runtime.files) else { return nil }
+    guard let collector = try configuration.collector() else { return nil }
     tracer = Tracer(
       sampleRate: configuration.traceSampleRate, clock: { [clock = runtime.clock] in clock.monotonicNanoseconds() },
       random: { [random = runtime.random] in random.next() })
@@ -32,13 +32,16 @@ struct TraceService: Sendable {
 }
 
 extension NodeConfiguration {
-  fileprivate func collector(reading files: any FileSystem) throws(ConfigurationError) -> Collector? {
+  package func checkTraceSettings() throws(ConfigurationError) { _ = try collector() }
+
+  fileprivate func collector() throws(ConfigurationError) -> Collector? {
     guard !traceEndpoint.isEmpty else {
       guard traceHeadersFile.isEmpty, traceAuthorityFile.isEmpty else {
         throw ConfigurationError("trace_headers_file and trace_ca_file need the setting trace_endpoint")
       }
       return nil
     }
+    let files = PosixFileSystem()
     var setting = "trace_endpoint"
     do {
       var collector = try Collector(endpoint: traceEndpoint)
