@@ -74,6 +74,7 @@ struct StartCommand: AsyncParsableCommand {
       if let weakness = keys?.source?.weakness(for: directory) { logger.warning("\(weakness)") }
       let mark = configuration.certificateDirectory.map { FounderMark(inCertificates: $0.path) }
       try mark?.requireData(in: directory, configuration)
+      try configuration.checkTraceSettings()
       try await Joining(directory: directory).complete(&configuration, logger: logger)
       logger[metadataKey: "node"] = "\(configuration.node)"
       let node = try await ApusNode.start(

@@ -103,7 +103,7 @@ private struct ConstantFinder {
       return isValueWord(index) ? 1 : 0
     case .mark(UInt8(ascii: "(")), .mark(UInt8(ascii: "[")):
       depth += 1
-      isInModifier = isMark(index, "(") && isWord(index - 1, oneOf: Self.typesWithModifier)
+      isInModifier = isMark(index, "(") && isWord(index - 1, oneOf: Self.typesWithModifier) && !isMark(index - 2, ".")
     case .mark(UInt8(ascii: ")")), .mark(UInt8(ascii: "]")):
       if positionsDepth == depth { positionsDepth = nil }
       depth -= 1
@@ -114,7 +114,10 @@ private struct ConstantFinder {
   }
 
   private func isPosition(_ index: Int) -> Bool {
-    positionsDepth == depth && (isWord(index - 1, "by") || isMark(index - 1, ",")) && kind(index + 1) != .operation
+    guard positionsDepth == depth, isWord(index - 1, "by") || isMark(index - 1, ",") else { return false }
+    // Otherwise it begins an expression, as in `ORDER BY 7 IN (owner, editor)`.
+    return kind(index + 1) == nil || isMark(index + 1, ",") || isMark(index + 1, ")") || isMark(index + 1, ";")
+      || isWord(index + 1, oneOf: Self.clauses) || isWord(index + 1, oneOf: ["asc", "desc", "nulls", "using", "order"])
   }
 
   private func isSign(_ index: Int) -> Bool {
