@@ -121,6 +121,7 @@ extension Definer {
     }
     let table: NewTable
     var view: ViewDefinition?
+    var domains: [Int: ColumnDomain] = [:]
     do throws(SQLError) {
       let schema = try TableBuilder.targetSchema(syntax.relation, context)
       if context.catalog.relation(schema: schema, name: syntax.relation.name) != nil {
@@ -135,7 +136,7 @@ extension Definer {
       var columns = try columns(of: plan, named: syntax.columnNames)
       for (place, column) in plan.columns.enumerated() where !syntax.isMaterializedView {
         guard let declared = column.domain, let domain = context.catalog.tables[declared.id]?.domain else { continue }
-        columns[place].domain = context.catalog.columnDomain(declared)
+        domains[place] = context.catalog.columnDomain(declared)
         columns[place].type.modifier = domain.type.modifier
       }
       for column in columns { try TableBuilder.requireStorable(column.type, in: column.name, at: nil) }
@@ -155,9 +156,16 @@ extension Definer {
       try await changes.redefine(made.id) { $0.kind = .materializedView(view, isPopulated: syntax.isFilled) }
       query = try StoredQuery.parse(view.sql)
     }
-    guard syntax.isFilled else { return nil }
-    // Nothing can come behind it: the rows may end the transaction.
-    return try await fill(table.name, from: query, stored: view?.dependencies, before: context.catalog)
+    let count =
+      syntax.isFilled
+      ? try await fill(table.name, from: query, stored: view?.dependencies, before: context.catalog) : nil
+    // As in PostgreSQL, no domain tests the first rows: an outer join may yield NULL for one that forbids it.
+    if !domains.isEmpty, let made = changes.catalog.table(schema: table.name.schema, name: table.name.name) {
+      try await changes.redefine(made.id) { object in
+        for (place, domain) in domains { object.columns[place].domain = domain }
+      }
+    }
+    return count
   }
 
   private func materializedView(

@@ -142,10 +142,6 @@ package struct StatementBinder {
       writtenPartition = partition
       defer { writtenPartition = nil }
       var (plan, columns) = try bindInsert(insert)
-      // As in PostgreSQL, `CREATE TABLE AS` tests no domain: an outer join may yield NULL for one that forbids it.
-      for place in plan.table.columns.indices where context.catalogBeforeTable != nil {
-        plan.table.columns[place].domain = nil
-      }
       if let partition { plan.table.requireRows(of: partition, context.numbers(of: partition)) }
       return (.insert(plan), columns)
     case .update(var update):

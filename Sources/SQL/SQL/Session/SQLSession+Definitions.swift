@@ -52,6 +52,10 @@ extension SQLSession {
   ) async throws(SQLError) -> String? {
     let statement = CachedStatement(part, text: text)
     (statement.stored, statement.catalogBeforeTable, statement.arguments) = (stored, before, variables)
+    // A new table may get its domains behind its rows.
+    let isLast = place.isLast
+    place.isLast = isLast && before == nil
+    defer { place.isLast = isLast }
     guard case .command(let tag) = try await start(try begin(statement, parameters: parameters), sink: sink) else {
       return nil
     }

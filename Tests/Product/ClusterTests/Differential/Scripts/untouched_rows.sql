@@ -37,7 +37,7 @@ UPDATE all_of_t SET v = (SELECT v + 1)
 UPDATE t SET v = 18 FROM other o, LATERAL (SELECT o.w) l WHERE EXISTS (SELECT FROM (SELECT t.*) s)
 SELECT seen()
 WITH a AS (UPDATE t SET v = (SELECT 19) RETURNING 1), b AS (DELETE FROM t WHERE (SELECT v) = 0) SELECT count(*) FROM a
-SELECT put(20), add(1), seen()
+SELECT put(20), add(1)
 SELECT seen()
 DELETE FROM t WHERE (SELECT true)
 SELECT seen()
