@@ -173,7 +173,7 @@ package final class ApusNode: Sendable {
     encryption.serve()
     limits.rotateKeys = encryption.rotate
     limits.execution.spillSpace = SpillSpace(
-      absoluteDataDirectory + "/spill", files: node.runtime.temporaryFiles, blocking: runtime.blocking,
+      absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking,
       loop: runtime.loops[0])
     var backupSettings = BackupService.Settings()
     backupSettings.ownDatabases = limits.databases

@@ -126,8 +126,9 @@ struct EncryptedClusterTests {
     }
     #expect(try !FileManager.default.contentsOfDirectory(atPath: path("node1/spill")).isEmpty)
     #expect(try traces(in: "node1") + traces(in: "node2") == [])
+    // Spill files are encrypted on a plain node, too.
     let found = try traces(in: "node3")
-    for kind in ["/wal/", "/tablets/", "/linked/", "/spill/"] {
+    for kind in ["/wal/", "/tablets/", "/linked/"] {
       #expect(found.contains { $0.contains(kind) }, "\(kind)")
     }
     for client in cursors {
