@@ -20,9 +20,9 @@ const tabs = new Map([["table", "tables"], ["statement", "statements"]]);
 
 const main = document.querySelector("main");
 let shown = {page: null, panels: []};
-let updates = new AbortController();
 
 function open(page) {
+  for (const panel of shown.panels) panel.stop();
   const panels = pages.get(page)?.() ?? [];
   main.replaceChildren(...panels.map(panel => panel.element));
   if (!panels.length) main.append(make("p", "note", "The console has no such page."));
@@ -43,9 +43,7 @@ function open(page) {
 function follow() {
   const {page, choices} = current();
   if (page !== shown.page) open(page);
-  updates.abort();
-  updates = new AbortController();
-  for (const panel of shown.panels) panel.follow(choices, updates.signal);
+  for (const panel of shown.panels) panel.follow(choices);
 }
 
 window.addEventListener("hashchange", follow);

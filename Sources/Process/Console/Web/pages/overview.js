@@ -21,13 +21,13 @@ export function overview() {
     }),
     shortList({
       title: "Hottest tables", controls: [more(to("tables"), "All tables")], seconds: 5,
-      name: "hot-tables", values: () => ({limit: 5}),
+      name: "hot-tables", limit: 5,
       columns: [{title: "table", cell: tableLink, style: "long widest"}, {title: "database", key: "database"}, ...loadColumns],
       none: "No statement has used a table in the last minute.",
     }),
     shortList({
       title: "Costliest statements", controls: [more(to("statements"), "All statements")], seconds: 10,
-      name: "statements", values: () => ({limit: 5}), columns: statementColumns, none: "No statement has run yet.",
+      name: "statements", limit: 5, columns: statementColumns, none: "No statement has run yet.",
     }),
     tablespaces(),
     moves(10),

@@ -50,9 +50,9 @@ function contents(tablet) {
 
 export function tables() {
   return [
-    panel({title: "Databases", seconds: 15, load: () => list("databases", {sort: "-size_bytes"}), show: databases}),
+    panel({title: "Databases", seconds: 15, isSteady: true, load: () => list("databases", {sort: "-size_bytes"}), show: databases}),
     shortList({
-      title: "Hottest ranges", name: "hot-tablets", values: () => ({limit: 5}), seconds: 10,
+      title: "Hottest ranges", name: "hot-tablets", limit: 5, seconds: 10,
       columns: [{title: "range", cell: contents, style: "long"}, {title: "tablet", key: "tablet_id", style: "minor"}, ...tabletColumns],
       none: "No tablet has had a request a second in its last 30 seconds.",
     }),

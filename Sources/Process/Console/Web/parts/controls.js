@@ -10,13 +10,15 @@ export function field(name, label) {
   element.addEventListener("input", () => {
     clearTimeout(timer);
     timer = setTimeout(() => {
+      timer = null;
       if (element.isConnected) location.replace(changed({[name]: element.value.trim(), page: null}));
     }, typingPauseMilliseconds);
   });
   return {
     element,
     follow(choices) {
-      if (document.activeElement !== element) element.value = choices[name] ?? "";
+      const wanted = choices[name] ?? "";
+      if (!timer && element.value.trim() !== wanted) element.value = wanted;
     },
   };
 }

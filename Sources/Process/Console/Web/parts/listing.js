@@ -45,10 +45,11 @@ function source(sql) {
 }
 
 /** A panel with the first rows of a listing, in the server's order. */
-export function shortList({name, values, columns, none, ...rest}) {
+export function shortList({name, limit, columns, none, ...rest}) {
   return panel({
     ...rest,
-    load: choices => list(name, values?.(choices)),
+    isSteady: true,
+    load: () => list(name, {limit}),
     show: ({rows}) => rows.length ? grid(columns, rows) : empty(none),
   });
 }

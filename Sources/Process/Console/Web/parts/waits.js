@@ -41,5 +41,5 @@ function show({rows, total}) {
 }
 
 export function waits() {
-  return panel({title: "Who blocks whom", seconds: 2, load: () => list("sessions", {only: "locks", limit: 100}), show});
+  return panel({title: "Who blocks whom", seconds: 2, isSteady: true, load: () => list("sessions", {only: "locks", limit: 100}), show});
 }
