@@ -36,7 +36,7 @@ struct GenericPlan: Encodable {
         assumptions = explain.assumptions
         return
       } catch {
-        guard explain.assumeType(after: error) else { throw error }
+        guard explain.mend(after: error) else { throw error }
       }
     }
   }

@@ -58,10 +58,12 @@ struct StatusPages: Sendable {
     case "/cluster": return await onQueryThread { json(ClusterDocument(await statusDocument())) }
     case "/folder": return json(await FolderDocument.read(of: node, spillSpace: spillSpace))
     default:
-      guard let visitor, let page = await console.page(at: request.path, request.query, for: visitor) else {
-        return HTTPResponse(status: 404, body: "no such page; see /\n")
+      return await onQueryThread {
+        guard let visitor, let page = await console.page(at: request.path, request.query, for: visitor) else {
+          return HTTPResponse(status: 404, body: "no such page; see /\n")
+        }
+        return HTTPResponse(status: page.status, contentType: page.contentType, body: page.body)
       }
-      return HTTPResponse(status: page.status, contentType: page.contentType, body: page.body)
     }
   }
 

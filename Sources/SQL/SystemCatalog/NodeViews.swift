@@ -64,7 +64,7 @@ enum NodeViews {
     schema: "sys", name: "activity_history", oid: 15_042,
     columns: [
       ("step_seconds", .int8), ("start", .timestampTZ), ("node", .int8), ("statements_per_second", .float8),
-      ("errors_per_second", .float8), ("commits_per_second", .float8), ("waiting_for_rows", .float8),
+      ("errors_per_second", .float8), ("commits_per_second", .float8), ("waiting_for_locks", .float8),
       ("statement_median_seconds", .float8), ("statement_p99_seconds", .float8), ("commit_median_seconds", .float8),
       ("commit_p99_seconds", .float8), ("sync_mean_seconds", .float8), ("cpu_cores_used", .float8),
       ("memory_bytes", .int8), ("disk_free_bytes", .int8),

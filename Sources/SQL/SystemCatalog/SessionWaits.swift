@@ -6,7 +6,8 @@ import SessionState
 struct SessionWaits {
   struct Wait {
     enum Kind: String {
-      case row = "row lock"
+      /// Of a row or a table.
+      case lock
       case advisory = "advisory lock"
       case table = "schema change"
     }
@@ -25,7 +26,7 @@ struct SessionWaits {
     let owners = Dictionary(transactions.map { ($0.id, $0.processID) }) { first, _ in first }
     for transaction in transactions {
       guard let session = transaction.processID, let wait = transaction.wait else { continue }
-      note(session, .row, wait.table, for: wait.blockers.compactMap { owners[$0] ?? nil })
+      note(session, .lock, wait.table, for: wait.blockers.compactMap { owners[$0] ?? nil })
     }
     let held = sessions.flatMap { session in
       session.advisoryLocks.filter(\.isGranted).map { (session: session, lock: $0) }

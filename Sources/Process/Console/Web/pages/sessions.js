@@ -8,7 +8,7 @@ import {aside, badge, excerpt} from "../parts/widgets.js";
 function state(session) {
   return [
     session.state, aside(`for ${duration(session.state_seconds)}`),
-    session.waits_for && badge("warn", session.waits_for), session.blocks > 0 && badge("bad", `blocks ${session.blocks}`),
+    session.waits_for && badge("warn", `waits: ${session.waits_for}`), session.blocks > 0 && badge("bad", `blocks ${session.blocks}`),
   ];
 }
 

@@ -34,7 +34,7 @@ export function statementCharts({rows, span}, node) {
     ["Statements a second", figure, {all: "statements_per_second", errors: "errors_per_second"}],
     ["Statement latency", latency, {median: "statement_median_seconds", "99th": "statement_p99_seconds"}],
     ["Commit latency", latency, {median: "commit_median_seconds", "99th": "commit_p99_seconds"}],
-    ["Waiting for row locks", figure, {transactions: "waiting_for_rows"}],
+    ["Waiting for locks", figure, {transactions: "waiting_for_locks"}],
   ].map(([title, format, columns]) =>
     chart({title, span, format, series: Object.entries(columns).map(([name, column]) => line(name, rows, node, column))}));
 }
