@@ -13,7 +13,7 @@ import {list} from "../server.js";
 const databasesMax = 5;
 
 function name({database, may_connect: mayConnect}) {
-  return mayConnect ? link(changed({database, page: null}), database) : [database, " ", badge("soft", "closed", "No CONNECT privilege")];
+  return mayConnect ? link(changed({database, page: null}), database) : [database, " ", badge("soft", "no access", "No CONNECT privilege")];
 }
 
 function databases({rows, total}) {
@@ -54,7 +54,7 @@ export function tables() {
     shortList({
       title: "Hottest ranges", name: "hot-tablets", limit: 5, seconds: 10,
       columns: [{title: "range", cell: contents, style: "long"}, {title: "tablet", key: "tablet_id", style: "minor"}, ...tabletColumns],
-      none: "No tablet has had a request a second in its last 30 seconds.",
+      none: "No tablet is busy. A leader measures its requests every 30 seconds.",
     }),
     listing({
       title: "Tables", name: "tables", values: ({database, tablet}) => ({database, tablet}), sort: "-load", seconds: 5, columns,

@@ -7,11 +7,14 @@ import {badge, empty, excerpt} from "./widgets.js";
 
 /** A longer queue goes on without further indentation. */
 const depthMax = 5;
+const phrases = {
+  "lock": "waits for a lock", "advisory lock": "waits for an advisory lock", "schema change": "waits to make a schema change",
+};
 
 function describe(session) {
   const {pid, application_name: application, waits_for: wait, wait_table: table, blocked_by: blockers} = session;
   const doing = wait
-    ? [`waits for ${wait === "advisory lock" ? "an" : "a"} ${wait}`, table && [" on ", make("bdi", "", table)],
+    ? [phrases[wait], table && [" on ", make("bdi", "", table)],
       blockers.length > 0 && `, behind ${blockers.join(", ")}`, `; running for ${duration(session.state_seconds)}`]
     : `${session.state} for ${duration(session.state_seconds)}`;
   return [
