@@ -129,18 +129,20 @@ extension FunctionLibrary {
       if first.isNull { return .array(ArrayValue([element], of: types[0].elementKind)) }
       let array = try first.array()
       try array.requireFlat()
-      return .array(
-        ArrayValue(
-          array.elements + [element], of: array.elementType, lowerBound: array.dimensions.first?.lowerBound ?? 1))
+      let grown = ArrayValue(
+        array.elements + [element], of: array.elementType, lowerBound: array.dimensions.first?.lowerBound ?? 1)
+      try ArrayValue.requireFeasible(grown.dimensions)
+      return .array(grown)
     }
     typed("array_prepend") { (values, types, _) throws(SQLError) in
       let (element, second) = (try values.argument(0), try values.argument(1))
       if second.isNull { return .array(ArrayValue([element], of: types[1].elementKind)) }
       let array = try second.array()
       try array.requireFlat()
-      return .array(
-        ArrayValue(
-          [element] + array.elements, of: array.elementType, lowerBound: array.dimensions.first?.lowerBound ?? 1))
+      let grown = ArrayValue(
+        [element] + array.elements, of: array.elementType, lowerBound: array.dimensions.first?.lowerBound ?? 1)
+      try ArrayValue.requireFeasible(grown.dimensions)
+      return .array(grown)
     }
     general("array_cat") { (arguments, _) throws(SQLError) in
       let (a, b) = (try arguments.argument(0), try arguments.argument(1))

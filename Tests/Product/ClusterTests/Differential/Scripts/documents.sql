@@ -52,3 +52,4 @@ SELECT v, q, v @@ q, ts_rank(v, q), ts_rank(v, q, 63), ts_rank_cd(v, q), ts_rank
 CREATE TABLE lists (small int[], large int8[], words text[])
 INSERT INTO lists VALUES ('{0,-1,63,64,-2147483648,2147483647,NULL,5}', '{9223372036854775807,1,-9223372036854775808,72057594037927936}', '{a,NULL,é}'), ('{{1,2},{3,5}}', '{NULL,1}', '{}'), ('{}', NULL, '{b}')
 SELECT *, small[5], 5 = ANY (small), 4 = ANY (small), 0 < ALL (small), 1 = ANY (large), NULL::int = ANY (small), 'a' <> ALL (words), small @> '{5}', small && '{NULL,3}', large <@ '{1,NULL}', words @> '{é}' FROM lists
+INSERT INTO lists (small) VALUES ('[2147483646:2147483646]={1}'::int[] || 1) -- fails
