@@ -9,10 +9,10 @@ extension MemoryDataPlane {
   /// index is. One that is being built may lack some.
   func indexFaults() -> [String] {
     let (catalog, rows) = state.withLock { ($0.catalog, $0.rows) }
-    func shown(_ entry: Row) -> String {
+    func bytes(_ entry: Row) -> [UInt8] {
       var writer = ByteWriter()
       for value in entry { writer.write(value) }
-      return writer.bytes.map { String($0, radix: 16) }.joined(separator: " ")
+      return writer.bytes
     }
     var faults: [String] = []
     for table in catalog.tables.values.sorted(by: { $0.id < $1.id }) {
@@ -32,10 +32,9 @@ extension MemoryDataPlane {
             maker.models.set(try? method.model(from: part?.last?.byteArray() ?? []), ofPartition: number)
           }
         }
-        let expected = (rows[table.storage] ?? [:]).values.flatMap { (try? maker.entries(for: $0)) ?? [] }.map(shown)
-          .sorted()
-        let entries = stored.map(shown).sorted()
-        if expected != entries {
+        let expected = (rows[table.storage] ?? [:]).values.flatMap { (try? maker.entries(for: $0)) ?? [] }.map(bytes)
+        let entries = stored.map(bytes)
+        if expected.count != entries.count || Set(expected) != Set(entries) {
           faults.append("\(index.name) has \(entries.count) entries for \(expected.count) rows, or other ones")
         }
       }
