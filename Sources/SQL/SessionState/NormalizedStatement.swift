@@ -69,6 +69,8 @@ private struct ConstantFinder {
   private var depth = 0
   /// The depth of the open list of `ORDER BY` or `GROUP BY`, where a lone number is the position of a column.
   private var positionsDepth: Int?
+  /// The depths of the open queries. At any other, `ORDER BY` is that of an aggregate or a window, which has no positions.
+  private var queryDepths: Set<Int> = [0]
   /// Within the parentheses of `varchar(10)` or `numeric(8, 2)`.
   private var isInModifier = false
 
@@ -96,7 +98,9 @@ private struct ConstantFinder {
     case .operation: return isSign(index) ? 2 : 0
     case .word:
       if isWord(index, "by"), isWord(index - 1, "order") || isWord(index - 1, "group") {
-        positionsDepth = depth
+        if queryDepths.contains(depth) { positionsDepth = depth }
+      } else if isWord(index, "select") {
+        queryDepths.insert(depth)
       } else if positionsDepth == depth, isWord(index, oneOf: Self.clauses) {
         positionsDepth = nil
       }
@@ -106,6 +110,7 @@ private struct ConstantFinder {
       isInModifier = isMark(index, "(") && isWord(index - 1, oneOf: Self.typesWithModifier) && !isMark(index - 2, ".")
     case .mark(UInt8(ascii: ")")), .mark(UInt8(ascii: "]")):
       if positionsDepth == depth { positionsDepth = nil }
+      queryDepths.remove(depth)
       depth -= 1
       isInModifier = false
     case .mark, .quotedName, .parameter: break

@@ -17,6 +17,7 @@ struct StatementStatisticsTests {
         "SELECT 1::numeric(8, 2) ORDER BY 1, f(2, 3), 4 + a LIMIT 5",
         "SELECT $1::numeric(8, 2) ORDER BY 1, f($2, $3), $4 + a LIMIT $5"
       ),
+      ("SELECT f(a ORDER BY 7) ORDER BY 1 DESC, 8 IN (a)", "SELECT f(a ORDER BY $1) ORDER BY 1 DESC, $2 IN (a)"),
       ("SELECT (SELECT a GROUP BY 1), (2, 3)", "SELECT (SELECT a GROUP BY 1), ($1, $2)"),
       ("ALTER ROLE r PASSWORD 'secret'", "ALTER ROLE r PASSWORD $1"),
       ("SELECT $99999999999999999999, 1", "SELECT $99999999999999999999, $1"),
