@@ -44,6 +44,8 @@ package struct BatchExpression: Sendable {
   // MARK: - Compiling
 
   private static func compile(_ expression: Expression) -> Body {
+    // A column of it would have a copy for each row.
+    var hasLongConstant: Bool { expression.operands.contains { $0.isConstant && $0.mayYieldLongValues } }
     switch expression {
     case .column(let place, let type):
       return { (batch, _) throws(SQLError) -> Column in
@@ -85,7 +87,7 @@ package struct BatchExpression: Sendable {
       guard !elements.isEmpty, constants.count == elements.count else { break }
       let (body, isMember) = (compile(operand), ConstantLoops.membership(of: operand.type.kind, in: constants))
       return { (batch, context) throws(SQLError) -> Column in isMember(try body(batch, context)) }
-    case .when(let clauses, let otherwise, let type):
+    case .when(let clauses, let otherwise, let type) where !hasLongConstant:
       return choice(clauses, otherwise, type.kind, expression.columnsUsed)
     case .cast(let operand, let type, _) where Cast(from: operand.type, to: type, isExplicit: true).keepsColumn:
       return compile(operand)
@@ -101,7 +103,7 @@ package struct BatchExpression: Sendable {
       if case .constant(let constant, _) = arguments[1], let loop = ConstantLoops.loop(for: function, constant) {
         return looping(loop, over: arguments[0], expression)
       }
-      guard let loop = BatchLoops.loop(for: function) else { break }
+      guard !hasLongConstant, let loop = BatchLoops.loop(for: function) else { break }
       let (left, right, byRows) = (compile(arguments[0]), compile(arguments[1]), rowByRow(expression))
       return { (batch, context) throws(SQLError) -> Column in
         if let column = loop(try left(batch, context), try right(batch, context)) { return column }
