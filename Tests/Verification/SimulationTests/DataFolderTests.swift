@@ -74,12 +74,15 @@ struct DataFolderTests {
     cluster.restoreFolder(of: 3, from: copy)
     for node in cluster.members where !cluster.isUp(node) { cluster.launch(node) }
     cluster.world.advance(nanoseconds: 5_000_000_000)
-    #expect(cluster.registry.takeFailure()?.contains("older copy") == true)
+    // A failed expectation describes all that its expression names, which takes minutes for a node.
+    let first = cluster.registry.takeFailure()
+    #expect(first?.contains("older copy") == true)
     cluster.crash(3)
     cluster.launch(3)
     cluster.world.advance(nanoseconds: 1_000_000_000)
     while let failure = cluster.registry.takeFailure() { #expect(failure.contains("older copy")) }
-    #expect(cluster.registry.core(of: 3) == nil)
+    let hasStarted = cluster.registry.core(of: 3) != nil
+    #expect(!hasStarted)
     // With an empty folder it is rebuilt.
     cluster.crash(3)
     cluster.lose(.folder, of: 3)
