@@ -96,11 +96,8 @@ extension ClusterTests {
       return try #require(answer.range(of: "\r\n\r\n").map { String(answer[$0.upperBound...]) })
     }
     let page = try get("")
-    #expect(page.hasPrefix("<!DOCTYPE html>") && page.contains("fetch(\"/cluster\""))
-    // SVG's namespace is a name, which no browser fetches.
-    #expect(
-      !page.replacing("http://www.w3.org/2000/svg", with: "").contains("http://") && !page.contains("https://")
-        && !page.contains(" src="))
+    #expect(page.hasPrefix("<!DOCTYPE html>") && page.contains(#"src="console/main.js""#) && !page.contains("//"))
+    #expect(try Wire.http(cluster.sqlPort + 3001, "").lowercased().contains("content-security-policy: default-src"))
     let json = try JSONSerialization.jsonObject(with: Data(try get("cluster").utf8)) as? [String: Any]
     let figures = try #require(json)
     let regions = try #require(figures["regions"] as? [[String: Any]])
