@@ -20,7 +20,7 @@ SELECT pg_typeof(v) FROM t JOIN (SELECT 2 AS v) s USING (v)
 SELECT pg_typeof(v), pg_typeof(count(*)) FROM t GROUP BY v
 CREATE TABLE c AS SELECT g, v, s, 1::d AS w, v + 1 AS z, ARRAY[s] AS l FROM generate_series(1, 2) g LEFT JOIN t ON id = g
 SELECT attname, atttypid::regtype, atttypmod FROM pg_attribute WHERE attrelid = 'c'::regclass AND attnum > 0
-SELECT * FROM c
+SELECT g, v, s, w, z, l::text FROM c
 INSERT INTO c (v, s) VALUES (-1, 'a') -- fails
 INSERT INTO c (v) VALUES (1) -- fails
 DROP TABLE t CASCADE
