@@ -527,7 +527,7 @@ n:integer
 3
 SELECT 2
 
-SELECT relname, pg_get_expr(relpartbound, oid) FROM pg_class WHERE relname LIKE 'events%' ORDER BY relname;
+SELECT relname, pg_get_expr(relpartbound, oid) FROM pg_class WHERE relname LIKE 'events%' AND relkind <> 'v' ORDER BY relname;
 ----
 relname:name|pg_get_expr:text
 events|∅
