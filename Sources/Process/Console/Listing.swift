@@ -7,7 +7,7 @@ struct Listing: Sendable {
     var rows: [[Cell]]
     /// Of all pages.
     var total: Int64
-    /// For a visitor who wants to run it.
+    /// The query of these rows, which the page shows under "As SQL".
     var sql: String
   }
 
