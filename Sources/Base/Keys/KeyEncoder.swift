@@ -86,6 +86,8 @@ package enum KeyEncoder {
       } else {
         appendEscaped(value.utf8, into: &key)
       }
+    case (.bytes, .bytes(let value)) where type.kind.isDenseVector:
+      appendEscaped(FloatVector.withoutNegativeZeros(value, as: type.kind), into: &key)
     case (.bytes, .bytes(let value)): appendEscaped(value, into: &key)
     case (.uuid, .uuid(let value)):
       appendBigEndian(value.high, into: &key)

@@ -40,8 +40,8 @@ extension TypeKind {
     collationNumber == other.collationNumber || order?.oid == other.order?.oid
   }
 
-  /// Whether texts may be equal that differ in more than their padding.
-  package var equatesOtherBytes: Bool { self == .citext || isNondeterministic }
+  /// Whether texts or vectors may be equal that differ in more than their padding.
+  package var equatesOtherBytes: Bool { self == .citext || isDenseVector || isNondeterministic }
 
   package var isNondeterministic: Bool { collationNumber != 0 && collation?.definition.isDeterministic == false }
 
@@ -65,12 +65,13 @@ extension Datum {
     }
   }
 
-  /// A value whose bytes are equal for all texts that the type holds equal.
+  /// A value whose bytes are equal for all values that the type holds equal.
   func equated(as kind: TypeKind) -> Datum {
     switch self {
     case .text(let text) where kind == .citext: return .text(kind.significant(text))
     case .text(let text):
       return kind.collation.map { .bytes($0.sortKey(kind.significant(text))) } ?? self
+    case .bytes(let held) where kind.isDenseVector: return .bytes(FloatVector.withoutNegativeZeros(held, as: kind))
     case .array(let array):
       guard let element = kind.element else { return self }
       return .array(

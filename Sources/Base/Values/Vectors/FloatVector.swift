@@ -6,7 +6,8 @@ extension TypeKind {
   @inlinable public static var sparsevec: Self { Self(16_004, .bytes) }
 
   /// Whether it is one of pgvector's types.
-  package var isFloatVector: Bool { self == .vector || self == .halfvec || self == .sparsevec }
+  package var isFloatVector: Bool { isDenseVector || self == .sparsevec }
+  package var isDenseVector: Bool { self == .vector || self == .halfvec }
 
   /// The most dimensions of such a type.
   var dimensionsMax: Int { self == .sparsevec ? 1_000_000_000 : 16_000 }
@@ -15,7 +16,7 @@ extension TypeKind {
 /// A value of `vector` or `halfvec`.
 ///
 /// It is held as its elements, end to end, big-endian, with the sign bit of a positive number set and all bits of a negative one inverted.
-/// So bytes compare as pgvector compares vectors. For that, −0 is held as 0.
+/// So bytes compare as pgvector compares vectors. Only −0 has to become 0 for that (`withoutNegativeZeros`).
 package struct FloatVector: Sendable {
   package let kind: TypeKind
   /// Finite. Those of a `halfvec` are rounded when it is held.
@@ -51,8 +52,18 @@ package struct FloatVector: Sendable {
     guard kind == .halfvec else { return elements.map(\.ordered.bigEndian).withUnsafeBytes { Array($0) } }
     return elements.map { element -> UInt16 in
       let bits = Float16(element).bitPattern
-      return (bits > 0x8000 ? ~bits : bits | 0x8000).bigEndian
+      return (bits >= 0x8000 ? ~bits : bits | 0x8000).bigEndian
     }.withUnsafeBytes { Array($0) }
+  }
+
+  /// The same bytes for all vectors that are equal.
+  package static func withoutNegativeZeros(_ held: [UInt8], as kind: TypeKind) -> [UInt8] {
+    var (bytes, width) = (held, kind == .halfvec ? 2 : 4)
+    for start in stride(from: 0, through: held.count - width, by: width)
+    where held[start] == 0x7f && held[start + 1..<start + width].allSatisfy({ $0 == 0xff }) {
+      for place in start..<start + width { bytes[place] = ~held[place] }
+    }
+    return bytes
   }
 
   /// Of a value of any of the three types.
@@ -107,7 +118,7 @@ extension Float {
   init(ordered: UInt32) { self.init(bitPattern: ordered >= 0x8000_0000 ? ordered ^ 0x8000_0000 : ~ordered) }
 
   /// A number in the order of the floats.
-  var ordered: UInt32 { bitPattern > 0x8000_0000 ? ~bitPattern : bitPattern | 0x8000_0000 }
+  var ordered: UInt32 { bitPattern >= 0x8000_0000 ? ~bitPattern : bitPattern | 0x8000_0000 }
 }
 
 extension [UInt8] {

@@ -47,7 +47,7 @@ package enum ComparisonOperation: String, Sendable, CaseIterable {
 }
 
 /// How two values of the operator's types are put in order.
-package enum Comparator: Sendable {
+package enum Comparator: Equatable, Sendable {
   case boolean
   /// Integers of any widths, and oids.
   case integer
@@ -57,8 +57,8 @@ package enum Comparator: Sendable {
   case text
   /// `character(n)`: trailing blanks do not count.
   case paddedText
-  /// `citext`: the case of letters does not count.
-  case caseless
+  /// `citext`, where the case of letters does not count, and vectors, where the sign of a zero does not.
+  case equating(TypeKind)
   case bytes
   /// Two values of one date or time type.
   case instant
@@ -79,7 +79,7 @@ package enum Comparator: Sendable {
     case .numeric: return Numeric.compare(try a.numeric(), try b.numeric())
     case .text: return compareBytes(try a.string(), try b.string())
     case .paddedText: return compareBytes(try a.string().withoutTrailingBlanks, try b.string().withoutTrailingBlanks)
-    case .caseless: return Datum.compare(a, b, as: SQLType(.citext))
+    case .equating(let kind): return Datum.compare(a, b, as: SQLType(kind))
     case .bytes: return compareBytes(try a.byteArray(), try b.byteArray())
     case .instant: return order(try a.instant(), try b.instant())
     case .dateAndTimestamp: return order(try a.localTimestamp(), try b.localTimestamp())
@@ -171,8 +171,8 @@ extension Comparator {
       self = .integer
     case (.float4, .float4), (.float4, .float8), (.float8, .float4), (.float8, .float8): self = .float
     case (.numeric, .numeric): self = .numeric
-    case (.text, .text): self = left == .char ? .paddedText : left == .citext ? .caseless : .text
-    case (.bytes, .bytes): self = .bytes
+    case (.text, .text): self = left == .char ? .paddedText : left == .citext ? .equating(.citext) : .text
+    case (.bytes, .bytes): self = left.isDenseVector ? .equating(left) : .bytes
     case (.date, .date), (.time, .time), (.timestamp, .timestamp), (.timestampTZ, .timestampTZ): self = .instant
     case (.date, .timestamp), (.timestamp, .date): self = .dateAndTimestamp
     case (.date, .timestampTZ), (.timestamp, .timestampTZ), (.timestampTZ, .date), (.timestampTZ, .timestamp):

@@ -21,7 +21,7 @@ extension Cast {
     switch datum {
     case .bytes(let held) where from.kind == .sparsevec && to.kind.isFloatVector:
       return .bytes(try SparseVector(held: held).dense(as: to.kind).held)
-    case .bytes(let held) where from.kind == .vector || from.kind == .halfvec:
+    case .bytes(let held) where from.kind.isDenseVector:
       guard to.kind.isFloatVector || to.kind == .float4Array else { return nil }
       elements = FloatVector(held: held, as: from.kind).elements
     case .array(let array) where to.kind.isFloatVector: elements = try Self.floats(of: array)

@@ -11,8 +11,8 @@ extension FunctionLibrary {
       defineArithmetic(prefix, kind)
     }
     defineSparseFunctions()
-    for prefix in ["vector", "halfvec", "sparsevec"] {
-      binary(Routine(name: "\(prefix)_cmp")) { a, b in .int4(Int32(Datum.compare(a, b).signum())) }
+    for (prefix, kind) in [("vector", TypeKind.vector), ("halfvec", .halfvec), ("sparsevec", .sparsevec)] {
+      binary(Routine(name: "\(prefix)_cmp")) { a, b in .int4(Int32(Datum.compare(a, b, as: SQLType(kind)).signum())) }
     }
     binary("hamming_distance") { (a, b) throws(SQLError) in .float8(Double(try bitCounts(a, b).differing)) }
     binary("jaccard_distance") { (a, b) throws(SQLError) in
