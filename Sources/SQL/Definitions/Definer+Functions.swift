@@ -98,7 +98,7 @@ extension Definer {
       guard let value else { continue }
       try rights.requireMaySet(name)
       var probe = settings
-      _ = try probe.exchange(name, for: value)
+      try probe.beginCall(with: [.init(name: name, value: value)])
       function.traits.settings.append(.init(name: name, value: value))
     }
     guard catalog.clusterVersion < ClusterVersion.applications else { return }

@@ -16,6 +16,7 @@ package struct Settings: Sendable {
   package private(set) var bytes = 0
   /// What each setting goes back to when the transaction ends (`SET LOCAL`).
   private var beforeLocal: [String: String] = [:]
+  private var clauses = SettingClauses()
   /// Those of the current transaction; nil between transactions, when they are what the next one begins with.
   private(set) var characteristics: TransactionCharacteristics?
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
@@ -74,6 +75,10 @@ package struct Settings: Sendable {
       functionNumber = function == FunctionContext() ? 0 : function.hashValue >> 2
       changeCount += 1
     }
+  }
+  /// That of `function`, unless a statement of the function has set another one.
+  package var searchPathOfFunction: [String]? {
+    function.searchPath.flatMap { clauses.searchPath == values[Self.pathKey] ? $0 : nil }
   }
   /// `current_user`: the role whose privileges count.
   package var role: RoleID { function.role ?? chosenRole ?? sessionRole }
@@ -190,26 +195,36 @@ package struct Settings: Sendable {
   }
 
   private mutating func store(_ new: [String: String], isLocal: Bool) {
+    if !isLocal { clauses.keep(new.keys) }
     for (key, value) in new {
-      beforeLocal[key] = isLocal ? beforeLocal[key] ?? shown(key) ?? "" : nil
+      if !clauses.restores(key) { beforeLocal[key] = isLocal ? beforeLocal[key] ?? shown(key) ?? "" : nil }
       values[key] = value
     }
     settle(changed: new.keys)
   }
 
-  /// Gives a setting a value for the time of a function's call, or its earlier value back. Transactions take no notice.
-  /// - Returns: the value that it had.
-  package mutating func exchange(_ name: String, for value: String) throws(SQLError) -> String {
-    let key = name.lowercased()
-    let old = shown(key) ?? ""
-    values[key] = try accepted(name, value)
-    settle()
-    return old
+  /// Takes the `SET` clauses of a function. The caller has to `endCall` also where this throws.
+  package mutating func beginCall(with settings: [RoutineTraits.Setting]) throws(SQLError) {
+    clauses.beginCall()
+    var new: [String: String] = [:]
+    for setting in settings { new[setting.name.lowercased()] = try accepted(setting.name, setting.value) }
+    for (key, value) in new { clauses.note(key, from: shown(key) ?? "", to: value) }
+    take(new)
+  }
+
+  package mutating func endCall() { take(clauses.endCall()) }
+
+  /// Transactions take no notice.
+  private mutating func take(_ new: [String: String]) {
+    if new.isEmpty { return }
+    for (key, value) in new { values[key] = value }
+    settle(changed: new.keys)
   }
 
   /// The roles stay, as in PostgreSQL.
   package mutating func resetAll() {
     replaceValues(by: initial.merging(values.filter { Self.roleKeys.contains($0.key) }) { _, kept in kept })
+    clauses.keep(values.keys)
     beforeLocal = beforeLocal.filter { Self.roleKeys.contains($0.key) }
     settle()
   }
@@ -275,14 +290,13 @@ package struct Settings: Sendable {
   /// The transaction committed: what was set locally goes back.
   package mutating func endTransaction() {
     characteristics = nil
-    if beforeLocal.isEmpty { return }
-    for (key, value) in beforeLocal { values[key] = value }
-    settle(changed: Swift.exchange(&beforeLocal, with: [:]).keys)
+    if !beforeLocal.isEmpty { take(exchange(&beforeLocal, with: [:])) }
   }
 
   /// What was set since then is undone.
   package mutating func restore(_ earlier: Settings) {
     characteristics = earlier.characteristics
+    clauses.restore(earlier.clauses)
     if values == earlier.values, beforeLocal == earlier.beforeLocal { return }
     replaceValues(by: earlier.values)
     beforeLocal = earlier.beforeLocal
@@ -472,7 +486,7 @@ package struct Settings: Sendable {
     changeCount += 1
     bytes = values.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
     if changed?.contains(where: {
-      $0 != Self.traceKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
+      $0 != Self.traceKey && $0 != Self.pathKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
     }) ?? true {
       readValues()
     }
@@ -480,7 +494,7 @@ package struct Settings: Sendable {
     sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
     chosenRole = UInt32(current("role id")).map { RoleID($0) }
     searchPath = Self.schemas(
-      current("search_path"), user: current(chosenRole == nil ? "session_authorization" : "role"))
+      current(Self.pathKey), user: current(chosenRole == nil ? "session_authorization" : "role"))
     bindings.take(
       Binding(
         roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
@@ -488,6 +502,12 @@ package struct Settings: Sendable {
   }
 
   private static let traceKey = "apus.traceparent"
+  static let pathKey = "search_path"
+
+  /// A function's `SET search_path`.
+  package static func clause(ofPath path: [String]) -> RoutineTraits.Setting {
+    .init(name: pathKey, value: path.isEmpty ? "\"\"" : path.map(SQLText.identifier).joined(separator: ", "))
+  }
 
   private func current(_ key: String) -> String { values[key] ?? "" }
 

@@ -3,6 +3,7 @@ import Keys
 import Plan
 import Planner
 import Schema
+import SessionState
 import Values
 
 /// What `pg_catalog` says of domains and functions that users defined, and of ranges.
@@ -84,11 +85,8 @@ enum OwnCatalog {
       all.allSatisfy(\.parameter.name.isEmpty) ? .null : list(all.map { .text($0.parameter.name) }, of: .text),
       .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(object.listedSource),
     ]
-    var settings = traits.settings.map { "\($0.name)=\($0.value)" }
-    if let path = function.searchPath {
-      settings.insert(
-        "search_path=" + (path.isEmpty ? "\"\"" : path.map(SQLText.identifier).joined(separator: ", ")), at: 0)
-    }
+    let clauses = (function.searchPath.map { [Settings.clause(ofPath: $0)] } ?? []) + traits.settings
+    let settings = clauses.map { "\($0.name)=\($0.value)" }
     let rows: Float = traits.hint("rows").flatMap { Float($0) } ?? (function.returnsSet ? 1_000 : 0)
     let own: Row = [
       .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), object.ownerOID,

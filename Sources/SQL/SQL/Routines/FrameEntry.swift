@@ -12,7 +12,6 @@ final class FrameEntry {
   /// Set where the transaction had begun at the data plane.
   fileprivate let transaction: (state: SessionTransaction, statementCount: Int)?
   fileprivate let changeCount: Int
-  fileprivate var replaced: [RoutineTraits.Setting] = []
   /// Gives the calling statement its snapshot back, where the function has had others.
   var resumeCaller: (@Sendable () -> Void)?
 
@@ -59,15 +58,14 @@ extension SQLSession {
         role: own.role ?? caller.role ?? around.role,
         searchPath: (own.searchPath ?? caller.searchPath) == nil ? around.searchPath : context.searchPath)
     }
-    for setting in frame.routine.function.traits.settings {
-      entry.replaced.append(.init(name: setting.name, value: try settings.exchange(setting.name, for: setting.value)))
-    }
+    let path = (own.searchPath ?? caller.searchPath).map { [Settings.clause(ofPath: $0)] } ?? []
+    try settings.beginCall(with: path + frame.routine.function.traits.settings)
   }
 
   /// Does nothing for a call that the session has not entered.
   func leave(_ frame: RoutineFrame) {
     guard let entry = frame.entry.take() else { return }
-    for setting in entry.replaced.reversed() { _ = try? settings.exchange(setting.name, for: setting.value) }
+    if frame.site.hasOwnContext { settings.endCall() }
     routines.frames.removeLast()
     routines.triggerDepth -= frame.site.triggerDepth
     (place, settings.function) = (entry.place, entry.function)

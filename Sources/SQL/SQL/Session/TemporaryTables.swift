@@ -11,11 +11,11 @@ import Values
 extension SQLSession {
   /// Where names are looked up.
   var searchPath: [String] {
-    let path = settings.function.searchPath ?? rights.usable(settings.searchPath, in: catalog)
+    let path = settings.searchPathOfFunction ?? rights.usable(settings.searchPath, in: catalog)
     guard let temporarySchema else { return path }
     // A function's path may have the schema already, or say that it is not to come first.
     let isPlaced =
-      settings.function.searchPath?.contains { $0 == temporarySchema || $0 == TemporarySchema.alias } ?? false
+      settings.searchPathOfFunction?.contains { $0 == temporarySchema || $0 == TemporarySchema.alias } ?? false
     return isPlaced ? path : [temporarySchema] + path
   }
 
