@@ -56,11 +56,12 @@ extension ExpressionBinder {
   }
 
   /// Whether a function's query may be part of the statement, and so read its snapshot. A volatile function has to see what the
-  /// statement has written so far. Policies are meant to say the same for all rows of a statement.
+  /// statement and its other calls have written so far. Policies are meant to say the same for all rows of a statement.
   func mayInlineQuery(of call: OwnCall) -> Bool {
-    guard context.isWriting, call.function.volatility == .volatile, !context.roles.isInPolicy, subqueries != nil else {
-      return true
-    }
+    guard call.function.volatility == .volatile, !context.roles.isInPolicy, subqueries != nil else { return true }
+    context.sessionLog.noteVolatileQuery()
+    if context.sessionAccess?.callsWriter == true { return false }
+    guard context.isWriting else { return true }
     // Without a column among its arguments, a function in FROM runs once, before the first write.
     return clause == "FROM" && context.changedTables.isEmpty
       && !call.arguments.contains { $0.contains(where: parameters.isOuterColumn) }

@@ -47,6 +47,11 @@ struct SessionAccess: Sendable {
   /// The changes that the statement's own calls of `set_config`, `nextval` and `setval` make.
   var directChanges = SessionValues()
 
+  /// Whether it calls a function with statements that may write.
+  var callsWriter = false
+  /// Whether the query of a volatile function is part of it, which would miss such writes.
+  var hasVolatileQuery = false
+
   var readsOwnChanges: Bool { reads.overlaps(changes) }
 
   mutating func add(_ call: SlotSource) {
@@ -54,7 +59,7 @@ struct SessionAccess: Sendable {
     directChanges.add(call.directChanges)
     changes.add(call.directChanges)
     switch call {
-    case .routine, .fold: if call.isVolatile { changes = .all }
+    case .routine, .fold: if call.isVolatile { (changes, callsWriter) = (.all, true) }
     default: break
     }
   }
@@ -70,6 +75,8 @@ final class SessionAccessLog: Sendable {
   var setsBuiltIn: Bool { state.withLock { $0.directChanges.hasAllSettings } }
 
   func note(_ call: SlotSource) { state.withLock { $0.add(call) } }
+
+  func noteVolatileQuery() { state.withLock { $0.hasVolatileQuery = true } }
 
   func noteReadOfSettings() { state.withLock { $0.reads.add(.settings) } }
 }
@@ -120,13 +127,15 @@ extension BindingContext {
     }
     // An expression that stands before the call gets its settings in the next row.
     if sessionLog.setsBuiltIn, !syntax.computesEachCallOnce { access.reads.add(.settings) }
-    guard hasEarlyEffect || !access.reads.isEmpty, !isForDefinition, names == nil else { return nil }
+    let missesWrites = access.callsWriter && access.hasVolatileQuery
+    guard hasEarlyEffect || missesWrites || !access.reads.isEmpty, !isForDefinition, names == nil else { return nil }
     var ofTables = SessionValues()
     for write in syntax.writtenRelations {
       ofTables.add(changes(writing: write.relation, inserts: write.inserts, runsRoutines: plan.runsRoutines))
     }
     access.changes.add(ofTables)
-    return access.readsOwnChanges || hasEarlyEffect && !(syntax.computesEachCallOnce && ofTables.isEmpty) ? access : nil
+    if access.readsOwnChanges || missesWrites { return access }
+    return hasEarlyEffect && !(syntax.computesEachCallOnce && ofTables.isEmpty) ? access : nil
   }
 
   private func defaultsReadSettings(of relation: RelationSyntax) -> Bool {
