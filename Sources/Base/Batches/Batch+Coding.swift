@@ -31,6 +31,7 @@ extension ByteWriter {
       write(nulls)
       write([Int64](count: texts.count) { Int64(texts.range(ofEntry: $0).count) })
       writeRaw(texts.bytes)
+    case .bytes: write(column.detached)
     case .values(let values):
       write(UInt8(4))
       for value in values { write(value) }

@@ -22,6 +22,9 @@ public struct Batch: Sendable {
     Batch(count: rows.count, columns: columns.map { $0?.taking(rows) })
   }
 
+  /// To be kept (`Column.detached`).
+  public var detached: Batch { Batch(count: count, columns: columns.map { $0?.detached }) }
+
   public var halves: (front: Batch, back: Batch) {
     (taking(0..<count / 2), taking(count / 2..<count))
   }

@@ -11,6 +11,8 @@ public enum Column: Sendable {
   case decimals([Int64], scale: Int, Nulls)
   /// `text` and the types that are held like it.
   case texts(Texts, Nulls)
+  /// `bytea` and vectors, while a scan reads them where the column cache has them.
+  case bytes(ByteStrings, Nulls)
   /// Everything else, and numerics that do not fit.
   case values([Datum])
 
@@ -19,6 +21,7 @@ public enum Column: Sendable {
     case .integers(let values, _), .decimals(let values, _, _): values.count
     case .doubles(let values, _): values.count
     case .texts(let texts, _): texts.count
+    case .bytes(let strings, _): strings.count
     case .values(let values): values.count
     }
   }
@@ -29,6 +32,7 @@ public enum Column: Sendable {
     case .integers(let values, _), .decimals(let values, _, _): values.count * 8
     case .doubles(let values, _): values.count * 8
     case .texts(let texts, _): texts.byteCount + texts.count * 8
+    case .bytes(let strings, _): strings.byteCount + strings.count * 12
     // The first value speaks for all: they are of one column.
     case .values(let values): values.count * (MemoryLayout<Datum>.stride + (values.first?.sizeOutside ?? 0))
     }
@@ -38,6 +42,7 @@ public enum Column: Sendable {
   public var nulls: Nulls {
     switch self {
     case .integers(_, let nulls), .decimals(_, _, let nulls), .doubles(_, let nulls), .texts(_, let nulls): return nulls
+    case .bytes(_, let nulls): return nulls
     case .values(let values):
       var nulls = Nulls()
       for row in values.indices where values[row].isNull { nulls.insert(row) }
@@ -48,6 +53,7 @@ public enum Column: Sendable {
   public func isNull(_ row: Int) -> Bool {
     switch self {
     case .integers(_, let nulls), .decimals(_, _, let nulls), .doubles(_, let nulls), .texts(_, let nulls): nulls[row]
+    case .bytes(_, let nulls): nulls[row]
     case .values(let values): values[row].isNull
     }
   }
@@ -61,6 +67,7 @@ public enum Column: Sendable {
     case .decimals(let values, let scale, let nulls):
       nulls[row] ? .null : .numeric(Numeric(coefficient: values[row], scale: scale))
     case .texts(let texts, let nulls): nulls[row] ? .null : .text(texts[row])
+    case .bytes(let strings, let nulls): nulls[row] ? .null : .bytes(strings[row])
     case .values(let values): values[row]
     }
   }
@@ -73,6 +80,7 @@ public enum Column: Sendable {
       .decimals(Self.take(values, rows, placeholder: 0), scale: scale, nulls.taking(rows))
     case .doubles(let values, let nulls): .doubles(Self.take(values, rows, placeholder: 0), nulls.taking(rows))
     case .texts(let texts, let nulls): .texts(texts.taking(rows), nulls.taking(rows))
+    case .bytes(let strings, let nulls): .bytes(strings.taking(rows), nulls.taking(rows))
     case .values(let values): .values(Self.take(values, rows, placeholder: .null))
     }
   }
@@ -81,6 +89,9 @@ public enum Column: Sendable {
   private static func take<T>(_ values: [T], _ rows: [Int32], placeholder: T) -> [T] {
     rows.mapped { $0 < 0 ? placeholder : values[Int($0)] }
   }
+
+  /// The same values, without the buffer of other rows.
+  public var detached: Column { if case .bytes = self { Self.mixed([self], as: .bytea) } else { self } }
 
   /// The same value in every row.
   public static func repeating(_ datum: Datum, as type: TypeKind, count: Int) -> Column {
@@ -169,7 +180,7 @@ extension Column {
         all.append(texts)
       }
       return .texts(all, nulls)
-    case .values, nil: return mixed(parts, as: type)
+    case .bytes, .values, nil: return mixed(parts, as: type)
     }
   }
 

@@ -114,8 +114,8 @@ struct ColumnPipeline {
     if top != nil { return top?.insert(projected) ?? () }
     rowsWanted -= projected.count
     readyCount += projected.count
-    readySize += projected.sizeEstimate
-    ready.append(projected)
+    ready.append(projected.detached)
+    readySize += ready[ready.count - 1].sizeEstimate
   }
 
   /// Its output: partial groups and first rows as rows, and other rows in the form that the reader wants.

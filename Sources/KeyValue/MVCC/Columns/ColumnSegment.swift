@@ -21,7 +21,9 @@ final class ColumnSegment: ColumnSource, Sendable {
   init(_ rows: PackedRows, keys: SegmentKeys, positions: [Int], _ codec: RowCodec) throws(CodingError) {
     var columns = [CompactColumn?](repeating: nil, count: codec.columnCount)
     let all = [Int32](rows: 0..<keys.count)
-    for position in positions { columns[position] = CompactColumn(try rows.column(position, of: all)) }
+    for position in positions {
+      columns[position] = CompactColumn(try rows.column(position, of: all), of: codec.types[position].kind)
+    }
     (self.codec, self.columns, self.keys) = (codec, columns, keys)
   }
 

@@ -3,7 +3,7 @@ import Expressions
 import Values
 
 /// A column as the cache keeps it. Integers are their distances from the least one, in as few bytes as the greatest needs. Short texts that
-/// repeat are codes of a dictionary.
+/// repeat are codes of a dictionary. Vectors and other byte strings lie end to end.
 struct CompactColumn: Sendable {
   private enum Form {
     /// The scale is that of decimals.
@@ -15,7 +15,7 @@ struct CompactColumn: Sendable {
   private let form: Form
   let byteCount: Int
 
-  init(_ column: Column) {
+  init(_ column: Column, of type: TypeKind) {
     switch column {
     case .integers(let values, let nulls): form = .integers(NarrowIntegers(values, nulls), scale: nil, nulls)
     case .decimals(let values, let scale, let nulls):
@@ -23,7 +23,9 @@ struct CompactColumn: Sendable {
     case .texts(let texts, let nulls):
       // A copy has no spare capacity.
       form = Self.dictionary(of: texts, nulls) ?? .plain(.texts(texts.taking([Int32](rows: 0..<texts.count)), nulls))
-    case .doubles, .values: form = .plain(column)
+    case .values(let values) where type == .bytea || type.isDenseVector:
+      form = .plain(.bytes(ByteStrings(values), column.nulls))
+    case .doubles, .bytes, .values: form = .plain(column)
     }
     let valueBytes =
       switch form {

@@ -100,6 +100,8 @@ package struct BatchExpression: Sendable {
       if let range = ValueRange(expression), range.isExact {
         return looping({ range.test($0) }, over: range.operand, expression)
       }
+      // Only a column of the cache lies as that loop wants it.
+      if case .distance = function.implementation, !arguments[0].operands.isEmpty { break }
       if case .constant(let constant, _) = arguments[1], let loop = ConstantLoops.loop(for: function, constant) {
         return looping(loop, over: arguments[0], expression)
       }

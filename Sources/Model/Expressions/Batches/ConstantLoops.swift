@@ -19,16 +19,13 @@ enum ConstantLoops {
       return test { text in
         wanted.withUnsafeBufferPointer { operation.holds(text.withoutTrailingBlanks.compared(to: $0)) }
       }
-    case .binary(let score) where function.id == .vectorBound:
-      return { column in
-        guard case .values(let codes) = column else { return nil }
-        var hasFailed = false
-        let bounds = codes.mapped { code -> Double in
-          if case .float8(let bound)? = try? score(code, constant) { return bound }
-          hasFailed = true
-          return 0
+    case .distance(let distance):
+      guard case .bytes(let other) = constant else { return nil }
+      return { (column) throws(SQLError) -> Column? in
+        guard case .bytes(let strings, let nulls) = column else { return nil }
+        return try other.withUnsafeBufferPointer { other throws(SQLError) in
+          .doubles(try strings.numbers(except: nulls) { own throws(SQLError) in try distance(own, other) }, nulls)
         }
-        return hasFailed ? nil : .doubles(bounds, Nulls())
       }
     case .matching(let matching):
       guard case .text(let text) = constant, case .like(let pattern)? = try? matching.matcher(text)

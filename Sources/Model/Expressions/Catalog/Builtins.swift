@@ -86,6 +86,9 @@ package final class BuiltinFunction: Sendable {
   package var volatility: Volatility { signature.volatility }
   package var isImplemented: Bool { implementation != nil }
 
+  package typealias Distance =
+    @Sendable (UnsafeBufferPointer<UInt8>, UnsafeBufferPointer<UInt8>) throws(SQLError) -> Double
+
   /// What computes it. Arguments come evaluated, in the number and of the types that were declared; a strict function
   /// never sees NULL. An implementation that meets anything else throws, since calls may come over the network.
   package enum Implementation: Sendable {
@@ -99,6 +102,8 @@ package final class BuiltinFunction: Sendable {
     case integer(IntegerOperation, IntegerWidth)
     /// A pattern operator: a constant pattern is read once.
     case matching(Matching)
+    /// A `double precision` of two byte strings, which it reads where they lie.
+    case distance(Distance)
     /// Yields rows.
     case rows(@Sendable ([Datum], [SQLType], EvaluationContext) throws(SQLError) -> FunctionRows)
   }

@@ -89,7 +89,7 @@ extension BuiltinFunction.Implementation {
     case .matching(var matching):
       matching.letters = letters
       return .matching(matching)
-    case .unary, .binary, .comparison, .integer: return self
+    case .unary, .binary, .comparison, .integer, .distance: return self
     }
   }
 }

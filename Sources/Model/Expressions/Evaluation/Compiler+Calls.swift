@@ -32,7 +32,7 @@ func compileCall(_ function: BuiltinFunction, _ arguments: [Expression]) -> Lane
     }
     let body = boxed(function, lanes, arguments)
     return .truth { (row, context) throws(SQLError) -> Truth in try Truth(try body(row, context)) }
-  case .unary, .binary, .general, .typed, .rows:
+  case .unary, .binary, .general, .typed, .distance, .rows:
     let body = boxed(function, lanes, arguments)
     guard function.returnType == .boolean else { return .value(body) }
     return .truth { (row, context) throws(SQLError) -> Truth in try Truth(try body(row, context)) }
@@ -90,7 +90,7 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
       if mayTakeLong { try context.checkCancellation() }
       return try body(x, y)
     }
-  case .general, .typed, .comparison, .integer, .matching, .rows, nil:
+  case .general, .typed, .comparison, .integer, .matching, .distance, .rows, nil:
     let bodies = lanes.map(\.value)
     let types = arguments.map(\.type)
     return { (row, context) throws(SQLError) -> Datum in

@@ -119,7 +119,7 @@ extension BuiltinFunction {
     switch implementation {
     case .comparison, .integer: return CostBudget.constantTime
     case .matching, .rows, nil: return nil
-    case .unary, .binary, .general, .typed:
+    case .unary, .binary, .general, .typed, .distance:
       let isFixed = signature.returnType.hasFixedSize && signature.argumentTypes.allSatisfy(\.hasFixedSize)
       if isFixed || [.domainViolation, .partitionViolation, .withFunctions, .field, .record].contains(signature.id) {
         return CostBudget.constantTime

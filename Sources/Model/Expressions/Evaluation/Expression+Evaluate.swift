@@ -218,6 +218,10 @@ extension BuiltinFunction {
     case .integer(let operation, let width):
       return width.datum(
         try operation.apply(try arguments[0].integer(), try arguments[1].integer(), width: width))
+    case .distance(let body):
+      return try arguments[0].byteArray().withUnsafeBufferPointer { a throws(SQLError) in
+        try arguments[1].byteArray().withUnsafeBufferPointer { b throws(SQLError) in .float8(try body(a, b)) }
+      }
     case .rows: throw SQLError(.internalError, "function \(name) yields rows, where one value is needed")
     }
   }

@@ -23,21 +23,22 @@ extension FunctionLibrary {
       FunctionSignature(
         id: .vectorBound, name: "vector_bound", kind: .function, argumentTypes: [.bytea, .bytea], variadicType: nil,
         returnType: .float8, isStrict: true, volatility: .immutable))
-    binary(.id(FunctionID.vectorBound.rawValue)) { (a, b) throws(SQLError) in
-      guard case .bytes(let code) = a, case .bytes(let probe) = b else { throw Datum.mismatch("bytea") }
-      return .float8(vectors_bound(code, code.count, probe, probe.count))
-    }
+    define(
+      .vectorBound,
+      .distance { code, probe in vectors_bound(code.baseAddress, code.count, probe.baseAddress, probe.count) })
   }
 
   private mutating func defineDistances(_ prefix: String, _ kind: TypeKind) {
     let isHalf = kind == .halfvec
-    func define(_ name: String, _ body: @escaping @Sendable ([UInt8], [UInt8], Int) -> Double) {
-      binary(Routine(name: "\(prefix)_\(name)")) { (left, right) throws(SQLError) in
-        let (a, b) = (try left.byteArray(), try right.byteArray())
-        let count = FloatVector.dimensions(of: a, as: kind)
-        try VectorRules(kind).require(dimensions: count, and: FloatVector.dimensions(of: b, as: kind))
-        return .float8(body(a, b, count))
-      }
+    typealias Held = UnsafePointer<UInt8>?
+    func define(_ name: String, _ body: @escaping @Sendable (Held, Held, Int) -> Double) {
+      self.define(
+        Routine(name: "\(prefix)_\(name)"),
+        .distance { (a, b) throws(SQLError) in
+          let width = isHalf ? 2 : 4
+          try VectorRules(kind).require(dimensions: a.count / width, and: b.count / width)
+          return body(a.baseAddress, b.baseAddress, a.count / width)
+        })
     }
     define("l2_distance") { Double(vectors_squared_distance($0, $1, $2, isHalf)).squareRoot() }
     define("l2_squared_distance") { Double(vectors_squared_distance($0, $1, $2, isHalf)) }

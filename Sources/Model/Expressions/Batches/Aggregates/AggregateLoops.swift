@@ -113,7 +113,7 @@ private struct DistinctCountLoop: AggregateLoop {
     let before = pairs.count
     let numbers = pairs.insert([.integers(groups.mapped { Int64($0) }, Nulls()), column], rowCount: groups.count)
     let rows = numbers.firstRows(from: before)
-    let new = (groups: groups.taking(rows), values: column.taking(rows))
+    let new = (groups: groups.taking(rows), values: column.taking(rows).detached)
     _ = counts.add(nil, to: new.groups, of: groupCount)
     if !rows.isEmpty { firsts.append(new) }
     (self.groupCount, firstBytes) = (groupCount, firstBytes + new.values.sizeEstimate)

@@ -39,7 +39,7 @@ package struct HashGrouping: Sendable {
       keys.isEmpty && before > 0
       ? [Int32](repeating: 0, count: batch.count) : index.insert(columns, rowCount: batch.count)
     if groupCount > before {
-      let new = Batch(count: batch.count, columns: columns).taking(numbers.firstRows(from: before))
+      let new = Batch(count: batch.count, columns: columns).taking(numbers.firstRows(from: before)).detached
       groupBytes += new.sizeEstimate
       groups.append(new)
     }

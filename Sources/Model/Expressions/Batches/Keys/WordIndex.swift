@@ -189,7 +189,7 @@ extension Column {
     case .texts(let texts, _):
       guard let codes = texts.codes else { return nil }
       words = codes.mapped { Int64($0) }
-    case .values: return nil
+    case .bytes, .values: return nil
     }
     guard count >= 64 else { return nil }
     let nulls = nulls
