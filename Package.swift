@@ -121,7 +121,7 @@ let modules: [Target] = [
   module("Model/PlacementRules", ["Keys", "Values"]),
   module("Model/Expressions", ["Batches", "Coding", "Encodings", "Mutants", "Values"]),
   module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
-  module("Model/VectorIndex", ["CVectors", "Coding", "Expressions", "Schema", "Values"]),
+  module("Model/VectorIndex", ["Batches", "CVectors", "Coding", "Expressions", "Schema", "Values"]),
 
   // KeyValue: replicated tablets, the map of them, and transactions across them.
   module("KeyValue/Raft", ["Coding", "Mutants", deque]),

@@ -57,3 +57,24 @@ extension [Int64] {
     return isEmpty ? nil : least...greatest
   }
 }
+
+extension Array where Element: Comparable {
+  /// The value that would stand at a place if they were sorted (Hoare's selection).
+  @inlinable public func ranked(_ place: Int) -> Element {
+    var (values, low, high) = (self, 0, count - 1)
+    while low < high {
+      let pivot = values[place]
+      var (left, right) = (low, high)
+      while left <= right {
+        while values[left] < pivot { left += 1 }
+        while pivot < values[right] { right -= 1 }
+        guard left <= right else { break }
+        values.swapAt(left, right)
+        (left, right) = (left + 1, right - 1)
+      }
+      if right < place { low = left }
+      if place < left { high = right }
+    }
+    return values[place]
+  }
+}

@@ -56,6 +56,8 @@ extension Datum {
     case (.int8(let value), .int8), (.timestamp(let value), .timestamp), (.timestampTZ(let value), .timestampTZ):
       Self.lead(value)
     case (.date(let value), .date): Self.lead(Int64(value))
+    case (.float4(let value), .float4): Self.lead(Double(value))
+    case (.float8(let value), .float8): Self.lead(value)
     case (.text(let value), .text), (.text(let value), .varchar): Self.lead(value)
     case (.text(let value), .char): Self.lead(value) { $0.droppingTrailingBlanks }
     default: 0
@@ -63,6 +65,10 @@ extension Datum {
   }
 
   private static func lead(_ value: Int64) -> UInt64 { UInt64(bitPattern: value) ^ 1 << 63 }
+
+  private static func lead(_ value: Double) -> UInt64 {
+    value.isNaN ? .max : value < 0 ? ~value.bitPattern : value.bitPattern | 1 << 63
+  }
 
   private static func lead(
     _ value: String, _ significant: (UnsafeRawBufferPointer) -> UnsafeRawBufferPointer = { $0 }

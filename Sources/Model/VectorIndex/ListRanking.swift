@@ -1,3 +1,4 @@
+import Batches
 import CVectors
 import Expressions
 import Glibc

@@ -135,24 +135,3 @@ struct NarrowPoints: Sendable {
     }
   }
 }
-
-extension [Double] {
-  /// The value that would stand at a place if they were sorted (Hoare's selection).
-  func ranked(_ place: Int) -> Double {
-    var (values, low, high) = (self, 0, count - 1)
-    while low < high {
-      let pivot = values[place]
-      var (left, right) = (low, high)
-      while left <= right {
-        while values[left] < pivot { left += 1 }
-        while pivot < values[right] { right -= 1 }
-        guard left <= right else { break }
-        values.swapAt(left, right)
-        (left, right) = (left + 1, right - 1)
-      }
-      if right < place { low = left }
-      if place < left { high = right }
-    }
-    return values[place]
-  }
-}

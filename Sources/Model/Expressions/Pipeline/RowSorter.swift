@@ -43,7 +43,7 @@ package struct RowSorter: Sendable {
   }
 
   /// A number that never orders two rows otherwise than `compare` does; it may be equal where that is not.
-  private func lead(of row: Row) -> UInt64 {
+  fileprivate func lead(of row: Row) -> UInt64 {
     guard let (key, type) = keys.first else { return 0 }
     let datum = key.column < row.count ? row[key.column] : .null
     // The highest bit keeps NULLs apart.
@@ -55,11 +55,13 @@ package struct RowSorter: Sendable {
 
 /// Keeps the first `limit` rows of all that come by, in the order of a sorter.
 package struct TopRows: Sendable {
+  private typealias Entry = (row: Row, lead: UInt64, arrival: Int)
+
   private let sorter: RowSorter
   private let limit: Int
   /// A heap with the last of the kept rows at the root, each with its number of arrival: the earlier one of two equal
   /// rows is kept, as a stable sort would.
-  private var heap: [(row: Row, arrival: Int)] = []
+  private var heap: [Entry] = []
   private var arrivals = 0
   package private(set) var memoryEstimate = 0
 
@@ -76,7 +78,7 @@ package struct TopRows: Sendable {
   package mutating func insert(_ row: Row) {
     guard limit > 0 else { return }
     arrivals += 1
-    let entry = (row: row, arrival: arrivals)
+    let entry = (row: row, lead: sorter.lead(of: row), arrival: arrivals)
     if heap.count < limit {
       heap.append(entry)
       memoryEstimate += row.sizeEstimate
@@ -96,7 +98,9 @@ package struct TopRows: Sendable {
     return sorted
   }
 
-  private func isBefore(_ a: (row: Row, arrival: Int), _ b: (row: Row, arrival: Int)) -> Bool {
+  @inline(__always)
+  private func isBefore(_ a: Entry, _ b: Entry) -> Bool {
+    if a.lead != b.lead { return a.lead < b.lead }
     let order = sorter.compare(a.row, b.row)
     return order != 0 ? order < 0 : a.arrival < b.arrival
   }
@@ -115,7 +119,7 @@ package struct TopRows: Sendable {
     var parent = 0
     while true {
       var last = parent
-      for child in [2 * parent + 1, 2 * parent + 2] where child < heap.count && isBefore(heap[last], heap[child]) {
+      for child in 2 * parent + 1...2 * parent + 2 where child < heap.count && isBefore(heap[last], heap[child]) {
         last = child
       }
       if last == parent { return }
