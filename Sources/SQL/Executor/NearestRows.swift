@@ -36,6 +36,8 @@ struct NearestRows {
 
   private static let candidatesMax = 4_096.0...100_000.0
   private static let keysAtOnce = 1_024
+  /// Ranking so many terms takes as long as reading a row.
+  private static let termsPerRow = 16
   /// More terms are worth another round only from this factor on.
   private static let growthMin = 1.25
 
@@ -57,13 +59,16 @@ struct NearestRows {
       keptBy: executor.transaction?.changesSchema == true ? nil : catalog, seesAll: false
     ) { read throws(SQLError) in
       let own = executor.tableRead(relation, read.selection, read.pipeline, direction: nil)
-      return if let found = executor.readAtOnce(own) { found } else { try await executor.read(own).all() }
+      let parts = if let found = executor.readAtOnce(own) { found } else { try await executor.read(own).all() }
+      if !parts.isEmpty { await executor.budget?.leaveLoop() }
+      return parts
     }
     for number in partitions {
       let model = try models.model(ofPartition: number)
       guard let ranking = search.method.ranking(near: target, by: model, setting: { try? executor.settings.value($0) })
       else { return nil }
       rankings.append((number, ranking))
+      await executor.budget?.charge(1 + ranking.termCount / Self.termsPerRow)
     }
     if rankings.isEmpty { return nil }
     executor.count(Scan(relation.id))
@@ -121,6 +126,9 @@ struct NearestRows {
     }
     let order = [SortKey(column: 0, descending: false, nullsFirst: false)]
     var found: [(bound: Double, row: Row)] = []
+    // The tablets' threads read the entries, so only those that come back count on the session's loop.
+    var reader = executor
+    let budget = reader.budget.take()
     for (partition, ranking) in rankings {
       let terms = ranking.terms(first: ranking.termCount(forRows: rank))
       guard
@@ -128,8 +136,9 @@ struct NearestRows {
       else { continue }
       let score = ranking.score(of: .column(relation.columns.count - 1, .bytea))
       let pipeline = RowPipeline(filter: nil, output: .top(projection: [score] + owner, keys: order, limit: limit))
-      let batches = try await executor.read(executor.tableRead(relation, entries, pipeline, direction: nil))
+      let batches = try await reader.read(executor.tableRead(relation, entries, pipeline, direction: nil))
       while let rows = try await batches.next() {
+        await budget?.charge(rows.count)
         for row in rows { found.append((ranking.distance(atLeastFor: try row[0].double()), row)) }
         found.sort { $0.bound < $1.bound }
         found.removeLast(max(0, found.count - limit))
@@ -184,7 +193,15 @@ extension Executor {
 
   /// - Returns: nil where the whole query has to run.
   func nearestRows(of given: SelectPlan) async throws(SQLError) -> [Row]? {
-    guard given.distanceOrder != nil, transaction != nil, !given.isVolatile else { return nil }
+    guard given.distanceOrder != nil else { return nil }
+    if let rows = try await rowsThroughIndex(of: given) { return rows }
+    // Vectors are long, so even a short scan of them is too much for the session's loop.
+    await budget?.leaveLoop()
+    return nil
+  }
+
+  private func rowsThroughIndex(of given: SelectPlan) async throws(SQLError) -> [Row]? {
+    guard transaction != nil, !given.isVolatile else { return nil }
     var plan = given
     plan.shape = plan.shape.mapped { $0.foldConstants(evaluation) }
     guard let (search, slice) = nearestSearch(of: plan), let needed = slice.needed,

@@ -41,8 +41,10 @@ final class RowBudget: TaskExecutor {
     {
       return
     }
-    await charge(Self.rowsMax + 1)
+    await leaveLoop()
   }
+
+  func leaveLoop() async { await charge(Self.rowsMax + 1) }
 
   func charging(_ rows: any RowCursor) -> any RowCursor {
     left.subtract(Self.scanCost, ordering: .relaxed)

@@ -6,8 +6,7 @@ extension SelectPlan {
   /// Whether it may begin on the session's loop (`ShortQueryCursor`): its work grows with the rows that it reads and joins
   /// alone.
   package var mayBeShort: Bool {
-    guard locking == nil, joinLocks.isEmpty, sets.isEmpty, windows.isEmpty, groupingSets == nil, distanceOrder == nil
-    else { return false }
+    guard locking == nil, joinLocks.isEmpty, sets.isEmpty, windows.isEmpty, groupingSets == nil else { return false }
     var budget = CostBudget()
     budget.charge([filter, limit, offset].compactMap { $0 })
     switch shape {
