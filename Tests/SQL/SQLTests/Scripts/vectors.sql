@@ -878,6 +878,37 @@ drop table items;
 ----
 DROP TABLE
 
+select '[-0,0]'::vector::text a, '[-1e-10,-0]'::halfvec::text b, ('[0]'::vector * '[-1]')::text c, vector_cmp('[-0,2]', '[0,1]'), array['[-0]'::halfvec] = array['[0]'::halfvec] d;
+----
+a:text|b:text|c:text|vector_cmp:integer|d:boolean
+[-0,0]|[-0,-0]|[-0]|1|t
+SELECT 1
+
+create table signed_zeros (v vector primary key, h halfvec);
+----
+CREATE TABLE
+
+insert into signed_zeros values ('[-0,2]', '[-0]'), ('[0,1]', '[0]'), ('[0,2]', null) on conflict do nothing;
+----
+INSERT 0 2
+
+select v::text a, h::text, v in ('[0,2]', '[5]') b from signed_zeros where v >= '[0]' order by v;
+----
+a:text|h:text|b:boolean
+[0,1]|[0]|f
+[-0,2]|[-0]|t
+SELECT 2
+
+select count(distinct a.h), count(*) from signed_zeros a join signed_zeros b using (h);
+----
+count:bigint|count:bigint
+1|4
+SELECT 1
+
+drop table signed_zeros;
+----
+DROP TABLE
+
 drop extension vector;
 ----
 DROP EXTENSION
