@@ -184,7 +184,7 @@ extension Datum {
     case .date(let value): hasher.combine(value)
     case .time(let value), .timestamp(let value), .timestampTZ(let value): hasher.combine(value)
     case .interval(let value): hasher.combine(value.comparisonValue)
-    case .jsonb(let value): value.root.hash(into: &hasher)
+    case .jsonb(let value): value.withView { $0.hash(into: &hasher) }
     case .oid(let value): hasher.combine(value)
     case .array(let value):
       hasher.combine(value.elements.count)

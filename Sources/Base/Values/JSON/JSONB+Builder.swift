@@ -148,7 +148,7 @@ extension JSONB {
     private func order(_ a: Int, _ b: Int) -> Int {
       let (a, b) = (pending[a], pending[b])
       return bodies.withUnsafeBufferPointer {
-        Part.orderOfNames(
+        View.orderOfNames(
           UnsafeBufferPointer(rebasing: $0[a.start..<a.start + a.bodyCount]),
           UnsafeBufferPointer(rebasing: $0[b.start..<b.start + b.bodyCount]))
       }
@@ -168,7 +168,7 @@ extension JSONB {
       }
       let document = JSONB(bytes: bytes)
       // Parts of other documents bring their own levels.
-      if document.root.isDeeper(than: depthMax) { throw .jsonTooDeep(depthMax) }
+      if document.withView({ $0.isDeeper(than: depthMax) }) { throw .jsonTooDeep(depthMax) }
       return document
     }
 

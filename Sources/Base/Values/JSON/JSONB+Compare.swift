@@ -2,7 +2,10 @@ extension JSONB {
   /// PostgreSQL's order: object > array > boolean > number > string > null; more members or elements are greater, then
   /// member by member.
   package static func compare(_ a: JSONB, _ b: JSONB) -> Int {
-    let (a, b) = (a.root, b.root)
+    a.withView { a in b.withView { compare(a, $0) } }
+  }
+
+  private static func compare(_ a: View, _ b: View) -> Int {
     // PostgreSQL holds a top-level scalar as an array of one, so the empty array, with fewer elements, is below it.
     if a.kind == .array, !b.isContainer, a.count == 0 { return -1 }
     if b.kind == .array, !a.isContainer, b.count == 0 { return 1 }
@@ -11,33 +14,40 @@ extension JSONB {
 
   /// `@>` (PostgreSQL manual, 8.14.3).
   package func contains(_ other: JSONB) -> Bool {
-    let (own, other) = (root, other.root)
-    // An array may hold a scalar that stands by itself, at the top only.
-    return own.kind == .array && !other.isContainer ? own.hasElement(containing: other) : own.contains(other)
+    withView { own in
+      // An array may hold a scalar that stands by itself, at the top only.
+      other.withView { own.kind == .array && !$0.isContainer ? own.hasElement(containing: $0) : own.contains($0) }
+    }
   }
 
   /// `?`: whether a text is the name of a member, an element, or the value itself.
   package func has(_ text: String) -> Bool {
-    let root = root
-    switch root.kind {
-    case .object: return root[text] != nil
-    case .array: return root.values.contains { $0.equals(text) }
-    case .null, .string, .number, .boolean: return root.equals(text)
+    var text = text
+    return text.withUTF8 { text in
+      withView { root in
+        switch root.kind {
+        case .object: root.member(named: text) != nil
+        case .array: root.values.contains { $0.equals(text) }
+        case .null, .string, .number, .boolean: root.equals(text)
+        }
+      }
     }
   }
 }
 
 extension JSONB.Part {
   /// −1, 0 or 1.
-  package func order(_ other: Self) -> Int {
+  package func order(_ other: Self) -> Int { withView { own in other.withView { own.order($0) } } }
+}
+
+extension JSONB.View {
+  fileprivate func order(_ other: Self) -> Int {
     guard kind == other.kind else { return kind.rawValue < other.kind.rawValue ? -1 : 1 }
     switch kind {
     case .null: return 0
     case .boolean: return (Int(tag) - Int(other.tag)).signum()
     case .number: return Numeric.compare(number ?? .zero, other.number ?? .zero)
-    case .string:
-      return withBody { a in other.withBody { Datum.orderBytes(UnsafeRawBufferPointer(a), UnsafeRawBufferPointer($0)) }
-      }
+    case .string: return Datum.orderBytes(UnsafeRawBufferPointer(body), UnsafeRawBufferPointer(other.body))
     case .array, .object:
       guard count == other.count else { return count < other.count ? -1 : 1 }
       if hasBytes(of: other) { return 0 }
@@ -52,7 +62,7 @@ extension JSONB.Part {
 
   @inline(__always)
   private func hasBytes(of other: Self) -> Bool {
-    tag == other.tag && withBody { own in other.withBody { Self.orderOfNames(own, $0) == 0 } }
+    tag == other.tag && Self.orderOfNames(body, other.body) == 0
   }
 
   fileprivate func contains(_ other: Self) -> Bool {
@@ -66,7 +76,7 @@ extension JSONB.Part {
     case .object:
       var names = other.names
       for wanted in other.values {
-        guard let value = names.next()?.withBody(member(named:)), value.contains(wanted) else { return false }
+        guard let name = names.next(), let value = member(named: name.body), value.contains(wanted) else { return false }
       }
       return true
     }
@@ -84,7 +94,7 @@ extension JSONB.Part {
     case .boolean: hasher.combine(tag)
     case .number: hasher.combine(number)
     case .string:
-      withBody { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
+      hasher.combine(bytes: UnsafeRawBufferPointer(body))
       hasher.combine(UInt8(0xff))
     case .array, .object:
       hasher.combine(count)

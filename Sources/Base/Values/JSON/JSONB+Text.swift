@@ -8,30 +8,12 @@ extension JSONB.Part: CustomStringConvertible {
   }
 
   /// `->>`: a string without its quotes, nil for null, and any other value as JSON.
-  package var plainText: String? { kind == .null ? nil : string ?? description }
-
-  package func write(into bytes: inout [UInt8]) {
-    switch kind {
-    case .null: bytes.append(contentsOf: "null".utf8)
-    case .boolean: bytes.append(contentsOf: boolean == true ? "true".utf8 : "false".utf8)
-    case .number where tag == JSONB.Tag.largeNumber: withBody { bytes.append(contentsOf: $0) }
-    case .number: number?.write(into: &bytes)
-    case .string: withBody { JSONText.writeQuoted($0, into: &bytes) }
-    case .array, .object:
-      bytes.append(UInt8(ascii: kind == .array ? "[" : "{"))
-      var (names, isFirst) = (names, true)
-      for value in values {
-        if !isFirst { bytes.appendSpaced(",") }
-        isFirst = false
-        if let name = names.next() {
-          name.withBody { JSONText.writeQuoted($0, into: &bytes) }
-          bytes.appendSpaced(":")
-        }
-        value.write(into: &bytes)
-      }
-      bytes.append(UInt8(ascii: kind == .array ? "]" : "}"))
-    }
+  package var plainText: String? {
+    if tag == JSONB.Tag.smallNumber, case (let integer, 0)? = number?.smallForm { return String(integer) }
+    return kind == .null ? nil : string ?? description
   }
+
+  package func write(into bytes: inout [UInt8]) { withView { $0.write(into: &bytes) } }
 
   /// For functions that read all of a value, and take `json` too.
   package var tree: JSONValue {
@@ -42,6 +24,31 @@ extension JSONB.Part: CustomStringConvertible {
     case .string: .string(string ?? "")
     case .array: .array(values.map(\.tree))
     case .object: .object(zip(names, values).map { JSONValue.Member(name: $0.string ?? "", value: $1.tree) })
+    }
+  }
+}
+
+extension JSONB.View {
+  fileprivate func write(into bytes: inout [UInt8]) {
+    switch kind {
+    case .null: bytes.append(contentsOf: "null".utf8)
+    case .boolean: bytes.append(contentsOf: tag == JSONB.Tag.true ? "true".utf8 : "false".utf8)
+    case .number where tag == JSONB.Tag.largeNumber: bytes.append(contentsOf: body)
+    case .number: number?.write(into: &bytes)
+    case .string: JSONText.writeQuoted(body, into: &bytes)
+    case .array, .object:
+      bytes.append(UInt8(ascii: kind == .array ? "[" : "{"))
+      var (names, isFirst) = (names, true)
+      for value in values {
+        if !isFirst { bytes.appendSpaced(",") }
+        isFirst = false
+        if let name = names.next() {
+          JSONText.writeQuoted(name.body, into: &bytes)
+          bytes.appendSpaced(":")
+        }
+        value.write(into: &bytes)
+      }
+      bytes.append(UInt8(ascii: kind == .array ? "]" : "}"))
     }
   }
 }

@@ -41,26 +41,34 @@ package struct HeldVector {
   /// - Parameter operands: in the order of their words.
   package func find(_ operands: [TextQuery.Operand]) throws(SQLError) -> [Found] {
     var found: [Found] = []
-    var current = try entry(at: Self.firstStart)
+    var start = Self.firstStart
     for place in operands.indices {
-      let (word, isPrefix) = (operands[place].word, operands[place].isPrefix)
-      while let entry = current, order(entry, word) < 0 { current = try self.entry(at: entry.end) }
-      var next = current
-      while let entry = next, order(entry, word) == 0, isPrefix || entry.wordEnd - entry.start == word.count {
-        if found.isEmpty { found.reserveCapacity(operands.count) }
-        found.append((place, entry))
-        next = isPrefix ? try self.entry(at: entry.end) : nil
+      let operand = operands[place]
+      try operand.word.withUnsafeBufferPointer { word throws(SQLError) in
+        var next = try firstEntry(from: &start, notBefore: word)
+        while let entry = next, order(entry, word) == 0, operand.isPrefix || entry.wordEnd - entry.start == word.count {
+          if found.isEmpty { found.reserveCapacity(operands.count) }
+          found.append((place, entry))
+          next = operand.isPrefix ? try self.entry(at: entry.end) : nil
+        }
       }
     }
     return found
+  }
+
+  private func firstEntry(from start: inout Int, notBefore word: UnsafeBufferPointer<UInt8>) throws(SQLError) -> Entry? {
+    while let entry = try entry(at: start) {
+      if order(entry, word) >= 0 { return entry }
+      start = entry.end
+    }
+    return nil
   }
 
   /// Nil behind the last one.
   @inline(__always)
   private func entry(at start: Int) throws(SQLError) -> Entry? {
     if start == bytes.count { return nil }
-    var wordEnd = start
-    while wordEnd < bytes.count, bytes[wordEnd] != 0 { wordEnd &+= 1 }
+    let wordEnd = firstZero(from: start)
     guard wordEnd > start, wordEnd &+ 3 <= bytes.count else { throw .badBinarySearchValue }
     let entry = Entry(
       start: start, wordEnd: wordEnd, positionCount: Int(bytes[wordEnd + 1]) << 8 | Int(bytes[wordEnd + 2]))
@@ -68,9 +76,26 @@ package struct HeldVector {
     return entry
   }
 
+  /// It tests eight bytes at a time, so the length of a word decides no branch.
+  /// - Returns: the end of the bytes where there is none.
+  @inline(__always)
+  private func firstZero(from start: Int) -> Int {
+    bytes.withUnsafeBytes { bytes in
+      var place = start
+      while place &+ 8 <= bytes.count {
+        let word = UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: place, as: UInt64.self))
+        let zeros = (word &- 0x0101_0101_0101_0101) & ~word & 0x8080_8080_8080_8080
+        if zeros != 0 { return place &+ zeros.trailingZeroBitCount >> 3 }
+        place &+= 8
+      }
+      while place < bytes.count, bytes[place] != 0 { place &+= 1 }
+      return place
+    }
+  }
+
   /// 0 where the lexeme begins with the word.
   @inline(__always)
-  private func order(_ entry: Entry, _ word: ArraySlice<UInt8>) -> Int {
+  private func order(_ entry: Entry, _ word: UnsafeBufferPointer<UInt8>) -> Int {
     var offset = entry.start
     for byte in word {
       if offset == entry.wordEnd { return -1 }

@@ -64,7 +64,7 @@ package struct KeyValueStore: Sendable {
     var (low, high) = (0, entries.count)
     while low < high {
       let middle = (low + high) / 2
-      let order = withBytes(entries[middle].key) { JSONB.Part.orderOfNames($0, key) }
+      let order = withBytes(entries[middle].key) { JSONB.View.orderOfNames($0, key) }
       if order == 0 { return entries[middle] }
       if order < 0 { low = middle + 1 } else { high = middle }
     }

@@ -9,6 +9,12 @@ extension JSONPathRun {
   func follow(_ steps: ArraySlice<JSONPath.Step>, from item: Item, _ scope: Scope, into found: inout [Item])
     throws(SQLError)
   {
+    var (steps, item) = (steps, item)
+    // A member that is there is the step's one result, in any mode.
+    while case .member(let name)? = steps.first, case .json(let part) = item, let value = part[name] {
+      item = .json(value)
+      steps.removeFirst()
+    }
     guard let step = steps.first else {
       guard found.count < Self.itemsMax else { throw SQLError(.programLimitExceeded, "jsonpath yields too many items") }
       return found.append(item)
