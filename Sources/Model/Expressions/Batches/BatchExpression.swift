@@ -205,7 +205,7 @@ package struct BatchExpression: Sendable {
   }
 
   private static func eachRow(_ expression: Expression) -> Body {
-    let compiled = CompiledExpression(expression)
+    let compiled = CompiledExpression(expression.withOwnConstants)
     let places = expression.columnsUsed.sorted()
     let width = (places.last ?? -1) + 1
     var types = [TypeKind](repeating: .unknown, count: width)
@@ -215,10 +215,17 @@ package struct BatchExpression: Sendable {
       var row = Row(repeating: .null, count: width)
       var builder = ColumnBuilder(result)
       var bytes = 0
-      for index in 0..<batch.count {
-        for place in places where place < batch.columns.count {
-          row[place] = batch.columns[place]?.datum(index, as: kinds[place]) ?? .null
+      var (held, others): ([(place: Int, values: [Datum])], [(place: Int, column: Column)]) = ([], [])
+      for place in places where place < batch.columns.count {
+        switch batch.columns[place] {
+        case .values(let values): held.append((place, values))
+        case let column?: others.append((place, column))
+        case nil: break
         }
+      }
+      for index in 0..<batch.count {
+        for number in held.indices { row[held[number].place] = held[number].values[index] }
+        for (place, column) in others { row[place] = column.datum(index, as: kinds[place]) }
         let value = try compiled.evaluate(row, context)
         bytes += value.heapSizeEstimate
         guard bytes <= columnBytesMax || batch.count == 1 else { throw .valuesTooLarge }
@@ -230,6 +237,15 @@ package struct BatchExpression: Sendable {
 }
 
 extension Expression {
+  /// With copies of its small constants. Threads that share a value wait for each other whenever they count a reference to it.
+  fileprivate var withOwnConstants: Expression {
+    if isDeeper(than: Expression.depthMax) { return self }
+    return replacing { node in
+      guard case .constant(let value, let type) = node, (1...4_096).contains(value.heapSizeEstimate) else { return nil }
+      return .constant(value.copied, type)
+    }
+  }
+
   /// Whether no row can make it throw: then it may be computed for rows that do not need it.
   package var cannotFail: Bool {
     switch self {
@@ -262,5 +278,18 @@ extension Expression {
   func collectColumnTypes(into types: inout [TypeKind]) {
     if case .column(let place, let type) = self { types[place] = type.kind }
     for operand in operands { operand.collectColumnTypes(into: &types) }
+  }
+}
+
+extension Datum {
+  fileprivate var copied: Datum {
+    switch self {
+    case .text(let text): .text(String(decoding: Array(text.utf8), as: UTF8.self))
+    case .bytes(let bytes): .bytes(bytes.mapped { $0 })
+    case .jsonb(let document): .jsonb(JSONB(document.root))
+    case .array(let array):
+      .array(ArrayValue(array.elements.map(\.copied), of: array.elementType, dimensions: array.dimensions))
+    default: self
+    }
   }
 }

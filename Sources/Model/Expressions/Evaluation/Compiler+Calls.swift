@@ -83,12 +83,28 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
     }
   case .binary(let body):
     let (a, b) = (lanes[0].value, lanes[1].value)
+    if case .constant(let y, _) = arguments[1], !y.isNull {
+      return { (row, context) throws(SQLError) -> Datum in
+        let x = try a(row, context)
+        if isStrict && x.isNull { return .null }
+        if mayTakeLong { try context.checkCancellation() }
+        return try body(x, y)
+      }
+    }
     return { (row, context) throws(SQLError) -> Datum in
       let x = try a(row, context)
       let y = try b(row, context)
       if isStrict && (x.isNull || y.isNull) { return .null }
       if mayTakeLong { try context.checkCancellation() }
       return try body(x, y)
+    }
+  case .general(let body) where lanes.count == 2:
+    let (a, b) = (lanes[0].value, lanes[1].value)
+    return { (row, context) throws(SQLError) -> Datum in
+      let (x, y) = (try a(row, context), try b(row, context))
+      if isStrict && (x.isNull || y.isNull) { return .null }
+      if mayTakeLong { try context.checkCancellation() }
+      return try body([x, y], context)
     }
   case .general, .typed, .comparison, .integer, .matching, .distance, .rows, nil:
     let bodies = lanes.map(\.value)

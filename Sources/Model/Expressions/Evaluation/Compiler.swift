@@ -130,6 +130,14 @@ private func compileCast(_ operand: Expression, to type: SQLType, isExplicit: Bo
     return .integer(body, .integer(to))
   }
   let body = source.value
+  // No setting changes how a number is read.
+  if operand.type.kind == .text, [.int2, .int4, .int8, .float4, .float8].contains(type.kind) {
+    let settings = FormatSettings.standard
+    return .value { (row, context) throws(SQLError) -> Datum in
+      let value = try body(row, context)
+      return value.isNull ? .null : try TextFormat.parse(try value.string(), as: type, settings: settings, now: 0)
+    }
+  }
   return .value { (row, context) throws(SQLError) -> Datum in try cast.apply(try body(row, context), context) }
 }
 
