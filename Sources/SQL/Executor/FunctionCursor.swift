@@ -24,7 +24,7 @@ struct CompiledSetCall {
   }
 
   func rows(for row: Row, _ context: EvaluationContext) throws(SQLError) -> FunctionRows {
-    guard let function else { return .list([[try value?.evaluate(row, context) ?? .null]]) }
+    guard let function else { return FunctionRows(column: [try value?.evaluate(row, context) ?? .null]) }
     var values: Row = []
     for argument in arguments { values.append(try argument.evaluate(row, context)) }
     return try function.rows(values, types: types, context)
@@ -61,25 +61,25 @@ final class FunctionCursor: RowCursor {
     (self.rows, self.widths, self.hasOrdinality) = (rows, widths, hasOrdinality)
   }
 
-  func next() throws(SQLError) -> [Row]? {
-    if rows.count == 1, !hasOrdinality {
-      let batch = try rows[0].next(Self.batchCount)
-      return batch.isEmpty ? nil : batch
+  /// Puts the next row behind some values.
+  /// - Returns: false at the end.
+  func appendNext(to row: inout Row) -> Bool {
+    var isOver = true
+    for index in widths.indices {
+      if rows[index].appendNext(to: &row) { isOver = false } else { row += repeatElement(.null, count: widths[index]) }
     }
+    number += 1
+    if hasOrdinality { row.append(.int8(number)) }
+    return !isOver
+  }
+
+  func next() -> [Row]? {
+    let width = widths.reduce(hasOrdinality ? 1 : 0, +)
     var batch: [Row] = []
     while batch.count < Self.batchCount {
-      var (row, isOver): (Row, Bool) = ([], true)
-      for index in rows.indices {
-        if let part = try rows[index].next() {
-          row += part
-          isOver = false
-        } else {
-          row += Row(repeating: .null, count: widths[index])
-        }
-      }
-      if isOver { break }
-      number += 1
-      if hasOrdinality { row.append(.int8(number)) }
+      var row: Row = []
+      row.reserveCapacity(width)
+      guard appendNext(to: &row) else { break }
       batch.append(row)
     }
     return batch.isEmpty ? nil : batch
@@ -93,7 +93,8 @@ final class SetStage: RowCursor {
   private let context: EvaluationContext
   /// Rows of the input that are still to be taken, and what the functions have left for the current one.
   private var waiting: ArraySlice<Row> = []
-  private var current: (row: Row, sets: [FunctionRows])?
+  private var current: Row?
+  private var sets: [FunctionRows] = []
   private static let batchCount = 1_000
 
   init(_ input: any RowCursor, _ calls: [SetCall], _ context: EvaluationContext) {
@@ -111,21 +112,18 @@ final class SetStage: RowCursor {
           waiting = rows[...]
         }
         guard let row = waiting.popFirst() else { continue }
-        var sets: [FunctionRows] = []
+        sets = []
         for call in calls { sets.append(try call.call.rows(for: row, context)) }
-        current = (row, sets)
+        current = row
       }
-      guard var (row, sets) = current else { continue }
-      current = nil
+      guard var row = current else { continue }
       var isOver = true
       for index in sets.indices {
-        let part = try sets[index].next()
+        let part = sets[index].next()
         if part != nil { isOver = false }
         row.append(part.map { calls[index].column < $0.count ? $0[calls[index].column] : .null } ?? .null)
       }
-      if isOver { continue }
-      current = (Array(row.dropLast(sets.count)), sets)
-      batch.append(row)
+      if isOver { current = nil } else { batch.append(row) }
     }
     return batch.isEmpty ? nil : batch
   }

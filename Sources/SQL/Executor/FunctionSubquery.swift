@@ -45,7 +45,7 @@ final class FunctionScan: Operator {
 
   func next() throws(SQLError) -> Step {
     if cursor == nil { cursor = try open() }
-    return try cursor?.next().map(Step.rows) ?? .end
+    return cursor?.next().map(Step.rows) ?? .end
   }
 
   func progress() throws(SQLError) -> Progress { throw SQLError(.internalError, "a function's rows at a leader") }

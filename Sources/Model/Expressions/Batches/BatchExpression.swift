@@ -205,7 +205,7 @@ package struct BatchExpression: Sendable {
   }
 
   private static func eachRow(_ expression: Expression) -> Body {
-    let compiled = CompiledExpression(expression.withOwnConstants)
+    let compiled = CompiledExpression(expression.isDeeper(than: Expression.depthMax) ? expression : expression.withOwnConstants)
     let places = expression.columnsUsed.sorted()
     let width = (places.last ?? -1) + 1
     var types = [TypeKind](repeating: .unknown, count: width)
@@ -239,11 +239,8 @@ package struct BatchExpression: Sendable {
 extension Expression {
   /// With copies of its small constants. Threads that share a value wait for each other whenever they count a reference to it.
   fileprivate var withOwnConstants: Expression {
-    if isDeeper(than: Expression.depthMax) { return self }
-    return replacing { node in
-      guard case .constant(let value, let type) = node, (1...4_096).contains(value.heapSizeEstimate) else { return nil }
-      return .constant(value.copied, type)
-    }
+    guard case .constant(let value, let type) = self else { return mapOperands(\.withOwnConstants) }
+    return (1...4_096).contains(value.heapSizeEstimate) ? .constant(value.copied, type) : self
   }
 
   /// Whether no row can make it throw: then it may be computed for rows that do not need it.

@@ -1,38 +1,53 @@
 import Values
 
 /// What a function yields that has rows for a result, piece by piece.
-package enum FunctionRows: Sendable {
-  case list(ArraySlice<Row>)
-  case series(Series)
+package struct FunctionRows: Sendable {
+  /// The values of the rows that are left, the next one last.
+  private var values: [Datum] = []
+  private var count = 0
+  private var width = 1
+  /// Takes the place of the values.
+  private var series: Series?
 
-  package init(_ rows: [Row]) { self = .list(rows[...]) }
-  package init(column values: [Datum]) { self = .list(values.map { [$0] }[...]) }
-
-  package static let none = FunctionRows([])
-
-  /// Nil at the end.
-  package mutating func next() throws(SQLError) -> Row? {
-    switch self {
-    case .list(var rows):
-      let row = rows.popFirst()
-      self = .list(rows)
-      return row
-    case .series(var series):
-      let value = series.next()
-      self = .series(series)
-      return value.map { [$0] }
+  /// A short row gets NULLs.
+  package init(_ rows: [Row]) {
+    (count, width) = (rows.count, rows.reduce(0) { max($0, $1.count) })
+    for row in rows.reversed() {
+      values += repeatElement(.null, count: width - row.count)
+      values += row.reversed()
     }
   }
 
-  /// The next rows, at most so many; none at the end.
-  package mutating func next(_ count: Int) throws(SQLError) -> [Row] {
-    if case .list(let rows) = self {
-      self = .list(rows.dropFirst(count))
-      return Array(rows.prefix(count))
+  /// - Parameter values: row after row.
+  package init(_ values: consuming [Datum], width: Int) {
+    values.reverse()
+    (count, self.width) = (values.count / width, width)
+    self.values = values
+  }
+
+  package init(column values: consuming [Datum]) { self.init(values, width: 1) }
+  package init(series: Series) { self.series = series }
+
+  package static let none = FunctionRows([])
+
+  /// Puts the next row behind some values.
+  /// - Returns: false at the end.
+  package mutating func appendNext(to row: inout Row) -> Bool {
+    if count > 0 {
+      count -= 1
+      for _ in 0..<width { row.append(values.removeLast()) }
+      return true
     }
-    var rows: [Row] = []
-    while rows.count < count, let row = try next() { rows.append(row) }
-    return rows
+    guard let value = series?.next() else { return false }
+    row.append(value)
+    return true
+  }
+
+  /// Nil at the end.
+  package mutating func next() -> Row? {
+    var row: Row = []
+    row.reserveCapacity(width)
+    return appendNext(to: &row) ? row : nil
   }
 }
 

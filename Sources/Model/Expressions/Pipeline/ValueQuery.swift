@@ -118,7 +118,7 @@ package struct ValueQuery: Sendable {
     while runner.wantsMore {
       var (wide, isOver) = (row, true)
       for (place, expansion) in stage.expansions.enumerated() {
-        let part = try sets[place].next()
+        let part = sets[place].next()
         if part != nil { isOver = false }
         wide += expansion.columns.map { part?.dropFirst($0).first ?? .null }
       }

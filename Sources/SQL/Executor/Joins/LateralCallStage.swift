@@ -20,11 +20,12 @@ final class LateralCallStage: BatchCursor {
   private var batch = Batch(count: 0, columns: [])
   private var nextRow = 0
   private var pair: Row = []
-  private var partners: (cursor: FunctionCursor, waiting: ArraySlice<Row>, isMatched: Bool)?
+  private var partners: FunctionCursor?
+  private var isMatched = false
   /// Thrown after the pairs before it, which may be all that a limit wants.
   private var failure: SQLError?
 
-  private static let workMax = 1_000
+  private static let workMax = Batch.usualCount
   private static let bytesMax = 4 << 20
 
   /// Nil where the right side is more than that.
@@ -96,20 +97,18 @@ final class LateralCallStage: BatchCursor {
         pair = batch.row(nextRow, types: types)
         nextRow += 1
         executor.counters?.began(step)
-        partners = (try functions.cursor(for: pair, context), [], false)
+        (partners, isMatched) = (try functions.cursor(for: pair, context), false)
       }
-      if let partner = partners?.waiting.popFirst() {
-        pair.replaceSubrange(types.count..., with: partner)
+      while pair.count > types.count { pair.removeLast() }
+      if partners?.appendNext(to: &pair) == true {
         guard try filter?.isTrue(pair, context) ?? true else { continue }
         count += 1
         for (place, value) in outputs { pair[place] = try value.evaluate(pair, context) }
         guard try condition?.isTrue(pair, context) ?? true else { continue }
-        partners?.isMatched = true
+        isMatched = true
         append(to: &pairs)
-      } else if let more = try partners?.cursor.next() {
-        partners?.waiting = more[...]
       } else {
-        if isOuter, partners?.isMatched == false {
+        if isOuter, !isMatched {
           for (place, _) in outputs { pair[place] = .null }
           append(to: &pairs)
         }
@@ -121,7 +120,7 @@ final class LateralCallStage: BatchCursor {
   private func append(to pairs: inout Pairs) {
     pairs.left.append(Int32(nextRow - 1))
     for index in outputs.indices {
-      let value = pair[outputs[index].place]
+      let value = exchange(&pair[outputs[index].place], with: .null)
       pairs.bytes += value.heapSizeEstimate
       pairs.right[index].append(value)
     }

@@ -90,7 +90,7 @@ extension FunctionLibrary {
       rows(Routine(name: "generate_series_\(name)"), Routine(name: "generate_series_step_\(name)")) {
         (values, _, _) throws(SQLError) in
         let step = values.count > 2 ? try values[2].integer() : 1
-        return .series(
+        return FunctionRows(series:
           try Series(
             from: try values.argument(0), to: try values.argument(1), step: .int8(step), zero: .int8(0)
           ) { (value) throws(SQLError) in
@@ -108,7 +108,7 @@ extension FunctionLibrary {
           throw SQLError(.invalidParameterValue, "\(what)\(what == "step size" ? "" : " value") cannot be \(problem)")
         }
       }
-      return .series(
+      return FunctionRows(series:
         try Series(from: values[0], to: values[1], step: .numeric(step), zero: .numeric(.zero)) {
           (value) throws(SQLError) in .numeric(try value.numeric().adding(step))
         })
@@ -116,14 +116,14 @@ extension FunctionLibrary {
     let none = Datum.interval(Interval(months: 0, days: 0, microseconds: 0))
     rows("generate_series_timestamp") { (values, _, _) throws(SQLError) in
       let step = try values.argument(2).interval()
-      return .series(
+      return FunctionRows(series:
         try Series(from: values[0], to: values[1], step: values[2], zero: none) { (value) throws(SQLError) in
           .timestamp(try DateTime.add(step, to: try value.timestamp()))
         })
     }
     rows("generate_series_timestamptz") { (values, _, context) throws(SQLError) in
       let (step, zone) = (try values.argument(2).interval(), context.settings.timeZone)
-      return .series(
+      return FunctionRows(series:
         try Series(from: values[0], to: values[1], step: values[2], zero: none) { (value) throws(SQLError) in
           .timestampTZ(try DateTime.add(step, toInstant: try value.timestampTZ(), zone: zone))
         })
@@ -135,18 +135,19 @@ extension FunctionLibrary {
       for (ending, isPlain) in [("", false), ("_text", true)] {
         let (ofArrays, ofObjects) = ("\(type)_array_elements\(ending)", "\(type)_each\(ending)")
         rows(Routine(name: ofArrays)) { (values, _, _) throws(SQLError) in
-          FunctionRows(try elements(of: try values.argument(0), isPlain: isPlain, function: ofArrays))
+          FunctionRows(column: try elements(of: try values.argument(0), isPlain: isPlain, function: ofArrays))
         }
         rows(Routine(name: ofObjects)) { (values, _, _) throws(SQLError) in
-          FunctionRows(try members(of: try values.argument(0), isPlain: isPlain, function: ofObjects))
+          FunctionRows(try members(of: try values.argument(0), isPlain: isPlain, function: ofObjects), width: 2)
         }
       }
       let name = "\(type)_object_keys"
       rows(Routine(name: name)) { (values, _, _) throws(SQLError) in
         if case .jsonb(let document) = try values.argument(0), document.root.kind == .object {
-          return FunctionRows(document.root.names.map { [Datum(plain: $0)] })
+          return FunctionRows(column: document.root.names.map { Datum(plain: $0) })
         }
-        return FunctionRows(column: try members(of: values[0], isPlain: false, function: name).map { $0[0] })
+        let all = try members(of: values[0], isPlain: false, function: name)
+        return FunctionRows(column: stride(from: 0, to: all.count, by: 2).map { all[$0] })
       }
     }
   }
@@ -154,32 +155,38 @@ extension FunctionLibrary {
 
 /// `json` keeps its parts as they are written.
 /// - Parameter isPlain: they come as `->>` gives them.
-private func elements(of value: Datum, isPlain: Bool, function: String) throws(SQLError) -> [Row] {
+private func elements(of value: Datum, isPlain: Bool, function: String) throws(SQLError) -> [Datum] {
   if case .jsonb(let document) = value {
     guard document.root.kind == .array else {
       let kind = document.root.kind == .object ? "an object" : "a scalar"
       throw SQLError(.invalidParameterValue, "cannot extract elements from \(kind)")
     }
-    return document.root.values.map { [isPlain ? Datum(plain: $0) : Datum($0)] }
+    return document.root.values.map { isPlain ? Datum(plain: $0) : Datum($0) }
   }
   guard let elements = try JSONText.elements(of: try value.jsonText()) else {
     let kind = JSONText.typeName(of: try value.jsonText()) == "object" ? "non-array" : "scalar"
     throw SQLError(.invalidParameterValue, "cannot call \(function) on a \(kind)")
   }
-  return try elements.map { text throws(SQLError) in [isPlain ? try plainText(.json(text)) : .json(text)] }
+  return try elements.map { text throws(SQLError) in isPlain ? try plainText(.json(text)) : .json(text) }
 }
 
-/// Names and values.
-private func members(of value: Datum, isPlain: Bool, function: String) throws(SQLError) -> [Row] {
+/// Names and values in turn.
+private func members(of value: Datum, isPlain: Bool, function: String) throws(SQLError) -> [Datum] {
+  var all: [Datum] = []
   if case .jsonb(let document) = value, case let root = document.root, root.kind == .object {
-    return zip(root.names, root.values).map { [Datum(plain: $0), isPlain ? Datum(plain: $1) : Datum($1)] }
+    all.reserveCapacity(2 * root.count)
+    var (names, values) = (root.names, root.values)
+    while let name = names.next(), let value = values.next() {
+      all.append(Datum(plain: name))
+      all.append(isPlain ? Datum(plain: value) : Datum(value))
+    }
+    return all
   }
   guard let members = try JSONText.members(of: try value.jsonText()) else {
     let isArray = JSONText.typeName(of: try value.jsonText()) == "array"
     let kind = !function.hasSuffix("keys") ? "a non-object" : isArray ? "an array" : "a scalar"
     throw SQLError(.invalidParameterValue, "cannot call \(function) on \(kind)")
   }
-  return try members.map { member throws(SQLError) in
-    [.text(member.name), isPlain ? try plainText(.json(member.value)) : .json(member.value)]
-  }
+  for member in members { all += [.text(member.name), isPlain ? try plainText(.json(member.value)) : .json(member.value)] }
+  return all
 }

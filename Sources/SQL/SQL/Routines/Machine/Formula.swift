@@ -16,7 +16,23 @@ final class Formula {
     /// Whether they need a thread for queries (`CostBudget`).
     let isCostly: Bool
     /// Made at the first use, as compiling a pattern is costly, too.
-    private(set) lazy var compiled = expressions.map { CompiledExpression($0) }
+    private var compiled: [CompiledExpression] = []
+
+    var count: Int { expressions.count }
+
+    /// - Parameter values: it changes none. As `inout`, like the terms below, they are read without counting a reference.
+    @inline(__always)
+    func value(_ number: Int, over values: inout Row, _ context: EvaluationContext) throws(SQLError) -> Datum {
+      if compiled.isEmpty { compiled = expressions.map { CompiledExpression($0) } }
+      return try Self.value(number, of: &compiled, over: &values, context)
+    }
+
+    @inline(never)
+    private static func value(
+      _ number: Int, of terms: inout [CompiledExpression], over values: inout Row, _ context: EvaluationContext
+    ) throws(SQLError) -> Datum {
+      try terms[number].evaluate(values, context)
+    }
 
     init(_ overParameters: [Expression]) {
       expressions = overParameters.map { expression in

@@ -87,7 +87,7 @@ final class RoutineMachine: @unchecked Sendable {
 
   /// - Returns: nil where another frame is the innermost now.
   private func run(_ frame: RoutineFrame, _ environment: RoutineEnvironment) throws(SQLError) -> Stop? {
-    let routine = frame.routine
+    let (routine, context) = (frame.routine, environment.context)
     let instructions = routine.code.instructions
     while true {
       switch instructions[frame.position] {
@@ -102,11 +102,11 @@ final class RoutineMachine: @unchecked Sendable {
           frame.formula = formula
           while frame.callCount < formula.calls.count {
             let depth = frames.count
-            if let stop = try call(formula.calls[frame.callCount], frame, environment.context) { return stop }
+            if let stop = try call(formula.calls[frame.callCount], frame, context) { return stop }
             if frames.count != depth { return nil }
           }
         }
-        if let stop = try compute(formula, frame, environment.context) { return stop }
+        if let stop = try compute(formula, frame, context) { return stop }
         if case .perform = instructions[frame.position] { frame.note(rowCount: 1) }
         frame.position += 1
       case .initialize(let variable, let getsValue):
@@ -174,15 +174,16 @@ final class RoutineMachine: @unchecked Sendable {
   private func call(_ call: Formula.Call, _ frame: RoutineFrame, _ context: EvaluationContext) throws(SQLError) -> Stop?
   {
     if call.terms.isCostly, !mayComputeLong { return .costly }
-    let terms = call.terms.compiled
-    for number in 0..<call.conditionCount where try !terms[number].isTrue(frame.values, context) {
+    let terms = call.terms
+    for number in 0..<call.conditionCount {
+      if case .bool(true) = try terms.value(number, over: &frame.values, context) { continue }
       frame.finishCall(with: .null)
       return nil
     }
     guard let site = call.site, !site.routine.isEvicted else { return .call }
     defer { scratch.removeAll(keepingCapacity: true) }
     for number in call.conditionCount..<terms.count {
-      scratch.append(try terms[number].evaluate(frame.values, context))
+      scratch.append(try terms.value(number, over: &frame.values, context))
     }
     if call.terms.isCostly { fuel -= Self.linearCost }
     if site.skips(scratch) {
@@ -198,8 +199,8 @@ final class RoutineMachine: @unchecked Sendable {
   {
     let terms = formula.terms
     if terms.isCostly, !mayComputeLong { return .costly }
-    if formula.edit == nil {
-      let value = try terms.compiled[0].evaluate(frame.values, context)
+    if case nil = formula.edit {
+      let value = try terms.value(0, over: &frame.values, context)
       frame.value = TypedValue(value, formula.lacksShape ? frame.routine.type(of: value, formula.type) : formula.type)
     } else if let stop = try edit(formula, frame, context) {
       return stop
@@ -212,7 +213,7 @@ final class RoutineMachine: @unchecked Sendable {
   private func edit(_ formula: Formula, _ frame: RoutineFrame, _ context: EvaluationContext) throws(SQLError) -> Stop? {
     guard let edit = formula.edit else { return nil }
     defer { scratch.removeAll(keepingCapacity: true) }
-    for term in formula.terms.compiled { scratch.append(try term.evaluate(frame.values, context)) }
+    for number in 0..<formula.terms.count { scratch.append(try formula.terms.value(number, over: &frame.values, context)) }
     frame.value = TypedValue(.null, formula.type)
     if edit.apply(to: &frame.values[edit.variable], scratch) {
       frame.value.datum = frame.values[edit.variable]
