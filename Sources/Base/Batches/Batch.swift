@@ -42,7 +42,14 @@ public struct Batch: Sendable {
     return values
   }
 
-  public func rows(types: [TypeKind]) -> [Row] { (0..<count).map { row($0, types: types) } }
+  public func rows(types: [TypeKind]) -> [Row] {
+    let width = min(columns.count, types.count)
+    var values = (0..<width).map { place in
+      columns[place].map { column in [Datum](count: count) { column.datum($0, as: types[place]) } }
+        ?? [Datum](repeating: .null, count: count)
+    }
+    return [Row](count: count) { row in Row(count: width) { exchange(&values[$0][row], with: .null) } }
+  }
 }
 
 /// Puts batches of one stage together into one.

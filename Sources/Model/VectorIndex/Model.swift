@@ -31,10 +31,7 @@ final class Model: IndexModel {
   /// Of equally near ones the first.
   /// - Parameter point: counted from the mean.
   func nearestList(to point: Point) -> Int {
-    let scores = centers.scores(for: NarrowPoints(point), areProducts: false)
-    var best = 0
-    for list in scores.indices where scores[list] < scores[best] { best = list }
-    return best
+    centers.scores(for: NarrowPoints(point), areProducts: false).placeOfLeast
   }
 
   /// The lists in the order in which a query reads them: the squared distance of each center, or its negative product.

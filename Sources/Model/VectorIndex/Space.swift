@@ -135,3 +135,12 @@ struct NarrowPoints: Sendable {
     }
   }
 }
+
+extension [Double] {
+  /// Of equal ones the first.
+  var placeOfLeast: Int {
+    var (best, least) = (0, self[0])
+    for place in indices where self[place] < least { (best, least) = (place, self[place]) }
+    return best
+  }
+}

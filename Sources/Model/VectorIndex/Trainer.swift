@@ -6,7 +6,7 @@ import Values
 final class Trainer: ModelTrainer {
   private static let rowsMin = 128
   private static let listsPerRoot = 2.0
-  private static let pointsPerList = 16...48
+  private static let pointsPerList = 16...64
   private static let modelBytesMax = 8 << 20
   private static let roundCount = 6
   /// Of elements, in one step.
@@ -17,6 +17,7 @@ final class Trainer: ModelTrainer {
   private enum Phase {
     case sampling
     case clustering(round: Int)
+    case ordering(ListOrder)
     case measuring
     case done
   }
@@ -64,11 +65,18 @@ final class Trainer: ModelTrainer {
       begin()
       phase = .clustering(round: 0)
     case .clustering(let round):
-      let count = max(4, Self.productsPerStep / (centers.count * space.width))
-      lists += sample.nearest(of: centers, for: lists.count..<min(sample.count, lists.count + count))
+      lists += sample.nearest(of: centers, for: lists.count..<min(sample.count, lists.count + pointsPerStep))
       guard lists.count == sample.count else { break }
-      if round < Self.roundCount { moveCenters() }
-      phase = round < Self.roundCount ? .clustering(round: round + 1) : .measuring
+      guard round < Self.roundCount else {
+        phase = .measuring
+        break
+      }
+      moveCenters()
+      phase = round + 1 < Self.roundCount ? .clustering(round: round + 1) : .ordering(ListOrder(centers))
+    case .ordering(var order):
+      order.advance(by: pointsPerStep)
+      if order.isComplete { centers = order.ordered }
+      phase = order.isComplete ? .clustering(round: Self.roundCount) : .ordering(order)
     case .measuring:
       if let query = queries.popLast() {
         measure(query)
@@ -82,6 +90,9 @@ final class Trainer: ModelTrainer {
     }
     return true
   }
+
+  /// Each of them is compared with all centers.
+  private var pointsPerStep: Int { max(4, Self.productsPerStep / (centers.count * space.width)) }
 
   /// Sets the queries aside, counts the sample from its mean, and takes its first points as centers.
   private func begin() {

@@ -15,7 +15,15 @@ struct NearestRows {
   private struct Candidate {
     /// The distance of its row is at least this.
     var bound: Double
-    var key: [UInt8]
+    /// The score of its entry, then the values of its primary key.
+    var entry: Row
+  }
+
+  /// An array would feed the hasher byte by byte.
+  private struct HashedKey: Hashable {
+    let bytes: [UInt8]
+
+    func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
   }
 
   private let search: NearestSearch
@@ -31,7 +39,7 @@ struct NearestRows {
 
   /// The first rows so far, sorted, with all columns of the query's shape.
   private var best: [Row] = []
-  private var examined: Set<[UInt8]> = []
+  private var examined: Set<HashedKey> = []
   private var passedCount = 0
 
   private static let candidatesMax = 4_096.0...100_000.0
@@ -88,7 +96,7 @@ struct NearestRows {
       let isCut = candidates.count == count
       let expected = search.mayDropRows ? Double(needed * examined.count) / max(0.5, Double(passedCount)) : rank
       if let reach {
-        let within = candidates.count { $0.bound <= reach }
+        let within = candidates.firstIndex { $0.bound > reach } ?? candidates.count
         guard within < count || perRow.map({ Double(count) >= $0 * rank }) == true else {
           if limit >= budget { return nil }
           limit *= 4
@@ -125,7 +133,7 @@ struct NearestRows {
       Expression.column($0, relation.columns[$0].type)
     }
     let order = [SortKey(column: 0, descending: false, nullsFirst: false)]
-    var found: [(bound: Double, row: Row)] = []
+    var found: [Candidate] = []
     // The tablets' threads read the entries, so only those that come back count on the session's loop.
     var reader = executor
     let budget = reader.budget.take()
@@ -139,30 +147,35 @@ struct NearestRows {
       let batches = try await reader.read(executor.tableRead(relation, entries, pipeline, direction: nil))
       while let rows = try await batches.next() {
         await budget?.charge(rows.count)
-        for row in rows { found.append((ranking.distance(atLeastFor: try row[0].double()), row)) }
-        found.sort { $0.bound < $1.bound }
+        var isSorted = true
+        for row in rows {
+          let bound = ranking.distance(atLeastFor: try row[0].double())
+          if bound < found.last?.bound ?? bound { isSorted = false }
+          found.append(Candidate(bound: bound, entry: row))
+        }
+        if !isSorted { found.sort { $0.bound < $1.bound } }
         found.removeLast(max(0, found.count - limit))
       }
     }
-    return try found.map { bound, row throws(SQLError) in
-      Candidate(bound: bound, key: try search.table.documentKey(keyValues: Array(row.dropFirst())))
-    }
+    return found
   }
 
   /// Runs the query over the rows of the candidates that may change the result.
   /// - Returns: false where the rows do not fit into memory.
   private mutating func examine(_ candidates: [Candidate], expecting rank: Double) async throws(SQLError) -> Bool {
-    var rest = candidates.filter { !examined.contains($0.key) }[...]
+    var rest = candidates[...]
     let memory = executor.limits.share()
     while true {
       // A few more rows than are needed mostly end the search.
       let step = examined.isEmpty ? Int(rank) + 8 : max(32, examined.count / 3)
       let most = min(Self.keysAtOnce, best.count == needed ? .max : step)
       let reach = reach ?? .infinity
-      let next = rest.prefix(most).prefix { $0.bound <= reach }.map(\.key)
+      var next: [[UInt8]] = []
+      while next.count < most, let candidate = rest.popFirst(), candidate.bound <= reach {
+        let key = try search.table.documentKey(keyValues: Array(candidate.entry.dropFirst()))
+        if examined.insert(HashedKey(bytes: key)).inserted { next.append(key) }
+      }
       if next.isEmpty { return true }
-      rest = rest.dropFirst(next.count)
-      examined.formUnion(next)
       var query = search.restricted(to: next.filter { keys?.contains($0) ?? true }.sorted(by: KeyRange.isLess))
       // Only all rows tell how many pass.
       let limit = search.mayDropRows ? max(needed, next.count) : needed

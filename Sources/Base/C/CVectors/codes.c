@@ -100,10 +100,14 @@ void vectors_prepare(const double *query, struct vectors_points centers, const d
 }
 
 #ifdef __x86_64__
+/// The column cache has the next codes there.
+enum { bytes_ahead = 1536 };
+
 __attribute__((target("avx2"))) static int32_t product_by_avx2(const uint8_t *levels, const int8_t *query, size_t half) {
   __m256i sums = _mm256_setzero_si256();
   const __m256i mask = _mm256_set1_epi8(15);
   for (size_t place = 0; place < half; place += 32) {
+    __builtin_prefetch(levels + place + bytes_ahead);
     __m256i both = _mm256_loadu_si256((const __m256i *)(levels + place));
     __m256i low = _mm256_maddubs_epi16(_mm256_and_si256(both, mask), _mm256_loadu_si256((const __m256i *)(query + place)));
     __m256i high = _mm256_maddubs_epi16(_mm256_and_si256(_mm256_srli_epi16(both, 4), mask),

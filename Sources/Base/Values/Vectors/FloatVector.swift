@@ -49,7 +49,8 @@ package struct FloatVector: Sendable {
   }
 
   package var held: [UInt8] {
-    guard kind == .halfvec else { return elements.map(\.ordered.bigEndian).withUnsafeBytes { Array($0) } }
+    // The compiler leaves a key path of two steps to the runtime, which takes 500 ns for each element.
+    guard kind == .halfvec else { return elements.map { $0.ordered.bigEndian }.withUnsafeBytes { Array($0) } }
     return elements.map { element -> UInt16 in
       let bits = Float16(element).bitPattern
       return (bits >= 0x8000 ? ~bits : bits | 0x8000).bigEndian
@@ -109,7 +110,7 @@ package struct FloatVector: Sendable {
   var binary: [UInt8] {
     var bytes: [UInt8] = []
     bytes.appendBigEndian(UInt32(truncatingIfNeeded: elements.count << 16))
-    guard kind == .halfvec else { return bytes + elements.map(\.bitPattern.bigEndian).withUnsafeBytes { Array($0) } }
+    guard kind == .halfvec else { return bytes + elements.map { $0.bitPattern.bigEndian }.withUnsafeBytes { Array($0) } }
     return bytes + elements.map { Float16($0).bitPattern.bigEndian }.withUnsafeBytes { Array($0) }
   }
 }
@@ -118,7 +119,7 @@ extension Float {
   init(ordered: UInt32) { self.init(bitPattern: ordered >= 0x8000_0000 ? ordered ^ 0x8000_0000 : ~ordered) }
 
   /// A number in the order of the floats.
-  var ordered: UInt32 { bitPattern >= 0x8000_0000 ? ~bitPattern : bitPattern | 0x8000_0000 }
+  var ordered: UInt32 { bitPattern ^ (UInt32(bitPattern: Int32(bitPattern: bitPattern) >> 31) | 0x8000_0000) }
 }
 
 extension [UInt8] {

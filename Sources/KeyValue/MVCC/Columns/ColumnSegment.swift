@@ -81,13 +81,23 @@ struct SegmentKeys: Sendable {
 
   private func count(before key: [UInt8]) -> Int {
     guard key.starts(with: prefix) else { return KeyRange.isLess(key, prefix) ? 0 : count }
-    let (rest, endings) = (key.span.extracting(prefix.count...), endings.span)
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if endings.extracting(ending(of: middle)).isBefore(rest) { low = middle + 1 } else { high = middle }
+    return key.withUnsafeBufferPointer { key in
+      endings.withUnsafeBufferPointer { endings in
+        let rest = UnsafeBufferPointer(rebasing: key[prefix.count...])
+        func isBefore(_ row: Int) -> Bool {
+          UnsafeBufferPointer(rebasing: endings[ending(of: row)]).lexicographicallyPrecedes(rest)
+        }
+        // Most ranges reach beyond the segment.
+        if count == 0 || !isBefore(0) { return 0 }
+        if isBefore(count - 1) { return count }
+        var (low, high) = (1, count - 1)
+        while low < high {
+          let middle = (low + high) / 2
+          if isBefore(middle) { low = middle + 1 } else { high = middle }
+        }
+        return low
+      }
     }
-    return low
   }
 
   private func ending(of row: Int) -> Range<Int> { (row == 0 ? 0 : Int(ends[row - 1]))..<Int(ends[row]) }

@@ -10,12 +10,14 @@ package struct FirstRows: Sendable {
   /// One value of the first key. Enough rows have come that are not behind it.
   private var bound: Column?
   private let limit: Int
+  private let sorter: RowSorter
   private let key: SortKey?
   private let types: [TypeKind]
 
   package init(_ limit: Int, by keys: [SortKey], types: [SQLType]) {
-    top = TopRows(limit: limit, sorter: RowSorter(keys: keys, types: types))
-    (self.limit, self.types) = (limit, types.map(\.kind))
+    sorter = RowSorter(keys: keys, types: types)
+    top = TopRows(limit: limit, sorter: sorter)
+    (self.limit, self.types) = (max(0, limit), types.map(\.kind))
     let plain: [TypeKind] = [.int2, .int4, .int8, .numeric, .float4, .float8, .date, .time, .timestamp, .timestampTZ]
     key = keys.first.flatMap { types.indices.contains($0.column) && plain.contains(types[$0.column].kind) ? $0 : nil }
   }
@@ -31,8 +33,10 @@ package struct FirstRows: Sendable {
   }
 
   package mutating func takeSorted() -> [Row] {
-    makeRows(of: takePending())
-    return top.takeSorted()
+    var rows = top.takeSorted() + takePending().rows(types: types)
+    sorter.sort(&rows)
+    rows.removeLast(max(0, rows.count - limit))
+    return rows
   }
 
   private mutating func hold(_ batch: Batch) {
@@ -60,7 +64,7 @@ package struct FirstRows: Sendable {
   }
 
   private mutating func makeRows(of batch: Batch) {
-    for row in 0..<batch.count { top.insert(batch.row(row, types: types)) }
+    for row in batch.rows(types: types) { top.insert(row) }
     guard let key, let last = top.last?[key.column], !last.isNull else { return }
     bound = .repeating(last, as: types[key.column], count: 1)
   }
