@@ -27,9 +27,30 @@ extension String {
   }
 
   init(scalars: some Sequence<Unicode.Scalar>) {
-    var view = String.UnicodeScalarView()
-    view.append(contentsOf: scalars)
-    self = String(view)
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(scalars.underestimatedCount)
+    for scalar in scalars {
+      if scalar.isASCII { bytes.append(UInt8(ascii: scalar)) } else { UTF8.encode(scalar) { bytes.append($0) } }
+    }
+    self.init(decoding: bytes, as: UTF8.self)
+  }
+
+  /// The code points at these places, as far as it has them.
+  fileprivate func part(_ places: Range<Int>) -> String {
+    var text = self
+    return text.withUTF8 { bytes in
+      func offset(_ count: Int, behind start: Int) -> Int {
+        if count >= bytes.count - start { return bytes.count }
+        var (offset, left) = (start, count)
+        while left > 0, offset < bytes.count {
+          repeat { offset += 1 } while offset < bytes.count && UTF8.isContinuation(bytes[offset])
+          left -= 1
+        }
+        return offset
+      }
+      let start = offset(places.lowerBound, behind: 0)
+      return String(decoding: UnsafeBufferPointer(rebasing: bytes[start..<offset(places.count, behind: start)]), as: UTF8.self)
+    }
   }
 }
 
@@ -140,23 +161,20 @@ extension FunctionLibrary {
     text("text_reverse") { String(scalars: $0.unicodeScalars.reversed()) }
 
     general("text_substr") { (arguments, _) throws(SQLError) -> Datum in
-      let value = try arguments.argument(0).string().scalars
       let range = try substringRange(
-        count: value.count, from: try arguments.argument(1).int4(), length: try arguments.argument(2).int4())
-      return .text(String(scalars: value[range]))
+        count: .max, from: try arguments.argument(1).int4(), length: try arguments.argument(2).int4())
+      return .text(try arguments[0].string().part(range))
     }
     binary("text_substr_no_len") { (a, b) throws(SQLError) -> Datum in
-      let value = try a.string().scalars
-      return .text(
-        String(scalars: value[try substringRange(count: value.count, from: try b.int4(), length: nil)]))
+      .text(try a.string().part(try substringRange(count: .max, from: try b.int4(), length: nil)))
     }
     binary("text_left") { (a, b) throws(SQLError) -> Datum in
-      let (value, count) = (try a.string().scalars, try b.int4())
-      return .text(String(scalars: count < 0 ? value.dropLast(-count) : value.prefix(count)))
+      let (value, count) = (try a.string(), try b.int4())
+      return .text(value.part(0..<(count < 0 ? max(0, value.unicodeScalars.count + count) : count)))
     }
     binary("text_right") { (a, b) throws(SQLError) -> Datum in
-      let (value, count) = (try a.string().scalars, try b.int4())
-      return .text(String(scalars: count < 0 ? value.dropFirst(-count) : value.suffix(count)))
+      let (value, count) = (try a.string(), try b.int4())
+      return .text(value.part((count < 0 ? -count : max(0, value.unicodeScalars.count - count))..<Int.max))
     }
 
     let trims: [(one: Routine, two: Routine, bytes: Routine, TrimSide)] = [
