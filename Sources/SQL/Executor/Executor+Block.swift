@@ -147,7 +147,7 @@ extension Executor {
     switch shape {
     case .plain(let projection):
       guard plan.isDistinct else { return ProjectStage(input, projection, evaluation) }
-      let groups = GroupStage(input, by: projection, aggregates: [], inRunsOf: run, evaluation, limits)
+      let groups = GroupStage(input, by: projection, aggregates: [], inRunsOf: run, evaluation, limits, threads: threads)
       return WholeRows(groups, groups.types)
     case .grouped(let keys, let aggregates, var having, let projection):
       let types = keys.map(\.type.kind) + aggregates.map(\.type.kind)
@@ -156,7 +156,7 @@ extension Executor {
         groups = try GroupingSetsStage(input, sets, by: keys, aggregates, evaluation, limits)
       } else {
         var batches: any BatchCursor = GroupStage(
-          input, by: keys, aggregates: aggregates, inRunsOf: run, evaluation, limits)
+          input, by: keys, aggregates: aggregates, inRunsOf: run, evaluation, limits, threads: threads)
         if let plain = having, plain.columnsUsed.allSatisfy(types.indices.contains), !plain.isVolatile {
           (batches, having) = (FilterStage(batches, [plain.foldConstants(evaluation)], evaluation), nil)
         }

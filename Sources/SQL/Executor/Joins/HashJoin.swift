@@ -48,13 +48,12 @@ package struct PairCondition {
 ///
 /// Without keys every pair is looked at, which is a nested loop. Of a large left side, several threads pair the next batches.
 package final class HashJoin: BatchCursor {
-  private let left: any BatchCursor
+  private let left: SharedBatches
   private let kind: JoinKind
   private let leftPlaces: [Int]
   private let condition: PairCondition?
   private let types: [TypeKind]
   private let prober: JoinProber
-  private let threads: [any Loop]
 
   /// The right side, whole.
   private var built: Batch { prober.table.rows }
@@ -64,18 +63,11 @@ package final class HashJoin: BatchCursor {
   private var probed: JoinProber.Probed?
   /// The batches behind that one; the next one last.
   private var ahead: [JoinProber.Probed] = []
-  private var leftCount = 0
   private var probedMatched: [Bool] = []
-  private var isPastLeft = false
   /// Nil where the right side is whole.
   private let progress: JoinProgress?
   /// Rows of the left side before the batch that is being joined.
   private var rowsBefore = 0
-
-  /// A left side with fewer rows is not worth other threads, and a limit above the join may need no more of it.
-  private static let sharedRowsMin = 8 * Batch.usualCount
-  private static let rowsForThread = 4 * Batch.usualCount
-  private static let bytesForThread = 1 << 20
 
   /// - Parameters:
   ///   - right: all batches of the right side. `left` and `right` have no column in common.
@@ -89,11 +81,10 @@ package final class HashJoin: BatchCursor {
   ) throws(SQLError) {
     self.progress = progress
     self.kind = kind
-    self.left = left
     self.leftPlaces = leftPlaces
     self.types = types
     let isVolatile = condition?.early?.isVolatile == true || keys.contains(where: \.left.isVolatile)
-    self.threads = isVolatile ? [] : threads
+    self.left = SharedBatches(left, among: isVolatile ? [] : threads)
     self.condition = condition
     var none = BatchBuilder(types: types, places: rightPlaces)
     let rows = right.isEmpty ? none.finish() : Batch.concatenating(right, types: types)
@@ -119,7 +110,7 @@ package final class HashJoin: BatchCursor {
       } else if let next = ahead.popLast() {
         if kind != .inner { probedMatched = [Bool](repeating: false, count: next.batch.count) }
         probed = next
-      } else if isPastLeft {
+      } else if left.isOver {
         defer { builtMatched = [] }
         return lonelyBuiltRows()
       } else {
@@ -129,18 +120,10 @@ package final class HashJoin: BatchCursor {
   }
 
   private func beginNextBatches() async throws(SQLError) -> [JoinProber.Probed] {
-    let threadCount = leftCount < Self.sharedRowsMin || threads.count < 2 ? 0 : threads.count
-    var (batches, count, bytes): ([Batch], Int, Int) = ([], 0, 0)
-    repeat {
-      guard let batch = try await left.next() else {
-        isPastLeft = true
-        break
-      }
-      batches.append(batch)
-      (count, bytes) = (count + batch.count, bytes + batch.sizeEstimate)
-    } while count < threadCount * Self.rowsForThread && bytes < threadCount * Self.bytesForThread
-    leftCount += count
-    if batches.count > 1 { return try await prober.begin(batches, on: threads) }
+    let batches = try await left.nextRound()
+    if batches.count > 1 {
+      return try await left.share(batches) { [prober] _, share throws(SQLError) in try prober.pairing(share) }.flatMap { $0 }
+    }
     return try batches.first.map { (batch) throws(SQLError) in [try prober.begin(batch)] } ?? []
   }
 

@@ -1,6 +1,5 @@
 import Batches
 import Expressions
-import Runtime
 import Values
 
 /// Finds the pairs of batches of a join's streaming side. It keeps nothing of them, so several threads may use it.
@@ -57,27 +56,8 @@ struct JoinProber: Sendable {
     return pairs
   }
 
-  /// Begins some batches, each thread its share of them.
-  /// - Returns: them in their order.
-  func begin(_ batches: [Batch], on threads: [any Loop]) async throws(SQLError) -> [Probed] {
-    let results = await withTaskGroup(of: (Int, Result<[Probed], SQLError>).self) { group in
-      let count = min(threads.count, batches.count)
-      for number in 0..<count {
-        let share = batches[number * batches.count / count..<(number + 1) * batches.count / count]
-        group.addTask(executorPreference: threads[number]) {
-          (number, Result { () throws(SQLError) in try pairing(share) })
-        }
-      }
-      var results: [(Int, Result<[Probed], SQLError>)] = []
-      for await result in group { results.append(result) }
-      return results.sorted { $0.0 < $1.0 }
-    }
-    var all: [Probed] = []
-    for (_, result) in results { all += try result.get() }
-    return all
-  }
-
-  private func pairing(_ batches: ArraySlice<Batch>) throws(SQLError) -> [Probed] {
+  /// Begins some batches, and finds their first pairs.
+  func pairing(_ batches: ArraySlice<Batch>) throws(SQLError) -> [Probed] {
     var (all, bytes): ([Probed], Int) = ([], 0)
     for batch in batches {
       var probed = try begin(batch)

@@ -1,0 +1,57 @@
+import Batches
+import Runtime
+import Values
+
+/// Takes the batches of a long input in rounds, and gives each query thread its share of a round.
+final class SharedBatches {
+  private let input: any BatchCursor
+  let threads: [any Loop]
+  private(set) var rowCount = 0
+  private(set) var isOver = false
+
+  /// An input with fewer rows is not worth other threads, and a limit above may need no more of it.
+  private static let rowsMin = 8 * Batch.usualCount
+  private static let rowsForThread = 4 * Batch.usualCount
+  private static let bytesForThread = 1 << 20
+
+  init(_ input: any BatchCursor, among threads: [any Loop]) { (self.input, self.threads) = (input, threads) }
+
+  /// Several batches where they are to be shared, and otherwise one; none at the end.
+  func nextRound(mayShare: Bool = true) async throws(SQLError) -> [Batch] {
+    let threadCount = !mayShare || rowCount < Self.rowsMin || threads.count < 2 ? 0 : threads.count
+    var (batches, count, bytes): ([Batch], Int, Int) = ([], 0, 0)
+    repeat {
+      guard !isOver, let batch = try await input.next() else {
+        isOver = true
+        break
+      }
+      batches.append(batch)
+      (count, bytes) = (count + batch.count, bytes + batch.sizeEstimate)
+    } while count < threadCount * Self.rowsForThread && bytes < threadCount * Self.bytesForThread
+    rowCount += count
+    return batches
+  }
+
+  /// - Parameter work: gets the number of its thread, and that one's batches.
+  /// - Returns: the results in the order of the batches.
+  /// - Throws: the first error in that order.
+  @discardableResult
+  func share<Output: Sendable>(
+    _ batches: [Batch], _ work: @escaping @Sendable (Int, ArraySlice<Batch>) throws(SQLError) -> Output
+  ) async throws(SQLError) -> [Output] {
+    let threads = threads
+    let results = await withTaskGroup(of: (Int, Result<Output, SQLError>).self) { group in
+      let count = min(threads.count, batches.count)
+      for number in 0..<count {
+        let share = batches[number * batches.count / count..<(number + 1) * batches.count / count]
+        group.addTask(executorPreference: threads[number]) {
+          (number, Result { () throws(SQLError) in try work(number, share) })
+        }
+      }
+      var results: [(Int, Result<Output, SQLError>)] = []
+      for await result in group { results.append(result) }
+      return results.sorted { $0.0 < $1.0 }
+    }
+    return try results.map { _, result throws(SQLError) in try result.get() }
+  }
+}
