@@ -147,7 +147,8 @@ extension Executor {
     switch shape {
     case .plain(let projection):
       guard plan.isDistinct else { return ProjectStage(input, projection, evaluation) }
-      let groups = GroupStage(input, by: projection, aggregates: [], inRunsOf: run, evaluation, limits, threads: threads)
+      let groups = GroupStage(
+        input, by: projection, aggregates: [], inRunsOf: run, evaluation, limits, threads: threads)
       return WholeRows(groups, groups.types)
     case .grouped(let keys, let aggregates, var having, let projection):
       let types = keys.map(\.type.kind) + aggregates.map(\.type.kind)

@@ -49,7 +49,8 @@ final class GroupStage: BatchCursor {
       guard let batch = batches.first else { break }
       try await Pace.breathe()
       if batches.count > 1 {
-        let groups = if let shared { shared } else { try ThreadGroups(threadCount: input.threads.count, each: newGrouping) }
+        let groups =
+          if let shared { shared } else { try ThreadGroups(threadCount: input.threads.count, each: newGrouping) }
         shared = groups
         try await input.share(batches) { number, share throws(SQLError) in try groups.add(share, onThread: number) }
       } else if spilled == nil, grouping.groupCount >= Self.completeGroupsMin, let start = try lastRun(of: batch) {
@@ -75,7 +76,9 @@ final class GroupStage: BatchCursor {
     return RelationStage(ListCursor(try merger.finish()), at: Array(types.indices), types: types)
   }
 
-  private func newGrouping() throws(SQLError) -> HashGrouping { try HashGrouping(by: keys, aggregates: aggregates, context) }
+  private func newGrouping() throws(SQLError) -> HashGrouping {
+    try HashGrouping(by: keys, aggregates: aggregates, context)
+  }
 
   /// Merging a partial group costs as much as grouping so many rows.
   private static let rowsOfSharedGroupMin = 100

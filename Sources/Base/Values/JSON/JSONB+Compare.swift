@@ -76,7 +76,9 @@ extension JSONB.View {
     case .object:
       var names = other.names
       for wanted in other.values {
-        guard let name = names.next(), let value = member(named: name.body), value.contains(wanted) else { return false }
+        guard let name = names.next(), let value = member(named: name.body), value.contains(wanted) else {
+          return false
+        }
       }
       return true
     }

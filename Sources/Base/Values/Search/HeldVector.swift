@@ -56,7 +56,8 @@ package struct HeldVector {
     return found
   }
 
-  private func firstEntry(from start: inout Int, notBefore word: UnsafeBufferPointer<UInt8>) throws(SQLError) -> Entry? {
+  private func firstEntry(from start: inout Int, notBefore word: UnsafeBufferPointer<UInt8>) throws(SQLError) -> Entry?
+  {
     while let entry = try entry(at: start) {
       if order(entry, word) >= 0 { return entry }
       start = entry.end

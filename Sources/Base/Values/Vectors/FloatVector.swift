@@ -110,7 +110,9 @@ package struct FloatVector: Sendable {
   var binary: [UInt8] {
     var bytes: [UInt8] = []
     bytes.appendBigEndian(UInt32(truncatingIfNeeded: elements.count << 16))
-    guard kind == .halfvec else { return bytes + elements.map { $0.bitPattern.bigEndian }.withUnsafeBytes { Array($0) } }
+    guard kind == .halfvec else {
+      return bytes + elements.map { $0.bitPattern.bigEndian }.withUnsafeBytes { Array($0) }
+    }
     return bytes + elements.map { Float16($0).bitPattern.bigEndian }.withUnsafeBytes { Array($0) }
   }
 }

@@ -205,7 +205,8 @@ package struct BatchExpression: Sendable {
   }
 
   private static func eachRow(_ expression: Expression) -> Body {
-    let compiled = CompiledExpression(expression.isDeeper(than: Expression.depthMax) ? expression : expression.withOwnConstants)
+    let compiled = CompiledExpression(
+      expression.isDeeper(than: Expression.depthMax) ? expression : expression.withOwnConstants)
     let places = expression.columnsUsed.sorted()
     let width = (places.last ?? -1) + 1
     var types = [TypeKind](repeating: .unknown, count: width)

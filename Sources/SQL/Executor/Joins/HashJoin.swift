@@ -122,7 +122,9 @@ package final class HashJoin: BatchCursor {
   private func beginNextBatches() async throws(SQLError) -> [JoinProber.Probed] {
     let batches = try await left.nextRound()
     if batches.count > 1 {
-      return try await left.share(batches) { [prober] _, share throws(SQLError) in try prober.pairing(share) }.flatMap { $0 }
+      return try await left.share(batches) { [prober] _, share throws(SQLError) in try prober.pairing(share) }.flatMap {
+        $0
+      }
     }
     return try batches.first.map { (batch) throws(SQLError) in [try prober.begin(batch)] } ?? []
   }

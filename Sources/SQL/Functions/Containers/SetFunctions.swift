@@ -90,12 +90,13 @@ extension FunctionLibrary {
       rows(Routine(name: "generate_series_\(name)"), Routine(name: "generate_series_step_\(name)")) {
         (values, _, _) throws(SQLError) in
         let step = values.count > 2 ? try values[2].integer() : 1
-        return FunctionRows(series:
-          try Series(
-            from: try values.argument(0), to: try values.argument(1), step: .int8(step), zero: .int8(0)
-          ) { (value) throws(SQLError) in
-            width.datum(try IntegerOperation.add.apply(try value.integer(), step, width: width))
-          })
+        return FunctionRows(
+          series:
+            try Series(
+              from: try values.argument(0), to: try values.argument(1), step: .int8(step), zero: .int8(0)
+            ) { (value) throws(SQLError) in
+              width.datum(try IntegerOperation.add.apply(try value.integer(), step, width: width))
+            })
       }
     }
     rows("generate_series_numeric", "generate_series_step_numeric") { (values, _, _) throws(SQLError) in
@@ -108,25 +109,28 @@ extension FunctionLibrary {
           throw SQLError(.invalidParameterValue, "\(what)\(what == "step size" ? "" : " value") cannot be \(problem)")
         }
       }
-      return FunctionRows(series:
-        try Series(from: values[0], to: values[1], step: .numeric(step), zero: .numeric(.zero)) {
-          (value) throws(SQLError) in .numeric(try value.numeric().adding(step))
-        })
+      return FunctionRows(
+        series:
+          try Series(from: values[0], to: values[1], step: .numeric(step), zero: .numeric(.zero)) {
+            (value) throws(SQLError) in .numeric(try value.numeric().adding(step))
+          })
     }
     let none = Datum.interval(Interval(months: 0, days: 0, microseconds: 0))
     rows("generate_series_timestamp") { (values, _, _) throws(SQLError) in
       let step = try values.argument(2).interval()
-      return FunctionRows(series:
-        try Series(from: values[0], to: values[1], step: values[2], zero: none) { (value) throws(SQLError) in
-          .timestamp(try DateTime.add(step, to: try value.timestamp()))
-        })
+      return FunctionRows(
+        series:
+          try Series(from: values[0], to: values[1], step: values[2], zero: none) { (value) throws(SQLError) in
+            .timestamp(try DateTime.add(step, to: try value.timestamp()))
+          })
     }
     rows("generate_series_timestamptz") { (values, _, context) throws(SQLError) in
       let (step, zone) = (try values.argument(2).interval(), context.settings.timeZone)
-      return FunctionRows(series:
-        try Series(from: values[0], to: values[1], step: values[2], zero: none) { (value) throws(SQLError) in
-          .timestampTZ(try DateTime.add(step, toInstant: try value.timestampTZ(), zone: zone))
-        })
+      return FunctionRows(
+        series:
+          try Series(from: values[0], to: values[1], step: values[2], zero: none) { (value) throws(SQLError) in
+            .timestampTZ(try DateTime.add(step, toInstant: try value.timestampTZ(), zone: zone))
+          })
     }
   }
 
@@ -187,6 +191,8 @@ private func members(of value: Datum, isPlain: Bool, function: String) throws(SQ
     let kind = !function.hasSuffix("keys") ? "a non-object" : isArray ? "an array" : "a scalar"
     throw SQLError(.invalidParameterValue, "cannot call \(function) on \(kind)")
   }
-  for member in members { all += [.text(member.name), isPlain ? try plainText(.json(member.value)) : .json(member.value)] }
+  for member in members {
+    all += [.text(member.name), isPlain ? try plainText(.json(member.value)) : .json(member.value)]
+  }
   return all
 }

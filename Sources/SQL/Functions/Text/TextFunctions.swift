@@ -49,7 +49,8 @@ extension String {
         return offset
       }
       let start = offset(places.lowerBound, behind: 0)
-      return String(decoding: UnsafeBufferPointer(rebasing: bytes[start..<offset(places.count, behind: start)]), as: UTF8.self)
+      return String(
+        decoding: UnsafeBufferPointer(rebasing: bytes[start..<offset(places.count, behind: start)]), as: UTF8.self)
     }
   }
 }

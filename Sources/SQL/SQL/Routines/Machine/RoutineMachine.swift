@@ -213,7 +213,9 @@ final class RoutineMachine: @unchecked Sendable {
   private func edit(_ formula: Formula, _ frame: RoutineFrame, _ context: EvaluationContext) throws(SQLError) -> Stop? {
     guard let edit = formula.edit else { return nil }
     defer { scratch.removeAll(keepingCapacity: true) }
-    for number in 0..<formula.terms.count { scratch.append(try formula.terms.value(number, over: &frame.values, context)) }
+    for number in 0..<formula.terms.count {
+      scratch.append(try formula.terms.value(number, over: &frame.values, context))
+    }
     frame.value = TypedValue(.null, formula.type)
     if edit.apply(to: &frame.values[edit.variable], scratch) {
       frame.value.datum = frame.values[edit.variable]
