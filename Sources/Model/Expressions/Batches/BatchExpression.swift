@@ -224,6 +224,7 @@ package struct BatchExpression: Sendable {
         case nil: break
         }
       }
+      try context.checkCancellation()
       for index in 0..<batch.count {
         for number in held.indices { row[held[number].place] = held[number].values[index] }
         for (place, column) in others { row[place] = column.datum(index, as: kinds[place]) }

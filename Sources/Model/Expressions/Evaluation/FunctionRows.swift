@@ -2,8 +2,9 @@ import Values
 
 /// What a function yields that has rows for a result, piece by piece.
 package struct FunctionRows: Sendable {
-  /// The values of the rows that are left, the next one last.
+  /// Row after row.
   private var values: [Datum] = []
+  /// Of the rows that are left.
   private var count = 0
   private var width = 1
   /// Takes the place of the values.
@@ -12,20 +13,18 @@ package struct FunctionRows: Sendable {
   /// A short row gets NULLs.
   package init(_ rows: [Row]) {
     (count, width) = (rows.count, rows.reduce(0) { max($0, $1.count) })
-    for row in rows.reversed() {
+    for row in rows {
+      values += row
       values += repeatElement(.null, count: width - row.count)
-      values += row.reversed()
     }
   }
 
   /// - Parameter values: row after row.
-  package init(_ values: consuming [Datum], width: Int) {
-    values.reverse()
-    (count, self.width) = (values.count / width, width)
-    self.values = values
+  package init(_ values: [Datum], width: Int) {
+    (self.values, count, self.width) = (values, values.count / width, width)
   }
 
-  package init(column values: consuming [Datum]) { self.init(values, width: 1) }
+  package init(column values: [Datum]) { self.init(values, width: 1) }
   package init(series: Series) { self.series = series }
 
   package static let none = FunctionRows([])
@@ -34,8 +33,9 @@ package struct FunctionRows: Sendable {
   /// - Returns: false at the end.
   package mutating func appendNext(to row: inout Row) -> Bool {
     if count > 0 {
+      let start = values.count - count * width
+      for place in start..<start + width { row.append(exchange(&values[place], with: .null)) }
       count -= 1
-      for _ in 0..<width { row.append(values.removeLast()) }
       return true
     }
     guard let value = series?.next() else { return false }

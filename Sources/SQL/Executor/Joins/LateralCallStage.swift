@@ -14,8 +14,10 @@ final class LateralCallStage: BatchCursor {
   private let functions: CompiledFunctions
   /// These three read a pair: the wide row, and behind it the row of the functions.
   private let filter: CompiledExpression?
-  private let outputs: [(place: Int, value: CompiledExpression)]
+  private let outputs: [CompiledExpression]
   private let condition: CompiledExpression?
+  /// Of each output: its place in the wide row, and its place in the pair if it is a plain column.
+  private let places: [(target: Int, source: Int?)]
 
   private var batch = Batch(count: 0, columns: [])
   private var nextRow = 0
@@ -55,7 +57,10 @@ final class LateralCallStage: BatchCursor {
       sources.map { FunctionSource(call: overPair($0.call), types: $0.types, name: $0.name) },
       hasOrdinality: hasOrdinality, folding: context)
     filter = query.filter.map { CompiledExpression(overPair($0).foldConstants(context)) }
-    outputs = zip(join.right.yieldedPlaces, projection).map { ($0, CompiledExpression(overPair($1))) }
+    outputs = projection.map { CompiledExpression(overPair($0)) }
+    places = zip(join.right.yieldedPlaces, projection).map { target, output in
+      if case .column(let source, _) = output { (target, width + source) } else { (target, nil) }
+    }
     condition = Expression.conjunction(join.conditions).map { CompiledExpression($0) }
   }
 
@@ -66,13 +71,13 @@ final class LateralCallStage: BatchCursor {
         guard let more = try await input.next() else { return nil }
         (batch, nextRow) = (more, 0)
       }
-      var pairs = Pairs(right: outputs.map { ColumnBuilder(types[$0.place]) })
+      var pairs = Pairs(right: places.map { ColumnBuilder(types[$0.target]) })
       do throws(SQLError) { try fill(&pairs) } catch { failure = error }
       await executor.budget?.charge(pairs.work)
       try await Pace.breathe()
       if pairs.left.isEmpty { continue }
       var joined = batch.taking(pairs.left)
-      for index in outputs.indices { joined.columns[outputs[index].place] = pairs.right[index].finish() }
+      for index in places.indices { joined.columns[places[index].target] = pairs.right[index].finish() }
       return joined
     }
   }
@@ -103,13 +108,16 @@ final class LateralCallStage: BatchCursor {
       if partners?.appendNext(to: &pair) == true {
         guard try filter?.isTrue(pair, context) ?? true else { continue }
         count += 1
-        for (place, value) in outputs { pair[place] = try value.evaluate(pair, context) }
+        for index in places.indices {
+          let (target, source) = places[index]
+          pair[target] = if let source, source < pair.count { pair[source] } else { try outputs[index].evaluate(pair, context) }
+        }
         guard try condition?.isTrue(pair, context) ?? true else { continue }
         isMatched = true
         append(to: &pairs)
       } else {
         if isOuter, !isMatched {
-          for (place, _) in outputs { pair[place] = .null }
+          for (place, _) in places { pair[place] = .null }
           append(to: &pairs)
         }
         partners = nil
@@ -119,8 +127,8 @@ final class LateralCallStage: BatchCursor {
 
   private func append(to pairs: inout Pairs) {
     pairs.left.append(Int32(nextRow - 1))
-    for index in outputs.indices {
-      let value = exchange(&pair[outputs[index].place], with: .null)
+    for index in places.indices {
+      let value = exchange(&pair[places[index].target], with: .null)
       pairs.bytes += value.heapSizeEstimate
       pairs.right[index].append(value)
     }
