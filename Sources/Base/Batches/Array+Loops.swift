@@ -59,22 +59,34 @@ extension [Int64] {
 }
 
 extension Array where Element: Comparable {
-  /// The value that would stand at a place if they were sorted (Hoare's selection).
+  /// The value that would stand at a place if they were sorted (quickselect). No branch of its inner loop depends on them.
   @inlinable public func ranked(_ place: Int) -> Element {
-    var (values, low, high) = (self, 0, count - 1)
-    while low < high {
-      let pivot = values[place]
-      var (left, right) = (low, high)
-      while left <= right {
-        while values[left] < pivot { left += 1 }
-        while pivot < values[right] { right -= 1 }
-        guard left <= right else { break }
-        values.swapAt(left, right)
-        (left, right) = (left + 1, right - 1)
+    precondition(indices.contains(place), "place \(place) of \(count) values")
+    var values = self
+    return values.withUnsafeMutableBufferPointer { buffer in
+      let values = buffer
+      /// Moves those that pass to the front, and returns their end.
+      @inline(__always) func partition(_ places: Range<Int>, _ passes: (Element) -> Bool) -> Int {
+        var end = places.lowerBound
+        for next in places {
+          let value = values[next]
+          values[next] = values[end]
+          values[end] = value
+          end &+= passes(value) ? 1 : 0
+        }
+        return end
       }
-      if right < place { low = left }
-      if place < left { high = right }
+      var (rest, draw) = (values.indices, UInt(1))
+      while true {
+        draw = draw &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+        let pivot = values[rest.lowerBound + Int(draw.multipliedFullWidth(by: UInt(rest.count)).high)]
+        var end = partition(rest) { $0 < pivot }
+        if end == rest.lowerBound {
+          end = partition(rest) { !(pivot < $0) }
+          if place < end { return pivot }
+        }
+        rest = place < end ? rest.lowerBound..<end : end..<rest.upperBound
+      }
     }
-    return values[place]
   }
 }

@@ -37,6 +37,9 @@ package struct BatchLimits: Sendable {
   /// Asked now and then; the read ends with 57014 once it is true.
   package var isCanceled: @Sendable () -> Bool = { false }
   package init() {}
+
+  /// Whether the read runs on an event loop.
+  var isShort: Bool { versionsInAllMax < .max }
 }
 
 /// What a resume token holds: the key between what was read and what is left, and how many rows the read has given.

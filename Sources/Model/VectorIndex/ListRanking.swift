@@ -12,8 +12,8 @@ struct Effort: Sendable {
   /// The share of all lists that it reads in any case.
   var shareMin = 0.0
 
-  /// In standard deviations. At 3, 1 in 700 entries has too high a bound.
-  var confidence: Double { 3 + 3 * min(1, max(0, log(factor) / log(25), shareMin)) }
+  /// In standard deviations. At 2, 1 in 44 entries has too high a bound, which matters only next to the last row.
+  var confidence: Double { 2 + 4 * min(1, max(0, log(factor) / log(25), shareMin)) }
 }
 
 /// The lists and the codes of an index as one query sees them.

@@ -32,6 +32,8 @@ struct NearestRows {
   private let needed: Int
   private let sorter: RowSorter
   private let distanceColumn: Int
+  /// Of one vector.
+  private let valueBytes: Int
   private let distanceMax: Double?
   /// Nil where the query may yield a row with any key.
   private let keys: [KeyRange]?
@@ -46,6 +48,8 @@ struct NearestRows {
   private static let keysAtOnce = 1_024
   /// Ranking so many terms takes as long as reading a row.
   private static let termsPerRow = 16
+  /// An event loop scores the entries for so many bytes of vectors within its limit for a read.
+  private static let shortSearchBytesMax = Double(10 << 20)
   /// More terms are worth another round only from this factor on.
   private static let growthMin = 1.25
 
@@ -57,6 +61,7 @@ struct NearestRows {
       let selection = try executor.selection(of: search.keys, in: search.table)
     else { return nil }
     (self.search, self.executor, self.relation, self.needed) = (search, executor, relation, needed)
+    valueBytes = target.heapSizeEstimate
     sorter = RowSorter(keys: plan.sort, types: plan.shape.projection.map(\.type))
     (distanceColumn, distanceMax) = (plan.sort[0].column, search.distanceMax(context))
     keys = search.keys.isWhole(of: search.table) ? nil : selection.asRanges
@@ -88,7 +93,7 @@ struct NearestRows {
     let perRow = rankings[0].ranking.candidatesPerRow.map(Double.init)
     // Among so many nearest rows of the table are those that the query needs.
     var rank = Double(needed) / search.share
-    var limit = max(perRow ?? 0, 3) * rank + 32
+    var limit = max(perRow ?? 0, 2) * rank + 24
     while rank <= budget {
       let count = Int(min(limit, budget))
       let candidates = try await candidates(amongNearest: rank, limit: count)
@@ -110,7 +115,7 @@ struct NearestRows {
         if isCut ? limit >= budget : hasAllTerms { return nil }
         rank = max(expected, 2 * rank)
       }
-      limit = max(limit, max(perRow ?? 0, 3) * rank + 32)
+      limit = max(limit, max(perRow ?? 0, 2) * rank + 24)
     }
     return nil
   }
@@ -134,19 +139,18 @@ struct NearestRows {
     }
     let order = [SortKey(column: 0, descending: false, nullsFirst: false)]
     var found: [Candidate] = []
-    // The tablets' threads read the entries, so only those that come back count on the session's loop.
-    var reader = executor
-    let budget = reader.budget.take()
     for (partition, ranking) in rankings {
-      let terms = ranking.terms(first: ranking.termCount(forRows: rank))
+      let termCount = ranking.termCount(forRows: rank)
+      let terms = ranking.terms(first: termCount)
       guard
         let entries = try relation.entries(withTermsIn: terms, behind: [search.index.prefix(ofPartition: partition)])
       else { continue }
       let score = ranking.score(of: .column(relation.columns.count - 1, .bytea))
       let pipeline = RowPipeline(filter: nil, output: .top(projection: [score] + owner, keys: order, limit: limit))
-      let batches = try await reader.read(executor.tableRead(relation, entries, pipeline, direction: nil))
+      let read = executor.tableRead(relation, entries, pipeline, direction: nil)
+      let batches = try await open(read, share: Double(termCount) / Double(ranking.termCount))
       while let rows = try await batches.next() {
-        await budget?.charge(rows.count)
+        await executor.budget?.charge(rows.count)
         var isSorted = true
         for row in rows {
           let bound = ranking.distance(atLeastFor: try row[0].double())
@@ -160,6 +164,21 @@ struct NearestRows {
     return found
   }
 
+  /// - Parameter share: of all entries.
+  private func open(_ entries: TableRead, share: Double) async throws(SQLError) -> any RowCursor {
+    var (read, reader) = (entries, executor)
+    read.usesColumnCache = executor.usesColumnCache
+    if rankings.count == 1, share * search.rowCount * Double(valueBytes) <= Self.shortSearchBytesMax,
+      let rows = executor.readAtOnce(read)
+    {
+      await executor.budget?.charge(RowBudget.rowsMax / 3)
+      return ListCursor(rows)
+    }
+    // The tablets' threads read the entries, so the query can stay on the session's loop.
+    reader.budget = nil
+    return TabletCursor(try await reader.read(read))
+  }
+
   /// Runs the query over the rows of the candidates that may change the result.
   /// - Returns: false where the rows do not fit into memory.
   private mutating func examine(_ candidates: [Candidate], expecting rank: Double) async throws(SQLError) -> Bool {
@@ -167,7 +186,7 @@ struct NearestRows {
     let memory = executor.limits.share()
     while true {
       // A few more rows than are needed mostly end the search.
-      let step = examined.isEmpty ? Int(rank) + 8 : max(32, examined.count / 3)
+      let step = examined.isEmpty ? Int(rank) + 6 : max(32, examined.count / 3)
       let most = min(Self.keysAtOnce, best.count == needed ? .max : step)
       let reach = reach ?? .infinity
       var next: [[UInt8]] = []

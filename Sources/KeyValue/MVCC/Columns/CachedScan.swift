@@ -21,6 +21,8 @@ struct CachedScan {
   private let isScan: Bool
   /// Every search of a vector index reads many ranges, and no scan would ever make its columns. So each search makes some, around its ranges.
   private var fillsLeft: Int
+  /// A short read leaves that to a thread, by giving up.
+  private let isShort: Bool
   private let bounds: [KeyRange]
   private var ranges: ArraySlice<KeyRange>
   /// They come before `ranges`.
@@ -34,13 +36,15 @@ struct CachedScan {
   /// - Parameter ranges: sorted and disjoint, none of them empty.
   /// - Parameter bounds: the tablet's keys.
   init?(
-    _ reader: RowReader, _ ranges: [KeyRange], within bounds: [KeyRange], columns positions: [Int], at time: HybridTime
+    _ reader: RowReader, _ ranges: [KeyRange], within bounds: [KeyRange], columns positions: [Int], at time: HybridTime,
+    isShort: Bool
   ) {
     guard let first = ranges.first, let last = ranges.last,
       reader.overlay?.leavesAlone(KeyRange(lower: first.lower, upper: last.upper)) ?? true
     else { return nil }
     (self.reader, self.ranges, self.positions, self.time) = (reader, ranges[...], positions, time)
     (self.bounds, fillsLeft) = (bounds, reader.codec.table.hasPayloads ? Self.fillsMax : 0)
+    self.isShort = isShort
     (cache, isScan) = (reader.store.rows.columns, fillsLeft == 0 && ranges.count <= Self.scannedRangesMax)
   }
 
@@ -94,6 +98,7 @@ struct CachedScan {
       if !isWorn, (contents.columns as? ColumnSegment)?.has(positions, of: reader.codec) == true { return false }
     case .first, .making: break
     }
+    if isShort { throw .tooManyVersions }
     guard let own = bounds.first(where: { $0.contains(key) })?.intersection(StorageID(startOf: key).wholeRange),
       cache.makeRoom(for: stretch)
     else { return false }

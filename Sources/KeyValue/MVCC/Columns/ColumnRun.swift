@@ -31,6 +31,7 @@ struct ColumnRun {
   private static let storedRowsAtOnce = 1_024
   /// So many rows of the cache take as long as one version of the store.
   private static let cachedRowsForVersion = 64
+  private static let cachedBytesForVersion = 1_024
 
   /// Nil for a read that is answered row by row.
   init?(
@@ -39,9 +40,10 @@ struct ColumnRun {
   ) throws(MVCCError) {
     (reader, bounds, self.time, self.limits) = (executor.reader, executor.bounds, time, limits)
     (wantsColumns, rowCountBefore) = (read.wantsColumns, token.rowCount)
-    // A read with a bound on its versions runs on an event loop.
+    // On an event loop the cache's lock is worth its cost only to a search of a vector index.
     usesCache =
-      read.usesColumnCache && limits.versionsInAllMax == .max && reader.store.rows.columns.settings.bytesMax > 0
+      read.usesColumnCache && (!limits.isShort || reader.codec.table.hasPayloads)
+      && reader.store.rows.columns.settings.bytesMax > 0
     guard Self.suits(read, usesCache: usesCache, limits),
       read.pipeline.columnsUsed.allSatisfy({ (0..<executor.reader.codec.columnCount).contains($0) })
     else { return nil }
@@ -73,7 +75,7 @@ struct ColumnRun {
   mutating func visit(ranges: [KeyRange]) throws(MVCCError) {
     let ranges = ranges.filter { !$0.isEmpty }
     guard usesCache, pipeline.hasFilter || pipeline.rowsWanted == .max,
-      var scan = CachedScan(reader, ranges, within: bounds, columns: pipeline.columns, at: time)
+      var scan = CachedScan(reader, ranges, within: bounds, columns: pipeline.columns, at: time, isShort: limits.isShort)
     else { return try visitStored(ranges[...], over: reader.overlay) }
     while !isOver, let key = scan.nextKey, !isFull(before: key) {
       try checkCancellation()
@@ -84,6 +86,10 @@ struct ColumnRun {
         guard isFirst, pipeline.rowsWanted > 0, let range = ranges.first else { continue }
         scan.scanned(KeyRange(lower: range.lower, upper: resumeKey ?? range.upper), rowCount: rowsRead - before)
       case .columns(let segment, let rows, let isKept):
+        if limits.isShort {
+          versionCount += segment.byteCount * rows.count / segment.keys.count / Self.cachedBytesForVersion
+          guard versionCount < limits.versionsInAllMax else { throw .tooManyVersions }
+        }
         let before = rowsRead
         try visit(rows, of: segment)
         versionCount += (rowsRead - before) / (isKept ? Self.cachedRowsForVersion : 1)
@@ -123,7 +129,7 @@ struct ColumnRun {
     if overlay == nil, ranges.count > 1, let first = ranges.first, let last = ranges.last {
       let before = versionCount
       var scan = try RowScan(
-        reader.store, KeyRange(lower: first.lower, upper: last.upper), at: time, versionsMax: limits.versionsInAllMax)
+        reader.store, KeyRange(lower: first.lower, upper: last.upper), at: time, versionsMax: limits.versionsInAllMax - before)
       for range in ranges {
         if isOver || isFull(before: range.lower) { break }
         try scan.restrict(to: range)
