@@ -24,6 +24,8 @@ struct CachedScan {
   /// A short read leaves that to a thread, by giving up.
   private let isShort: Bool
   private let bounds: [KeyRange]
+  private let allRanges: [KeyRange]
+  /// What is left of them.
   private var ranges: ArraySlice<KeyRange>
   /// They come before `ranges`.
   private var steps: ArraySlice<Step> = []
@@ -44,7 +46,7 @@ struct CachedScan {
     else { return nil }
     (self.reader, self.ranges, self.positions, self.time) = (reader, ranges[...], positions, time)
     (self.bounds, fillsLeft) = (bounds, reader.codec.table.hasPayloads ? Self.fillsMax : 0)
-    self.isShort = isShort
+    (self.isShort, allRanges) = (isShort, ranges)
     (cache, isScan) = (reader.store.rows.columns, fillsLeft == 0 && ranges.count <= Self.scannedRangesMax)
   }
 
@@ -67,7 +69,7 @@ struct CachedScan {
   func scanned(_ range: KeyRange, rowCount: Int) { cache.scanned(range, rowCount: rowCount, at: time) }
 
   private mutating func plan(from first: KeyRange) throws(MVCCError) {
-    let stretch = cache.stretch(from: first.lower, at: time)
+    let stretch = cache.stretch(from: first.lower, of: allRanges, at: time)
     if fillsLeft > 0, try fill(stretch, around: first.lower) { return }
     let upper = stretch.upper
     let reach = upper.map { first.intersection(KeyRange(lower: first.lower, upper: $0)) } ?? first

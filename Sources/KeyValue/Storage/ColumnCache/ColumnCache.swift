@@ -79,9 +79,10 @@ package final class ColumnCache: Sendable {
 
     package var settings: Settings { cache.settings }
 
-    package func stretch(from key: [UInt8], at time: HybridTime) -> Stretch {
+    /// - Parameter ranges: all that the scan reads, in key order.
+    package func stretch(from key: [UInt8], of ranges: [Keys.KeyRange] = [.everything], at time: HybridTime) -> Stretch {
       let now = cache.clock.add(1, ordering: .relaxed).newValue
-      return cache.update(owner) { $0.stretch(from: key, at: time, now: now, settings) }
+      return cache.update(owner) { $0.stretch(from: key, of: ranges, at: time, now: now, settings) }
     }
 
     /// Whether the cache has room for columns of these keys, or can make some.

@@ -58,7 +58,7 @@ struct ColumnSpans: Sendable {
 
   // MARK: Scans
 
-  mutating func stretch(from key: [UInt8], at time: HybridTime, now: UInt64, _ settings: ColumnCache.Settings)
+  mutating func stretch(from key: [UInt8], of ranges: [Range], at time: HybridTime, now: UInt64, _ settings: ColumnCache.Settings)
     -> ColumnCache.Stretch
   {
     let index = spans.partitionPoint { !key.isBefore($0.range.upper) }
@@ -71,7 +71,7 @@ struct ColumnSpans: Sendable {
       spans[index].writes = spans[index].writes.map { Writes(busy: $0.count > settings.changesMax ? $0.hull : nil) }
     }
     spans[index].used = now
-    spans[index].detours += spans[index].changed.count
+    for document in spans[index].changed where ranges.contains(document) { spans[index].detours += 1 }
     let span = spans[index]
     func stretch(_ way: ColumnCache.Way, to upper: [UInt8]) -> ColumnCache.Stretch {
       ColumnCache.Stretch(way: way, lower: span.range.lower, upper: upper, usedBefore: span.usedBefore)
