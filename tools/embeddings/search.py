@@ -22,7 +22,8 @@ class Search:
         shelves: int,
     ) -> None:
         self.table, self.index_class, self.operator = table, index_class, operator
-        self.rows, self.queries, self.neighbours, self.shelves = rows, [Vector(query) for query in queries], neighbours, shelves
+        self.rows, self.neighbours, self.shelves = rows, neighbours, shelves
+        self.queries, self.statement = [Vector(query).to_binary() for query in queries], b""
         # The texts have the length 1, so their order by the angle is the same.
         wide = rows.astype(numpy.float64)
         self.order = numpy.argsort((wide * wide).sum(axis=1) - 2 * queries @ wide.T, axis=1)
@@ -46,30 +47,32 @@ class Search:
         self.connection.execute("SET maintenance_work_mem = '512MB'")
         self.connection.execute(f"CREATE INDEX ON {self.table} USING hnsw (v {self.index_class})")
 
-    def run(self, effort: int, seconds: float, is_filtered: bool) -> tuple[float, float]:
-        """The recall, and the queries a second. With the filter, pgvector goes on until it has its rows, as Apus always does."""
+    def recall(self, effort: int, is_filtered: bool) -> float:
+        """With the filter, pgvector goes on until it has its rows, as Apus always does."""
         self.connection.execute(f"SET hnsw.ef_search = {effort}")
         self.connection.execute(f"SET hnsw.iterative_scan = {'strict_order' if is_filtered else 'off'}")
         condition = "WHERE shelf = 7" if is_filtered else ""
         text = f"SELECT id FROM {self.table} {condition} ORDER BY v {self.operator} $1 LIMIT {self.neighbours}"
-        # libpq's own calls, so that the client's time hardly counts.
-        wire, name = self.connection.pgconn, f"search {effort} {is_filtered}".encode()
-        wire.prepare(name, text.encode())
-        values = [query.to_binary() for query in self.queries]
-
-        def answer(value: bytes) -> Any:
-            result = wire.exec_prepared(name, [value], [1])
-            if result.status != psycopg.pq.ExecStatus.TUPLES_OK:
-                raise RuntimeError(result.error_message.decode())
-            return result
-
+        self.statement = f"search {effort} {is_filtered}".encode()
+        self.connection.pgconn.prepare(self.statement, text.encode())
         hits = 0
-        for value, order in zip(values, self.order, strict=True):
+        for query, order in zip(self.queries, self.order, strict=True):
             exact = (order[order % self.shelves == 7] if is_filtered else order)[: self.neighbours]
-            result = answer(value)
+            result = self.answer(query)
             hits += len({int(result.get_value(row, 0)) for row in range(result.ntuples)} & set(exact.tolist()))
+        return hits / (len(self.queries) * self.neighbours)
+
+    def rate(self, seconds: float) -> float:
+        """Queries a second, of the search whose recall was measured last."""
         began, count = time.monotonic(), 0
-        for value in itertools.takewhile(lambda _: time.monotonic() < began + seconds, itertools.cycle(values)):
-            answer(value)
+        for query in itertools.takewhile(lambda _: time.monotonic() < began + seconds, itertools.cycle(self.queries)):
+            self.answer(query)
             count += 1
-        return hits / (len(values) * self.neighbours), count / (time.monotonic() - began)
+        return count / (time.monotonic() - began)
+
+    def answer(self, query: bytes) -> Any:
+        # libpq's own call, so that the client's time hardly counts.
+        result = self.connection.pgconn.exec_prepared(self.statement, [query], [1])
+        if result.status != psycopg.pq.ExecStatus.TUPLES_OK:
+            raise RuntimeError(result.error_message.decode())
+        return result
