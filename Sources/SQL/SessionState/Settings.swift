@@ -502,7 +502,7 @@ package struct Settings: Sendable {
   }
 
   private static let traceKey = "apus.traceparent"
-  static let pathKey = "search_path"
+  package static let pathKey = "search_path"
 
   /// A function's `SET search_path`.
   package static func clause(ofPath path: [String]) -> RoutineTraits.Setting {

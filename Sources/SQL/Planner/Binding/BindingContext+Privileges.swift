@@ -261,10 +261,7 @@ extension BindingContext {
     if let role = function.role { (roles.current, roles.isOfDefiner) = (role, true) }
     guard let path = function.searchPath else { return }
     let user = facts.shownName(of: roles.current, in: catalog)
-    // A path that names the temporary schema does so to keep the caller's tables from coming first.
-    let temporary = path.contains(TemporarySchema.alias) ? nil : temporarySchema
-    let schemas = path.map { $0 == "$user" ? user : $0 }.filter { $0 != temporary }
-    searchPath = (temporary.map { [$0] } ?? []) + rights.usable(schemas, in: catalog)
+    searchPath = rights.usable(path.map { $0 == "$user" ? user : $0 }, in: catalog).placing(temporary: temporarySchema)
     roles.hasOwnPath = true
   }
 

@@ -26,11 +26,6 @@ package struct FunctionBody {
   package static func isRoutine(_ function: FunctionDescriptor) -> Bool {
     let traits = function.traits
     if traits.language != .sql || traits.isProcedure || !traits.settings.isEmpty { return true }
-    // The setting shows a function's path only while the session runs the function.
-    if function.searchPath != nil, function.volatility != .immutable, function.body.lowercased().contains("search_path")
-    {
-      return true
-    }
     // Only its rows tell which fields it returns.
     if function.result == .record, function.columns.isEmpty, function.declaredResult == nil { return true }
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }

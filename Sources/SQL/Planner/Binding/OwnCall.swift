@@ -213,6 +213,8 @@ extension BindingContext {
     }
     let named = catalog.tables.objects(.function(named: name))
     var searched: TextSet = []
+    // A path that puts `pg_temp` last is meant to keep the caller's objects out, and an overload could still fit best.
+    if names.count == 1, leadingTemporarySchema == nil, let temporarySchema { _ = searched.insert(temporarySchema) }
     return searchPath.schemas(for: names).filter { searched.insert($0) }.flatMap { schema in
       named.filter { $0.schema == schema }
     }

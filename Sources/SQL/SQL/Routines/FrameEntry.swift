@@ -58,7 +58,7 @@ extension SQLSession {
         role: own.role ?? caller.role ?? around.role,
         searchPath: (own.searchPath ?? caller.searchPath) == nil ? around.searchPath : context.searchPath)
     }
-    let path = (own.searchPath ?? caller.searchPath).map { [Settings.clause(ofPath: $0)] } ?? []
+    let path = (own.searchPath ?? caller.searchPath).map { [clause(ofPlaced: $0)] } ?? []
     try settings.beginCall(with: path + frame.routine.function.traits.settings)
   }
 

@@ -202,16 +202,24 @@ extension SQLSession {
       guard let name = try await text(name) else {
         throw SQLError(.invalidParameterValue, "SET requires parameter name")
       }
-      return .text(
-        try await change(name, to: try await text(value), isLocal: try await flag(isLocal), in: function, sink: sink))
+      let (new, isLocal) = (try await text(value), try await flag(isLocal))
+      defer { settings.endCall() }
+      try settings.beginCall(with: clause(for: name, ofInlined: function).map { [$0] } ?? [])
+      return .text(try await change(name, to: new, isLocal: isLocal, in: function, sink: sink))
     case .currentSetting(let name, let missingIsNull):
       guard let name = try await text(name) else { return .null }
+      if let clause = clause(for: name, ofInlined: function) { return .text(clause.value) }
       if let missingIsNull, try await flag(missingIsNull) {
         guard let value = try? settings.value(name) else { return .null }
         return .text(value)
       }
       return .text(try settings.value(name))
     }
+  }
+
+  /// Of a function whose body is part of the statement. It can have no other clause than that of its path.
+  private func clause(for name: String, ofInlined function: FunctionContext) -> RoutineTraits.Setting? {
+    function.searchPath.flatMap { name.lowercased() == Settings.pathKey ? clause(ofPlaced: $0) : nil }
   }
 
   /// Changes a setting, and tells the client of it if it is one that clients are told of.

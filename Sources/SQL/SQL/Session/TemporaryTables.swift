@@ -1,22 +1,25 @@
 import Keys
+import Planner
 import Schema
+import SessionState
 import Syntax
 import Values
 
 /// `CREATE TEMPORARY TABLE`, and views and sequences of the kind.
 ///
-/// They are in a schema of the session (``TemporarySchema``), which comes before all others in the search path and goes with the
-/// session. As long as that lives its node names the schema to the catalog's leader, as it does with an index that it builds: what
+/// They are in a schema of the session (``TemporarySchema``), which goes with the session.
+/// As long as that lives its node names the schema to the catalog's leader, as it does with an index that it builds: what
 /// no node has named for ten seconds is dropped, so a node that dies leaves no such tables behind.
 extension SQLSession {
   /// Where names are looked up.
   var searchPath: [String] {
     let path = settings.searchPathOfFunction ?? rights.usable(settings.searchPath, in: catalog)
-    guard let temporarySchema else { return path }
-    // A function's path may have the schema already, or say that it is not to come first.
-    let isPlaced =
-      settings.searchPathOfFunction?.contains { $0 == temporarySchema || $0 == TemporarySchema.alias } ?? false
-    return isPlaced ? path : [temporarySchema] + path
+    return path.placing(temporary: temporarySchema)
+  }
+
+  /// The `SET` clause for a path in which the temporary schema has its place.
+  func clause(ofPlaced path: [String]) -> RoutineTraits.Setting {
+    Settings.clause(ofPath: path.drop { $0 == temporarySchema }.map { $0 == temporarySchema ? TemporarySchema.alias : $0 })
   }
 
   /// Puts the name of a new relation that the parser has in `pg_temp` into the session's own schema.
