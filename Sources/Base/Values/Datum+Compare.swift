@@ -179,7 +179,9 @@ extension Datum {
     case .text(let value), .json(let value):
       var value = value
       value.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
-    case .bytes(let value): hasher.combine(value)
+    case .bytes(let value):
+      hasher.combine(value.count)
+      value.withUnsafeBytes { hasher.combine(bytes: $0) }
     case .uuid(let value): hasher.combine(value)
     case .date(let value): hasher.combine(value)
     case .time(let value), .timestamp(let value), .timestampTZ(let value): hasher.combine(value)

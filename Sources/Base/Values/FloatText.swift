@@ -6,6 +6,7 @@ enum FloatText {
   static func shortest(_ value: Double) -> String {
     if let special = special(value) { return special }
     var text = value.description
+    if value.isPlainFraction { return text }
     if value.magnitude >= 0x1p53, value.isTie(text) { text = value.closerText(than: text) }
     return layOut(text, exponentFrom: 15)
   }
@@ -13,6 +14,7 @@ enum FloatText {
   static func shortest(_ value: Float) -> String {
     if let special = special(Double(value)) { return special }
     var text = value.description
+    if Double(value).isPlainFraction { return text }
     if value.magnitude >= 0x1p24, value.isTie(text) { text = value.closerText(than: text) }
     return layOut(text, exponentFrom: 6)
   }
@@ -120,6 +122,11 @@ enum FloatText {
     if !hasDigitBefore, hasDigitAfter { bytes.insert(UInt8(ascii: "0"), at: point) }
     return String(decoding: bytes, as: UTF8.self)
   }
+}
+
+extension Double {
+  /// Whether Swift writes it as PostgreSQL does: without an exponent, and without `.0`.
+  fileprivate var isPlainFraction: Bool { magnitude > 2e-4 && magnitude < 1e5 && self != Double(Int(self)) }
 }
 
 // PostgreSQL's shortest digits lie strictly nearer to the value than to its neighbours. Swift also takes the point

@@ -24,6 +24,17 @@ package struct BitString: Sendable {
     return bytes
   }
 
+  /// How many bits are set in both, and in just one; nil for different lengths.
+  package static func counts(inHeld a: [UInt8], and b: [UInt8]) -> (shared: Int, differing: Int)? {
+    guard a.count == b.count, a.last == b.last else { return nil }
+    var (shared, differing) = (0, 0)
+    for place in 0..<max(0, a.count - 1) {
+      shared += ((a[place] & b[place]) >> 1).nonzeroBitCount
+      differing += (a[place] ^ b[place]).nonzeroBitCount
+    }
+    return (shared, differing)
+  }
+
   /// Binary digits, perhaps behind `b`; or hexadecimal ones behind `x`.
   static func parse(_ text: String) throws(SQLError) -> BitString {
     var digits = text.unicodeScalars[...]

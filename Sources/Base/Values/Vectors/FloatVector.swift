@@ -59,10 +59,14 @@ package struct FloatVector: Sendable {
 
   /// The same bytes for all vectors that are equal.
   package static func withoutNegativeZeros(_ held: [UInt8], as kind: TypeKind) -> [UInt8] {
-    var (bytes, width) = (held, kind == .halfvec ? 2 : 4)
-    for start in stride(from: 0, through: held.count - width, by: width)
-    where held[start] == 0x7f && held[start + 1..<start + width].allSatisfy({ $0 == 0xff }) {
-      for place in start..<start + width { bytes[place] = ~held[place] }
+    kind == .halfvec ? withoutNegativeZeros(held, UInt16.self) : withoutNegativeZeros(held, UInt32.self)
+  }
+
+  private static func withoutNegativeZeros<Word: FixedWidthInteger & BitwiseCopyable>(_ held: [UInt8], _: Word.Type) -> [UInt8] {
+    var bytes = held
+    let width = MemoryLayout<Word>.size
+    for place in 0..<held.count / width where held.bigEndian(Word.self, at: place &* width) == .max >> 1 {
+      for offset in place * width..<(place + 1) * width { bytes[offset] = ~held[offset] }
     }
     return bytes
   }
@@ -89,7 +93,17 @@ package struct FloatVector: Sendable {
     (self.kind, self.elements) = (kind, elements)
   }
 
-  var text: [UInt8] { Array("[\(elements.map { FloatText.shortest($0) }.joined(separator: ","))]".utf8) }
+  var text: [UInt8] {
+    var bytes = [UInt8(ascii: "[")]
+    bytes.reserveCapacity(13 * elements.count)
+    for element in elements {
+      if bytes.count > 1 { bytes.append(UInt8(ascii: ",")) }
+      var number = FloatText.shortest(element)
+      number.withUTF8 { bytes.append(contentsOf: $0) }
+    }
+    bytes.append(UInt8(ascii: "]"))
+    return bytes
+  }
 
   /// The dimensions in two bytes, two bytes of zeros, and the elements.
   init(binary bytes: [UInt8], as kind: TypeKind) throws(SQLError) {

@@ -118,9 +118,11 @@ private func cosineDistance(_ product: Float, _ square: Float, _ otherSquare: Fl
 }
 
 private func bitCounts(_ left: Datum, _ right: Datum) throws(SQLError) -> (shared: Int, differing: Int) {
-  let (a, b) = (try left.bits(), try right.bits())
-  guard a.count == b.count else { throw .ofVector("different bit lengths \(a.count) and \(b.count)") }
-  return (zip(a, b).count { $0 && $1 }, zip(a, b).count { $0 != $1 })
+  let (a, b) = (try left.byteArray(), try right.byteArray())
+  guard let counts = BitString.counts(inHeld: a, and: b) else {
+    throw .ofVector("different bit lengths \(try left.bits().count) and \(try right.bits().count)")
+  }
+  return counts
 }
 
 extension Double {
@@ -133,7 +135,7 @@ extension [Float] {
 
   fileprivate var normalized: [Float] {
     let norm = norm
-    return norm > 0 ? map { Float(Double($0) / norm) } : self
+    return norm > 0 ? map { Float(Double($0) / norm) } : map { _ in 0 }
   }
 }
 
