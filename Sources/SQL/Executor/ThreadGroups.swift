@@ -15,17 +15,7 @@ final class ThreadGroups: Sendable {
 
   /// Whether the results are the same in whichever order the rows come.
   static func suits(_ keys: [Expression], _ aggregates: [AggregateCall]) -> Bool {
-    !keys.contains(where: \.isVolatile)
-      && aggregates.allSatisfy { call in
-        guard !call.isDistinct, call.order.isEmpty, !call.arguments.contains(where: \.isVolatile),
-          call.filter?.isVolatile != true
-        else { return false }
-        return switch FunctionCatalog.aggregate(call.function)?.name {
-        case "count", "min", "max", "bool_and", "bool_or", "every": true
-        case "sum", "avg": call.type.kind == .int8 || call.type.kind == .numeric
-        default: false
-        }
-      }
+    !keys.contains(where: \.isVolatile) && aggregates.allSatisfy(\.mergesExactly)
   }
 
   init(threadCount: Int, each make: () throws(SQLError) -> HashGrouping) throws(SQLError) {

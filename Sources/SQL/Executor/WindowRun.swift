@@ -25,11 +25,9 @@ struct WindowRun {
   private var (startPlace, endPlace) = (0, 0)
   private var areBoundsChecked = false
 
-  // What an aggregate has seen.
-  private let filter: CompiledExpression?
-  private var fresh: AggregateState?
-  private var state: AggregateState?
-  private var covered = 0..<0
+  private var frames: FrameAggregate?
+  /// The last frame of an aggregate, and its value.
+  private var covered: Range<Int>?
   private var value = Datum.null
   /// The bytes that the aggregate's values have taken so far. Rows with the same frame share one value.
   private(set) var valueBytes = 0
@@ -40,7 +38,6 @@ struct WindowRun {
     self.context = context
     arguments = (call.aggregate?.arguments ?? call.arguments).map { CompiledExpression($0) }
     sorter = call.sorter
-    filter = call.aggregate?.filter.map { CompiledExpression($0) }
     measure = call.measure.map { CompiledExpression($0) }
     (startOffset, endOffset) = (call.start.compiled, call.end.compiled)
     let item = call.order.first
@@ -223,7 +220,7 @@ struct WindowRun {
   private mutating func frameValue() async throws(SQLError) -> Datum {
     let frame = try await frame()
     let parts = parts(of: frame)
-    var skipped = call.function == .lastValue ? parts.map(\.count).reduce(0, +) - 1 : 0
+    var skipped = call.function == .lastValue ? parts.reduce(0) { $0 + $1.count } - 1 : 0
     if call.function == .nthValue {
       guard let number = try await integer(1) else { return .null }
       guard number > 0 else {
@@ -240,28 +237,14 @@ struct WindowRun {
     return .null
   }
 
-  /// A frame that only grows is added up once; any other is added up for each row.
   private mutating func aggregate() async throws(SQLError) -> Datum {
     guard let aggregate = call.aggregate else { return .null }
-    if fresh == nil {
-      let empty = try AggregateState(aggregate)
-      (fresh, state) = (empty, empty)
-      value = try empty.finish()
-    }
+    if frames == nil { frames = try FrameAggregate(aggregate, arguments, over: rows, context) }
     let frame = try await frame()
     if frame == covered, call.exclusion == nil { return value }
-    if call.exclusion != nil || frame.lowerBound != covered.lowerBound || frame.upperBound < covered.upperBound {
-      (state, covered) = (fresh, frame.lowerBound..<frame.lowerBound)
-    }
-    for index in parts(of: covered.upperBound..<frame.upperBound).joined() {
-      if index & 0x3ff == 0x3ff { try await Pace.breathe() }
-      let row = try await rows.row(index)
-      if let filter, try !filter.isTrue(row, context) { continue }
-      let second = arguments.count > 1 ? try arguments[1].evaluate(row, context) : .null
-      try state?.accumulate(try arguments.first?.evaluate(row, context) ?? .null, second)
-    }
     covered = frame
-    value = try state?.finish() ?? .null
+    let found = call.exclusion == nil ? try await frames?.value(of: frame) : try await frames?.value(ofParts: parts(of: frame))
+    value = found ?? .null
     valueBytes += value.heapSizeEstimate
     return value
   }

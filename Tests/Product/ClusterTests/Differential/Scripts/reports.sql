@@ -42,3 +42,7 @@ ROLLBACK
 SELECT tax, sum(price) FROM items GROUP BY 1
 -- Long values are computed for one row after the other.
 SELECT id, length(long) FROM (SELECT id, repeat(status, 100000) long FROM orders WHERE id < 1500 ORDER BY client, id LIMIT 1) o
+-- Frames whose start moves
+SELECT ord, line, sum(price) OVER w, avg(amount) OVER w, count(flag) FILTER (WHERE amount > 9) OVER w, min(price) OVER w, stddev(amount) OVER w, sum(weight) OVER w FROM items WHERE ord < 150 WINDOW w AS (PARTITION BY mode ORDER BY ord, line ROWS BETWEEN 9 PRECEDING AND 2 FOLLOWING)
+SELECT n, sum(v) OVER w, max(v) OVER w, string_agg(v::text, ',') OVER w FROM (SELECT n * n / 40 * 100 + n, round(n % 3, n % 7) FROM generate_series(1, 90) n) t (n, v) WINDOW w AS (ORDER BY n RANGE BETWEEN 1200 PRECEDING AND 900 PRECEDING)
+SELECT sum(rest) FROM (SELECT sum(n % 97) OVER (ORDER BY n ROWS BETWEEN 1 FOLLOWING AND UNBOUNDED FOLLOWING) AS rest FROM generate_series(1, 40000) n) t
