@@ -32,34 +32,17 @@ final class LateralCallStage: BatchCursor {
 
   /// Nil where the right side is more than that.
   init?(_ input: any BatchCursor, _ kind: JoinKind, _ join: BatchJoin, _ stages: StageBuilder) {
-    guard case .leaf(let leaf) = join.right, case let query = leaf.query,
-      case .functions(let sources, let hasOrdinality) = query.source, case .plain(let projection) = query.shape,
-      !query.needsBlock, !query.isDistinct, query.distinctOn.isEmpty, query.sort.isEmpty, query.limit == nil,
-      query.offset == nil, stages.subqueries.isEmpty
+    guard case .leaf(let leaf) = join.right, stages.subqueries.isEmpty, !join.conditions.contains(where: \.isVolatile),
+      let call = LateralCall(leaf, behind: join.types.count)
     else { return nil }
-    let all =
-      sources.map(\.call) + projection + join.conditions + leaf.lateral.map(\.value) + [query.filter].compactMap { $0 }
-    guard all.allSatisfy({ $0.volatility != .volatile }) else { return nil }
-
-    let (width, context) = (join.types.count, stages.executor.evaluation)
-    func overPair(_ expression: Expression) -> Expression {
-      expression.replacing { node in
-        switch node {
-        case .column(let place, let type): .column(width + place, type)
-        case .parameter(let number, _): leaf.lateral.first { $0.parameter == number }?.value
-        default: nil
-        }
-      }
-    }
+    let context = stages.executor.evaluation
     (self.input, isOuter, types) = (input, kind == .left, join.types.map(\.kind))
     executor = stages.executor.within(PlanStep.relation(leaf))
-    functions = CompiledFunctions(
-      sources.map { FunctionSource(call: overPair($0.call), types: $0.types, name: $0.name) },
-      hasOrdinality: hasOrdinality, folding: context)
-    filter = query.filter.map { CompiledExpression(overPair($0).foldConstants(context)) }
-    outputs = projection.map { CompiledExpression(overPair($0)) }
-    places = zip(join.right.yieldedPlaces, projection).map { target, output in
-      if case .column(let source, _) = output { (target, width + source) } else { (target, nil) }
+    functions = CompiledFunctions(call.functions, hasOrdinality: call.hasOrdinality, folding: context)
+    filter = Expression.conjunction(call.conditions).map { CompiledExpression($0.foldConstants(context)) }
+    outputs = call.outputs.map { CompiledExpression($0.foldConstants(context)) }
+    places = zip(join.right.yieldedPlaces, call.outputs).map { target, output in
+      if case .column(let source, _) = output { (target, source) } else { (target, nil) }
     }
     condition = Expression.conjunction(join.conditions).map { CompiledExpression($0) }
   }
@@ -70,6 +53,11 @@ final class LateralCallStage: BatchCursor {
       if partners == nil, nextRow == batch.count {
         guard let more = try await input.next() else { return nil }
         (batch, nextRow) = (more, 0)
+        // As a value of its own, a long text is shared by its pairs, and not copied for each.
+        for (place, column) in more.columns.enumerated() {
+          guard let column, case .texts(let texts, _) = column, !texts.areShort else { continue }
+          batch.columns[place] = .values([Datum](count: more.count) { column.datum($0, as: types[place]) })
+        }
       }
       var pairs = Pairs(right: places.map { ColumnBuilder(types[$0.target]) })
       do throws(SQLError) { try fill(&pairs) } catch { failure = error }
