@@ -190,11 +190,17 @@ package struct Executor: Sendable {
     if bound.isSingleRow { return ListCursor([try await singleRow(of: bound)]) }
     if !bound.joinLocks.isEmpty { return try await openLocking(joined: try await withResults(bound)) }
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
-    let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation).passingDemand(evaluation)
+    let plan = plannedLate(try await resolved(bound).pruningSource).passingDemand(evaluation)
     if let locking = plan.locking, let cursor = try await open(plan, locking: locking) { return cursor }
     if let rows = try await nearestRows(of: plan) { return ListCursor(rows) }
     if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
     return try run(steps(of: plan))
+  }
+
+  /// With what each execution decides for itself.
+  func plannedLate(_ plan: SelectPlan) -> SelectPlan {
+    let late = plan.plannedLate(in: catalog, evaluation)
+    return settings.optimizes ? NearestRewrite.applied(to: late, in: catalog) : late
   }
 
   /// The rows of a tree.

@@ -82,7 +82,7 @@ package struct PlanDescriber {
   package func describe(_ plan: SelectPlan, _ part: String?) -> ExplainNode {
     var describer = self
     let subplans = describer.nameSubqueries(of: plan, part)
-    let late = plan.plannedLate(in: executor.catalog, executor.evaluation)
+    let late = executor.plannedLate(plan)
     // After a run, only if the index has answered.
     let mayBeNearest = executor.counters == nil || part.map { executor.counters?.narrowed($0) != nil } ?? true
     if mayBeNearest, let (search, _) = executor.nearestSearch(of: late) {
