@@ -243,7 +243,8 @@ struct WindowRun {
     let frame = try await frame()
     if frame == covered, call.exclusion == nil { return value }
     covered = frame
-    let found = call.exclusion == nil ? try await frames?.value(of: frame) : try await frames?.value(ofParts: parts(of: frame))
+    let found =
+      call.exclusion == nil ? try await frames?.value(of: frame) : try await frames?.value(ofParts: parts(of: frame))
     value = found ?? .null
     valueBytes += value.heapSizeEstimate
     return value

@@ -99,7 +99,8 @@ extension [String] {
   /// Of a search path: the schemas in which a type or function of this name may be.
   package func schemas(for name: [String]) -> [String] {
     guard let schema = name.dropLast().last else { return self }
-    return schema == TemporarySchema.alias ? Array(filter { TemporarySchema.processID(of: $0) != nil }.prefix(1)) : [schema]
+    return schema == TemporarySchema.alias
+      ? Array(filter { TemporarySchema.processID(of: $0) != nil }.prefix(1)) : [schema]
   }
 }
 

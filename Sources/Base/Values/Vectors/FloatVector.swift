@@ -62,7 +62,9 @@ package struct FloatVector: Sendable {
     kind == .halfvec ? withoutNegativeZeros(held, UInt16.self) : withoutNegativeZeros(held, UInt32.self)
   }
 
-  private static func withoutNegativeZeros<Word: FixedWidthInteger & BitwiseCopyable>(_ held: [UInt8], _: Word.Type) -> [UInt8] {
+  private static func withoutNegativeZeros<Word: FixedWidthInteger & BitwiseCopyable>(_ held: [UInt8], _: Word.Type)
+    -> [UInt8]
+  {
     var bytes = held
     let width = MemoryLayout<Word>.size
     for place in 0..<held.count / width where held.bigEndian(Word.self, at: place &* width) == .max >> 1 {

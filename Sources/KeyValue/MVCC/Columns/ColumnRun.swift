@@ -75,7 +75,8 @@ struct ColumnRun {
   mutating func visit(ranges: [KeyRange]) throws(MVCCError) {
     let ranges = ranges.filter { !$0.isEmpty }
     guard usesCache, pipeline.hasFilter || pipeline.rowsWanted == .max,
-      var scan = CachedScan(reader, ranges, within: bounds, columns: pipeline.columns, at: time, isShort: limits.isShort)
+      var scan = CachedScan(
+        reader, ranges, within: bounds, columns: pipeline.columns, at: time, isShort: limits.isShort)
     else { return try visitStored(ranges[...], over: reader.overlay) }
     while !isOver, let key = scan.nextKey, !isFull(before: key) {
       try checkCancellation()
@@ -129,7 +130,8 @@ struct ColumnRun {
     if overlay == nil, ranges.count > 1, let first = ranges.first, let last = ranges.last {
       let before = versionCount
       var scan = try RowScan(
-        reader.store, KeyRange(lower: first.lower, upper: last.upper), at: time, versionsMax: limits.versionsInAllMax - before)
+        reader.store, KeyRange(lower: first.lower, upper: last.upper), at: time,
+        versionsMax: limits.versionsInAllMax - before)
       for range in ranges {
         if isOver || isFull(before: range.lower) { break }
         try scan.restrict(to: range)

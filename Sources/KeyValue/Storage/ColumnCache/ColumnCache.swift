@@ -80,7 +80,8 @@ package final class ColumnCache: Sendable {
     package var settings: Settings { cache.settings }
 
     /// - Parameter ranges: all that the scan reads, in key order.
-    package func stretch(from key: [UInt8], of ranges: [Keys.KeyRange] = [.everything], at time: HybridTime) -> Stretch {
+    package func stretch(from key: [UInt8], of ranges: [Keys.KeyRange] = [.everything], at time: HybridTime) -> Stretch
+    {
       let now = cache.clock.add(1, ordering: .relaxed).newValue
       return cache.update(owner) { $0.stretch(from: key, of: ranges, at: time, now: now, settings) }
     }

@@ -58,7 +58,9 @@ struct ColumnSpans: Sendable {
 
   // MARK: Scans
 
-  mutating func stretch(from key: [UInt8], of ranges: [Range], at time: HybridTime, now: UInt64, _ settings: ColumnCache.Settings)
+  mutating func stretch(
+    from key: [UInt8], of ranges: [Range], at time: HybridTime, now: UInt64, _ settings: ColumnCache.Settings
+  )
     -> ColumnCache.Stretch
   {
     let index = spans.partitionPoint { !key.isBefore($0.range.upper) }

@@ -45,8 +45,8 @@ struct JoinDescriber {
   func describe(_ plan: PlanNode, over left: ExplainNode, _ names: [String]) -> ExplainNode {
     guard case .join(let input, let step) = plan.operation, let join = step.inBatches else { return left }
     let (leftPlaces, rightPlaces) = (Set(join.leftPlaces), join.right.places)
-    let keys = join.conditions.filter { JoinKey($0, left: leftPlaces, right: rightPlaces) != nil }
-    let others = join.conditions.filter { JoinKey($0, left: leftPlaces, right: rightPlaces) == nil }
+    let keys = join.conditions.filter { JoinKey(hashing: $0, left: leftPlaces, right: rightPlaces) != nil }
+    let others = join.conditions.filter { JoinKey(hashing: $0, left: leftPlaces, right: rightPlaces) == nil }
     let type = keys.isEmpty || join.right.leaf?.lateral.isEmpty == false ? "Nested Loop" : "Hash Join"
     let kind =
       switch step.kind {

@@ -40,7 +40,7 @@ final class JoinStage: BatchCursor {
     var (keys, others): ([JoinKey], [Expression]) = ([], [])
     for condition in join.conditions {
       let condition = condition.foldConstants(executor.evaluation)
-      if let key = JoinKey(condition, left: Set(leftPlaces), right: Set(rightPlaces)) {
+      if let key = JoinKey(hashing: condition, left: Set(leftPlaces), right: Set(rightPlaces)) {
         keys.append(key)
       } else {
         others.append(condition)

@@ -23,7 +23,8 @@ struct LateralCall {
   }
 
   private mutating func merge(_ query: SelectPlan) -> Bool {
-    guard case .plain(let projection) = query.shape, query.subqueries.isEmpty, query.windows.isEmpty, query.sets.isEmpty,
+    guard case .plain(let projection) = query.shape, query.subqueries.isEmpty, query.windows.isEmpty,
+      query.sets.isEmpty,
       !query.isDistinct, query.distinctOn.isEmpty, query.sort.isEmpty, query.limit == nil, query.offset == nil,
       merge(query.source)
     else { return false }
@@ -40,7 +41,8 @@ struct LateralCall {
       outputs = source.types.enumerated().map { .column(width + $0.offset, $0.element) }
     case .nothing: functions = [FunctionSource(call: .constant(.null, .boolean), types: [.boolean], name: "")]
     case .subquery(let query): return merge(query)
-    case .joined(.leaf(let leaf)) where leaf.offset == 0 && !leaf.lateral.contains(where: { $0.value.readsColumns || $0.value.isVolatile }):
+    case .joined(.leaf(let leaf))
+    where leaf.offset == 0 && !leaf.lateral.contains(where: { $0.value.readsColumns || $0.value.isVolatile }):
       for outer in leaf.lateral { parameters[outer.parameter] = overPair(outer.value) }
       return merge(leaf.query) && outputs.count == leaf.types.count
     default: return false

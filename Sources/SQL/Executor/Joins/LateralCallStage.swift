@@ -98,7 +98,8 @@ final class LateralCallStage: BatchCursor {
         count += 1
         for index in places.indices {
           let (target, source) = places[index]
-          pair[target] = if let source, source < pair.count { pair[source] } else { try outputs[index].evaluate(pair, context) }
+          pair[target] =
+            if let source, source < pair.count { pair[source] } else { try outputs[index].evaluate(pair, context) }
         }
         guard try condition?.isTrue(pair, context) ?? true else { continue }
         isMatched = true

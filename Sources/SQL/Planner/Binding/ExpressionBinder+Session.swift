@@ -108,7 +108,11 @@ extension ExpressionBinder {
     case ("current_schemas", 1):
       guard case .constant(.bool(let withImplicit), _) = try argument(call, 0, .boolean) else { return nil }
       let implicit = (context.leadingTemporarySchema.map { [$0] } ?? []) + ["pg_catalog"]
-      let schemas = (withImplicit ? implicit : []) + context.searchPath.filter { context.schemaExists($0) || $0 == context.temporarySchema && !implicit.contains($0) }
+      let schemas =
+        (withImplicit ? implicit : [])
+        + context.searchPath.filter {
+          context.schemaExists($0) || $0 == context.temporarySchema && !implicit.contains($0)
+        }
       return .constant(.array(ArrayValue(schemas.map { .text($0) }, of: .name)), SQLType(.nameArray))
     case ("set_config", 3):
       let source = SlotSource.setConfig(

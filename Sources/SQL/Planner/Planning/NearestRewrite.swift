@@ -34,7 +34,9 @@ package enum NearestRewrite {
 
   /// `rank() OVER (ORDER BY distance) … ORDER BY distance LIMIT n`, as in a hybrid search: no later row changes a rank, so the window
   /// gets only the first rows.
-  private static func rankingFirstRows(_ plan: SelectPlan, _ output: [Expression], in catalog: CatalogSnapshot) -> SelectPlan? {
+  private static func rankingFirstRows(_ plan: SelectPlan, _ output: [Expression], in catalog: CatalogSnapshot)
+    -> SelectPlan?
+  {
     guard let distance = plan.windows[0].order.first?.value, plan.windows.allSatisfy({ $0.ranks(by: distance) }),
       plan.sort.count == 1, case let key = plan.sort[0], !key.descending, !key.nullsFirst, !plan.hasTies,
       !plan.isDistinct, plan.distinctOn.isEmpty, plan.sets.isEmpty, plan.subqueriesAsked.isEmpty, !plan.isVolatile,
@@ -44,7 +46,9 @@ package enum NearestRewrite {
     guard isByRank || output[key.column].isSame(as: distance) else { return nil }
 
     let (types, used) = (plan.source.types, Set((output + [distance]).flatMap(\.columnsUsed)))
-    let values = types.indices.map { used.contains($0) ? Expression.column($0, types[$0]) : .constant(.null, types[$0]) }
+    let values = types.indices.map {
+      used.contains($0) ? Expression.column($0, types[$0]) : .constant(.null, types[$0])
+    }
     let names = plan.soleTable?.columns.map(\.name) ?? []
     var first = SelectPlan(
       source: plan.source, filter: plan.filter, shape: .plain(values + [distance]),

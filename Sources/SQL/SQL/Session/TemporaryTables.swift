@@ -19,7 +19,8 @@ extension SQLSession {
 
   /// The `SET` clause for a path in which the temporary schema has its place.
   func clause(ofPlaced path: [String]) -> RoutineTraits.Setting {
-    Settings.clause(ofPath: path.drop { $0 == temporarySchema }.map { $0 == temporarySchema ? TemporarySchema.alias : $0 })
+    Settings.clause(
+      ofPath: path.drop { $0 == temporarySchema }.map { $0 == temporarySchema ? TemporarySchema.alias : $0 })
   }
 
   /// Puts the name of a new relation that the parser has in `pg_temp` into the session's own schema.

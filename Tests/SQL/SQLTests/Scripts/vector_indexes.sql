@@ -53,6 +53,25 @@ Limit
               Storage Limit: 5
 EXPLAIN
 
+select same($$select id, rank() over (order by v <-> '[0,0,0,1]') from items where shelf > 1 order by v <-> '[0,0,0,1]' limit 5 offset 2$$)
+union all select same($$select id, row_number() over (order by v <-> '[0,0,0,1]') as n from items order by n limit 5$$)
+union all select same($$select id, percent_rank() over (order by v <-> '[0,0,0,1]') from items order by v <-> '[0,0,0,1]' limit 5$$)
+union all select same($$with wanted as (select '[0,0,0,1]'::vector as near) select id from items, wanted order by v <-> near limit 5$$);
+----
+same:text
+index, 5 rows, same
+index, 5 rows, same
+scan, 5 rows, same
+index, 5 rows, same
+SELECT 4
+
+select array(select row(id, rank() over (order by v <-> '[0,0,0,1]'))::text from items where shelf > 1 order by v <-> '[0,0,0,1]' limit 5 offset 2)
+  = array(select row(id, rank() over (order by v <-> '[0,0,0,1]'))::text from items where shelf > 1 order by (v <-> '[0,0,0,1]') + 0 limit 5 offset 2) as same;
+----
+same:boolean
+t
+SELECT 1
+
 select same($$select id from items order by v <-> '[0,0,0,1]' limit 5$$);
 ----
 same:text

@@ -49,3 +49,8 @@ SELECT sum(rest) FROM (SELECT sum(n % 97) OVER (ORDER BY n ROWS BETWEEN 1 FOLLOW
 -- Lateral queries that read no table
 SELECT id, r.*, s.*, t.* FROM orders, jsonb_to_record(to_jsonb(orders)) r (client int, status text) LEFT JOIN LATERAL (SELECT 100 / x AS y, 'there' FROM (SELECT r.client % 3 AS x) i WHERE x <> 0) s ON y > 50, jsonb_to_recordset(jsonb_build_array(r, '{}'::jsonb)) t (client int) WHERE id < 30
 SELECT min(length(body)), count(DISTINCT body), count(*), count(*) FILTER (WHERE body LIKE '2%') FROM (SELECT repeat(id || ' ', 300) AS body FROM orders WHERE id < 4 OFFSET 0) t, string_to_table(body, ' ')
+-- Joins of dates with timestamps
+SET TimeZone = 'America/Sao_Paulo'
+SELECT g, count(ord) FROM generate_series(date '2019-12-30', '2020-01-09', '12 hours') g LEFT JOIN items ON day = g GROUP BY g
+SELECT d, t, z FROM unnest('{2018-11-04,infinity,-infinity,400000-01-01,294276-12-31,NULL}'::date[]) d FULL JOIN unnest('{2018-11-04,infinity,294276-12-31,294276-12-31 23:00}'::timestamp[]) t ON d = t FULL JOIN unnest('{2018-11-04 01:00,infinity,294276-12-31}'::timestamptz[]) z ON z = t
+RESET TimeZone

@@ -1,0 +1,36 @@
+import Expressions
+import Plan
+import Planner
+import Values
+
+extension JoinKey {
+  /// The key of a hash join, also for an equality of a date and a timestamp, or of timestamps with and without zone. A report that
+  /// joins `generate_series` to fill its gaps has one.
+  init?(hashing condition: Expression, left: Set<Int>, right: Set<Int>) {
+    self.init(Self.overOneType(condition) ?? condition, left: left, right: right)
+  }
+
+  private static func overOneType(_ condition: Expression) -> Expression? {
+    // The gateway computes the keys, in the statement's session.
+    if case .inSession(let session, let inner) = condition { return session.isFixed ? nil : overOneType(inner) }
+    let kinds: [TypeKind] = [.timestampTZ, .timestamp, .date]
+    guard case .call(let function, let operands, _) = condition, operands.count == 2, Comparison(function) == .equal,
+      let a = kinds.firstIndex(of: operands[0].type.kind), let b = kinds.firstIndex(of: operands[1].type.kind), a != b,
+      !condition.isVolatile
+    else { return nil }
+    let (wide, narrow) = a < b ? (operands[0], operands[1]) : (operands[1], operands[0])
+    return try? FunctionCatalog.bindOperator("=", left: wide, right: converted(narrow, to: SQLType(wide.type.kind)))
+  }
+
+  /// NULL where the cast would fail: such a value equals none of that type.
+  private static func converted(_ value: Expression, to type: SQLType) throws(SQLError) -> Expression {
+    func test(_ name: String, _ instant: Int64) throws(SQLError) -> Expression {
+      let bound: Datum = type.kind == .timestamp ? .timestamp(instant) : .timestampTZ(instant)
+      return try FunctionCatalog.bindOperator(name, left: value, right: .constant(bound, type))
+    }
+    let range = DateTime.timestampRange
+    let isWithin = Expression.and([try test(">=", range.lowerBound), try test("<=", range.upperBound - 1)])
+    let fits = Expression.or([isWithin, try test("=", .min), try test("=", .max)])
+    return .when([WhenClause(condition: fits, result: .cast(value, to: type, isExplicit: false))], otherwise: nil, type)
+  }
+}
