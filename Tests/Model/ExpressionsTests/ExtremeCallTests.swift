@@ -34,7 +34,7 @@ struct ExtremeCallTests {
           check(what, arguments) { () throws(SQLError) in
             var rows = try function.rows(
               arguments.map(\.constantValue), types: arguments.map(\.type), TranscriptTests.context)
-            return try rows.next(1_000).last?.first ?? .null
+            return (0..<1_000).compactMap { _ in rows.next() }.last?.first ?? .null
           }
         } else {
           check(.call(function.id, arguments, SQLType(function.returnType.actual(element))), what)

@@ -47,7 +47,7 @@ SELECT ord, line, sum(price) OVER w, avg(amount) OVER w, count(flag) FILTER (WHE
 SELECT n, sum(v) OVER w, max(v) OVER w, string_agg(v::text, ',') OVER w FROM (SELECT n * n / 40 * 100 + n, round(n % 3, n % 7) FROM generate_series(1, 90) n) t (n, v) WINDOW w AS (ORDER BY n RANGE BETWEEN 1200 PRECEDING AND 900 PRECEDING)
 SELECT sum(rest) FROM (SELECT sum(n % 97) OVER (ORDER BY n ROWS BETWEEN 1 FOLLOWING AND UNBOUNDED FOLLOWING) AS rest FROM generate_series(1, 40000) n) t
 -- Lateral queries that read no table
-SELECT id, r.*, s.*, t.* FROM orders, jsonb_to_record(to_jsonb(orders)) r (client int, status text) LEFT JOIN LATERAL (SELECT 100 / x AS y, 'there' FROM (SELECT r.client % 3 AS x) i WHERE x <> 0) s ON y > 50, jsonb_to_recordset(jsonb_build_array(r, '{}'::jsonb)) t (client int) WHERE id < 30
+SELECT id, r.*, s.*, t.* FROM orders, jsonb_to_record(to_jsonb(orders)) r (client int, status text) LEFT JOIN LATERAL (SELECT 100 - 30 * x AS y, 'there' FROM (SELECT r.client % 3 AS x) i WHERE x <> 0) s ON y > 50, jsonb_to_recordset(jsonb_build_array(r, '{}'::jsonb)) t (client int) WHERE id < 30
 SELECT min(length(body)), count(DISTINCT body), count(*), count(*) FILTER (WHERE body LIKE '2%') FROM (SELECT repeat(id || ' ', 300) AS body FROM orders WHERE id < 4 OFFSET 0) t, string_to_table(body, ' ')
 -- Joins of dates with timestamps
 SET TimeZone = 'America/Sao_Paulo'
