@@ -91,6 +91,7 @@ __attribute__((target("avx2"))) static void products_by_avx2(const int16_t *one,
   for (size_t place = 0; place < width; place += 16) {
     __m256i part = _mm256_loadu_si256((const __m256i *)(one + place));
     for (size_t other = 0; other < points_at_once; other++) {
+      __builtin_prefetch(others[other] + place + points_at_once * width);
       __m256i pairs = _mm256_madd_epi16(part, _mm256_loadu_si256((const __m256i *)(others[other] + place)));
       own[other] = _mm256_add_epi32(own[other], pairs);
     }

@@ -160,6 +160,9 @@ final class JSONPathRun {
         if first == decisive { return first }
         let second = try test(right, scope)
         return second == !decisive ? first : second
+      case .binary(let operation, let left, .literal(let literal)):
+        let b = Item.json(literal.root)
+        return try holds(forAnyOf: try items(left, scope)) { a throws(SQLError) in try compare(a, operation, b) }
       case .binary(let operation, let left, let right):
         let (lefts, rights) = (try items(left, scope), try items(right, scope, unwraps: operation != .startsWith))
         return try holds(forAnyOf: lefts) { a throws(SQLError) in
