@@ -54,3 +54,12 @@ SET TimeZone = 'America/Sao_Paulo'
 SELECT g, count(ord) FROM generate_series(date '2019-12-30', '2020-01-09', '12 hours') g LEFT JOIN items ON day = g GROUP BY g
 SELECT d, t, z FROM unnest('{2018-11-04,infinity,-infinity,400000-01-01,294276-12-31,NULL}'::date[]) d FULL JOIN unnest('{2018-11-04,infinity,294276-12-31,294276-12-31 23:00}'::timestamp[]) t ON d = t FULL JOIN unnest('{2018-11-04 01:00,infinity,294276-12-31}'::timestamptz[]) z ON z = t
 RESET TimeZone
+-- Byte strings, which the cache keeps end to end
+CREATE TABLE blobs AS SELECT n, nullif(repeat(chr(97 + n % 5), n % 7), 'aa')::bytea AS b FROM generate_series(1, 3000) n
+SELECT count(b), sum(length(b)), sum(n) FROM blobs
+SELECT count(DISTINCT b), sum(n) FROM blobs WHERE b IS NULL OR b IN ('', 'ccc')
+SELECT CASE WHEN n % 2 = 0 THEN b END, count(*) FROM blobs GROUP BY 1
+SELECT n, b FROM blobs WHERE b <> 'e' ORDER BY n % 100, b DESC, n LIMIT 9 -- ordered
+SELECT x.b, count(y.n) FROM blobs x LEFT JOIN blobs y ON x.b = y.b AND y.n < 40 GROUP BY 1
+-- Parts of texts
+SELECT n, m, substr(t, n), substr(t, n, m), left(t, n), right(t, n) FROM unnest('{"",abc,añ日😀b}'::text[]) t, generate_series(-6, 7) n, unnest('{0,2,2147483647}'::int[]) m
