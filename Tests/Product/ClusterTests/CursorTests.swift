@@ -3,30 +3,31 @@ import Testing
 
 /// A cursor yields the rows as they were when it was opened, whatever comes between two FETCHes.
 extension ClusterTests {
-  private func createCursedTable(_ connection: PostgresConnection) throws {
+  private func createCursedTable(_ connection: PostgresConnection, rows: Int = 5_000) throws {
     try connection.execute("DROP TABLE IF EXISTS cursed")
     try connection.execute("CREATE TABLE cursed (id int, k int, v int, PRIMARY KEY (id ASC))")
     try connection.execute("CREATE INDEX ON cursed (k)")
-    try connection.execute("INSERT INTO cursed SELECT g, g, 0 FROM generate_series(1, 5000) g")
+    try connection.execute("INSERT INTO cursed SELECT g, g, 0 FROM generate_series(1, \(rows)) g")
   }
 
   @Test("A cursor does not see what its transaction writes after it was opened", arguments: ["k >= 0", "id > 0"])
   func cursorAmongOwnWrites(condition: String) throws {
     let connection = try PostgresConnection(try SharedCluster.running().targets[0])
-    try createCursedTable(connection)
+    // More than a cursor has when it opens: the rows of the node, and the first batch of the gateway.
+    try createCursedTable(connection, rows: 10_000)
     try connection.execute("BEGIN; DECLARE c CURSOR FOR SELECT id, v FROM cursed WHERE \(condition)")
     var count = 0
     while count < 20_000 {
-      let rows = try connection.execute("FETCH 1000 FROM c").rows
+      let rows = try connection.execute("FETCH 2000 FROM c").rows
       if rows.isEmpty { break }
       #expect(rows.allSatisfy { $0[1] == "0" }, "after \(count) rows")
       count += rows.count
       try connection.execute(
-        "INSERT INTO cursed SELECT g, g, 1 FROM generate_series(\(5000 + count - 999), \(5000 + count)) g")
+        "INSERT INTO cursed SELECT g, g, 1 FROM generate_series(\(10_000 + count - 999), \(10_000 + count)) g")
       try connection.execute("UPDATE cursed SET v = 2 WHERE id % 7 = 0")
     }
-    #expect(count == 5000)
-    #expect(try connection.execute("SELECT count(*) FROM cursed").rows == [["10000"]])
+    #expect(count == 10_000)
+    #expect(try connection.execute("SELECT count(*) FROM cursed").rows == [["15000"]])
     try connection.execute("ROLLBACK")
   }
 
