@@ -26,6 +26,11 @@ package struct FunctionBody {
   package static func isRoutine(_ function: FunctionDescriptor) -> Bool {
     let traits = function.traits
     if traits.language != .sql || traits.isProcedure || !traits.settings.isEmpty { return true }
+    // As part of a statement it would see its path only as that resolves, and could not change it.
+    if function.searchPath != nil, function.volatility != .immutable, function.body.lowercased().contains("search_path")
+    {
+      return true
+    }
     // Only its rows tell which fields it returns.
     if function.result == .record, function.columns.isEmpty, function.declaredResult == nil { return true }
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }

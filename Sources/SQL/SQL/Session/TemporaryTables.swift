@@ -17,7 +17,7 @@ extension SQLSession {
     return path.placing(temporary: temporarySchema)
   }
 
-  /// The `SET` clause for a path in which the temporary schema has its place.
+  /// The `SET` clause for a function's path, in which the temporary schema may have its place already.
   func clause(ofPlaced path: [String]) -> RoutineTraits.Setting {
     Settings.clause(
       ofPath: path.drop { $0 == temporarySchema }.map { $0 == temporarySchema ? TemporarySchema.alias : $0 })

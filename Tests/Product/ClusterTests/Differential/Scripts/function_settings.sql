@@ -8,7 +8,7 @@ CREATE FUNCTION switch(is_local boolean) RETURNS text LANGUAGE plpgsql SET searc
 CREATE FUNCTION choose() RETURNS void LANGUAGE plpgsql AS $$ BEGIN SET LOCAL search_path = fs_two; END $$
 CREATE FUNCTION nested() RETURNS int LANGUAGE plpgsql SECURITY DEFINER SET search_path = fs_one, pg_temp AS $$ BEGIN PERFORM feature_function_settings.choose(); RETURN (SELECT n FROM t); END $$
 CREATE FUNCTION undone() RETURNS int LANGUAGE plpgsql SET search_path = fs_one AS $$ BEGIN BEGIN SET search_path = fs_two; RAISE EXCEPTION 'no'; EXCEPTION WHEN OTHERS THEN NULL; END; RETURN (SELECT n FROM t); END $$
-CREATE FUNCTION shown() RETURNS text LANGUAGE sql STABLE SET search_path = fs_two, fs_one AS $$ SELECT current_setting('search_path') $$
+CREATE FUNCTION shown() RETURNS text LANGUAGE sql STABLE SET search_path = "$user", fs_one AS $$ SELECT current_setting('search_path') $$
 CREATE FUNCTION failing() RETURNS void LANGUAGE plpgsql SET search_path = '' AS $$ BEGIN SET search_path = fs_two; RAISE EXCEPTION 'no'; END $$
 BEGIN
 SELECT switch(true), nested(), undone(), shown() FROM generate_series(1, 2)
