@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -28,9 +29,7 @@ extension ExpressionBinder {
       let type = scopes.column(of: row)?.type.composite.map { TableID($0) } ?? declaredType(of: row)?.id
       return type.flatMap { context.catalog.tables[$0]?.column(named: name)?.domain?.type }
     case .subquery(let query):
-      guard let plan = subqueries?.last(where: { $0.writing == query.writing }), !query.writing.isEmpty,
-        let type = plan.query.columns.first?.domain
-      else { return nil }
+      guard let type = firstColumn(of: query)?.domain else { return nil }
       switch query.kind {
       case .scalar: return type
       case .array: return type.isArray ? type : array(of: type)
@@ -43,6 +42,11 @@ extension ExpressionBinder {
     case .call(let call): return declaredResult(of: call)
     default: return nil
     }
+  }
+
+  /// Of a subquery that the binder has bound.
+  func firstColumn(of query: SubquerySyntax) -> ResultColumn? {
+    query.writing.isEmpty ? nil : subqueries?.last { $0.writing == query.writing }?.query.columns.first
   }
 
   /// A choice among values keeps a domain only if all of them have it.

@@ -309,6 +309,12 @@ package struct StatementBinder {
   /// Describes an output column.
   func resultColumn(_ item: TargetSyntax, _ bound: Expression, _ binder: ExpressionBinder) -> ResultColumn {
     var column = ResultColumn(name: item.name ?? item.value.columnName ?? "?column?", type: bound.type)
+    // Only its plan tells which column `(SELECT * …)` has.
+    if item.name == nil, item.value.columnName == nil, case .subquery(let query) = item.value,
+      case .scalar = query.kind, let first = binder.firstColumn(of: query)
+    {
+      column.name = first.name
+    }
     if let source = binder.scopes.column(of: item.value) {
       column.tableOID = source.shown?.tableOID ?? source.tableOID
       column.attributeNumber = source.shown?.attributeNumber ?? source.attributeNumber
