@@ -22,6 +22,9 @@ final class AppliedSubquery {
   /// By the bytes of the values: a month equals 30 days, and may give another result.
   private var known: [[UInt8]: SubqueryResult] = [:]
   private var knownSize = 0
+  /// The latest calls that have needed no session. After some of them it does not pay to look for an earlier result.
+  private var quickCallCount = 0
+  private static let quickCallsMin = 16
   private let memory: MemoryShare
 
   /// - Parameter settle: brings what its parameters read to the places of the row.
@@ -89,17 +92,17 @@ final class AppliedSubquery {
     }
     var values: Row = []
     for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
-    var key: [UInt8] = []
-    if !isVolatile {
-      var writer = ByteWriter()
-      for value in values { writer.write(value) }
-      key = writer.bytes
-      if let found = known[key] { return try found.value(for: row, executor.evaluation) }
+    if !isVolatile, quickCallCount < Self.quickCallsMin, let found = known[Self.key(of: values)] {
+      return try found.value(for: row, executor.evaluation)
     }
     let result: SubqueryResult
     if let (calls, hasArguments) = function {
       // Such a call costs less than keeping its value.
-      if let value = calls.valueAtOnce(for: hasArguments ? values : []) { return value }
+      if let value = calls.valueAtOnce(for: hasArguments ? values : []) {
+        quickCallCount += 1
+        return value
+      }
+      quickCallCount = 0
       result = .value(try await calls.value(for: hasArguments ? values : []))
     } else {
       result = try await executor.run(plan, with: values)
@@ -111,9 +114,15 @@ final class AppliedSubquery {
         knownSize = 0
         memory.hold(0)
       }
-      known[key] = result
+      known[Self.key(of: values)] = result
     }
     return try result.value(for: row, executor.evaluation)
+  }
+
+  private static func key(of values: Row) -> [UInt8] {
+    var writer = ByteWriter()
+    for value in values { writer.write(value) }
+    return writer.bytes
   }
 }
 
@@ -288,8 +297,10 @@ final class SubqueryStage: BatchCursor {
     guard var batch = try await input.next() else { return nil }
     // Row by row, since functions of the session see what those before them have done.
     var columns = subqueries.map { ColumnBuilder($0.type) }
+    let read = zip(types.indices, batch.columns).compactMap { place, column in column.map { (place, $0) } }
+    var row = Row(repeating: .null, count: types.count)
     for number in 0..<batch.count {
-      var row = batch.row(number, types: types)
+      for (place, column) in read { row[place] = column.datum(number, as: types[place]) }
       for (index, subquery) in subqueries.enumerated() {
         row[subquery.place] = try await subquery.value(for: row)
         columns[index].append(row[subquery.place])
