@@ -113,6 +113,13 @@ loops_per_node() {
 
 apus_binary() { echo "${APUS_BINARY:-$root/.build/$configuration/apus}"; }
 
+# The program of the cluster in $dir. Without a cluster it is the optimized one, if that is built.
+current_binary() (
+  if [ -f "$dir/cluster.conf" ]; then load_cluster; elif [ ! -x "$(apus_binary)" ]; then configuration=debug; fi
+  [ -x "$(apus_binary)" ] || die "there is no $(apus_binary)" "cluster/start --debug builds the program"
+  apus_binary
+)
+
 sql_port_of() { echo $((sql_port + $1 - 1)); }
 kv_port_of() { echo $((sql_port + 1000 + $1 - 1)); }
 rpc_port_of() { echo $((sql_port + 2000 + $1 - 1)); }
