@@ -1,0 +1,1 @@
+"""The modules and lists that the commands in `tools` are made of."""

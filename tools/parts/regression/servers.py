@@ -1,0 +1,77 @@
+"""The two servers: started for one run, or running already."""
+
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from .client import Session
+
+ROOT = Path(__file__).resolve().parents[3]
+PG_BIN = Path("/usr/lib/postgresql/15/bin")
+
+
+def run(*command: str | Path, cwd: Path | None = None) -> str:
+    done = subprocess.run(command, text=True, capture_output=True, cwd=cwd, check=False)
+    if done.returncode != 0:
+        sys.exit(f"error: {' '.join(map(str, command))}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+    return done.stdout
+
+
+@dataclass(frozen=True)
+class Server:
+    port: int
+    # Starts the server afresh and returns the end of its log. None for a server that this program did not start.
+    restart: Callable[[], str] | None = None
+
+
+def administer(server: Server, database: str, sql: str) -> None:
+    """Creates or drops a database. A failure ends nothing here: the session that needs the database reports it."""
+    with closing(Session(server.port, database, timeout=120)) as session:
+        if (answer := session.run(sql)).state:
+            print(f"warning: {sql} on port {server.port}: {answer.message}", file=sys.stderr)
+
+
+@contextmanager
+def apus(directory: Path, port: int, nodes: int, is_built: bool) -> Iterator[Server]:
+    home = directory / "apus"
+    start: list[str | Path] = [ROOT / "cluster/start", "--dir", home, "--sql-port", str(port), "--nodes", str(nodes)]
+
+    def restart() -> str:
+        log = (home / "node1/apus.log").read_text(errors="replace").splitlines()
+        reasons = [line for line in log[-400:] if "Fatal error" in line or "Crash" in line]
+        subprocess.run([ROOT / "cluster/node", "1", "kill", "--dir", home], capture_output=True, check=False)
+        run(*start, "--no-build")
+        return "\n".join(reasons[-2:] or log[-3:])
+
+    try:
+        run(*start, *(["--no-build"] if is_built else []))
+        yield Server(port, restart)
+    finally:
+        subprocess.run([ROOT / "cluster/destroy", "--dir", home], capture_output=True, check=False)
+
+
+@contextmanager
+def postgresql(directory: Path, port: int, more_settings: str = "") -> Iterator[Server]:
+    run(ROOT / "tools/install-dependencies", "postgresql-15")
+    home = directory / "postgresql"
+    home.mkdir()
+    as_user = []
+    if os.geteuid() == 0:
+        shutil.chown(home, "postgres")
+        as_user = ["runuser", "-u", "postgres", "--"]
+
+    def call(program: str, *arguments: str | Path) -> None:
+        run(*as_user, PG_BIN / program, "-D", home / "data", *arguments, cwd=home)
+
+    call("initdb", "-U", "apus", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "--no-sync")
+    settings = f"-p {port} -c listen_addresses=127.0.0.1 -k {home} -c fsync=off -c jit=off -c autovacuum=off {more_settings}"
+    call("pg_ctl", "-w", "-l", home / "log", "-o", settings, "start")
+    try:
+        yield Server(port)
+    finally:
+        call("pg_ctl", "-m", "immediate", "stop")
