@@ -50,7 +50,7 @@ public enum Format: String, CaseIterable, Sendable {
 
   @inlinable public var version: UInt8 {
     switch self {
-    case .directory: 12
+    case .directory: 13
     case .folderRecord: 1
     case .reachedTime: 1
     case .logSegment: 1

@@ -55,10 +55,12 @@ import Testing
 }
 
 extension MemoryDataPlane {
-  /// A script runs at cluster version 11, unless it begins with `# Cluster version 12.`
+  /// A script runs at cluster version 11, unless it begins with a line such as `# Cluster version 12.`
   @discardableResult
   func ready(for script: String) -> MemoryDataPlane {
-    if script.hasPrefix("# Cluster version 12.") { begin(atClusterVersion: ClusterVersion.laterFunctions) }
+    for version in ClusterVersion.known where script.hasPrefix("# Cluster version \(version).") {
+      begin(atClusterVersion: version)
+    }
     return self
   }
 }
