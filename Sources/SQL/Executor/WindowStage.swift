@@ -124,7 +124,8 @@ final class WindowStage: RowCursor {
         try await Pace.breathe()
         nextBreath = places.count + 1_000
       }
-      let sorted = partition.sorted { a, b in
+      var sorted = Array(partition)
+      sorted.sort { a, b in
         let order = sorter.compare(orders[a], orders[b])
         return order != 0 ? order < 0 : a < b
       }

@@ -93,8 +93,9 @@ package struct TopRows: Sendable {
   /// The kept rows, sorted. Nothing is kept afterwards.
   package mutating func takeSorted() -> [Row] {
     let leads = heap.map { $0.lead }
-    let sorted = heap.indices.sorted { leads[$0] == leads[$1] ? isBefore(heap[$0], heap[$1]) : leads[$0] < leads[$1] }
-      .map { heap[$0].row }
+    var order = Array(heap.indices)
+    order.sort { leads[$0] == leads[$1] ? isBefore(heap[$0], heap[$1]) : leads[$0] < leads[$1] }
+    let sorted = order.map { heap[$0].row }
     heap = []
     memoryEstimate = 0
     return sorted
