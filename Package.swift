@@ -121,6 +121,8 @@ let modules: [Target] = [
   module("Model/PlacementRules", ["Keys", "Values"]),
   module("Model/Expressions", ["Batches", "Coding", "Encodings", "Mutants", "Values"]),
   module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
+  module("Model/CatalogChanges", ["Coding", "Expressions", "Keys", "PlacementRules", "Schema", "Values"]),
+  module("Model/Operations", ["Batches", "CatalogChanges", "Coding", "Expressions", "Keys", "Schema", "Values"]),
   module("Model/VectorIndex", ["Batches", "CVectors", "Coding", "Expressions", "Schema", "Values"]),
 
   // KeyValue: replicated tablets, the map of them, and transactions across them.
@@ -130,29 +132,30 @@ let modules: [Target] = [
   module("KeyValue/WriteAheadLog", ["CISAL", "Coding", "Runtime", deque, logging]),
   module("KeyValue/Transport", ["CISAL", "Coding", "Keys", "Mutants", "Runtime", "Traces", nio, deque, logging]),
   module(
-    "KeyValue/MVCC", ["Batches", "CXXHash", "Coding", "Expressions", "Keys", "Schema", "Storage", "Values", deque]),
+    "KeyValue/MVCC",
+    ["Batches", "CXXHash", "Coding", "Expressions", "Keys", "Operations", "Schema", "Storage", "Values", deque]),
   module(
     "KeyValue/Tablet",
     [
-      "Batches", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "PlacementRules", "Raft", "Runtime",
-      "Schema", "Storage", "Traces", "Transport", "Values", "WriteAheadLog", nio, deque, logging,
+      "Batches", "CatalogChanges", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Operations", "PlacementRules",
+      "Raft", "Runtime", "Schema", "Storage", "Traces", "Transport", "Values", "WriteAheadLog", nio, deque, logging,
     ]),
   module(
     "KeyValue/Catalog",
     [
-      "Coding", "Keys", "MVCC", "Mutants", "PlacementRules", "Runtime", "Schema", "Storage", "Tablet", "Transport",
-      "Values", "WriteAheadLog", nio, logging,
+      "CatalogChanges", "Coding", "Keys", "MVCC", "Mutants", "Operations", "PlacementRules", "Runtime", "Schema",
+      "Storage", "Tablet", "Transport", "Values", "WriteAheadLog", nio, logging,
     ]),
   module(
     "KeyValue/Transactions",
     [
-      "Batches", "Catalog", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Runtime", "Schema",
-      "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
+      "Batches", "Catalog", "CatalogChanges", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Operations",
+      "Runtime", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
     ]),
   module(
     "KeyValue/Encryption",
     ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging]),
-  module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Schema", "Values"]),
+  module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Operations", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.
   module(
@@ -161,47 +164,49 @@ let modules: [Target] = [
   module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"]),
   module(
     "SQL/SessionState",
-    ["Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Traces", "Values"]),
-  module("SQL/Plan", ["Coding", "Expressions", "Keys", "Schema", "SessionState", "Syntax", "Values"]),
+    [
+      "CatalogChanges", "Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Operations", "Schema",
+      "Syntax", "Traces", "Values",
+    ]),
+  module("SQL/Plan", ["Coding", "Expressions", "Keys", "Operations", "Schema", "SessionState", "Syntax", "Values"]),
   module(
     "SQL/Planner",
     [
-      "Batches", "Coding", "Expressions", "Keys", "Mutants", "PlacementRules", "Plan", "Schema", "SessionState",
-      "Syntax", "Values",
+      "Batches", "Coding", "Expressions", "Keys", "Mutants", "Operations", "PlacementRules", "Plan", "Schema",
+      "SessionState", "Syntax", "Values",
     ]),
   module(
     "SQL/Executor",
     [
-      "Batches", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Plan", "Planner",
-      "Runtime", "Schema",
-      "SessionState", "Values",
+      "Batches", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Operations", "Plan",
+      "Planner", "Runtime", "Schema", "SessionState", "Values",
     ]),
   module(
     "SQL/SystemCatalog",
     [
-      "Encodings", "Expressions", "Histograms", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState",
-      "Syntax", "Values", "VectorIndex",
+      "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules", "Plan", "Planner", "Schema",
+      "SessionState", "Syntax", "Values", "VectorIndex",
     ]),
   module(
     "SQL/Definitions",
     [
-      "Batches", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Passwords",
-      "PlacementRules", "Plan",
-      "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values", "VectorIndex",
+      "Batches", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants",
+      "Operations", "Passwords", "PlacementRules", "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax",
+      "SystemCatalog", "Values", "VectorIndex",
     ]),
   module(
     "SQL/SQL",
     [
-      "Definitions", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
-      "Schema", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
+      "CatalogChanges", "Definitions", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Operations",
+      "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
     ]),
 
   // Cluster: a node without its fronts, backups, and streams of changes.
   module(
     "Cluster/Node",
     [
-      "Catalog", "Coding", "Keys", "Mutants", "PlacementRules", "Raft", "Runtime", "Schema", "Storage", "Tablet",
-      "Transactions", "Transport", "Values", "WriteAheadLog", "Encryption", logging,
+      "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Raft", "Runtime", "Schema",
+      "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ]),
   module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
   module(
@@ -210,36 +215,38 @@ let modules: [Target] = [
   module(
     "Cluster/Backups",
     [
-      "BackupFiles", "Catalog", "Coding", "Keys", "MVCC", "Node", "PlacementRules", "Runtime", "Schema", "SessionState",
-      "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+      "BackupFiles", "Catalog", "CatalogChanges", "Coding", "Keys", "MVCC", "Node", "Operations", "PlacementRules",
+      "Runtime", "Schema", "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
+      logging,
     ]),
   module(
     "Cluster/Standby",
     [
-      "BackupFiles", "Backups", "Catalog", "Coding", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Node",
-      "PlacementRules", "Runtime", "Schema", "SessionState", "Tablet", "Transactions", "Transport", "Values", logging,
+      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Coding", "KeyValueLayer", "Keys", "MVCC", "Mutants",
+      "Node", "Operations", "PlacementRules", "Runtime", "Schema", "SessionState", "Tablet", "Transactions",
+      "Transport", "Values", logging,
     ]),
   module(
     "Cluster/Changes",
     [
-      "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "PlacementRules", "Plan",
-      "Planner", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet", "Transactions", "Values",
-      logging,
+      "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "Operations",
+      "PlacementRules", "Plan", "Planner", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet",
+      "Transactions", "Values", logging,
     ]),
 
   // Fronts: the PostgreSQL and Redis protocols, and their clients.
   module(
     "Fronts/PostgresWire",
     [
-      "Encodings", "Mutants", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionState", "Values", nio,
-      nioPosix, logging,
+      "Encodings", "Mutants", "Operations", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionState",
+      "Values", nio, nioPosix, logging,
     ]),
   module(
     "Fronts/RedisWire",
     [
-      "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "Node", "Passwords",
-      "Runtime",
-      "Schema", "Security", "Tablet", "Transactions", "Transport", "Values", nio, nioPosix, deque,
+      "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "Node", "Operations",
+      "Passwords", "Runtime", "Schema", "Security", "Tablet", "Transactions", "Transport", "Values", nio, nioPosix,
+      deque,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module("Fronts/PostgresClient", ["CLibPQ", "Encodings"]),
@@ -247,25 +254,24 @@ let modules: [Target] = [
   module(
     "Fronts/Subscriptions",
     [
-      "Keys", "Node", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema", "SessionState", "Tablet",
-      "Transactions", "Values", logging,
+      "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema", "SessionState",
+      "Tablet", "Transactions", "Values", logging,
     ]),
 
   // Process: settings, sockets and HTTP pages around a node.
   module("Process/TraceExport", ["CCurl", "Runtime", "Traces", logging]),
   module(
-    "Process/Console", ["CConsoleFiles", "Keys", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "Values"],
+    "Process/Console",
+    ["CConsoleFiles", "Keys", "Operations", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "Values"],
     exclude: ["Web"], settings: cold),
   module(
     "Process/Server",
     [
-      "BackupFiles", "Backups", "Catalog", "Changes", "Coding", "Encryption", "Executor", "Histograms", "Keys",
-      "Mutants", "Node",
-      "Passwords", "Subscriptions",
-      "PlacementRules", "PostgresWire", "RedisWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage",
-      "Tablet", "Console", "TraceExport", "Traces",
-      "Standby",
-      "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
+      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Encryption", "Executor",
+      "Histograms", "Keys", "Mutants", "Node", "Operations", "Passwords", "PlacementRules", "PostgresWire", "RedisWire",
+      "Runtime", "SQL", "Schema", "Security", "SessionState", "Standby", "Storage", "Subscriptions", "Tablet",
+      "TraceExport", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging,
+      yams,
     ], settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.
@@ -273,22 +279,18 @@ let modules: [Target] = [
   module(
     "Verification/Simulation",
     [
-      "BackupFiles", "Backups", "Catalog", "Changes", "Checkers", "Coding", "Executor", "Keys", "Node", "Raft",
-      "RedisWire",
-      "Runtime", "SQL",
-      "Schema",
-      "Standby",
-      "SessionState", "Storage", "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque,
-      heap, logging,
+      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Checkers", "Coding", "Executor", "Keys",
+      "Node", "Operations", "Raft", "RedisWire", "Runtime", "SQL", "Schema", "SessionState", "Standby", "Storage",
+      "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ]),
   module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
 
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "Functions", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "RedisClient",
-      "Encryption", "S3Client",
-      "SQLShell", "Schema", "Security", "Server", "Simulation", "Standby", logging, argumentParser,
+      "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations",
+      "PostgresClient", "RedisClient", "S3Client", "SQLShell", "Schema", "Security", "Server", "Simulation", "Standby",
+      logging, argumentParser,
     ],
     swiftSettings: cold,
     // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
@@ -305,7 +307,9 @@ let suites: [Target] = [
   suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
   suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Functions", "TestSupport", "Values"]),
-  suite("Model/SchemaTests", ["Coding", "Expressions", "Keys", "Schema", "TestSupport", "Values"]),
+  suite(
+    "Model/SchemaTests",
+    ["CatalogChanges", "Coding", "Expressions", "Keys", "Operations", "Schema", "TestSupport", "Values"]),
   suite("KeyValue/RaftTests", ["Raft", "TestSupport"], exclude: ["Scripts"], settings: strict),
   suite("KeyValue/StorageTests", ["Keys", "Storage", "TestSupport"]),
   suite("KeyValue/WriteAheadLogTests", ["Runtime", "WriteAheadLog"]),
@@ -313,15 +317,24 @@ let suites: [Target] = [
   suite("KeyValue/TransportTests", ["Keys", "Runtime", "Transport"]),
   suite(
     "KeyValue/MVCCTests",
-    ["Batches", "Coding", "Expressions", "Keys", "MVCC", "Schema", "Storage", "TestSupport", "Values"], settings: strict
+    ["Batches", "Coding", "Expressions", "Keys", "MVCC", "Operations", "Schema", "Storage", "TestSupport", "Values"],
+    settings: strict
   ),
   suite(
     "KeyValue/TabletTests",
-    ["Coding", "Keys", "MVCC", "Raft", "Runtime", "Schema", "Storage", "Tablet", "Values", "WriteAheadLog"]),
+    [
+      "Coding", "Keys", "MVCC", "Operations", "Raft", "Runtime", "Schema", "Storage", "Tablet", "Values",
+      "WriteAheadLog",
+    ]),
   suite(
     "KeyValue/CatalogTests",
-    ["Catalog", "Expressions", "Keys", "MVCC", "PlacementRules", "Schema", "Tablet", "TestSupport", "Values"]),
-  suite("KeyValue/TransactionsTests", ["Coding", "Keys", "Runtime", "Schema", "Tablet", "Transactions", "Values"]),
+    [
+      "Catalog", "CatalogChanges", "Expressions", "Keys", "MVCC", "PlacementRules", "Schema", "Tablet", "TestSupport",
+      "Values",
+    ]),
+  suite(
+    "KeyValue/TransactionsTests",
+    ["Coding", "Keys", "Operations", "Runtime", "Schema", "Tablet", "Transactions", "Values"]),
   suite(
     "Cluster/BackupFilesTests",
     ["BackupFiles", "Keys", "MVCC", "Runtime", "S3Client", "Schema", "TestSupport", "Values"]),
@@ -329,9 +342,8 @@ let suites: [Target] = [
   suite(
     "SQL/SQLTests",
     [
-      "Catalog", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Passwords", "Runtime", "SQL", "Schema",
-      "SessionState",
-      "Syntax", "TestSupport", "Transactions", "Values",
+      "Catalog", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Operations",
+      "Passwords", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "TestSupport", "Transactions", "Values",
     ], exclude: ["Scripts"]),
   suite(
     "Fronts/PostgresWireTests",
@@ -344,9 +356,8 @@ let suites: [Target] = [
   suite(
     "Verification/SimulationTests",
     [
-      "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "RedisWire",
-      "Runtime", "Schema",
-      "Simulation", "Tablet", "TestSupport", "Traces", "Transport", "Values", logging,
+      "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
+      "RedisWire", "Runtime", "Schema", "Simulation", "Tablet", "TestSupport", "Traces", "Transport", "Values", logging,
     ]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
   suite(
@@ -358,11 +369,10 @@ let suites: [Target] = [
   suite(
     "Product/FormatTests",
     [
-      "BackupFiles", "Backups", "Batches", "Catalog", "Coding", "Executor", "Expressions", "Histograms", "Keys", "MVCC",
-      "Encryption", "Node",
-      "Plan", "Raft", "RedisWire", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions",
-      "Traces", "Transport",
-      "Values", "VectorIndex", "WriteAheadLog", nio,
+      "BackupFiles", "Backups", "Batches", "Catalog", "CatalogChanges", "Coding", "Encryption", "Executor",
+      "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisWire", "Runtime",
+      "Schema", "Server", "SessionState", "Storage", "Tablet", "Traces", "Transactions", "Transport", "Values",
+      "VectorIndex", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),
   suite("Product/RepositoryTests"),
 ]

@@ -2,6 +2,7 @@ import Foundation
 import Keys
 import Logging
 import Node
+import Operations
 import PostgresClient
 import Runtime
 import Schema

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import Operations
 import PostgresClient
 import Runtime
 import Schema

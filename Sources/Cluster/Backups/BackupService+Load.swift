@@ -1,9 +1,11 @@
 import BackupFiles
 import Catalog
+import CatalogChanges
 import Coding
 import Keys
 import Logging
 import MVCC
+import Operations
 import Schema
 import Transactions
 import Values

@@ -1,5 +1,6 @@
 import BackupFiles
 import Catalog
+import CatalogChanges
 import Keys
 import Logging
 import Node

@@ -3,6 +3,7 @@ import Keys
 import Logging
 import MVCC
 import Node
+import Operations
 import Plan
 import Runtime
 import SQL

@@ -1,6 +1,7 @@
 import Catalog
 import Keys
 import Node
+import Operations
 import Planner
 import Runtime
 import SQL

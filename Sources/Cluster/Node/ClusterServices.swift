@@ -2,6 +2,7 @@ import Catalog
 import Coding
 import Keys
 import Mutants
+import Operations
 import PlacementRules
 import Runtime
 import Schema

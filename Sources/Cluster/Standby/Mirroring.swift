@@ -1,5 +1,6 @@
 import Backups
 import Catalog
+import CatalogChanges
 import Coding
 import Keys
 import PlacementRules

@@ -2,6 +2,7 @@ import Backups
 import KeyValueLayer
 import Keys
 import Node
+import Operations
 import Runtime
 import Schema
 import Transactions

@@ -1,4 +1,5 @@
 import Backups
+import CatalogChanges
 import Keys
 import Node
 import Runtime

@@ -4,6 +4,7 @@ import Keys
 import MVCC
 import Mutants
 import Node
+import Operations
 import Runtime
 import Schema
 import Transactions

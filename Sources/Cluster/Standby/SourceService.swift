@@ -1,9 +1,11 @@
 import Backups
 import Catalog
+import CatalogChanges
 import Coding
 import Keys
 import MVCC
 import Node
+import Operations
 import PlacementRules
 import Runtime
 import Schema

@@ -1,5 +1,6 @@
 import Encodings
 import NIOCore
+import Operations
 import Schema
 import SessionState
 import Values

@@ -1,3 +1,4 @@
+import Operations
 import SQL
 import Schema
 import Synchronization

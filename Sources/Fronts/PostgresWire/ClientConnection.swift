@@ -1,6 +1,7 @@
 import Encodings
 import Mutants
 import NIOCore
+import Operations
 import Runtime
 import SQL
 import Schema

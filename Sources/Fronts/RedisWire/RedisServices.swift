@@ -1,4 +1,5 @@
 import Node
+import Operations
 import Runtime
 import Schema
 import Transactions

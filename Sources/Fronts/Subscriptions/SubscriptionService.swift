@@ -1,6 +1,7 @@
 import Keys
 import Logging
 import Node
+import Operations
 import PostgresWire
 import Runtime
 import SQL

@@ -1,6 +1,8 @@
+import CatalogChanges
 import Keys
 import Logging
 import MVCC
+import Operations
 import Runtime
 import Schema
 import Tablet

@@ -1,6 +1,7 @@
 import Coding
 import Expressions
 import Keys
+import Operations
 import Schema
 import Storage
 import Values

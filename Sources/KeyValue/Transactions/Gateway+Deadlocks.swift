@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Mutants
+import Operations
 import Schema
 import Tablet
 import Values

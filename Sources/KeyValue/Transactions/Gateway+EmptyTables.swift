@@ -1,6 +1,8 @@
 import Catalog
+import CatalogChanges
 import Keys
 import Mutants
+import Operations
 import Schema
 import Values
 

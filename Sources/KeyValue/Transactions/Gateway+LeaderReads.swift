@@ -1,5 +1,6 @@
 import Keys
 import Mutants
+import Operations
 import Schema
 import Tablet
 import Transport

@@ -1,6 +1,8 @@
 import Catalog
+import CatalogChanges
 import Histograms
 import Keys
+import Operations
 import Schema
 import Synchronization
 import Tablet

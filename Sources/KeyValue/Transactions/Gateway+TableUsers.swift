@@ -1,6 +1,8 @@
+import CatalogChanges
 import Coding
 import Keys
 import Mutants
+import Operations
 import Schema
 import Tablet
 import Values

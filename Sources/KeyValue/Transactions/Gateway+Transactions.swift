@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Operations
 import Runtime
 import Schema
 import Tablet

@@ -2,6 +2,7 @@ import Catalog
 import Histograms
 import Keys
 import Logging
+import Operations
 import Runtime
 import Schema
 import Synchronization

@@ -1,7 +1,9 @@
 import Catalog
+import CatalogChanges
 import Keys
 import MVCC
 import Mutants
+import Operations
 import Schema
 import Tablet
 import Values

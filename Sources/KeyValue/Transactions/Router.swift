@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Logging
+import Operations
 import Runtime
 import Schema
 import Synchronization

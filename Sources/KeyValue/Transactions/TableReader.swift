@@ -1,5 +1,6 @@
 import Batches
 import Keys
+import Operations
 import Schema
 import Tablet
 import Values

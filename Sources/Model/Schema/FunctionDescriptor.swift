@@ -62,7 +62,7 @@ package struct FunctionDescriptor: Sendable {
   }
 
   /// The catalog's objects that its signature names.
-  var typesOfUsers: Set<TableID> {
+  package var typesOfUsers: Set<TableID> {
     let all = parameters + columns + [Parameter(name: "", type: result, declared: declaredResult)]
     return Set(all.compactMap { $0.declared?.id ?? $0.type.kind.ownObject.map { TableID($0) } })
   }

@@ -32,7 +32,7 @@ extension ByteWriter {
     write(key, table: { $0.writeVarint(UInt64($1.rawValue)) }, index: { $0.writeVarint(UInt64($1.rawValue)) })
   }
 
-  mutating func write<Table, Index>(
+  package mutating func write<Table, Index>(
     _ key: ForeignKeyDefinition<Table, Index>, table: (inout Self, Table) -> Void, index: (inout Self, Index) -> Void
   ) {
     write(key.name)
@@ -98,7 +98,7 @@ extension ByteReader {
     return try readForeignKey(table: id, index: id)
   }
 
-  mutating func readForeignKey<Table, Index>(
+  package mutating func readForeignKey<Table, Index>(
     table: (inout Self) throws(CodingError) -> Table, index: (inout Self) throws(CodingError) -> Index
   ) throws(CodingError) -> ForeignKeyDefinition<Table, Index> {
     var key = ForeignKeyDefinition(

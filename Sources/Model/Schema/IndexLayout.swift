@@ -112,7 +112,7 @@ package struct IndexEntries: Sendable {
   /// Of the columns that follow the keys in an entry.
   private let copied: [Int]
   /// Keys and predicates are immutable: no time, chance or setting can show.
-  static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
+  package static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
 
   package init(of index: IndexDescriptor, on table: TableDescriptor) {
     self.table = table

@@ -1,3 +1,5 @@
+import Coding
+import Keys
 import Values
 
 extension TableDescriptor {
@@ -27,4 +29,47 @@ extension TableDescriptor {
 
   /// Positions of the key columns, in key order.
   package var keyPositions: [Int] { primaryKey.columns.map(\.column) }
+}
+
+extension ColumnDescriptor {
+  /// Whether it is computed from the other columns of its row.
+  package var isGenerated: Bool { if case .generated? = defaultValue { true } else { false } }
+}
+
+extension DefaultValue {
+  package var isIdentity: Bool { if case .identity = self { true } else { false } }
+
+  /// The sequence that it takes values of.
+  package var sequence: TableID? {
+    switch self {
+    case .nextValue(let sequence), .identity(_, let sequence): sequence
+    case .expression, .generated, .rowID: nil
+    }
+  }
+
+  /// The same default with another sequence.
+  package func taking(from sequence: TableID) -> DefaultValue {
+    switch self {
+    case .nextValue: .nextValue(of: sequence)
+    case .identity(let always, _): .identity(always: always, sequence: sequence)
+    case .expression, .generated, .rowID: self
+    }
+  }
+}
+
+extension TableDescriptor {
+  /// What the default of a domain, or those of a function's parameters, may call.
+  package var functionsOfDefaults: Set<TableID> {
+    if case .expression(let value, _)? = domain?.defaultValue { return Set(value.recordedFunctions) }
+    let texts = function?.parameters.compactMap(\.defaultValue) ?? []
+    return Set(texts.flatMap(Renumbering.ids(in:))).subtracting([id])
+  }
+
+  /// `table t` or `table shop.t`, as messages name it.
+  package var shownKind: String {
+    let isPlain =
+      schema.isEmpty || schema == TableDescriptor.publicSchema.name || TemporarySchema.processID(of: schema) != nil
+    let name = isPlain || isOfNoSchema ? plainName : "\(schema).\(plainName)"
+    return "\(kindName) \(isShared ? self.name : name)"
+  }
 }

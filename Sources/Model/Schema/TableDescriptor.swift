@@ -290,7 +290,7 @@ package struct ColumnDescriptor: Sendable {
   }
 }
 
-package enum DefaultValue: Sendable {
+package indirect enum DefaultValue: Sendable {
   /// `sql` is the text as the user wrote it, deparsed, for catalogs.
   case expression(Expression, sql: String)
   /// `nextval` of a sequence, as `serial` has it.

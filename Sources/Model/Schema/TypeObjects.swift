@@ -81,7 +81,7 @@ package struct TypeNeeds {
   }
 
   /// The extension that has a built-in type or function, in the database of an object.
-  func installed(owning oid: UInt32, for user: TableDescriptor) -> TableID? {
+  package func installed(owning oid: UInt32, for user: TableDescriptor) -> TableID? {
     Extension.owning(oid).flatMap { extensions[Self.database(of: user) + $0.name] }
   }
 

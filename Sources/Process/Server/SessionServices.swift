@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Node
+import Operations
 import PostgresWire
 import Schema
 import SessionState

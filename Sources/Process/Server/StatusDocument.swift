@@ -1,5 +1,6 @@
 import Backups
 import Keys
+import Operations
 import Schema
 
 /// The JSON of `/status`. Field names are part of the interface: `apus status` and scripts read them.

@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Schema
 
 /// The JSON of `/transactions`. Field names are part of the interface: `apus transactions` and scripts read them.

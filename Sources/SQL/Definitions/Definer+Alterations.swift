@@ -1,5 +1,7 @@
+import CatalogChanges
 import Expressions
 import Keys
+import Operations
 import Planner
 import Schema
 import Syntax

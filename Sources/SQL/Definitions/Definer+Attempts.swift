@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Runtime
 import Schema
 import Synchronization

@@ -1,6 +1,8 @@
 import Batches
+import CatalogChanges
 import Expressions
 import Keys
+import Operations
 import Plan
 import Planner
 import Schema

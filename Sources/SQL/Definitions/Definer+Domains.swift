@@ -1,6 +1,7 @@
 import Executor
 import Expressions
 import Keys
+import Operations
 import Schema
 import Syntax
 import Values

@@ -1,6 +1,8 @@
+import CatalogChanges
 import Expressions
 import Keys
 import Mutants
+import Operations
 import Planner
 import Schema
 import Syntax

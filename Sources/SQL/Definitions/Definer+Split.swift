@@ -1,6 +1,8 @@
+import CatalogChanges
 import Executor
 import Expressions
 import Keys
+import Operations
 import Schema
 import Syntax
 import Values

@@ -1,5 +1,6 @@
 import Executor
 import Keys
+import Operations
 import Planner
 import Runtime
 import Schema

@@ -1,8 +1,10 @@
+import CatalogChanges
 import Executor
 import Expressions
 import KeyValueLayer
 import Keys
 import MVCC
+import Operations
 import Runtime
 import Schema
 import SessionState

@@ -2,6 +2,7 @@ import Executor
 import Expressions
 import KeyValueLayer
 import Keys
+import Operations
 import Runtime
 import Schema
 import SessionState

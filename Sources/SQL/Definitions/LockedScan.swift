@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Operations
 import Runtime
 import Schema
 import Values

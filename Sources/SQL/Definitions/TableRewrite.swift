@@ -1,7 +1,9 @@
+import CatalogChanges
 import Executor
 import Expressions
 import Keys
 import MVCC
+import Operations
 import Runtime
 import Schema
 import SessionState

@@ -1,4 +1,6 @@
+import CatalogChanges
 import Keys
+import Operations
 import Runtime
 import Schema
 import SessionState

@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Operations
 import Plan
 import Runtime
 import Schema

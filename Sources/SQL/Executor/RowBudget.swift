@@ -1,4 +1,5 @@
 import Batches
+import Operations
 import Plan
 import Runtime
 import Schema

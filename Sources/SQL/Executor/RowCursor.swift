@@ -1,3 +1,4 @@
+import Operations
 import Runtime
 import Schema
 import Values

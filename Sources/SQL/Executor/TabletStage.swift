@@ -1,5 +1,6 @@
 import Batches
 import Expressions
+import Operations
 import Plan
 import Planner
 import Schema

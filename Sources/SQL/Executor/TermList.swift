@@ -1,6 +1,7 @@
 import Batches
 import Expressions
 import Keys
+import Operations
 import Plan
 import Schema
 import Values

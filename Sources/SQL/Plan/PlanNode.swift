@@ -45,7 +45,7 @@ package struct PlanNode: Sendable {
 
 /// A read of one table, by its primary key or by an index.
 package struct TableScan: Sendable {
-  package enum Access: Sendable {
+  package indirect enum Access: Sendable {
     case table(TableDescriptor, KeyPlan)
     case index(IndexPath)
     /// The expressions of the scan are over the index's entries.

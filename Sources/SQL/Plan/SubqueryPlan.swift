@@ -127,7 +127,7 @@ package struct OuterValue: Sendable {
 
 /// A table of `WITH`.
 package final class CommonTable: Sendable {
-  package enum Rows: Sendable {
+  package indirect enum Rows: Sendable {
     case query(SelectPlan)
     /// `first UNION [ALL] next`, where `next` reads the rows that were found last by way of `working`.
     case recursion(first: SelectPlan, next: SelectPlan, working: CommonTable, isAll: Bool)

@@ -15,7 +15,7 @@ package struct Returning: Sendable {
 }
 
 package struct InsertPlan: Sendable {
-  package enum Source: Sendable {
+  package indirect enum Source: Sendable {
     /// A source for every column of each row.
     case values([[ColumnSource]])
     /// One for every column, over the query's rows.

@@ -1,4 +1,6 @@
+import CatalogChanges
 import Keys
+import Operations
 import Schema
 import Values
 

@@ -68,7 +68,7 @@ package struct ColumnSyntax: Sendable {
 }
 
 package struct ConstraintSyntax: Sendable {
-  package enum Kind: Sendable {
+  package indirect enum Kind: Sendable {
     case null
     case notNull
     /// `NOT DEFERRABLE` or `INITIALLY IMMEDIATE`: so it is in any case.

@@ -1,4 +1,5 @@
 import Catalog
+import CatalogChanges
 import Expressions
 import Keys
 import Schema

@@ -2,6 +2,7 @@ import Batches
 import Expressions
 import Keys
 import MVCC
+import Operations
 import Schema
 import Storage
 import Synchronization

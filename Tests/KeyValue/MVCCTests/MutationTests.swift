@@ -2,6 +2,7 @@ import Coding
 import Expressions
 import Keys
 import MVCC
+import Operations
 import Schema
 import Storage
 import Testing

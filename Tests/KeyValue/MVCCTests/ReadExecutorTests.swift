@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import MVCC
+import Operations
 import Schema
 import Storage
 import Synchronization

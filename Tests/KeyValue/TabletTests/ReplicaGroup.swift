@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Logging
+import Operations
 import Raft
 import Runtime
 import Schema

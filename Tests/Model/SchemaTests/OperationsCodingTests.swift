@@ -1,6 +1,8 @@
+import CatalogChanges
 import Coding
 import Expressions
 import Keys
+import Operations
 import Schema
 import TestSupport
 import Testing

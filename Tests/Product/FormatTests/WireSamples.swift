@@ -1,5 +1,6 @@
 import Batches
 import Catalog
+import CatalogChanges
 import Coding
 import Executor
 import Expressions
@@ -7,6 +8,7 @@ import Histograms
 import Keys
 import MVCC
 import NIOCore
+import Operations
 import Raft
 import Schema
 import Server

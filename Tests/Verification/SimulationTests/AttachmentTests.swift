@@ -4,6 +4,7 @@ import Expressions
 import Keys
 import Logging
 import Node
+import Operations
 import Schema
 import Simulation
 import Storage

@@ -3,6 +3,7 @@ import Expressions
 import Keys
 import MVCC
 import Node
+import Operations
 import Schema
 import Simulation
 import Tablet

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Node
+import Operations
 import Raft
 import Schema
 import Simulation

@@ -1,6 +1,7 @@
 import Expressions
 import KeyValueLayer
 import Node
+import Operations
 import Schema
 import Simulation
 import Testing

@@ -1,4 +1,5 @@
 import Node
+import Operations
 import SQL
 import Schema
 import Simulation

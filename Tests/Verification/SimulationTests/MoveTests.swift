@@ -1,5 +1,6 @@
 import Keys
 import Node
+import Operations
 import Runtime
 import Schema
 import Simulation

@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Node
+import Operations
 import SQL
 import Schema
 import Simulation

@@ -1,5 +1,6 @@
 import Keys
 import Node
+import Operations
 import Schema
 import Simulation
 import Tablet

@@ -1,5 +1,6 @@
 import Executor
 import Node
+import Operations
 import Schema
 import Simulation
 import Testing

@@ -1,6 +1,7 @@
 import DequeModule
 import KeyValueLayer
 import Keys
+import Operations
 import Runtime
 import Schema
 import Values

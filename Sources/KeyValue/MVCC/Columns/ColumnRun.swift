@@ -1,6 +1,7 @@
 import Batches
 import Expressions
 import Keys
+import Operations
 import Schema
 import Storage
 import Values

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Logging
+import Operations
 import PlacementRules
 import Runtime
 import Schema

@@ -1,5 +1,6 @@
 import Keys
 import Logging
+import Operations
 import Raft
 import Runtime
 import Schema

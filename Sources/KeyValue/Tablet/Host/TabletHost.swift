@@ -1,6 +1,7 @@
 import Keys
 import Logging
 import MVCC
+import Operations
 import PlacementRules
 import Raft
 import Runtime

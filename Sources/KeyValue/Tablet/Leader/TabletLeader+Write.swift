@@ -2,6 +2,7 @@ import Coding
 import Keys
 import MVCC
 import Mutants
+import Operations
 import Raft
 import Schema
 import Storage

@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Schema
 
 /// The keys that a query's finished reads have covered. Few queries are asked for them, so noting a read computes nothing.

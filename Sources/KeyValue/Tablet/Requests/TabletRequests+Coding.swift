@@ -2,6 +2,7 @@ import Batches
 import Coding
 import Keys
 import MVCC
+import Operations
 import Schema
 import Values
 

@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import Operations
 import Schema
 
 /// The rows that a request changes or locks, as they were found.

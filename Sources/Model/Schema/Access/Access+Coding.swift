@@ -5,7 +5,7 @@ import Values
 // Owners, grants and shared objects, with the conventions of descriptors. They came with directory format 10.
 
 extension ByteWriter {
-  mutating func write(_ access: ObjectAccess) {
+  package mutating func write(_ access: ObjectAccess) {
     writeID(access.owner)
     writeOptional(access.grants) { $0.write($1) }
     writeArray(access.columns.sorted { $0.key < $1.key }) { writer, column in
@@ -78,7 +78,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-  mutating func readObjectAccess() throws(CodingError) -> ObjectAccess {
+  package mutating func readObjectAccess() throws(CodingError) -> ObjectAccess {
     var access = ObjectAccess(
       owner: try readTableID(), grants: try readOptional { reader throws(CodingError) in try reader.readGrants() })
     let columns = try readArray { reader throws(CodingError) -> (UInt16, [Grant]) in

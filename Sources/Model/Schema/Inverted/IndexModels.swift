@@ -1,6 +1,5 @@
 import Expressions
 import Keys
-import Synchronization
 import Values
 
 /// The models of one index: one for each partition, or none where it has not learned any.
@@ -9,10 +8,10 @@ import Values
 /// It is written before the first entry of its storage, and never changed. A new model takes a new relation or a new storage.
 package struct IndexModels: Sendable {
   /// By the number of the partition; 0 for a table without partitions.
-  private var known: [Int16: (any IndexModel)?] = [:]
+  package private(set) var known: [Int16: (any IndexModel)?] = [:]
 
   /// No method has a term that begins so.
-  private static let mark: UInt8 = 0xff
+  package static let mark: UInt8 = 0xff
   private static let bytesPerEntry = 32 << 10
 
   package init() {}
@@ -24,35 +23,6 @@ package struct IndexModels: Sendable {
   }
 
   package mutating func set(_ model: (any IndexModel)?, ofPartition number: Int16) { known[number] = .some(model) }
-
-  /// Reads the models that the node does not remember.
-  /// - Parameter catalog: remembers them, and has the relation; nil where a transaction may still write them.
-  /// - Parameter seesAll: whether `read` sees all that is committed, so that a model which it misses does not exist.
-  package init(
-    of index: IndexDescriptor, in relation: TableDescriptor, partitions: [Int16], keptBy catalog: CatalogSnapshot?,
-    seesAll: Bool, read: (TableRead) async throws(SQLError) -> [Row]
-  ) async throws(SQLError) {
-    guard let method = index.nearest else { return }
-    // A build writes its models while the index takes no entries. The catalog is another one by the time that it does.
-    let isSettled = catalog?.tables[relation.id]?.version == relation.version && index.state.addsEntries
-    let kept = isSettled ? catalog?.derived.value(for: relation.id) { KeptModels() } : nil
-    known = kept?.models.withLock { $0.known } ?? [:]
-    let missing = partitions.filter { known[$0] == nil }
-    let range = TermRange(first: [Self.mark], last: [Self.mark, 0xff, 0xff])
-    guard let selection = try relation.entries(withTermsIn: [range], behind: missing.map(index.prefix)) else { return }
-    let places = Array(0...index.leadingKeyCount) + [relation.columns.count - 1]
-    var parts: [Int16: [(term: IndexTerm, bytes: [UInt8])]] = [:]
-    for entry in try await read(relation.read(places, of: selection, where: nil)) {
-      let (term, bytes) = (try entry[index.leadingKeyCount].byteArray(), try entry[places.count - 1].byteArray())
-      parts[index.partition(in: entry), default: []].append((term, bytes))
-    }
-    for number in missing {
-      let bytes = parts[number]?.sorted { KeyRange.isLess($0.term, $1.term) }.flatMap(\.bytes)
-      let model = try bytes.map { bytes throws(SQLError) in try method.model(from: bytes) }
-      set(model, ofPartition: number)
-      if seesAll || model != nil { kept?.models.withLock { $0.set(model, ofPartition: number) } }
-    }
-  }
 
   /// The entries that hold a model.
   package static func entries(
@@ -75,16 +45,12 @@ package struct IndexModels: Sendable {
   package static let termsOfRows = TermRange(first: [], last: [mark])
 }
 
-private final class KeptModels: Sendable {
-  let models = Mutex(IndexModels())
-}
-
 extension IndexDescriptor {
   /// Of an inverted index: what stands before the terms of a partition.
   package func prefix(ofPartition number: Int16) -> Row { leadingKeyCount == 0 ? [] : [.int2(number)] }
 
   /// - Parameter values: an entry, or the values of the keys.
-  func partition(in values: Row) -> Int16 {
+  package func partition(in values: Row) -> Int16 {
     if leadingKeyCount > 0, case .int2(let number) = values[0] { number } else { 0 }
   }
 }

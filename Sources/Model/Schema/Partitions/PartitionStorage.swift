@@ -121,7 +121,7 @@ extension ByteWriter {
     }
   }
 
-  mutating func write(_ transfer: StorageTransfer) {
+  package mutating func write(_ transfer: StorageTransfer) {
     write(transfer.storage)
     writeVarint(UInt64(transfer.source.rawValue))
     writeVarint(UInt64(transfer.target.rawValue))
@@ -157,7 +157,7 @@ extension ByteReader {
     return storages
   }
 
-  mutating func readStorageTransfer() throws(CodingError) -> StorageTransfer {
+  package mutating func readStorageTransfer() throws(CodingError) -> StorageTransfer {
     StorageTransfer(
       of: try readPartitionStorage(), from: try readTableID(), to: try readTableID(),
       number: try readOptional { reader throws(CodingError) -> Int16 in try reader.readNarrow() })

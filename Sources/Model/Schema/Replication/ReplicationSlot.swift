@@ -10,7 +10,6 @@ package struct ReplicationSlot: Hashable, Sendable {
     /// Of the session: a node gives out its process ids again after a restart.
     package var start: UInt64
 
-    package init(_ session: SessionStatus) { (processID, start) = (session.processID, session.start) }
     package init(processID: Int32, start: UInt64) { (self.processID, self.start) = (processID, start) }
   }
 
@@ -52,9 +51,6 @@ package struct ReplicationSlot: Hashable, Sendable {
 
   /// A slot ends with its database.
   package func isOrphan(in catalog: CatalogSnapshot) -> Bool { database.map { catalog.tables[$0] == nil } ?? false }
-
-  /// The owner among the sessions of the cluster.
-  package func session(among sessions: [SessionStatus]) -> SessionStatus? { sessions.first { Owner($0) == owner } }
 
   /// The keys whose history it needs.
   package func heldRanges(in catalog: CatalogSnapshot) -> [KeyRange] {

@@ -1,6 +1,7 @@
 import KeyValueLayer
 import Keys
 import MVCC
+import Operations
 import Runtime
 import Schema
 import Values

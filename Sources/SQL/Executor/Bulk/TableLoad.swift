@@ -3,6 +3,7 @@ import Expressions
 import KeyValueLayer
 import Keys
 import MVCC
+import Operations
 import Runtime
 import Schema
 import SessionState

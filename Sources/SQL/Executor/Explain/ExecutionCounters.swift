@@ -1,4 +1,5 @@
 import Batches
+import Operations
 import Plan
 import Schema
 import Synchronization

@@ -1,4 +1,5 @@
 import Expressions
+import Operations
 import Schema
 import Values
 

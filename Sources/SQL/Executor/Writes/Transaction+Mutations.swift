@@ -1,4 +1,5 @@
 import KeyValueLayer
+import Operations
 import Schema
 import Values
 

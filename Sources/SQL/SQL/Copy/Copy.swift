@@ -2,6 +2,7 @@ import Executor
 import Expressions
 import Keys
 import MVCC
+import Operations
 import Plan
 import Planner
 import Schema

@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import Operations
 import Plan
 import Runtime
 import Schema

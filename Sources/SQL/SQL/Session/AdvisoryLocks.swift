@@ -1,4 +1,6 @@
+import CatalogChanges
 import Keys
+import Operations
 import Plan
 import Schema
 import SessionState

@@ -1,6 +1,8 @@
+import CatalogChanges
 import Definitions
 import Expressions
 import Keys
+import Operations
 import Plan
 import Schema
 import SessionState

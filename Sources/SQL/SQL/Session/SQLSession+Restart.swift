@@ -1,4 +1,5 @@
 import Executor
+import Operations
 import Plan
 import Planner
 import Schema

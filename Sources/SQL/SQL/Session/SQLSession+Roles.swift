@@ -1,5 +1,6 @@
 import Definitions
 import Keys
+import Operations
 import Plan
 import Planner
 import Schema

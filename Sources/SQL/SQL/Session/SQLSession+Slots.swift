@@ -1,6 +1,8 @@
+import CatalogChanges
 import Executor
 import Expressions
 import Keys
+import Operations
 import Plan
 import Planner
 import Runtime

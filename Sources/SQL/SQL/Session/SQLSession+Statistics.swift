@@ -1,6 +1,7 @@
 import Definitions
 import Executor
 import Keys
+import Operations
 import Schema
 import SessionState
 import Values

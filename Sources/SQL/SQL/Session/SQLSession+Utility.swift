@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import Operations
 import Planner
 import Schema
 import SessionState

@@ -2,6 +2,7 @@ import Definitions
 import Executor
 import Expressions
 import Keys
+import Operations
 import Runtime
 import Schema
 import SessionState

@@ -1,5 +1,6 @@
 import Definitions
 import Keys
+import Operations
 import Schema
 import SessionState
 import Values

@@ -1,4 +1,5 @@
 import Executor
+import Operations
 import Runtime
 import Schema
 import SessionState

@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Planner
 import Schema
 import SessionState

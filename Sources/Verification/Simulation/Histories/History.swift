@@ -1,5 +1,6 @@
 import Checkers
 import Node
+import Operations
 import Schema
 import Synchronization
 import Transactions

@@ -3,6 +3,7 @@ import Executor
 import Expressions
 import Keys
 import Node
+import Operations
 import Runtime
 import Schema
 import Synchronization

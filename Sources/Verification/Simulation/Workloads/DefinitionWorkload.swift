@@ -1,3 +1,4 @@
+import CatalogChanges
 import Node
 import Runtime
 import Schema

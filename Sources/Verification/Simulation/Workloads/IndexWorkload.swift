@@ -1,6 +1,8 @@
+import CatalogChanges
 import Executor
 import Keys
 import Node
+import Operations
 import Runtime
 import Schema
 import Synchronization

@@ -1,3 +1,4 @@
+import CatalogChanges
 import Checkers
 import Node
 import RedisWire

@@ -1,3 +1,4 @@
+import CatalogChanges
 import Runtime
 import Schema
 import Synchronization

@@ -1,6 +1,7 @@
 import Executor
 import Keys
 import Node
+import Operations
 import Schema
 import Values
 

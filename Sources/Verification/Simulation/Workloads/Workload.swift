@@ -1,7 +1,9 @@
+import CatalogChanges
 import Executor
 import Expressions
 import Keys
 import Node
+import Operations
 import Runtime
 import Schema
 import Synchronization

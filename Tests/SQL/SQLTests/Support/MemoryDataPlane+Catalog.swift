@@ -1,4 +1,5 @@
 import Catalog
+import CatalogChanges
 import Keys
 import Schema
 import Values

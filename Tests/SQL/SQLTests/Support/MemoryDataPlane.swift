@@ -1,6 +1,7 @@
 import Catalog
 import Expressions
 import Keys
+import Operations
 import Schema
 import Synchronization
 import Values

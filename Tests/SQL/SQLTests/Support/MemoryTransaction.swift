@@ -1,6 +1,8 @@
+import CatalogChanges
 import Coding
 import KeyValueLayer
 import Keys
+import Operations
 import Schema
 import Synchronization
 import Values

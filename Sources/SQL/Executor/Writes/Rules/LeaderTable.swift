@@ -1,6 +1,7 @@
 import Expressions
 import KeyValueLayer
 import Keys
+import Operations
 import Schema
 import Values
 

@@ -2,6 +2,7 @@ import Coding
 import Expressions
 import KeyValueLayer
 import Keys
+import Operations
 import Schema
 import Values
 

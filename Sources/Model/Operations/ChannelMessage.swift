@@ -1,0 +1,39 @@
+import Coding
+import Schema
+import Values
+
+/// What NOTIFY tells the sessions that LISTEN to its channel.
+package struct ChannelMessage: Hashable, Sendable {
+  /// Where it can be heard; empty for the cluster's own database, which has several names.
+  package var database: String
+  package var channel: String
+  package var payload: String
+  /// Of the session that sent it.
+  package var processID: Int32
+
+  package init(database: String, channel: String, payload: String, processID: Int32) {
+    self.database = database
+    self.channel = channel
+    self.payload = payload
+    self.processID = processID
+  }
+
+  package func write(to writer: inout ByteWriter) {
+    for text in [database, channel, payload] { writer.write(text) }
+    writer.writeVarint(UInt64(UInt32(bitPattern: processID)))
+  }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    database = try reader.readString()
+    channel = try reader.readString()
+    payload = try reader.readString()
+    processID = Int32(bitPattern: try reader.readNarrow())
+  }
+}
+
+/// The place of a transaction's messages among those of others. Dropping it ends it.
+package protocol NotificationTurn: AnyObject, Sendable {
+  /// Returns when all turns that began earlier have ended, on all live nodes.
+  func awaitEarlier() async
+  func end()
+}

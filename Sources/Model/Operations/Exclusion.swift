@@ -1,0 +1,138 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// An exclusion constraint, ready for many rows.
+///
+/// Rows whose keys `WITH =` are equal form a group, and only rows of one group can conflict. A writer locks the group until it ends,
+/// and then looks at the newest rows, so of two conflicting writers the second sees the first.
+///
+/// ```
+/// fe · hash of the group · term of an interval       one for each row; leads to the rows that it can conflict with
+/// ff · hash of the group                             the lock: written and deleted at once
+/// ```
+package struct Exclusion: Sendable {
+  /// Reads committed rows and the transaction's own, and waits for those that another transaction is deleting.
+  package typealias Reader = (TableRead) async throws(SQLError) -> [Row]
+
+  private let maker: IndexEntries
+  private let relation: TableDescriptor
+  /// Over the keys of one row, followed by those of another.
+  private let conflict: CompiledExpression
+
+  package static let locking = RowLocking(strength: .keyShare, policy: .waitOnly)
+  /// Each of them is compared with the candidates of all.
+  private static let rowsPerLookup = 64
+
+  /// - Throws: 40001 where the index is gone.
+  package init(_ index: IndexDescriptor, of table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
+    guard let relation = catalog.tables[index.relation], let method = index.method else {
+      throw SQLError(.serializationFailure, "index \"\(index.name)\" was dropped by another statement")
+    }
+    var tests: [Expression] = []
+    for (place, (key, usage)) in zip(index.keys, method.keys).enumerated() {
+      let type = key.expression.type
+      tests.append(
+        try FunctionCatalog.bindOperator(
+          usage.exclusionOperator ?? "=", left: .column(place, type), right: .column(index.keys.count + place, type)))
+    }
+    maker = IndexEntries(of: index, on: table)
+    self.relation = relation
+    conflict = CompiledExpression(tests.count == 1 ? tests[0] : .and(tests))
+  }
+
+  private var table: TableDescriptor { maker.table }
+
+  /// The rows that can have a conflict, with their keys.
+  private func subjects(_ rows: [Row]) throws(SQLError) -> [(row: Row, keys: Row)] {
+    var subjects: [(row: Row, keys: Row)] = []
+    for row in rows {
+      if let keys = try maker.keys(of: row), !keys.contains(where: \.isNull) { subjects.append((row, keys)) }
+    }
+    return subjects
+  }
+
+  /// The mutations that lock the groups of some rows.
+  package func locks(for rows: [Row]) throws(SQLError) -> [TableMutation] {
+    var groups: Set<IndexTerm> = []
+    for (_, keys) in try subjects(rows) { groups.insert([0xff] + (try maker.index.conflictGroup(of: keys))) }
+    if groups.isEmpty { return [] }
+    let owner = Row(repeating: .null, count: relation.columns.count - 1)
+    let entries: [Row] = groups.sorted(by: KeyRange.isLess).map { [.bytes($0)] + owner }
+    let keys = try entries.map { entry throws(SQLError) in try relation.documentKey(for: entry) }
+    return [Mutation.insert(rows: entries, onConflict: .doNothing), .delete(.points(keys), filter: nil)].map {
+      TableMutation(table: relation.id, schemaVersion: relation.version, mutation: $0, returning: nil)
+    }
+  }
+
+  /// Compares rows, whose entries are written and whose groups are locked, with all others.
+  /// - Parameter isNew: whether the constraint is being added.
+  /// - Throws: 23P01 for a conflict.
+  package func check(_ rows: [Row], isNew: Bool = false, reading read: Reader) async throws(SQLError) {
+    let all = try subjects(rows)
+    for start in stride(from: 0, to: all.count, by: Self.rowsPerLookup) {
+      let part = all[start...].prefix(Self.rowsPerLookup)
+      let found = try await candidates(for: part.map(\.keys), reading: read)
+      // A single row finds its own entry.
+      if part.count == 1, found == [try table.documentKey(for: all[start].row)] { continue }
+      for (other, otherKeys) in try subjects(try await self.rows(at: found, reading: read)) {
+        for (row, keys) in part where try conflict.isTrue(keys + otherKeys, IndexEntries.context) {
+          if try table.documentKey(for: row) != table.documentKey(for: other) {
+            throw violation(keys, otherKeys, isNew: isNew)
+          }
+        }
+      }
+    }
+  }
+
+  /// Whether a stored row conflicts with one that is not written, and whose group is locked.
+  package func excludes(_ row: Row, reading read: Reader) async throws(SQLError) -> Bool {
+    guard let keys = try subjects([row]).first?.keys else { return false }
+    let others = try await rows(at: try await candidates(for: [keys], reading: read), reading: read)
+    for other in try subjects(others) where try conflict.isTrue(keys + other.keys, IndexEntries.context) { return true }
+    return false
+  }
+
+  /// The primary keys of the rows that may conflict with these keys of the index.
+  private func candidates(for all: [Row], reading read: Reader) async throws(SQLError) -> [[UInt8]] {
+    var ranges: [TermRange] = []
+    for keys in all { ranges += try maker.index.termsConflicting(with: keys) }
+    guard let entries = try relation.entries(withTermsIn: ranges) else { return [] }
+    let owners = try await read(
+      TableRead(
+        table: relation.id, schemaVersion: relation.version, selection: entries,
+        pipeline: relation.ownersOfEntries(limit: nil), isOrdered: false))
+    return try owners.map { owner throws(SQLError) in try table.documentKey(keyValues: owner) }
+  }
+
+  package func rows(at keys: [[UInt8]], reading read: Reader) async throws(SQLError) -> [Row] {
+    if keys.isEmpty { return [] }
+    let used = maker.index.columnsUsed(of: table)
+    let projection: [Expression] = table.columns.enumerated().map { place, column in
+      used.contains(place) ? .column(place, column.type) : .constant(.null, column.type)
+    }
+    return try await read(
+      TableRead(
+        table: table.id, schemaVersion: table.version, selection: .points(Set(keys).sorted(by: KeyRange.isLess)),
+        pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false))
+  }
+
+  private func violation(_ keys: Row, _ other: Row, isNew: Bool) -> SQLError {
+    let index = maker.index
+    func shown(_ values: Row) -> String {
+      let texts = zip(values, index.keys).map { TextFormat.text($0, as: $1.expression.type) }
+      return "(\(index.keys.map(\.sql).joined(separator: ", ")))=(\(texts.joined(separator: ", ")))"
+    }
+    var error = SQLError(
+      .exclusionViolation,
+      "\(isNew ? "could not create" : "conflicting key value violates") exclusion constraint \"\(index.name)\"",
+      detail: "Key \(shown(keys)) conflicts with \(isNew ? "" : "existing ")key \(shown(other)).")
+    (error.schema, error.table, error.constraint) = (table.schema, table.name, index.name)
+    return error
+  }
+}
+
+extension SQLState {
+  package static let exclusionViolation: SQLState = "23P01"
+}

@@ -1,0 +1,176 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// The keys that rows of a table refer to by one of its foreign keys, to be looked up where they must be: among the
+/// document keys of the referenced table, or of its unique index.
+///
+/// Whoever finds a key locks its row or entry in share mode for keys, so that it stays until the referring row is
+/// committed: both go away only together with the key.
+package struct ReferencedKeys {
+  private let key: ForeignKey
+  private let table: TableDescriptor
+  package let referenced: TableDescriptor
+  /// The referenced table itself, or the index's relation.
+  package let target: TableDescriptor
+  private let sources: [Source]
+
+  /// What each key column of the target has.
+  private enum Source {
+    case column(Int)
+    /// The number of the partition: it follows from the others, as all partitioning columns are in a unique key.
+    case partition(Expression)
+    /// The tie of an index.
+    case nothing
+  }
+  /// Document keys of the target, and the first row that refers to each, in the order in which they came.
+  private var wanted: [(key: [UInt8], row: Row)] = []
+  private var known: Set<[UInt8]> = []
+
+  package init(of key: ForeignKey, on table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
+    guard let referenced = catalog.tables[key.referencedTable],
+      let target = catalog.tables[key.referencedIndex ?? key.referencedTable]
+    else { throw SQLError(.undefinedTable, "the table that constraint \"\(key.name)\" refers to was dropped") }
+    self.key = key
+    self.table = table
+    self.referenced = referenced
+    self.target = target
+    var positions = target.keyPositions.map { Optional($0) }
+    if let relation = key.referencedIndex {
+      guard let index = referenced.index(relation: relation) else {
+        throw SQLError(.undefinedObject, "the index that constraint \"\(key.name)\" needs was dropped")
+      }
+      positions = index.keys.map(\.column) + [nil]
+    }
+    sources = positions.map { position in
+      if let position, position == referenced.partitionPosition,
+        case .generated(let number, _)? = referenced.columns[position].defaultValue
+      {
+        return .partition(
+          key.referencedPartition.map { .constant(.int2($0.number), Partitioning.columnType) } ?? number)
+      }
+      let place = position.flatMap { key.referencedColumns.firstIndex(of: $0) }
+      return place.map { Source.column(key.columns[$0]) } ?? .nothing
+    }
+  }
+
+  /// Notes what a row refers to; nothing, where a column is NULL.
+  /// - Throws: 23503 where `MATCH FULL` does not allow the row.
+  package mutating func add(_ row: Row) throws(SQLError) {
+    guard let document = try documentKey(referredToBy: row) else { return }
+    if known.insert(document).inserted { wanted.append((document, row)) }
+  }
+
+  /// The key in `target` that a row refers to; nil where a column is NULL.
+  /// - Throws: 23503 where there can be no such key.
+  package func documentKey(referredToBy row: Row) throws(SQLError) -> [UInt8]? {
+    guard key.applies(to: row, of: table) else { return nil }
+    let nullCount = key.columns.count { row[$0].isNull }
+    if nullCount > 0 {
+      guard !key.isMatchFull || nullCount == key.columns.count else {
+        throw violation("MATCH FULL does not allow mixing of null and nonnull key values.", by: row)
+      }
+      return nil
+    }
+    var values: [Datum] = []
+    values.reserveCapacity(sources.count)
+    for (source, column) in zip(sources, target.primaryKey.columns) {
+      let value: Datum? =
+        switch source {
+        case .nothing: .bytes([])
+        case .column(let position):
+          row[position].converted(from: table.columns[position].type, toKeyOf: target.columns[column.column].type)
+        case .partition(let number): try partition(number, of: row)
+        }
+      guard let found = value else { throw missing(for: row) }
+      values.append(found)
+    }
+    return try target.documentKey(keyValues: values)
+  }
+
+  /// In which partition the key is that a row refers to; nil where there is none for it.
+  private func partition(_ number: Expression, of row: Row) throws(SQLError) -> Datum? {
+    var referencedRow = Row(repeating: .null, count: referenced.columns.count)
+    for (position, source) in zip(key.referencedColumns, key.columns) {
+      let (own, other) = (table.columns[source].type, referenced.columns[position].type)
+      guard let value = row[source].converted(from: own, toKeyOf: other) else { return nil }
+      referencedRow[position] = value
+    }
+    let found = try number.evaluate(row: referencedRow, EvaluationContext(statementTime: 0, transactionTime: 0))
+    return found.isNull ? nil : found
+  }
+
+  /// The read that finds them; nil where there are none.
+  package var read: TableRead? {
+    if wanted.isEmpty { return nil }
+    let projection = target.keyPositions.map { Expression.column($0, target.columns[$0].type) }
+    return TableRead(
+      table: target.id, schemaVersion: target.version,
+      selection: .points(wanted.map(\.key).sorted(by: KeyRange.isLess)),
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+  }
+
+  /// How the rows of `read` are to be locked.
+  package static let locking = RowLocking(strength: .keyShare, policy: .wait)
+
+  /// - Parameter found: the rows of `read`.
+  /// - Throws: 23503 for the first key that is not there.
+  package func check(_ found: [Row]) throws(SQLError) {
+    if let absent = try absent(from: found).first { throw missing(for: absent) }
+  }
+
+  /// For each key that is not there, the first row that refers to it.
+  /// - Parameter found: the rows of `read`.
+  package func absent(from found: [Row]) throws(SQLError) -> [Row] {
+    var present: Set<[UInt8]> = []
+    for row in found { present.insert(try target.documentKey(keyValues: row)) }
+    return wanted.filter { !present.contains($0.key) }.map(\.row)
+  }
+
+  package func missing(for row: Row) -> SQLError {
+    violation(
+      "\(table.shownKey(key.columns, key.values(in: row))) is not present in table \"\(referenced.name)\".", by: row)
+  }
+
+  private func violation(_ detail: String, by row: Row) -> SQLError {
+    var error = SQLError(
+      .foreignKeyViolation,
+      "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"", detail: detail)
+    (error.schema, error.table, error.constraint) = (table.schema, table.name, key.name)
+    error.partition = table.partitionNumber(of: row)
+    return error
+  }
+}
+
+extension ForeignKey {
+  /// What a row of its table refers to, in the order of the key's columns.
+  package func values(in row: Row) -> [Datum] { columns.map { row[$0] } }
+}
+
+extension TableDescriptor {
+  /// `Key (a, b)=(1, x)`, as PostgreSQL's details begin.
+  package func shownKey(_ positions: [Int], _ values: [Datum]) -> String {
+    let names = positions.map { columns[$0].name }
+    let texts = zip(positions, values).map { position, value in
+      value.isNull ? "null" : TextFormat.text(value, as: columns[position].type)
+    }
+    return "Key (\(names.joined(separator: ", ")))=(\(texts.joined(separator: ", ")))"
+  }
+}
+
+extension Datum {
+  /// The same value as a key column of another type holds it; nil where it cannot.
+  package func converted(from own: SQLType, toKeyOf other: SQLType) -> Datum? {
+    // Only the length of `character` shows in a key.
+    let target = other.kind == .char ? other : SQLType(other.kind)
+    if own.kind == other.kind, own.kind != .char || own.modifier == other.modifier { return self }
+    func cast(_ value: Datum, _ from: SQLType, _ to: SQLType) -> Datum? {
+      try? Expression.cast(.constant(value, from), to: to, isExplicit: false)
+        .evaluate(row: [], EvaluationContext(statementTime: 0, transactionTime: 0))
+    }
+    // A cast may round or cut: then the way back leads elsewhere.
+    guard let value = cast(self, own, target), let back = cast(value, target, own) else { return nil }
+    return Datum.compare(back, self) == 0 ? value : nil
+  }
+}

@@ -1,0 +1,203 @@
+import Coding
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// The keys of a referenced table that a statement took away, as far as a foreign key may refer to them.
+package struct GoneKeys {
+  package struct Key {
+    /// As the referring columns hold it.
+    package var old: [Datum]
+    /// What the row has instead, assigned to the referring columns; nil where the row is gone.
+    package var new: [Expression]?
+
+    package init(old: [Datum], new: [Expression]?) {
+      self.old = old
+      self.new = new
+    }
+  }
+  package private(set) var deleted: [Key] = []
+  package private(set) var updated: [Key] = []
+
+  package init(_ changes: [RowChange], of key: ForeignKey, from table: TableDescriptor, in child: TableDescriptor) {
+    var known: Set<[UInt8]> = []
+    func values(_ row: Row) -> [Datum]? {
+      var values: [Datum] = []
+      for (referenced, column) in zip(key.referencedColumns, key.columns) {
+        // What the referring column cannot hold, it does not refer to.
+        guard !row[referenced].isNull,
+          let value = row[referenced].converted(
+            from: table.columns[referenced].type, toKeyOf: child.columns[column].type)
+        else { return nil }
+        values.append(value)
+      }
+      return values
+    }
+    for var change in changes {
+      // A row that leaves the referenced partition is deleted there, and one that enters it is inserted.
+      if let old = change.old, !key.mayRefer(to: old, of: table) { change.old = nil }
+      if let new = change.new, !key.mayRefer(to: new, of: table) { change.new = nil }
+      guard let old = change.old, let oldValues = values(old) else { continue }
+      if let new = change.new, old.isEqual(to: new, at: key.referencedColumns) {
+        // An action also follows another form of an equal value: 0 for -0, or 1.00 for 1.0.
+        let forms = [old, new].map { row in Self.encoded(key.referencedColumns.map { row[$0] }) }
+        if key.onUpdate == .noAction || forms[0] == forms[1] { continue }
+      }
+      guard known.insert(Self.encoded(oldValues)).inserted else { continue }
+      guard let new = change.new else {
+        deleted.append(Key(old: oldValues, new: nil))
+        continue
+      }
+      let assigned = zip(key.referencedColumns, key.columns).map { referenced, column -> Expression in
+        let (value, type) = (
+          Expression.constant(new[referenced], table.columns[referenced].type), child.columns[column].type
+        )
+        return value.type == type ? value : .cast(value, to: type, isExplicit: false)
+      }
+      updated.append(Key(old: oldValues, new: assigned))
+    }
+  }
+
+  private static func encoded(_ values: [Datum]) -> [UInt8] {
+    var writer = ByteWriter()
+    for value in values { writer.write(value) }
+    return writer.bytes
+  }
+}
+
+/// The rows of a table that refer to some keys by one of its foreign keys, and how to get to them.
+package struct ReferencingRows {
+  package enum Path {
+    case ranges([KeyRange])
+    /// A read that yields their primary keys.
+    case index(TableRead, of: TableDescriptor)
+  }
+  private let child: TableDescriptor
+  private let key: ForeignKey
+  private let keys: [GoneKeys.Key]
+  private let exactColumns: [Int]
+
+  package init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key], in catalog: CatalogSnapshot) {
+    exactColumns = key.exactColumns(of: child, in: catalog)
+    self.child = child
+    self.key = key
+    self.keys = keys
+  }
+
+  /// What holds for just these rows.
+  package var condition: Expression {
+    key.scope.map { .and([$0.condition(on: child), hasKey]) } ?? hasKey
+  }
+
+  private var hasKey: Expression {
+    let lists = key.columns.enumerated().map { place, position in
+      Expression.inList(column(position), keys.map { constant($0.old[place], position) })
+    }
+    if lists.count == 1 { return lists[0] }
+    // Each list is one look-up, and spares most other rows the comparison with each key.
+    return .and(keys.count == 1 ? lists : lists + [.or(keys.map { condition(of: $0) })])
+  }
+
+  private func condition(of gone: GoneKeys.Key) -> Expression {
+    let parts = zip(key.columns, gone.old).map { position, value in
+      Expression.inList(column(position), [constant(value, position)])
+    }
+    return parts.count == 1 ? parts[0] : .and(parts)
+  }
+
+  private func column(_ position: Int) -> Expression {
+    let column = Expression.column(position, child.columns[position].type)
+    return exactColumns.contains(position) ? .cast(column, to: .text, isExplicit: false) : column
+  }
+
+  private func constant(_ value: Datum, _ position: Int) -> Expression { .constant(value, column(position).type) }
+
+  package func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
+    let own = covered(child.userKeyPositions.map { Optional($0) })
+    var best: (index: IndexDescriptor, relation: TableDescriptor, columns: [Int])?
+    for index in child.indexes where index.state.isReadable && !index.isInverted && hasAllRows(index) {
+      // No condition is tested on the entries.
+      guard exactColumns.isEmpty, let relation = catalog.tables[index.relation] else { continue }
+      let columns = covered(index.userKeys(of: child).map(\.column))
+      guard columns.count >= max(1, relation.primaryKey.hashColumnCount) else { continue }
+      if columns.count > best?.columns.count ?? 0 { best = (index, relation, columns) }
+    }
+    if own.count >= max(1, child.primaryKey.hashColumnCount), own.count >= best?.columns.count ?? 0 {
+      return .ranges(try ranges(of: child, own, in: catalog))
+    }
+    guard let best else { return .ranges([child.range(of: key.scope)]) }
+    let layout = best.index.layout(of: child)
+    let projection = layout.primaryKeyPositions.map { Expression.column($0, layout.columns[$0].type) }
+    return .index(
+      TableRead(
+        table: best.relation.id, schemaVersion: best.relation.version,
+        selection: .ranges(try ranges(of: best.relation, best.columns, in: catalog)),
+        pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false),
+      of: child)
+  }
+
+  /// A read that yields nothing if there is no such row; nil where there can be none.
+  package func probe(in catalog: CatalogSnapshot) throws(SQLError) -> TableRead? {
+    if keys.isEmpty { return nil }
+    switch try path(in: catalog) {
+    case .index(let entries, _):
+      var read = TableRead(counting: entries.selection, of: entries.table, version: entries.schemaVersion)
+      read.rowLimit = 1
+      return read
+    case .ranges(let all):
+      let ranges = all.subtracting(catalog.rangesOfDroppedPartitions(in: child))
+      return ranges.isEmpty ? nil : child.read([], of: .ranges(ranges), where: condition, limit: 1)
+    }
+  }
+
+  /// Whether each row that has to keep the foreign key has an entry.
+  private func hasAllRows(_ index: IndexDescriptor) -> Bool {
+    guard let scope = child.scope(of: index) else { return index.predicate == nil }
+    return child.ownPredicate(of: index) == nil && key.scope?.numbers.allSatisfy(scope.numbers.contains) ?? false
+  }
+
+  /// How many of some leading key columns the foreign key gives values for: for each, its place in the foreign key.
+  private func covered(_ columns: [Int?]) -> [Int] {
+    var places: [Int] = []
+    for column in columns {
+      guard let place = column.flatMap({ key.columns.firstIndex(of: $0) }) else { break }
+      places.append(place)
+    }
+    return places
+  }
+
+  private func ranges(
+    of relation: TableDescriptor, _ places: [Int], in catalog: CatalogSnapshot
+  ) throws(SQLError) -> [KeyRange] {
+    // Rows with the same values may be in any partition.
+    let partitions = catalog.partitions(of: child).compactMap(\.partition?.number)
+      .filter { key.scope?.numbers.contains($0) ?? true }.map { [Datum.int2($0)] }
+    var ranges: [KeyRange] = []
+    for lead in child.partitioning == nil ? [[]] : partitions {
+      for gone in keys {
+        ranges.append(try relation.keyRange(prefix: lead + places.map { gone.old[$0] }, lower: nil, upper: nil))
+      }
+    }
+    ranges.sort { KeyRange.isLess($0.lower, $1.lower) }
+    var unique: [KeyRange] = []
+    for range in ranges where range != unique.last { unique.append(range) }
+    return unique
+  }
+}
+
+extension ForeignKey {
+  /// The columns of `citext` that refer to another type of text. The key compares them by their bytes.
+  package func exactColumns(of child: TableDescriptor, in catalog: CatalogSnapshot) -> [Int] {
+    zip(columns, referencedColumns).filter { own, referenced in
+      child.columns[own].type.kind == .citext
+        && catalog.tables[referencedTable].map { $0.columns[referenced].type.kind != .citext } == true
+    }.map(\.0)
+  }
+}
+
+extension Row {
+  package func isEqual(to other: Row, at positions: [Int]) -> Bool {
+    positions.allSatisfy { Datum.compare(self[$0], other[$0]) == 0 }
+  }
+}

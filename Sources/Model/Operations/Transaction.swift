@@ -1,0 +1,202 @@
+import CatalogChanges
+import Keys
+import Schema
+import Values
+
+package struct TransactionOptions: Hashable, Sendable {
+  package var isolation: IsolationLevel
+  package var isReadOnly: Bool
+  /// How long one request waits for a row lock, in milliseconds (`lock_timeout`); 0 is no limit. A transaction may
+  /// change it later (`setLockTimeout`).
+  package var lockTimeoutMilliseconds: UInt64
+  /// Reads see the database as of this time (`AS OF SYSTEM TIME`); read-only transactions only.
+  package var readTime: HybridTime?
+  /// The session that runs it, for those who ask who waits for whom; nil where it is no client's.
+  package var processID: Int32?
+  /// Whether it may only touch tablets whose voters are all in its coordinator's region (`apus.home_region_only`).
+  package var isHomeRegionOnly = false
+
+  package init(
+    isolation: IsolationLevel = .readCommitted, isReadOnly: Bool = false, lockTimeoutMilliseconds: UInt64 = 0,
+    readTime: HybridTime? = nil, processID: Int32? = nil
+  ) {
+    self.isolation = isolation
+    self.isReadOnly = isReadOnly
+    self.lockTimeoutMilliseconds = lockTimeoutMilliseconds
+    self.readTime = readTime
+    self.processID = processID
+  }
+}
+
+/// A foreign key or a UNIQUE constraint, by its table and its name.
+package struct DeferrableConstraint: Hashable, Sendable {
+  package var table: TableID
+  package var name: String
+  package init(table: TableID, name: String) {
+    self.table = table
+    self.name = name
+  }
+}
+
+/// One transaction, from a gateway's point of view. Calls come one after the other; only calls of `mutateAlone` that belong to
+/// one SQL statement may overlap.
+///
+/// After an error of `read`, `mutateAlone` or the rows of a read, the transaction can only go back to a mark taken before that
+/// statement, or be rolled back: the failed statement may have locked rows and written some.
+/// Errors: 40001 where another transaction won, 40P01 for the victim of a deadlock, 55P03 for locks that were not to be
+/// waited for or not for so long, 57014 when cancelled; after 40001 and 40P01 only `rollback()` helps.
+package protocol Transaction: AnyObject, Sendable {
+  var id: TransactionID { get }
+  var options: TransactionOptions { get }
+
+  /// The newest catalog that this node knows, with the transaction's own changes; never waits.
+  var catalog: CatalogSnapshot { get }
+
+  /// Whether it has changed the catalog, or tried to.
+  var changesSchema: Bool { get }
+
+  /// Whether `catalog` may have what others do not see: own changes, or relations that were dropped after its snapshot.
+  var seesOwnCatalog: Bool { get }
+
+  /// Whether its reads are as of a time that is fixed already, also those of later statements.
+  var hasSnapshot: Bool { get }
+
+  /// Whether a table may have rows that are newer than the snapshot: not where the transaction kept others from writing to it
+  /// before its snapshot was taken.
+  func mayMissRows(of table: TableID) -> Bool
+
+  /// Whether no other transaction has written to a table since the snapshot. If one has, no later plan reads the table's indexes,
+  /// since one that is built now has the entries of the newest rows.
+  /// - Precondition: the transaction keeps others from writing to the table.
+  func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool
+
+  /// Opens a read of the rows as they are committed now, with the transaction's own writes. It takes no locks.
+  func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches
+
+  /// Changes the catalog when the transaction commits; until then for the transaction alone. Others go on reading what it
+  /// changes, and wait with writing to it.
+  func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult
+
+  /// A statement begins: in `READ COMMITTED` it gets a new snapshot.
+  func beginStatement()
+
+  /// The same for a statement whose snapshot has to be right for these keys only.
+  /// - Parameter scope: called when the statement needs a snapshot.
+  func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange])
+
+  /// Other statements are about to run inside the current one.
+  /// - Returns: what gives the current statement its snapshot back.
+  func suspendStatement() -> @Sendable () -> Void
+
+  /// Above `READ COMMITTED`: all reads are as of now, or as of when it was called first.
+  func fixSnapshot() async throws(SQLError)
+
+  /// The statement will read more than once: all its reads are as of one time from now on.
+  func takeSnapshot() async throws(SQLError)
+
+  /// The time of the snapshot, at which other transactions can read, too.
+  func exportSnapshot() async throws(SQLError) -> HybridTime
+
+  /// How long each request waits for a row lock from now on, in milliseconds; 0 is no limit.
+  func setLockTimeout(milliseconds: UInt64)
+
+  /// Opens a read. It sees the transaction's own writes. With `locking` the rows are locked before they are handed out,
+  /// in their newest version (`READ COMMITTED`), and are those for which the filter still holds.
+  func read(
+    _ read: TableRead, locking: RowLocking?, deadline: Deadline?
+  ) async throws(SQLError) -> any RowBatches
+
+  /// The rows of such a read without locks, if they can be had without waiting for anything, on the caller's loop; nil if
+  /// not, or if there is anything to say but rows: then `read` does it, or says it.
+  func readAtOnce(_ read: TableRead) -> [Row]?
+
+  /// As `DataPlane.runAtOnce`, for a query that is the whole statement. It sees the transaction's writes.
+  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome
+
+  /// As `DataPlane.run`.
+  func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
+
+  /// Takes the statement's snapshot, for all keys that a plan over these relations may read.
+  /// - Returns: whether the snapshot has the rows that the run has read, and no others at their keys.
+  func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) async throws(SQLError) -> Bool
+
+  /// Carries a statement out in one call of its tablet's leader.
+  /// - Returns: nil, with nothing done, where it takes several steps.
+  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
+
+  /// The same on the caller's loop; nil also where it would wait or fail.
+  func attempt(_ write: LeaderWrite) -> MutationResult?
+
+  /// A mutation of one relation's rows, in any number of tablets. Neither indexes nor foreign keys follow it.
+  /// - Parameter early: the changes that it gets are not in the result.
+  func mutateAlone(
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult
+
+  /// Several such mutations, in one request where their relations lie in one tablet.
+  /// - Parameter reads: of rows that the caller will lock `FOR KEY SHARE` next, as `readNewest` does.
+  /// - Returns: the rows of the first reads, as far as their locks were free and cost no round trip.
+  @discardableResult
+  func mutateAlone(inOrder mutations: [TableMutation], pinning reads: [TableRead], deadline: Deadline?)
+    async throws(SQLError) -> [[Row]]
+
+  /// Whether it may have written to a relation after a mark.
+  func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool
+
+  /// Whether the last write before a mark was rolled back.
+  func hasUndone(before mark: SavepointMark) -> Bool
+
+  /// Locks and yields the rows as they are committed now, whatever the snapshot is.
+  func readNewest(
+    _ read: TableRead, locking: RowLocking, deadline: Deadline?
+  ) async throws(SQLError) -> any RowBatches
+
+  /// Inserts rows into a table that the transaction has made or emptied, and that nobody else can see: they take no memory
+  /// until the commit, however many they are. The transaction cannot go back to a mark before them any more.
+  /// - Returns: nil, and nothing was done, where that is not so.
+  func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult?
+
+  /// Where `rollback(to:)` can go back to: before everything that comes after this call.
+  func mark() -> SavepointMark
+  /// Undoes the writes since the mark. Locks stay until the transaction ends.
+  func rollback(to mark: SavepointMark) async throws(SQLError)
+
+  /// From here on it only keeps its locks, until it is rolled back or this node is gone: also where other nodes are lost.
+  func keepLocks(deadline: Deadline?) async throws(SQLError)
+  /// Whether locks that it was to keep are gone, as this node was cut off from the others for too long.
+  var hasLostLocks: Bool { get }
+
+  /// - Throws: 40001 where it could not commit: nothing was written. 40003 where it may have.
+  func commit(deadline: Deadline?) async throws(SQLError)
+  /// Undoes everything and lets go of all locks. Never waits long, and never fails.
+  func rollback() async
+}
+
+extension Transaction {
+  package var seesOwnCatalog: Bool { changesSchema }
+  package func suspendStatement() -> @Sendable () -> Void { {} }
+  package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
+  package func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
+    !mayMissRows(of: table)
+  }
+  package func readCurrent(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+    beginStatement()
+    return try await self.read(read, locking: nil, deadline: deadline)
+  }
+  package func exportSnapshot() async throws(SQLError) -> HybridTime {
+    throw SQLError(.featureNotSupported, "this snapshot cannot be exported")
+  }
+  package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement() }
+  package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
+  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
+  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
+  package func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) async throws(SQLError)
+    -> Bool
+  { false }
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
+  package func attempt(_ write: LeaderWrite) -> MutationResult? { nil }
+
+  package func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+    try await mutateAlone(mutation, early: nil, deadline: deadline)
+  }
+}
