@@ -42,10 +42,14 @@ struct ChangesCommand: AsyncParsableCommand {
     func value(_ query: String, _ parameters: [String?] = []) throws(PostgresError) -> String? {
       try server.execute(query, parameters).rows.first?[0]
     }
-    _ = try server.execute("SET statement_timeout = 0")
+    let ids = try tables.map { name throws(PostgresError) in
+      try value("SELECT $1::pg_catalog.regclass::pg_catalog.oid", [name])
+    }
+    // No function of another role may take the place of a built-in one.
+    _ = try server.execute("SET statement_timeout = 0; SET search_path = ''")
     var patterns: [String] = []
-    for table in tables {
-      let found = try server.execute(Self.leaves, [table]).rows.compactMap { $0[0] }
+    for (table, id) in zip(tables, ids) {
+      let found = try server.execute(Self.leaves, [id]).rows.compactMap { $0[0] }
       if found.isEmpty { _ = CleanExit.failure("note: \(table) has no rows of its own that could change") }
       patterns += found
     }

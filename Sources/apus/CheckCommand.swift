@@ -73,7 +73,7 @@ struct CheckCommand: AsyncParsableCommand {
     var attemptsLeft = 5
     while true {
       do {
-        return try connection.column("SELECT unnest(apus_check($1::regclass))", [table])
+        return try connection.column("SELECT pg_catalog.unnest(apus_check($1::pg_catalog.regclass))", [table])
       } catch {
         if error.sqlState == "42P01", tables.isEmpty { return [] }
         attemptsLeft -= 1

@@ -19,7 +19,7 @@ struct NodeCommand: ParsableCommand {
     func run() throws {
       try server.run(
         """
-        SELECT node, cloud, region, zone, CASE WHEN is_live THEN 'live' ELSE 'silent for ' || silent_seconds::int || ' s' END
+        SELECT node, cloud, region, zone, CASE WHEN is_live THEN 'live' ELSE 'silent for ' || silent_seconds::int::text || ' s' END
           || CASE WHEN is_leaving THEN ', drained' ELSE '' END AS state, leaders, replicas, sql_address,
           drain_waits_for
         FROM sys.nodes ORDER BY node

@@ -303,7 +303,7 @@ struct ConstraintBuilder {
 
   private func referenced(_ relation: RelationSyntax) throws(SQLError) -> TableDescriptor {
     // The table may not be in the catalog yet. Its name means it, unless the search path leads to another one first.
-    let searched = table.isTemporary ? [] : context.schemasSearched
+    let searched = table.isTemporary ? [] : context.searchPath.schemas
     let schema =
       relation.schema
       ?? searched.first { $0 == table.schema || context.catalog.relation(schema: $0, name: relation.name) != nil }

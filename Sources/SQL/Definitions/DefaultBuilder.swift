@@ -74,7 +74,9 @@ struct DefaultBuilder {
 
   /// The sequence of `nextval('name')`, if that is all.
   private func sequence(named syntax: ExpressionSyntax) throws(SQLError) -> TableDescriptor? {
-    guard case .call(let call) = syntax, call.name.last == "nextval", call.arguments.count == 1 else { return nil }
+    guard case .call(let call) = syntax, call.name.last == "nextval", call.arguments.count == 1,
+      context.ownFunctions(named: call.name).isEmpty
+    else { return nil }
     var (argument, isText) = (call.arguments[0], false)
     while case .cast(let operand, let type, _) = argument, ["regclass", "text"].contains(type.names.last) {
       (argument, isText) = (operand, isText || type.names.last == "text")

@@ -19,12 +19,6 @@ extension Definer {
     let state = try context.parameter("", stateName)
     let stateType = state.declared == nil ? state.type : try context.type(stateName)
     let parameters = try syntax.parameters.map { own throws(SQLError) in try context.parameter(own.name, own.type) }
-    let isHidden =
-      FunctionCatalog.hasAggregate(named: syntax.name.name)
-      && (try? FunctionCatalog.resolveAggregate(syntax.name.name, parameters.map(\.type))) != nil
-    if isHidden || FunctionCatalog.hasFunction(named: syntax.name.name) {
-      throw .unsupported("an aggregate that a built-in function of its name would hide", hint: "Give it another name.")
-    }
     let step = try part(named: syntax.step, taking: ([state] + parameters).map(\.type.kind), first: state.declared)
     let final = try syntax.final.map { name throws(SQLError) in
       try part(named: name, taking: [state.type.kind], first: state.declared)
@@ -93,6 +87,8 @@ extension Definer {
       if let first, let taken = own.parameters.first?.declared, taken != first { continue }
       all.append((object.id.rawValue, own.parameters.map(\.type.kind), own.result.kind, own.isStrict))
     }
+    let schemas = bindingContext().searchPath.routineSchemas(for: name)
+    all = schemas.flatMap { schema in all.filter { catalog.tables[TableID($0.id)]?.schema ?? "pg_catalog" == schema } }
     let generic = all.first { own in
       own.types.count == types.count && zip(own.types, types).allSatisfy { $0 == $1 || $0.isPolymorphic }
     }

@@ -69,6 +69,9 @@ extension Definer {
     if function.traits.isProcedure, change.isStrict != nil || change.volatility != nil || !change.hints.isEmpty {
       throw SQLError("42P13", "invalid attribute in procedure definition")
     }
+    if change.hints.contains(where: { $0.name == "leakproof" && $0.value == "true" }), !rights.isSuperuser {
+      throw .denied("only superuser can define a leakproof function")
+    }
     function.isStrict = change.isStrict ?? function.isStrict
     function.volatility = change.volatility ?? function.volatility
     function.isSecurityDefiner = change.isSecurityDefiner ?? function.isSecurityDefiner

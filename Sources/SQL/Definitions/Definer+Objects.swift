@@ -51,7 +51,7 @@ extension Definer {
       let isSystem =
         type == .schema
         ? context.virtualTables.hasSchema(relation.name)
-        : (relation.schema.map { [$0] } ?? context.schemasSearched).contains {
+        : context.schemas(of: relation).contains {
           context.virtualTables.table(schema: $0, name: relation.name) != nil
         }
       if isSystem {
@@ -179,7 +179,7 @@ extension Definer {
   func primaryKeyTable(_ relation: RelationSyntax) -> TableDescriptor? {
     let context = bindingContext()
     if context.object(relation) != nil { return nil }
-    let schemas = relation.schema.map { [$0] } ?? context.schemasSearched
+    let schemas = context.schemas(of: relation)
     return schemas.flatMap { context.catalog.tables.objects(.primaryKey(.init(schema: $0, name: relation.name))) }
       .min { $0.id < $1.id }
   }

@@ -87,9 +87,13 @@ extension Definer {
   }
 
   /// How the rows of a new partition are divided again.
-  func partitioning(_ syntax: PartitioningSyntax, below parent: TableDescriptor) throws(SQLError) -> Partitioning {
+  func partitioning(_ syntax: PartitioningSyntax, below parent: TableDescriptor, isStored: Bool = false)
+    throws(SQLError) -> Partitioning
+  {
     let table = catalog.presentedInTableOrder(parent)
-    let made = try PartitionKeyBuilder(context: bindingContext(), table: table).partitioning(syntax)
+    var context = bindingContext()
+    context.isStored = isStored
+    let made = try PartitionKeyBuilder(context: context, table: table).partitioning(syntax)
     if table.hasUserKey { try table.requirePartitionKeys([made], among: table.keyPositions, "PRIMARY KEY") }
     for index in table.indexes where index.isUnique {
       try table.requirePartitionKeys([made], among: index.keys.compactMap(\.column), "UNIQUE")

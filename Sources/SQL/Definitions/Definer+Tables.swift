@@ -7,10 +7,18 @@ import Syntax
 import Values
 
 extension Definer {
+  /// Names the schema of a new table that is to be temporary.
+  func place(table name: inout RelationSyntax, onCommit: CommitActionSyntax?) async throws(SQLError) {
+    guard onCommit == nil || bindingContext().isTemporary(new: name) else {
+      throw SQLError(.invalidTableDefinition, "ON COMMIT can only be used on temporary tables")
+    }
+    try await session.placeTemporary(&name)
+  }
+
   package func createTable(_ given: CreateTableSyntax) async throws(SQLError) {
     try await noticeLogged(given.relation)
     var syntax = given
-    try await session.placeTemporary(&syntax.relation)
+    try await place(table: &syntax.relation, onCommit: syntax.onCommit)
     if let partition = given.partitionOf { return try await createPartition(syntax, partition) }
     let changes = try schemaChanges("CREATE TABLE", isOneStep: given.onCommit == nil)
     let context = bindingContext()

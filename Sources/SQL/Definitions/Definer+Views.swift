@@ -34,6 +34,8 @@ extension Definer {
         dependencies.contains(where: { context.catalog.tables[$0.relation]?.isTemporary ?? false })
       {
         becomesTemporary = true
+        syntax.relation.schema = own
+        try await session.placeTemporary(&syntax.relation)
         schema = own
       }
       replaced = context.catalog.relation(schema: schema, name: syntax.relation.name)
@@ -65,7 +67,7 @@ extension Definer {
     guard !view.reads(replaced, in: changes.catalog) else {
       throw SQLError("42P17", "infinite recursion detected in rules for relation \"\(view.name)\"")
     }
-    try replaced.requireReplaceable(by: view)
+    try context.withDomains(replaced).requireReplaceable(by: context.withDomains(view))
     try await protectOldViews(reading: replaced, changes)
     try await changes.redefine(replaced.id) { object throws(SQLError) in
       (object.kind, object.columns, object.traits) = (view.kind, view.columns, view.traits)
@@ -111,7 +113,7 @@ extension Definer {
     as given: CreateTableAsSyntax
   ) async throws(SQLError) -> Int? {
     var syntax = given
-    try await session.placeTemporary(&syntax.relation)
+    try await place(table: &syntax.relation, onCommit: syntax.onCommit)
     let changes = try schemaChanges("CREATE TABLE AS", isOneStep: false)
     var context = bindingContext()
     context.isForDefinition = true
@@ -156,6 +158,7 @@ extension Definer {
       }
       try await changes.redefine(made.id) { $0.kind = .materializedView(view, isPopulated: syntax.isFilled) }
       query = try StoredQuery.parse(view.sql)
+      session.goOn(as: context.roles.current)
     }
     let count =
       syntax.isFilled
@@ -262,11 +265,11 @@ extension TableDescriptor {
           .invalidTableDefinition, "cannot change name of view column \"\(old.name)\" to \"\(new.name)\"",
           hint: "Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead.")
       }
-      guard old.type == new.type else {
+      guard old.type == new.type, old.domain?.type == new.domain?.type else {
+        let types = [old, new].map { $0.domain?.type.mark ?? TypeCatalog.format($0.type) }
         throw SQLError(
           .invalidTableDefinition,
-          "cannot change data type of view column \"\(old.name)\" from \(TypeCatalog.format(old.type)) to "
-            + TypeCatalog.format(new.type))
+          "cannot change data type of view column \"\(old.name)\" from \(types[0]) to \(types[1])")
       }
     }
   }

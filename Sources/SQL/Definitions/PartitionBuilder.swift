@@ -183,7 +183,7 @@ struct PartitionBuilder {
       let bytes = (0..<3).map { "get_byte(\(digest), \($0)) * \(1 << ($0 * 8))" }.joined(separator: " + ")
       let query = try StoredQuery.parse("SELECT mod(\(bytes), \(modulus)) = \(remainder)")
       var binder = ExpressionBinder(
-        context: context, scopes: Scopes([try Scope(table: table, alias: nil, at: nil)]),
+        context: context.withBuiltInNames, scopes: Scopes([try Scope(table: table, alias: nil, at: nil)]),
         parameters: ParameterTypes(count: 0, given: []))
       return try binder.bindCondition(query.items[0].value)
     case .values(let values):
@@ -210,7 +210,7 @@ struct PartitionBuilder {
       if case .minimum = end { return .constant(.bool(isLower), .boolean) }
       return .constant(.bool(!isLower), .boolean)
     }
-    var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    var binder = ExpressionBinder(context: context.withBuiltInNames, parameters: ParameterTypes(count: 0, given: []))
     let constant = Expression.constant(value, column.type)
     if columns.count == 1 {
       return try binder.operation(isLower ? ">=" : "<", left: column, right: constant, operands: [], at: nil)

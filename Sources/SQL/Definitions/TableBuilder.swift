@@ -108,7 +108,7 @@ struct TableBuilder {
 
   private func source(of like: TableLikeSyntax) throws(SQLError) -> TableDescriptor {
     switch try context.relation(like.relation) {
-    case .table(let table), .query(let table, _): return context.catalog.presented(table)
+    case .table(let table), .query(let table, _): return context.withDomains(context.catalog.presented(table))
     case .view: throw .unsupported("LIKE a system view", at: like.relation.location)
     }
   }
@@ -262,10 +262,12 @@ struct TableBuilder {
 
   static func targetSchema(_ relation: RelationSyntax, _ context: BindingContext) throws(SQLError) -> String {
     if let own = context.temporarySchema, relation.schema == own { return own }
-    let schema = relation.schema ?? context.searchPath.first { context.schemaExists($0) }
+    let schema = relation.schema ?? context.creationSchema
     guard let schema else {
       throw SQLError(SQLState(code: "3F000"), "no schema has been selected to create in", at: relation.location)
     }
+    // The statements that can make a temporary object have named its schema by now.
+    if relation.schema == nil, !context.schemaExists(schema) { throw .unsupported("such an object in pg_temp") }
     guard context.schemaExists(schema) else {
       throw SQLError(SQLState(code: "3F000"), "schema \"\(schema)\" does not exist", at: relation.location)
     }

@@ -3,6 +3,7 @@ import Keys
 import Plan
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// A function of the session that a query calls row after row. A call that only computes stays on the query's thread.
@@ -44,7 +45,7 @@ extension Executor {
 
   /// The value of a default or a check that calls functions of the session (`FunctionID.routine`).
   package func value(ofStored expression: Expression, _ row: Row) async throws(SQLError) -> Datum {
-    guard expression.callsRoutine else { return try expression.evaluate(row: row, evaluation) }
+    guard expression.callsRoutine else { return try withStoredRole(expression).evaluate(row: row, evaluation) }
     switch expression {
     case .when(let clauses, let otherwise, _):
       for clause in clauses {
@@ -72,7 +73,26 @@ extension Executor {
     guard case .constant(.oid(let id), _)? = operands.first, let calls,
       let source = SlotSource(storedCallOf: id, Array(operands.dropFirst()), in: catalog)
     else { throw SQLError(.internalError, "a stored call without its function or its session") }
-    return try await calls.value(of: source, evaluation)
+    guard let role = roleOfStoredCalls else { return try await calls.value(of: source, evaluation) }
+    return try await calls.value(of: .within(FunctionContext(role: role), source), evaluation)
+  }
+
+  /// With `roleOfStoredCalls` for `current_user`.
+  func withStoredRole(_ expression: Expression) -> Expression {
+    guard let role = roleOfStoredCalls else { return expression }
+    return expression.replacing { node in
+      guard case .call(let id, _, let type) = node, FunctionCatalog.function(id)?.name == "current_user" else {
+        return nil
+      }
+      return .constant(.text(facts.shownName(of: role, in: catalog)), type)
+    }
+  }
+
+  /// For the action of a foreign key on a table. The role that causes it need not trust that table's defaults and checks.
+  func asOwner(of table: TableDescriptor) -> Executor {
+    var executor = self
+    executor.roleOfStoredCalls = table.access.owner
+    return executor
   }
 }
 

@@ -80,6 +80,8 @@ package struct Executor: Sendable {
   var budget: RowBudget?
   /// Set for a statement that may call functions of the session.
   package var calls: (any SessionCalls)?
+  /// The role that the functions of defaults and checks run as, where that is not the session's.
+  package var roleOfStoredCalls: RoleID?
   /// Set for a statement that changes rows.
   package var writing: WritingStatement?
   /// Which part of the plan it carries out, for the counters: `PlanDescriber` names the parts in the same way.

@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -43,7 +44,7 @@ extension CatalogSnapshot {
   }
 
   package func type(
-    named names: [String], searchPath: [String], where isMeant: (TableDescriptor) -> Bool
+    named names: [String], searchPath: SearchPath, where isMeant: (TableDescriptor) -> Bool
   ) -> TableDescriptor? {
     let name = names.last ?? ""
     if names.count == 1, name.hasPrefix("#"), let id = UInt32(name.dropFirst()), let found = tables[TableID(id)],
@@ -55,11 +56,6 @@ extension CatalogSnapshot {
       if let found = relation(schema: schema, name: name), isMeant(found) { return found }
     }
     return nil
-  }
-
-  /// - Parameter names: with a schema or without; or the mark by which stored SQL names the type (`TypeCatalog.name`).
-  package func enumeration(named names: [String], searchPath: [String]) -> TypeKind? {
-    self.type(named: names, searchPath: searchPath) { $0.labels != nil }.map { .enumeration($0.id.rawValue) }
   }
 }
 
@@ -93,15 +89,6 @@ extension TableDescriptor {
 
   /// The type that an enumeration or a range is.
   package var ownType: TypeKind { rangeType.map { .range(id.rawValue, of: $0.subtype) } ?? .enumeration(id.rawValue) }
-}
-
-extension [String] {
-  /// Of a search path: the schemas in which a type or function of this name may be.
-  package func schemas(for name: [String]) -> [String] {
-    guard let schema = name.dropLast().last else { return self }
-    return schema == TemporarySchema.alias
-      ? Array(filter { TemporarySchema.processID(of: $0) != nil }.prefix(1)) : [schema]
-  }
 }
 
 extension ColumnDescriptor {

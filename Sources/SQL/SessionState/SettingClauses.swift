@@ -4,21 +4,14 @@
 struct SettingClauses: Sendable {
   private struct Call {
     var replaced: [String: String] = [:]
-    var searchPath: String?
   }
 
   /// The innermost one last.
   private var calls: [Call] = []
 
-  /// What the innermost clause has set it to.
-  var searchPath: String? { calls.last?.searchPath }
+  mutating func beginCall() { calls.append(Call()) }
 
-  mutating func beginCall() { calls.append(Call(searchPath: searchPath)) }
-
-  mutating func note(_ key: String, from old: String, to new: String) {
-    calls[calls.count - 1].replaced[key] = old
-    if key == Settings.pathKey { calls[calls.count - 1].searchPath = new }
-  }
+  mutating func note(_ key: String, from old: String) { calls[calls.count - 1].replaced[key] = old }
 
   /// - Returns: the values to go back to.
   mutating func endCall() -> [String: String] { calls.removeLast().replaced }

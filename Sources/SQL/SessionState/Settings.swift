@@ -22,7 +22,7 @@ package struct Settings: Sendable {
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
   package private(set) var format = FormatSettings.standard
   package private(set) var clientEncoding = ClientEncoding.utf8
-  package private(set) var searchPath = ["public"]
+  package private(set) var searchPath: SearchPath = ["public"]
   package private(set) var statementTimeoutMilliseconds = 0
   package private(set) var applicationName = ""
   package private(set) var workMemoryBytes = 65_536 << 10
@@ -68,7 +68,7 @@ package struct Settings: Sendable {
   package private(set) var sessionRole = RoleID.superuser
   /// What `SET ROLE` has chosen.
   private var chosenRole: RoleID?
-  /// Set while the statements of a function run that has its own role or search path.
+  /// Set while the statements of a function run that has its own role.
   package var function = FunctionContext() {
     didSet {
       guard function != oldValue else { return }
@@ -76,12 +76,10 @@ package struct Settings: Sendable {
       changeCount += 1
     }
   }
-  /// That of `function`, unless a statement of the function has set another one.
-  package var searchPathOfFunction: [String]? {
-    function.searchPath.flatMap { clauses.searchPath == values[Self.pathKey] ? $0 : nil }
-  }
   /// `current_user`: the role whose privileges count.
-  package var role: RoleID { function.role ?? chosenRole ?? sessionRole }
+  package var role: RoleID { role(in: function) }
+
+  package func role(in function: FunctionContext) -> RoleID { function.role ?? chosenRole ?? sessionRole }
 
   /// - Parameter connectionsMax: of the node.
   package init(user: String, role: RoleID = .superuser, isSuperuser: Bool = true, connectionsMax: Int) {
@@ -208,7 +206,7 @@ package struct Settings: Sendable {
     clauses.beginCall()
     var new: [String: String] = [:]
     for setting in settings { new[setting.name.lowercased()] = try accepted(setting.name, setting.value) }
-    for (key, value) in new { clauses.note(key, from: shown(key) ?? "", to: value) }
+    for key in new.keys { clauses.note(key, from: shown(key) ?? "") }
     take(new)
   }
 
@@ -493,8 +491,9 @@ package struct Settings: Sendable {
     if changed?.contains(Self.traceKey) ?? true { traceParent = TraceContext(traceparent: current(Self.traceKey).utf8) }
     sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
     chosenRole = UInt32(current("role id")).map { RoleID($0) }
-    searchPath = Self.schemas(
-      current(Self.pathKey), user: current(chosenRole == nil ? "session_authorization" : "role"))
+    searchPath = SearchPath(
+      (SQLText.names(in: current(Self.pathKey), separator: ",") ?? []).filter { !$0.isEmpty },
+      user: current(chosenRole == nil ? "session_authorization" : "role"))
     bindings.take(
       Binding(
         roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
@@ -556,13 +555,8 @@ package struct Settings: Sendable {
   private struct Binding: Equatable {
     var roles: [RoleID?]
     var flags: [Bool]
-    var searchPath: [String]
+    var searchPath: SearchPath
     var format: FormatSettings
-  }
-
-  /// The schemas of a search path; `"$user"` stands for the user's own.
-  private static func schemas(_ text: String, user: String) -> [String] {
-    (SQLText.names(in: text, separator: ",") ?? []).map { $0 == "$user" ? user : $0 }.filter { !$0.isEmpty }
   }
 }
 

@@ -172,14 +172,6 @@ extension TreeReader {
         text: body.string("comment").flatMap { $0.isEmpty ? nil : $0 }))
   }
 
-  func commitAction(_ name: String?, of relation: RelationSyntax) throws(SQLError) -> CommitActionSyntax? {
-    guard let action = CommitActionSyntax(rawValue: name ?? "") else { return nil }
-    guard relation.schema == TemporarySchema.alias else {
-      throw SQLError(.invalidTableDefinition, "ON COMMIT can only be used on temporary tables")
-    }
-    return action
-  }
-
   /// The INTO of a query, which stands in the first branch of a set operation.
   static func into(of query: ParseNode) -> ParseNode? {
     var first = query
@@ -195,7 +187,7 @@ extension TreeReader {
     skipStorageOptions(into?.list("options") ?? [])
     if let method = into?.string("accessMethod"), method != "heap" { throw .unsupported("the access method \(method)") }
     var create = CreateTableAsSyntax(
-      relation: relation, onCommit: try commitAction(into?.string("onCommit"), of: relation),
+      relation: relation, onCommit: into?.string("onCommit").flatMap(CommitActionSyntax.init),
       columnNames: into?.names("colNames") ?? [], query: SelectSyntax(),
       isFilled: !(into?.bool("skipData") ?? false), ifNotExists: body.bool("if_not_exists"),
       isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW", tablespace: into?.string("tableSpaceName"))

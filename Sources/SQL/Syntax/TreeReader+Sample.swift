@@ -23,15 +23,16 @@ extension TreeReader {
       .call(FunctionCallSyntax(name: ["pg_catalog", name], arguments: arguments))
     }
     func number(_ value: Int32) -> ExpressionSyntax { .constant(.integer(value), at: nil) }
-    var drawn = ExpressionSyntax.operation("*", [call("random"), number(100)], at: nil)
+    var drawn = ExpressionSyntax.operation("pg_catalog.*", [call("random"), number(100)], at: nil)
     if let seed = try optional(body["repeatable"]) {
       if isCounted { throw SQLError(.featureNotSupported, "tablesample method \(method) does not support REPEATABLE") }
       // Two bytes of a digest of the row's key.
       let text = call("concat", .column(["ctid"], at: nil), seed)
       let digest = call("decode", call("md5", text), .constant(.string("hex"), at: nil))
-      let high = ExpressionSyntax.operation("*", [call("get_byte", digest, number(0)), number(256)], at: nil)
-      let both = ExpressionSyntax.operation("+", [high, call("get_byte", digest, number(1))], at: nil)
-      drawn = .operation("/", [both, .constant(.number("655.36"), at: nil)], at: nil)
+      let high = ExpressionSyntax.operation(
+        "pg_catalog.*", [call("get_byte", digest, number(0)), number(256)], at: nil)
+      let both = ExpressionSyntax.operation("pg_catalog.+", [high, call("get_byte", digest, number(1))], at: nil)
+      drawn = .operation("pg_catalog./", [both, .constant(.number("655.36"), at: nil)], at: nil)
     }
     var table = relation(body["relation"])
     let (alias, columnAliases) = (table.alias ?? table.name, table.columnAliases)
@@ -40,7 +41,7 @@ extension TreeReader {
     if isCounted {
       (query.orderBy, query.limit) = ([SortSyntax(expression: drawn, isDescending: false)], arguments[0])
     } else {
-      query.filter = .operation("<", [drawn, arguments[0]], at: nil)
+      query.filter = .operation("pg_catalog.<", [drawn, arguments[0]], at: nil)
     }
     return .subquery(query, alias: alias, columnAliases: columnAliases, isLateral: false)
   }

@@ -12,7 +12,7 @@ extension TreeReader {
       relation: try newRelation(body["relation"], "table"), columns: [], constraints: [],
       options: options(body.list("options")),
       ifNotExists: body.bool("if_not_exists"), tablespace: body.string("tablespacename"))
-    create.onCommit = try commitAction(body.string("oncommit"), of: create.relation)
+    create.onCommit = body.string("oncommit").flatMap(CommitActionSyntax.init)
     for element in body.list("tableElts") {
       let (tag, node) = element.tagged
       switch tag {

@@ -43,7 +43,8 @@ extension TreeReader {
     if let search {
       let (name, key) = (search.string("search_seq_column") ?? "", try row(search.names("search_col_list")))
       let zero = ExpressionSyntax.cast(
-        .constant(.integer(0), at: nil), TypeNameSyntax(names: ["int8"], modifiers: [], isArray: false), at: nil)
+        .constant(.integer(0), at: nil), TypeNameSyntax(names: ["pg_catalog", "int8"], modifiers: [], isArray: false),
+        at: nil)
       let depth = ExpressionSyntax.operation(
         "+", [.field(carried(name), "f1", at: nil), .constant(.integer(1), at: nil)], at: nil)
       let level = Added(name: name, first: .row([zero] + key, at: nil), next: .row([depth] + key, at: nil))

@@ -197,10 +197,9 @@ package struct TreeReader {
     }
   }
 
-  /// All operators are built in, so `OPERATOR(schema.+)` finds one only in `pg_catalog`.
+  /// `+`, or `schema.+` for `OPERATOR(schema.+)`.
   func operatorName(_ names: [String], at location: Int?) throws(SQLError) -> String? {
-    // The binder looks for an extension in any other schema.
-    names.count < 2 || names[names.count - 2] == "pg_catalog" ? names.last : names.suffix(2).joined(separator: ".")
+    names.count < 2 ? names.last : names.suffix(2).joined(separator: ".")
   }
 
   private mutating func operatorExpression(_ body: ParseNode) throws(SQLError) -> ExpressionSyntax {

@@ -99,7 +99,8 @@ extension CatalogNames {
   }
 
   func isInReach(_ object: TableDescriptor) -> Bool {
-    guard let own = object.auxiliary, own.kind != .operator else { return searchPath.contains(object.schema) }
+    guard let own = object.auxiliary else { return isOnPath(object.schema) }
+    if own.kind == .operator { return isVisible(operator: object.id.rawValue, named: own.name) }
     let type: TypeKind = own.kind == .configuration ? .regconfig : .regdictionary
     return (try? SearchLanguage.named(SQLText.identifier(own.name), as: type)) == nil
       && bindingContext.searchObject(own.kind, named: [own.name])?.id == object.id

@@ -106,8 +106,10 @@ extension CatalogNames {
       }
       return catalog.declaredType(oid: oid).flatMap { catalog.tables[$0.id] }.map { .bool(isVisible($0)) } ?? .null
     case "pg_function_is_visible":
-      if let own = catalog.tables[TableID(oid)], own.function != nil { return .bool(searchPath.contains(own.schema)) }
-      return FunctionCatalog.function(FunctionID(oid)) == nil ? .null : .bool(qualifier(ofBuiltIn: oid).isEmpty)
+      if let own = catalog.tables[TableID(oid)], own.function != nil { return .bool(isVisible(own)) }
+      guard let name = FunctionCatalog.function(FunctionID(oid))?.name else { return .null }
+      return .bool(
+        hidesBuiltInFunction(named: name) ? isVisible(function: oid, named: name) : qualifier(ofBuiltIn: oid).isEmpty)
     case "pg_collation_is_visible": return catalog.collationName(oid) == nil ? .null : .bool(isVisible(collation: oid))
     case "pg_statistics_obj_is_visible": return .null
     case "pg_conversion_is_visible": return AccessCatalog.hasConversion(oid) ? .bool(true) : .null

@@ -61,7 +61,7 @@ extension CatalogNames {
     return .array(ArrayValue(oids, of: .oid))
   }
 
-  func isOnPath(_ schema: String) -> Bool { schema == "pg_catalog" || searchPath.contains(schema) }
+  func isOnPath(_ schema: String) -> Bool { searchPath.schemas.contains(schema) }
 
   /// The schema and a dot, where the search path does not lead to a part of an extension.
   func qualifier(ofBuiltIn oid: UInt32) -> String {
@@ -98,13 +98,14 @@ extension CatalogNames {
     return qualifier(ofBuiltIn: oid) + entry.internalName
   }
 
-  /// The function of an extension with its schema, where a call names it without and the search path does not lead to it.
+  /// A built-in function with its schema, where a call names it without and the search path does not lead to it.
   func qualifiedFunction(at index: Int, _ tokens: [Token], _ bytes: [UInt8]) -> String? {
     let token = tokens[index]
     guard token.kind == .word, token.end < bytes.count, bytes[token.end] == UInt8(ascii: "("),
       index == 0 || tokens[index - 1].kind != .mark(UInt8(ascii: "."))
     else { return nil }
     let name = String(decoding: bytes[token.start..<token.end], as: UTF8.self)
+    if hidesBuiltInFunction(named: name) { return "pg_catalog." + name }
     return FunctionCatalog.extensionFunctions(named: name).first.map { qualifier(ofBuiltIn: $0.id.rawValue) + name }
   }
 

@@ -10,7 +10,7 @@ import Values
 /// The names of catalog objects as one session sees them: what `regclass`, `regtype` and their like are read and written by.
 package final class CatalogNames: ObjectNames.Source {
   package let catalog: CatalogSnapshot
-  package let searchPath: [String]
+  package let searchPath: SearchPath
   let facts: SessionFacts
   /// Those that clients can connect to.
   let databases: @Sendable () -> [(oid: UInt32, name: String)]
@@ -20,7 +20,7 @@ package final class CatalogNames: ObjectNames.Source {
   private let views = VirtualTables.standard
 
   package init(
-    catalog: CatalogSnapshot, searchPath: [String], facts: SessionFacts,
+    catalog: CatalogSnapshot, searchPath: SearchPath, facts: SessionFacts,
     roles: (current: RoleID, session: RoleID) = (.superuser, .superuser), isForDump: Bool = false,
     databases: @escaping @Sendable () -> [(oid: UInt32, name: String)] = { [] }
   ) {
@@ -93,12 +93,8 @@ package final class CatalogNames: ObjectNames.Source {
   }
 
   package func isVisible(_ object: TableDescriptor) -> Bool {
-    if object.function != nil {
-      return searchPath.first { catalog.relation(schema: $0, name: object.name) != nil } == object.schema
-    }
-    if object.hasOwnType || object.domain != nil {
-      return catalog.type(named: [object.name], searchPath: searchPath) { $0.isType }?.id == object.id
-    }
+    if let function = object.function { return isVisible(function: object.id.rawValue, named: function.name) }
+    if object.isType { return bindingContext.ownType(named: [object.name])?.id == object.id }
     return isVisible(relation: object.id.rawValue) ?? false
   }
 
@@ -163,9 +159,8 @@ package final class CatalogNames: ObjectNames.Source {
 
   private func relationID(named parts: [String]) throws(SQLError) -> UInt32 {
     let name = parts.last ?? ""
-    let searched = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
     let given = try reachableSchema(of: parts)
-    for schema in given.map({ [$0] }) ?? searched {
+    for schema in given.map({ [$0] }) ?? searchPath.schemas {
       if let view = views.table(schema: schema, name: name) { return view.oid }
       if let table = catalog.relation(schema: schema, name: name), table.isRelation { return table.id.rawValue }
       let qualified = CatalogSnapshot.QualifiedName(schema: schema, name: name)

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Planner
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -43,10 +44,25 @@ extension CatalogNames {
 
   /// Those of a schema, or else those of the search path that no earlier one with the same types hides.
   private func reached(_ all: [Overload], in schema: String?) -> [Overload] {
-    let path = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
+    let path = searchPath.routineSchemas(for: [])
     var seen: Set<[UInt32]> = []
     return (schema.map { [$0] } ?? path).flatMap { place in all.filter { $0.schema == place } }
       .filter { seen.insert($0.types).inserted }
+  }
+
+  func isVisible(function oid: UInt32, named name: String) -> Bool {
+    reached(functions(named: name), in: nil).contains { $0.oid == oid }
+  }
+
+  func isVisible(operator oid: UInt32, named name: String) -> Bool {
+    reached(operators(named: name), in: nil).contains { $0.oid == oid }
+  }
+
+  /// Whether the search path has a user's function before one of `pg_catalog` with the same parameters.
+  func hidesBuiltInFunction(named name: String) -> Bool {
+    guard searchPath.listed.dropFirst().contains("pg_catalog") else { return false }
+    let all = functions(named: name)
+    return reached(all, in: nil).count { $0.schema == "pg_catalog" } < reached(all, in: "pg_catalog").count
   }
 
   // MARK: - From ids to names
@@ -54,8 +70,7 @@ extension CatalogNames {
   /// With the schema where the search path does not lead to it, or the name alone does not say which one it is.
   private func shown(_ oid: UInt32, named name: String, among all: [Overload], withTypes: Bool) -> String? {
     guard let own = all.first(where: { $0.oid == oid }) else { return nil }
-    // PostgreSQL does not search the temporary schema for these.
-    let visible = reached(all, in: nil).filter { TemporarySchema.processID(of: $0.schema) == nil }.map(\.oid)
+    let visible = reached(all, in: nil).map(\.oid)
     let schema = (withTypes ? visible.contains(oid) : visible == [oid]) ? "" : Deparser.quoted(own.schema) + "."
     guard withTypes else { return schema + name }
     let types = own.types.map { $0 == 0 ? "NONE" : self.name(of: $0, as: .regtype) ?? "???" }

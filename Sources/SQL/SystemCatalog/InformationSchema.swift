@@ -75,7 +75,7 @@ enum InformationSchema {
     var rows: [Row] = []
     let rights = input.rights
     for object in input.visibleObjects where object.isInInformationSchema {
-      let table = input.catalog.presented(object)
+      let table = input.withDomains(input.catalog.presented(object))
       let writable = input.writableColumns(ofView: object)
       for (place, column) in table.columns.enumerated() where !column.isHidden && rights.sees(column, of: object) {
         var (isGenerated, identity): (Bool, SequenceDescriptor?) = (false, nil)
@@ -235,6 +235,12 @@ extension VirtualTables.Input {
   fileprivate func writableColumns(ofView object: TableDescriptor) -> [Bool] {
     guard object.view != nil else { return [] }
     return CatalogNames(catalog: catalog, searchPath: [], facts: facts).writableColumns(of: object) ?? []
+  }
+
+  /// A view with the domains of its columns.
+  func withDomains(_ object: TableDescriptor) -> TableDescriptor {
+    if object.view == nil { return object }
+    return CatalogNames(catalog: catalog, searchPath: [], facts: facts).bindingContext.withDomains(object)
   }
 
   /// A default as SQL.

@@ -173,7 +173,7 @@ enum InformationSchemaObjects {
 
   private static let usage = [
     view("column_domain_usage", "domain_* table_* column_name") { object, input in
-      input.columns(of: object).compactMap { column in
+      input.columns(of: input.withDomains(object)).compactMap { column in
         guard let id = column.domain?.id, let domain = input.catalog.tables[id] else { return nil }
         return [input.name(of: domain), input.name(of: object), texts(column.name)]
       }

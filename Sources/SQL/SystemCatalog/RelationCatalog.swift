@@ -184,7 +184,7 @@ enum RelationCatalog {
       if view.hiddenCount > 0 { addSystemColumns(of: view.oid) }
     }
     for object in input.objects {
-      let table = input.catalog.presented(object)
+      let table = input.withDomains(input.catalog.presented(object))
       for (place, var column) in table.columns.prefix(table.lastVisibleNumber).enumerated() {
         if !column.isListed {
           // pg_dump refuses a gap in the numbers, so a hidden column before a later one passes for a dropped one.

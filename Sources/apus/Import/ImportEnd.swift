@@ -101,6 +101,7 @@ struct ImportEnd {
     var waiting = try present(try source.filledViews()).sorted()
     // Their functions may name tables without a schema.
     try apus.execute("RESET search_path; RESET timezone")
+    defer { _ = try? apus.execute("SET search_path = ''") }
     while !waiting.isEmpty {
       var failures: [(name: String, error: PostgresError)] = []
       for name in waiting {

@@ -16,7 +16,7 @@ package final class ChangeStream {
     package var limits = ExecutionLimits()
     /// For the names and texts of `ChangedTable`.
     package var facts: SessionFacts
-    package var searchPath = ["public"]
+    package var searchPath: SearchPath = ["public"]
     package var format = FormatSettings.standard
 
     package init(database: TableID?, selection: ChangeSelection, facts: SessionFacts) {

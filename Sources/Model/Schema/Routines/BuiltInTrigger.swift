@@ -22,7 +22,9 @@ package enum BuiltInTrigger: UInt32, CaseIterable, Sendable {
     guard trigger.timing == .before, trigger.isForEachRow else {
       return "RAISE trigger_protocol_violated USING MESSAGE = '\(name): must be fired BEFORE and FOR EACH ROW';"
     }
-    if self == .suppressRedundantUpdates { return "IF NEW::text = OLD::text THEN RETURN NULL; END IF;" }
+    if self == .suppressRedundantUpdates {
+      return "IF pg_catalog.texteq(NEW::pg_catalog.text, OLD::pg_catalog.text) THEN RETURN NULL; END IF;"
+    }
     if self == .setModificationTime {
       guard trigger.arguments.count == 1, trigger.operations == [.update] else {
         return "RAISE internal_error USING MESSAGE = '\(name): must be fired for UPDATE, with the name of a column';"

@@ -204,7 +204,7 @@ extension Definer {
   /// - Returns: the schema of the new object, unless that is a temporary one.
   @discardableResult
   private func requireCreation(of relation: RelationSyntax) throws(SQLError) -> String? {
-    if relation.schema == TemporarySchema.alias {
+    if bindingContext().isTemporary(new: relation) {
       try requireTemporary()
       return nil
     }
@@ -234,7 +234,7 @@ extension Definer {
     if type.names.last == TypeNameSyntax.ofColumn { return }
     let context = bindingContext()
     try context.requireUsage(ofSchema: type.names.dropLast().last)
-    guard let own = catalog.type(named: type.names, searchPath: context.searchPath, where: \.isType) else { return }
+    guard let own = context.ownType(named: type.names), own.isType else { return }
     try rights.require(.usage, on: own)
   }
 }

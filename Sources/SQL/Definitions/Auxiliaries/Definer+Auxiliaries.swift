@@ -51,8 +51,8 @@ extension Definer {
   }
 
   private func targetSchema(of names: [String]) throws(SQLError) -> String {
-    guard names.dropLast().last != TemporarySchema.alias else { throw .unsupported("such an object in pg_temp") }
     let name = RelationSyntax(schema: names.dropLast().last, name: names.last ?? "")
+    if bindingContext().isTemporary(new: name) { throw .unsupported("such an object in pg_temp") }
     let schema = try TableBuilder.targetSchema(name, bindingContext())
     try requireCreation(in: schema)
     return schema

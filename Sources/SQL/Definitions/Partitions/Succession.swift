@@ -157,7 +157,7 @@ struct Succession {
     if let (strategy, keys) = member.partitionKey {
       let given = try StoredQuery.parse("SELECT \(keys.joined(separator: ", "))").items.map(\.value)
       partition.partitioning = try definer.partitioning(
-        PartitioningSyntax(strategy: strategy, keys: given, location: nil), below: parent)
+        PartitioningSyntax(strategy: strategy, keys: given, location: nil), below: parent, isStored: true)
     }
     var order: [Int] = []
     for own in member.shown.visibleColumns {

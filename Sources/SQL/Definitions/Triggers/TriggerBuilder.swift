@@ -78,8 +78,7 @@ struct TriggerBuilder {
   private func function(_ names: [String]) throws(SQLError) -> TableID {
     try context.requireUsage(ofSchema: names.dropLast().last)
     let shown = names.joined(separator: ".")
-    guard let object = context.ownFunctions(named: names).first(where: { $0.function?.parameters.isEmpty == true })
-    else {
+    guard let object = try context.ownFunction(withoutParameters: names) else {
       if let builtIn = BuiltInTrigger.allCases.first(where: { $0.name == names.last }) {
         let isFound =
           Extension.owning(builtIn.rawValue) == nil

@@ -40,7 +40,7 @@ final class RowOperation {
   private let isStored: Bool
   private let hasRoutineChecks: Bool
   /// Set for the action of a foreign key, which runs as the table's owner.
-  private let actionOwner: RoleID?
+  let actionOwner: RoleID?
   private let executor: Executor
   private let statement: WritingStatement
 

@@ -106,7 +106,7 @@ final class RowWriter {
       try await send([delete], [.all, .leaving])
       hasLeft = true
       for (place, reaction) in operation.reactions.enumerated() where reaction.concerns(delete) {
-        if let event = reaction.triggerEvent(for: delete) {
+        if let event = reaction.triggerEvent(for: delete, actionOwner: operation.actionOwner) {
           conditions[place] = try await statement.session.holds(event)
         }
       }
@@ -355,7 +355,7 @@ final class RowWriter {
           let reaction = operation.reactions[place]
           guard reaction.concerns(change) else { continue }
           if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
-          if let event = reaction.triggerEvent(for: change) {
+          if let event = reaction.triggerEvent(for: change, actionOwner: operation.actionOwner) {
             let known = entry.conditions[place]
             if reaction.isOnlyCondition {
               if known == nil { asked.append(event) }

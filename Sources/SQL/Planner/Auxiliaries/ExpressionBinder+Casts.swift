@@ -72,7 +72,7 @@ extension ExpressionBinder {
     guard (2...3).contains(call.arguments.count), call.argumentNames.allSatisfy(\.isEmpty),
       let object = context.catalog.type(
         named: call.name, searchPath: context.searchPath, where: { $0.rangeType != nil }),
-      let subtype = object.rangeType?.subtype
+      let subtype = object.rangeType?.subtype, !object.isTemporary || call.name != [object.name]
     else { return nil }
     try context.requireUsage(ofSchema: call.name.dropLast().last, at: call.location)
     context.names?.note(object: object.id, at: call.location)

@@ -2,14 +2,9 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
-
-/// A built-in operator or a user's.
-private struct Candidate: Overload {
-  var types: [TypeKind]
-  var own: (id: TableID, definition: OperatorDescriptor)?
-}
 
 extension BindingContext {
   /// Whether an operator or a cast counts. Stored SQL knows only those that it was stored with.
@@ -17,49 +12,60 @@ extension BindingContext {
     !isStored || storedDependencies.isEmpty || storedDependencies.contains { $0.relation == id }
   }
 
-  /// The operators of users that a name leads to, in the order of the search path.
+  /// The operators of users that a name leads to.
   /// - Parameter name: `+`, `public.+`, or as stored SQL has it, `#16384.+`.
-  private func ownOperators(named name: String) -> [(id: TableID, definition: OperatorDescriptor)] {
+  fileprivate func ownOperators(named name: String) -> [Candidate] {
     let all = catalog.auxiliaries
     if all.isEmpty { return [] }
-    let plain = name.withoutSchema
-    let schema = plain == name ? nil : String(name.dropLast(plain.count + 1))
-    let named = all.filter { $0.own.kind == .operator && $0.own.name == (plain == "!=" ? "<>" : plain) }
-    let found =
-      isStored
-      ? named.filter { own in schema.map { $0 == StoredQuery.name(of: own.id) } ?? knows(auxiliary: own.id) }
-      : (schema.map { [$0] } ?? searchPath).flatMap { schema in named.filter { $0.schema == schema } }
-    return found.compactMap { object in object.own.operatorDefinition.map { (object.id, $0) } }
+    let parts = name.partsOfOperator
+    return all.compactMap { object in
+      guard object.own.name == parts.last, let definition = object.own.operatorDefinition else { return nil }
+      let rank: Int?
+      if isStored {
+        let isMeant = parts.count == 1 ? knows(auxiliary: object.id) : parts[0] == StoredQuery.name(of: object.id)
+        rank = isMeant ? .max : nil
+      } else {
+        rank = searchPath.routineSchemas(for: parts).firstIndex(of: object.schema)
+      }
+      return rank.map { Candidate(.own(object.id), rank: $0, operands: definition.operands) }
+    }
+  }
+
+  /// Their rivals in `pg_catalog` and in the database's extensions.
+  private func builtInOperators(named name: String) -> [Candidate] {
+    let parts = name.partsOfOperator
+    var schemas = searchPath.routineSchemas(for: parts)
+    // The operators of an extension need no search path.
+    if parts.count == 1 { schemas += Extension.all.compactMap { catalog.installed(extension: $0.name)?.schema } }
+    return FunctionCatalog.operators.filter { $0.name == parts.last && $0.right != .any }.compactMap { known in
+      let types = [known.left, known.right].compactMap { $0.map { SQLType($0) } }
+      return rank(ofBuiltIn: known.function, among: schemas).map {
+        Candidate(.builtIn(known.function), rank: $0, operands: types)
+      }
+    }
   }
 
   /// The user's operator that fits best (PostgreSQL manual, 10.2); nil where none does, or a built-in one.
   func ownOperator(_ name: String, _ operands: [SQLType], at location: Int?) throws(SQLError)
     -> (id: TableID, definition: OperatorDescriptor)?
   {
-    let kinds = operands.map(\.kind)
-    let fitting = ownOperators(named: name).filter { _, own in
-      guard own.operands.count == operands.count,
-        zip(own.operands, operands).allSatisfy({ $0.composite == nil || $1.composite ?? $0.composite == $0.composite }),
-        case .one = selectOverload([Candidate(types: own.operands.map(\.kind))], for: kinds, casts: implicitCasts)
-      else { return false }
-      return true
-    }
-    if fitting.isEmpty { return nil }
-    let builtIn = FunctionCatalog.operators.filter { known in
-      known.name == name && (known.left == nil) == (kinds.count == 1)
-        && Extension.owning(known.function.rawValue).map { catalog.installed(extension: $0.name) != nil } ?? true
-    }
-    let own = fitting.map { Candidate(types: $0.definition.operands.map(\.kind), own: $0) }
-    let others = builtIn.map { Candidate(types: [$0.left, $0.right].compactMap(\.self)) }
-    // Of those with the same types the first counts. A composite type fits better than `record`.
-    var all: [Candidate] = []
-    for candidate in kinds.contains(.record) ? own + others : others + own
-    where !all.contains(where: { $0.types == candidate.types }) { all.append(candidate) }
+    let own = ownOperators(named: name)
+    if own.isEmpty { return nil }
+    let arguments = operands.map { Candidate.Operand(type: $0) }
     // An unknown operand is first taken to be of the other's type.
-    let assumed = kinds.map { kind in kind == .unknown ? kinds.first { $0 != .unknown } ?? kind : kind }
-    if let exact = all.first(where: { $0.types == assumed }) { return exact.own }
-    switch selectOverload(all, for: kinds, casts: implicitCasts) {
-    case .one(let chosen): return chosen.own
+    let known = arguments.first { $0.type.kind != .unknown }
+    let assumed = arguments.map { $0.type.kind == .unknown ? known ?? $0 : $0 }
+    func select(_ all: [Candidate]) -> OverloadSelection<Candidate> {
+      let fitting = all.filter { $0.operands.count == operands.count }
+      return Candidate.select(among: fitting, for: arguments, assumed: assumed, casts: implicitCasts)
+    }
+    if case .none = select(own) { return nil }
+    let builtIn = builtInOperators(named: name)
+    // Stored SQL without dependencies, as that of a check or a system view, may be older than the operator, which may be any role's.
+    if isStored, storedDependencies.isEmpty, case .one = select(builtIn) { return nil }
+    switch select(own + builtIn) {
+    case .one(let chosen):
+      return chosen.ownID.flatMap { id in catalog.tables[id]?.auxiliary?.operatorDefinition.map { (id, $0) } }
     case .none: return nil
     case .several:
       var words = operands.map { TypeCatalog.format($0.unmodified) }
@@ -88,7 +94,7 @@ extension ExpressionBinder {
     throws(SQLError) -> Expression?
   {
     guard let (id, own) = try context.ownOperator(name, operands.map(\.type), at: location) else { return nil }
-    context.names?.note(ownOperator: id, at: location)
+    context.names?.note(ownOperator: id, named: name.withoutSchema, at: location)
     context.calledFunctions?.note(id)
     var given = operands
     for (place, type) in own.operands.enumerated() where !type.kind.isPolymorphic {
@@ -96,6 +102,25 @@ extension ExpressionBinder {
         given[place], to: type, .implicit, at: place < syntax.count ? syntax[place].location : nil)
     }
     return try value(ofFunction: own.function, given)
+  }
+
+  /// `IN` or `NOT IN` as the comparisons that it stands for; nil unless a user's operator is among them.
+  @inline(never)
+  mutating func ownMembership(
+    _ operand: ExpressionSyntax, _ elements: [ExpressionSyntax], isNegated: Bool, at location: Int?
+  ) throws(SQLError) -> Expression? {
+    let name = isNegated ? "<>" : "="
+    let names = Set([name, "="])
+    if case .row = operand { return nil }
+    if names.allSatisfy({ context.ownOperators(named: $0).isEmpty }) { return nil }
+    try context.depth.rewind()
+    var probe = self
+    let types = try probe.unsettled([operand] + elements).map(\.type)
+    guard let element = (try? FunctionCatalog.commonType(of: types, context: "IN")) ?? types.last,
+      names.contains(where: { (try? context.ownOperator($0, [types[0], element], at: location)) != nil })
+    else { return nil }
+    let tests = elements.map { ExpressionSyntax.operation(name, [operand, $0], at: location) }
+    return tests.count == 1 ? try bindUnsettled(tests[0]) : try connective(tests, isOr: !isNegated)
   }
 
   /// A call of a user's function, or of a built-in one by its object id.
@@ -107,5 +132,13 @@ extension ExpressionBinder {
     let call = FunctionCallSyntax(
       name: [object.function?.name ?? ""], arguments: arguments.map { _ in .constant(.null, at: nil) })
     return try value(of: try ownCall(call, among: [object], arguments))
+  }
+}
+
+extension String {
+  /// The schema of an operator's name, if it has one, and the symbol.
+  fileprivate var partsOfOperator: [String] {
+    let plain = withoutSchema
+    return (plain == self ? [] : [String(dropLast(plain.count + 1))]) + [plain == "!=" ? "<>" : plain]
   }
 }

@@ -1,6 +1,7 @@
 import Expressions
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -9,7 +10,7 @@ extension BindingContext {
   /// Whether a name leads to the schema of an extension. Stored SQL has found it before, wherever it is now.
   private func reaches(_ owner: Extension, by names: [String]) -> Bool {
     guard let object = catalog.installed(extension: owner.name) else { return false }
-    return isStored || (names.dropLast().last.map { [$0] } ?? schemasSearched).contains(object.schema)
+    return isStored || searchPath.schemas(for: names).contains(object.schema)
   }
 
   func extensionType(named names: [String]) -> TypeKind? {
@@ -17,8 +18,7 @@ extension BindingContext {
     return reaches(owner, by: names) ? kind : nil
   }
 
-  /// Whether a call means a function of an extension, or a cast to one of its types. A user's function that takes as many
-  /// arguments comes first.
+  /// Whether a call means a function of an extension, or a cast to one of its types.
   package func isOfExtension(_ call: FunctionCallSyntax) -> Bool {
     let name = call.name.last ?? ""
     let isShared = !FunctionCatalog.functions(named: name).isEmpty
@@ -27,9 +27,6 @@ extension BindingContext {
       let owner = Extension.providing(function: name)
         ?? Extension.type(named: name).flatMap({ Extension.owning($0.oid) })
     else { return false }
-    if ownFunctions(named: call.name).contains(where: { $0.function?.parameters.count == call.arguments.count }) {
-      return false
-    }
     let isAlwaysThere =
       call.name.dropLast().last ?? "pg_catalog" == "pg_catalog"
       && FunctionCatalog.extensionFunctions(named: name).contains(where: \.needsNoExtension)
@@ -66,7 +63,7 @@ extension BindingContext {
       throw error.at(location)
     }
     let owner = call.function.flatMap { Extension.owning($0.rawValue) }
-    if plain != name {
+    if plain != name.withoutCatalog {
       guard let owner, reaches(owner, by: [String(name.dropLast(plain.count + 1)), plain]) else {
         throw SQLError(.undefinedFunction, "operator does not exist: \(name)", at: location)
       }
@@ -83,6 +80,9 @@ extension BindingContext {
 }
 
 extension String {
+  /// An operator's name without `pg_catalog`. Any other schema stays.
+  var withoutCatalog: String { utf8.starts(with: "pg_catalog.".utf8) ? withoutSchema : self }
+
   /// Of an operator's name.
   var withoutSchema: String {
     utf8.lastIndex(of: UInt8(ascii: ".")).map { String(self[utf8.index(after: $0)...]) } ?? self

@@ -58,10 +58,10 @@ extension BindingContext {
     of object: TableDescriptor, and filter: ExpressionSyntax?, on relation: RelationSyntax
   ) -> ExpressionSyntax {
     let column = ExpressionSyntax.column([relation.alias ?? relation.name, Partitioning.columnName], at: nil)
-    let type = TypeNameSyntax(names: ["int2"], modifiers: [], isArray: false, location: nil)
+    let type = TypeNameSyntax(names: ["pg_catalog", "int2"], modifiers: [], isArray: false, location: nil)
     let choices = numbers(of: object).map { number in
       let value = ExpressionSyntax.cast(.constant(.integer(Int32(number)), at: nil), type, at: nil)
-      return ExpressionSyntax.operation("=", [column, value], at: nil)
+      return ExpressionSyntax.operation("pg_catalog.=", [column, value], at: nil)
     }
     let own = choices.count == 1 ? choices[0] : .or(choices, at: nil)
     return filter.map { .and([own, $0], at: nil) } ?? own

@@ -259,15 +259,18 @@ extension BindingContext {
 
   package mutating func enter(_ function: FunctionContext) {
     if let role = function.role { (roles.current, roles.isOfDefiner) = (role, true) }
-    guard let path = function.searchPath else { return }
-    let user = facts.shownName(of: roles.current, in: catalog)
-    searchPath = rights.usable(path.map { $0 == "$user" ? user : $0 }, in: catalog).placing(temporary: temporarySchema)
-    roles.hasOwnPath = true
+    if let changed = changedPath.take() { searchPath = changed }
+    if function == FunctionContext() { return }
+    searchPath = facts.searchPath(
+      function.searchPath ?? searchPath.written, of: roles.current, temporarySchema: temporarySchema, in: catalog)
+    if function.searchPath != nil { roles.hasOwnPath = true }
   }
 
   /// What differs from the session's here.
   var function: FunctionContext {
-    FunctionContext(role: roles.isOfDefiner ? roles.current : nil, searchPath: roles.hasOwnPath ? searchPath : nil)
+    FunctionContext(
+      role: roles.isOfDefiner ? roles.current : nil,
+      searchPath: roles.hasOwnPath ? (changedPath ?? searchPath).written : nil)
   }
 }
 

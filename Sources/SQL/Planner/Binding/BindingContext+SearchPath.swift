@@ -1,4 +1,7 @@
+import Expressions
+import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -6,36 +9,52 @@ extension TableDescriptor {
   package var isTemporary: Bool { TemporarySchema.processID(of: schema) != nil }
 }
 
-extension [String] {
-  /// A search path with the session's temporary schema: where it says `pg_temp`, and otherwise first.
-  package func placing(temporary schema: String?) -> [String] {
-    guard let schema else { return self }
-    let placed = map { $0 == TemporarySchema.alias ? schema : $0 }
-    return placed.contains(schema) ? placed : [schema] + placed
-  }
-}
-
 extension BindingContext {
   /// The session's own, if it has one.
-  package var temporarySchema: String? {
-    leadingTemporarySchema ?? searchPath.first { TemporarySchema.processID(of: $0) == facts.processID }
-  }
+  package var temporarySchema: String? { searchPath.temporarySchema }
 
-  /// The same, unless the path gives it a later place.
-  var leadingTemporarySchema: String? {
-    searchPath.first.flatMap { TemporarySchema.processID(of: $0) == nil ? nil : $0 }
-  }
-
-  /// The schemas that a name without one is looked up in: temporary tables first, then `pg_catalog`, unless the path says
-  /// where that comes (PostgreSQL manual, 5.9.5).
-  package var schemasSearched: [String] {
-    if searchPath.contains("pg_catalog") { return searchPath }
-    return (leadingTemporarySchema.map { [$0] } ?? []) + ["pg_catalog"] + searchPath
-  }
-
-  /// Where a relation of this name may be: `pg_temp` means the session's own schema.
+  /// Where a relation of this name may be.
   package func schemas(of relation: RelationSyntax) -> [String] {
-    guard let schema = relation.schema else { return schemasSearched }
-    return [schema == TemporarySchema.alias ? temporarySchema ?? schema : schema]
+    searchPath.schemas(for: [relation.schema, relation.name].compactMap(\.self))
+  }
+
+  /// Where a new object goes whose name has no schema. `pg_temp` stands for a temporary schema that has yet to be made.
+  package var creationSchema: String? {
+    searchPath.listed.first { $0 == temporarySchema ?? TemporarySchema.alias || schemaExists($0) }
+  }
+
+  /// Whether a new object of this name goes into the session's temporary schema.
+  package func isTemporary(new name: RelationSyntax) -> Bool {
+    guard let schema = name.schema ?? creationSchema else { return false }
+    return schema == TemporarySchema.alias || schema == temporarySchema
+  }
+
+  /// `current_schemas`.
+  func currentSchemas(withImplicit: Bool) -> [String] {
+    let path = changedPath ?? searchPath
+    let own = TemporarySchema.name(of: facts.processID)
+    // PostgreSQL makes the temporary schema here, if new objects would go there.
+    let isPending = path.listed.first { $0 == TemporarySchema.alias || schemaExists($0) } == TemporarySchema.alias
+    return path.schemas.filter { withImplicit || path.listed.contains($0) }.compactMap { schema in
+      if schema == TemporarySchema.alias { return isPending ? own : nil }
+      return schema == own || schemaExists(schema) ? schema : nil
+    }
+  }
+
+  /// `current_schema`.
+  package var currentSchema: Datum { currentSchemas(withImplicit: false).first.map { .text($0) } ?? .null }
+
+  /// For SQL that Apus writes itself: no name in it leads to an object of a user.
+  package var withBuiltInNames: BindingContext {
+    var context = self
+    context.searchPath = SearchPath(["pg_catalog", TemporarySchema.alias], user: "", temporarySchema: temporarySchema)
+    context.changedPath = changedPath ?? searchPath
+    return context
+  }
+
+  /// The place among some schemas of a function or an operator of `pg_catalog` or of an extension; nil where it is in none.
+  package func rank(ofBuiltIn function: FunctionID, among schemas: [String]) -> Int? {
+    guard let owner = Extension.owning(function.rawValue) else { return schemas.firstIndex(of: "pg_catalog") }
+    return catalog.installed(extension: owner.name).flatMap { schemas.firstIndex(of: $0.schema) }
   }
 }

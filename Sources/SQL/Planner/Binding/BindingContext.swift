@@ -10,7 +10,9 @@ import Values
 package struct BindingContext: Sendable {
   package var catalog: CatalogSnapshot
   package var virtualTables: VirtualTables
-  package var searchPath: [String]
+  package var searchPath: SearchPath
+  /// The session's path, where the statement looks its own names up in another one.
+  var changedPath: SearchPath?
   package var format: FormatSettings
   /// Microseconds since 2000-01-01 UTC, for literals such as 'today'.
   package var now: Int64
@@ -72,7 +74,7 @@ package struct BindingContext: Sendable {
   var position = CallPosition()
 
   package init(
-    catalog: CatalogSnapshot, virtualTables: VirtualTables, searchPath: [String], format: FormatSettings, now: Int64,
+    catalog: CatalogSnapshot, virtualTables: VirtualTables, searchPath: SearchPath, format: FormatSettings, now: Int64,
     facts: SessionFacts
   ) {
     self.catalog = catalog

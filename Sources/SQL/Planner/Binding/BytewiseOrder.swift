@@ -9,7 +9,7 @@ enum BytewiseOrder {
 
   /// The comparison that an operator stands for; nil for any other operator, or operands that are no texts.
   static func comparison(for name: String, over types: [SQLType]) -> String? {
-    guard let plain = comparisons[name] else { return nil }
+    guard let plain = comparisons[name.withoutCatalog] else { return nil }
     return types.allSatisfy { [.text, .varchar, .char, .name, .unknown].contains($0.kind) } ? plain : nil
   }
 
@@ -43,7 +43,7 @@ extension SortSyntax {
   /// What to sort by and in which direction, with the item's `USING` taken into account.
   /// - Parameter value: the item's bound expression.
   func key(_ value: Expression) throws(SQLError) -> (value: Expression, isDescending: Bool) {
-    guard let name = usingOperator else { return (value, isDescending) }
+    guard let name = usingOperator?.withoutCatalog else { return (value, isDescending) }
     let plain = BytewiseOrder.comparison(for: name, over: [value.type])
     guard ["<", ">"].contains(plain ?? name) else {
       throw .unsupported("ORDER BY … USING \(name)", at: expression.location)

@@ -33,7 +33,7 @@ extension ExpressionBinder {
       arguments.append(takesRow ? try bind(call.arguments[place]) : try argument(call, place, SQLType(type)))
     }
     guard let function = ComposedFunction.descriptor(of: builtIn, taking: arguments.map(\.type)) else { return nil }
-    var inner = context
+    var inner = context.withBuiltInNames
     (inner.names, inner.arguments, inner.commonTables) = (nil, nil, [:])
     var own = OwnCall(function: context.shaped(function), arguments: arguments, context: inner, location: call.location)
     (own.id, own.column) = (TableID(builtIn.id.rawValue), name)

@@ -16,6 +16,8 @@ extension ExpressionBinder {
   /// The same, or the row type that a cast or a function names.
   func declaredType(of syntax: ExpressionSyntax) -> DeclaredType? {
     switch syntax {
+    case .column(let names, _) where (try? variable(names, at: nil)) != nil: return declaredType(ofVariable: names)
+    case .parameter(let number, _): return context.arguments?.declared.dropFirst(number - 1).first ?? nil
     case .column, .starColumn: return scopes.column(of: syntax)?.domain
     case .cast(_, let type, _): return (try? context.valueType(type))?.declared
     case .coalesce(let values, _), .extremum(let values, _, _): return commonType(of: values)
@@ -77,7 +79,7 @@ extension ExpressionBinder {
     let own = context.ownFunctions(named: call.name).compactMap(\.function)
     if own.contains(where: { $0.declaredResult != nil }) {
       var binder = self
-      return (try? binder.resolvedOwnFunction(call))?.function.declaredResult
+      if let chosen = try? binder.resolvedOwnFunction(call) { return chosen.function.declaredResult }
     }
     guard call.argumentNames.isEmpty, !call.isVariadic else { return nil }
     let signatures =

@@ -10,7 +10,8 @@ extension ExpressionBinder {
   package mutating func function(_ written: FunctionCallSyntax) throws(SQLError) -> Expression {
     let call = try withoutVoidParameters(written)
     if let special = try specialCall(call) { return special }
-    return try builtInOrOwnFunction(call.name.last ?? "", call)
+    let (resolved, expression) = try resolvedCall(call.name.last ?? "", call)
+    return resolved.returnsSet ? try setValue(expression, resolved, column: nil, call) : expression
   }
 
   /// - Returns: nil for a plain call of a built-in function. Those nest deepest, so this large frame is gone before their arguments are bound.
@@ -18,16 +19,6 @@ extension ExpressionBinder {
   private mutating func specialCall(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
     let name = call.name.last ?? ""
-    if let later = try laterFunction(call) { return later }
-    if let aggregate = try ownAggregate(call) { return aggregate }
-    let isOfExtension = context.isOfExtension(call)
-    if call.name.count > 1, call.name[0] != "pg_catalog", !isOfExtension {
-      guard call.name[0] == "information_schema", name.hasPrefix("_pg_") else {
-        if let own = try ownFunction(call) { return own }
-        try context.requireNoPageFunction(call)
-        throw try undefinedFunction(call)
-      }
-    }
     if let part = try variablePart(call) { return part }
     if call.name == ["grouping"] {
       if scopes.isOuter(call) { return parameters.outerValue(.call(call), .int4) }
@@ -38,26 +29,23 @@ extension ExpressionBinder {
       }
       return try grouping.missing(try unsettled(call.arguments), at: call.arguments.first?.location)
     }
-    if FunctionCatalog.hasAggregate(named: name) {
-      if !call.fitsBuiltInAggregate, let own = try namesake(ofAggregate: call) { return own }
-      return try builtInOrOwnAggregate(name, call)
+    if let own = try ownFunction(call) { return own }
+    if let later = try laterFunction(call) { return later }
+    let isOfExtension = context.isOfExtension(call)
+    if call.name.count > 1, call.name[0] != "pg_catalog", !isOfExtension {
+      guard call.name[0] == "information_schema", name.hasPrefix("_pg_") else {
+        try context.requireNoPageFunction(call)
+        throw try undefinedFunction(call)
+      }
     }
     if let window = call.window { return try windowFunction(name, call, over: window) }
-    if call.isWithinGroup { return try aggregate(name, call) }
-    if call.isDistinct || call.isStar || call.filter != nil || !call.orderBy.isEmpty {
-      let what = call.isDistinct ? "DISTINCT" : call.isStar ? "(*)" : call.filter != nil ? "FILTER" : "ORDER BY"
-      throw SQLError(
-        .wrongObjectType,
-        call.isStar
-          ? "\(name)(*) specified, but \(name) is not an aggregate function"
-          : "\(what) specified, but \(name) is not an aggregate function", at: call.location)
-    }
+    if call.isWithinGroup || FunctionCatalog.hasAggregate(named: name) { return try aggregate(name, call) }
+    try call.requireNoPartOfAggregate()
     if WindowCall.Function(rawValue: name) != nil, name != WindowCall.Function.aggregate.rawValue {
       throw SQLError(.wrongObjectType, "window function \(name) requires an OVER clause", at: call.location)
     }
     if let session = try sessionFunction(name, call) { return session }
     if FunctionCatalog.functions(named: name).isEmpty, !isOfExtension {
-      if let own = try ownFunction(call) { return own }
       if let field = try fieldOfRow(call) { return field }
       try context.requireNoPageFunction(call)
       if Extension.providing(function: name) != nil || Extension.type(named: name) != nil {
@@ -231,5 +219,21 @@ extension ExpressionBinder {
     return AggregateCall(
       function: resolved.aggregate, arguments: resolved.operands(coerced), isDistinct: call.isDistinct, filter: filter,
       type: resolved.resultType.shaped(like: coerced), order: order)
+  }
+}
+
+extension FunctionCallSyntax {
+  /// For the call of a plain function.
+  func requireNoPartOfAggregate() throws(SQLError) {
+    if isPlain { return }
+    let name = name.last ?? ""
+    let parts = [
+      (isStar, "\(name)(*)"), (isDistinct, "DISTINCT"), (isWithinGroup, "WITHIN GROUP"), (!orderBy.isEmpty, "ORDER BY"),
+      (filter != nil, "FILTER"),
+    ]
+    let message = parts.first(where: \.0).map { "\($1) specified, but \(name) is not an aggregate function" }
+    throw SQLError(
+      .wrongObjectType, message ?? "OVER specified, but \(name) is not a window function nor an aggregate function",
+      at: location)
   }
 }

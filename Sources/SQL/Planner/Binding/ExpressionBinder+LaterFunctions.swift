@@ -13,9 +13,6 @@ extension ExpressionBinder {
     let fitting = FunctionCatalog.laterFunctions(named: name).first { $0.argumentTypes.count == call.arguments.count }
     guard let fitting, call.name.count == 1 || call.name[0] == "pg_catalog", fitting.kind == .aggregate || call.isPlain
     else { return nil }
-    if meansOwnFunction(call, isAggregate: fitting.kind == .aggregate) {
-      return call.isBuiltIn ? try ownFunction(call) : nil
-    }
     guard context.catalog.clusterVersion >= ClusterVersion.laterFunctions else {
       throw SQLError(
         .objectNotInPrerequisiteState, "the function \(name) needs cluster version \(ClusterVersion.laterFunctions)",
@@ -29,17 +26,5 @@ extension ExpressionBinder {
     guard name == "random", let seed = try sessionFunction(name, FunctionCallSyntax(name: [name], arguments: []))
     else { return value }
     return .call(.seededRandom, value.operands + [seed], value.type)
-  }
-
-  func meansOwnFunction(_ call: FunctionCallSyntax, isAggregate: Bool) -> Bool {
-    // Stored SQL calls the functions of users by their ids.
-    if context.isStored || context.ownFunctions(named: call.name).isEmpty { return false }
-    var probe = self
-    if isAggregate, call.window == nil { probe.isInsideAggregate = true }
-    do throws(SQLError) {
-      return try probe.resolvedOwnFunction(call) != nil
-    } catch {
-      return error.state != .undefinedFunction
-    }
   }
 }

@@ -11,33 +11,6 @@ import Values
 extension ExpressionBinder {
   /// - Returns: nil where the call is of no such aggregate.
   mutating func ownAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
-    let isBuiltIn =
-      call.name.count == 1 ? !FunctionCatalog.functions(named: call.name[0]).isEmpty : call.name[0] == "pg_catalog"
-    return isBuiltIn ? nil : try definedAggregate(call)
-  }
-
-  /// Users add aggregates such as `max(uuid)` to the built-in ones of a name.
-  mutating func builtInOrOwnAggregate(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression {
-    let before = (parameters, subqueries, setCalls, windowCalls, grouping)
-    do throws(SQLError) {
-      guard let window = call.window else { return try aggregate(name, call) }
-      return try windowFunction(name, call, over: window)
-    } catch  where error.state == .undefinedFunction && call.name.count == 1 {
-      guard error.position == call.location.map({ $0 + 1 }) else { throw error }
-      (parameters, subqueries, setCalls, windowCalls, grouping) = before
-      guard let own = try definedAggregate(call) else { throw error }
-      return own
-    }
-  }
-
-  /// A user's aggregate or function that has the name of a built-in aggregate, and another number of arguments.
-  mutating func namesake(ofAggregate call: FunctionCallSyntax) throws(SQLError) -> Expression? {
-    guard call.name.count == 1, !FunctionCatalog.hasFunction(named: call.name[0]) else { return nil }
-    if let aggregate = try definedAggregate(call) { return aggregate }
-    return call.isPlain ? try ownFunction(call) : nil
-  }
-
-  private mutating func definedAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     guard context.ownFunctions(named: call.name).contains(where: { $0.traits.aggregate != nil }) else { return nil }
     var probe = self
     probe.isInsideAggregate = call.window == nil

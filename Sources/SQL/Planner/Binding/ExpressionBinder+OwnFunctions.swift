@@ -8,10 +8,13 @@ import Values
 /// Calls of functions that users wrote in SQL. What such a function computes is put in the place of its call: as an expression over
 /// the arguments where it is one, else as a subquery.
 extension ExpressionBinder {
-  /// - Returns: nil where no function of a user has this name.
+  /// - Returns: nil where the call means no function or aggregate of a user.
+  @inline(never)
   mutating func ownFunction(_ given: FunctionCallSyntax) throws(SQLError) -> Expression? {
-    if let range = try rangeConstructor(given) { return range }
+    if !given.isBuiltIn, let range = try rangeConstructor(given) { return range }
+    if let aggregate = try ownAggregate(given) { return aggregate }
     guard let call = try resolvedOwnFunction(given) else { return nil }
+    try given.requireNoPartOfAggregate()
     return try eachValue(of: call, given)
   }
 

@@ -41,7 +41,8 @@ extension ExpressionBinder {
       let isEqual = try operation(
         "=", left: first.values[place], right: second.values[place], operands: [left[place], right[place]], at: location
       )
-      deciding.append(name == "=" || name == "<>" ? .not(isEqual) : .not(.isBool(isEqual, expected: true)))
+      deciding.append(
+        ["=", "<>"].contains(name.withoutSchema) ? .not(isEqual) : .not(.isBool(isEqual, expected: true)))
     }
     return comparison
   }
@@ -144,12 +145,14 @@ extension ExpressionBinder {
     guard !left.values.isEmpty else {
       throw SQLError(.featureNotSupported, "cannot compare rows of zero length", at: location)
     }
-    guard ["=", "<>", "<", "<=", ">", ">="].contains(name) else {
+    guard ["=", "<>", "<", "<=", ">", ">="].contains(name.withoutSchema) else {
       throw SQLError(
         .featureNotSupported, "could not determine interpretation of row comparison operator \(name)", at: location)
     }
     let count = left.values.count
-    guard count > 1, name != "=", name != "<>" else { return try byColumns(name, left, right, at: location) }
+    guard count > 1, !["=", "<>"].contains(name.withoutSchema) else {
+      return try byColumns(name, left, right, at: location)
+    }
     return try naming(left.values + right.values, of: "row comparison", at: location) {
       binder, named throws(SQLError) in
       try binder.byColumns(
@@ -159,11 +162,13 @@ extension ExpressionBinder {
   }
 
   private mutating func byColumns(
-    _ name: String, _ left: RowOperand, _ right: RowOperand, at location: Int?
+    _ written: String, _ left: RowOperand, _ right: RowOperand, at location: Int?
   ) throws(SQLError) -> Expression {
+    let name = written.withoutSchema
+    let qualifier = String(written.dropLast(name.count))
     func test(_ name: String, _ place: Int) throws(SQLError) -> Expression {
       try operation(
-        name, left: left.values[place], right: right.values[place],
+        qualifier + name, left: left.values[place], right: right.values[place],
         operands: [left.syntax[place], right.syntax[place]], at: location)
     }
     var tests: [Expression] = []

@@ -58,7 +58,8 @@ extension ExpressionBinder {
     {
       var named = call
       let role = context.facts.shownName(of: context.roles.current, in: context.catalog)
-      let type = TypeNameSyntax(names: ["name"], modifiers: [], isArray: false, location: nil)
+      let type = TypeNameSyntax(SQLType(.name))
+      named.name = ["pg_catalog", name]
       named.arguments.insert(.cast(.constant(.string(role), at: nil), type, at: nil), at: 0)
       return try function(named)
     }
@@ -107,12 +108,7 @@ extension ExpressionBinder {
       return try slot(.blockingBackends(try argument(call, 0, .int4)), SQLType(.int4Array), call)
     case ("current_schemas", 1):
       guard case .constant(.bool(let withImplicit), _) = try argument(call, 0, .boolean) else { return nil }
-      let implicit = (context.leadingTemporarySchema.map { [$0] } ?? []) + ["pg_catalog"]
-      let schemas =
-        (withImplicit ? implicit : [])
-        + context.searchPath.filter {
-          context.schemaExists($0) || $0 == context.temporarySchema && !implicit.contains($0)
-        }
+      let schemas = context.currentSchemas(withImplicit: withImplicit)
       return .constant(.array(ArrayValue(schemas.map { .text($0) }, of: .name)), SQLType(.nameArray))
     case ("set_config", 3):
       let source = SlotSource.setConfig(
@@ -204,9 +200,6 @@ extension ExpressionBinder {
 }
 
 extension BindingContext {
-  /// The first schema of the search path that exists.
-  package var currentSchema: Datum { searchPath.first(where: schemaExists).map { .text($0) } ?? .null }
-
   /// Whether there is such a schema that objects can be made in; not that of temporary tables.
   package func schemaExists(_ name: String) -> Bool {
     TemporarySchema.processID(of: name) == nil

@@ -68,7 +68,7 @@ extension BindingContext {
   func yieldsSet(_ syntax: ExpressionSyntax) -> Bool {
     if case .call(let call) = syntax {
       if FunctionCatalog.hasSetFunction(named: call.name.last ?? "") || yieldsRowsOfExtension(call) { return true }
-      if !call.isBuiltIn, ownFunctions(named: call.name).contains(where: { $0.function?.returnsSet == true }) {
+      if ownFunctions(named: call.name).contains(where: { $0.function?.returnsSet == true }) {
         return true
       }
     }

@@ -3,6 +3,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -17,10 +18,12 @@ extension ExpressionBinder {
     return (type, declared)
   }
 
-  /// - Parameter madeByUser: finds a type that a user made; of a domain the type below it.
+  /// - Parameters:
+  ///   - isOwn: whether the name means a user's type, even if a built-in one has it, too.
+  ///   - madeByUser: finds a type that a user made; of a domain the type below it.
   /// - Throws: 42704 for an unknown type, 0A000 for one that PostgreSQL has and this database has not.
   package static func type(
-    _ syntax: TypeNameSyntax, _ madeByUser: ([String]) -> SQLType? = { _ in nil }
+    _ syntax: TypeNameSyntax, isOwn: Bool = false, _ madeByUser: ([String]) -> SQLType? = { _ in nil }
   ) throws(SQLError) -> SQLType {
     let name = syntax.names.last ?? ""
     let isBuiltIn = syntax.names.count == 1 || syntax.names[0] == "pg_catalog"
@@ -28,7 +31,7 @@ extension ExpressionBinder {
     var type: SQLType
     do throws(SQLError) {
       if StandardDomain(syntax) != nil { throw .unsupported("a domain of information_schema outside of a cast") }
-      guard isBuiltIn else {
+      guard isBuiltIn, !isOwn else {
         throw SQLError(.undefinedObject, "type \"\(syntax.names.joined(separator: "."))\" does not exist")
       }
       type = try TypeCatalog.named(name, modifiers: modifiers)
@@ -63,12 +66,24 @@ extension BindingContext {
     return type
   }
 
+  /// The type or relation of a user that the name of a type means; nil where the search path has a built-in one first.
+  package func ownType(named names: [String]) -> TableDescriptor? {
+    guard
+      let own = catalog.type(named: names, searchPath: searchPath, where: { $0.isType || $0.isTable || $0.view != nil })
+    else { return nil }
+    guard names.count == 1 else { return own }
+    let owner = Extension.type(named: names[0]).flatMap { Extension.owning($0.oid) }
+    let provider = owner.flatMap { catalog.installed(extension: $0.name)?.schema }
+    guard let other = (try? TypeCatalog.named(names[0])) == nil ? provider : "pg_catalog" else { return own }
+    // Stored SQL names the types of users by their ids.
+    return !isStored && searchPath.schemas.first { $0 == own.schema || $0 == other } == own.schema ? own : nil
+  }
+
   /// A type that a value in a query can have.
   package func valueType(_ syntax: TypeNameSyntax) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
-    var own: TableDescriptor?
+    let own = ownType(named: syntax.names)
     var isMultirange = false
-    let type = try ExpressionBinder.type(syntax) { names in
-      own = catalog.type(named: names, searchPath: searchPath) { $0.isType || $0.isTable || $0.view != nil }
+    let type = try ExpressionBinder.type(syntax, isOwn: own != nil) { names in
       if let own { return own.domain?.type ?? (own.hasOwnType ? SQLType(own.ownType) : rowType(of: own)) }
       if let provided = extensionType(named: names) { return SQLType(provided) }
       isMultirange = catalog.tables.objects(.typeObject).contains { $0.rangeType?.multirangeName == names.last }
@@ -114,7 +129,11 @@ extension ExpressionBinder {
     context.calledFunctions?.note(domain.id)
     if domain.rules.isEmpty { return value }
     if domain.needsSession {
-      if subqueries != nil { return sessionCall(.domain(domain.id, value), of: domain.id, value.type) }
+      if subqueries != nil {
+        let test = SlotSource.domain(domain.id, value)
+        return sessionCall(
+          context.roles.isOfDefiner ? .within(context.function, test) : test, of: domain.id, value.type)
+      }
       return .call(.routine, [.constant(.oid(domain.id.rawValue), .oid), value], value.type)
     }
     func names(_ rule: ColumnDomain.Rule) -> [Expression] {

@@ -33,6 +33,9 @@ package struct ExpressionBinder {
   var windowCalls: [WindowCall]?
   /// The functions that yield rows, of those that were bound; nil where none are allowed.
   var setCalls: [SetCall]?
+  /// What the calls of the expression at hand mean where users' functions compete with built-in ones; nil for a built-in one. The
+  /// choice binds the arguments, so without this each level of nested calls would double the work.
+  var callees: [NameLog.Place: TableID?] = [:]
   /// The windows that WINDOW names.
   package var windows: [(name: String, WindowSyntax)] = []
 
@@ -158,6 +161,7 @@ package struct ExpressionBinder {
     defer {
       context.depth.leave(1)
       isInsideExpression = !isRoot
+      if isRoot { callees = [:] }
     }
     let bound = underSettings(try context.withDefaultCollation(try bindNode(syntax)))
     // Casts and comparisons of rows make it deeper than its text.
@@ -195,6 +199,7 @@ package struct ExpressionBinder {
       let (a, b) = try comparable(left, right, at: at)
       return isNegated ? .not(.isDistinct(a, b)) : .isDistinct(a, b)
     case .inList(let operand, let elements, let isNegated, let at):
+      if let own = try ownMembership(operand, elements, isNegated: isNegated, at: at) { return own }
       let test = try membership(operand, elements, at: at)
       return isNegated ? .not(test) : test
     case .between(let operand, let low, let high, let isNegated, let isSymmetric, let at):
@@ -361,6 +366,7 @@ package struct ExpressionBinder {
   ) throws(SQLError) -> Expression {
     var given = (left.map { [$0] } ?? []) + [right]
     if let own = try ownOperation(name, given, syntax: operands, at: location) { return own }
+    let name = name.withoutCatalog
     if let comparison = try bytewiseComparison(name, given, syntax: operands, at: location) { return comparison }
     var call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
     if left != nil, name != "=", let names = try namesInByteOrder(given, takenAs: call.argumentTypes) {
@@ -545,6 +551,7 @@ package struct ExpressionBinder {
     guard case .array(let elements, _) = array, !elements.isEmpty, elements.allSatisfy(\.isPlainValue),
       (name == "=" && !isAll) || (name == "<>" && isAll)
     else { return try compared(name, operand, withEachOf: array, isAll: isAll, at: location) }
+    if let own = try ownMembership(operand, elements, isNegated: isAll, at: location) { return own }
     let test = try membership(operand, elements, at: location)
     return isAll ? .not(test) : test
   }

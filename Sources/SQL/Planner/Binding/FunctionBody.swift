@@ -26,11 +26,8 @@ package struct FunctionBody {
   package static func isRoutine(_ function: FunctionDescriptor) -> Bool {
     let traits = function.traits
     if traits.language != .sql || traits.isProcedure || !traits.settings.isEmpty { return true }
-    // As part of a statement it would see its path only as that resolves, and could not change it.
-    if function.searchPath != nil, function.volatility != .immutable, function.body.lowercased().contains("search_path")
-    {
-      return true
-    }
+    // As part of a statement it has its path only while it is bound.
+    if function.searchPath != nil, function.volatility != .immutable, readsSearchPath(function.body) { return true }
     // Only its rows tell which fields it returns.
     if function.result == .record, function.columns.isEmpty, function.declaredResult == nil { return true }
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }
@@ -40,6 +37,16 @@ package struct FunctionBody {
       !query.from.isEmpty || query.setOperation != nil || !query.values.isEmpty
       || query.items.contains { callsSetFunction($0.value) }
     return query.changesData || function.result.kind == .void && readsRows
+  }
+
+  /// Whether a text may read or change the setting, or has values that name objects.
+  private static func readsSearchPath(_ body: String) -> Bool {
+    body.lowercased().split { !$0.isLetter && $0 != "_" }.contains { word in
+      if word == "search_path" || (try? TypeCatalog.named(String(word)))?.kind.isObjectName == true { return true }
+      return FunctionCatalog.hasFunction(named: String(word))
+        && (["to_reg", "pg_get_", "has_", "format_type"].contains { word.hasPrefix($0) }
+          || ["_is_visible", "_size"].contains { word.hasSuffix($0) })
+    }
   }
 
   private static func callsSetFunction(_ syntax: ExpressionSyntax) -> Bool {
@@ -62,6 +69,7 @@ package struct FunctionBody {
     }
     var context = context
     context.arguments = RoutineVariables(VariableNames(of: function), conflict: .useColumn)
+    context.arguments?.declared = function.parameters.map(\.declared)
     let statements = try SQLParser.parse(function.body).statements
     var last: [SQLType]?
     for statement in statements {
@@ -86,6 +94,10 @@ package struct FunctionBody {
     let numbered = function.parameters.enumerated().map { ScopeColumn(name: "$\($0 + 1)", type: $1.type) }
     let named = function.parameters.map { ScopeColumn(name: $0.name, type: $0.type, isHidden: $0.name.isEmpty) }
     var scope = Scope(name: function.name, columns: numbered + named)
+    for place in scope.columns.indices {
+      let parameter = function.parameters[place % numbered.count]
+      if !parameter.type.holdsRows { scope.columns[place].domain = parameter.declared }
+    }
     scope.argumentCount = numbered.count
     return scope
   }

@@ -130,12 +130,17 @@ package struct GroupingBinder {
 
 extension Scopes {
   /// Whether an aggregate of this query is called in an expression.
-  func findAggregate(in syntax: ExpressionSyntax) -> Bool {
-    guard case .call(let call) = syntax else { return syntax.children.contains(where: findAggregate) }
-    if call.window == nil, call.fitsBuiltInAggregate, !isOuter(call) { return true }
-    return call.arguments.contains(where: findAggregate)
-      || (call.window?.order.contains { findAggregate(in: $0.expression) } ?? false)
-      || (call.window?.partition.contains(where: findAggregate) ?? false)
+  /// - Parameter context: given where a name that users' functions have, too, does not count. Only binding tells what that means.
+  func findAggregate(in syntax: ExpressionSyntax, besidesNamesakesIn context: BindingContext? = nil) -> Bool {
+    func find(_ part: ExpressionSyntax) -> Bool { findAggregate(in: part, besidesNamesakesIn: context) }
+    guard case .call(let call) = syntax else { return syntax.children.contains(where: find) }
+    if call.window == nil, call.fitsBuiltInAggregate, !isOuter(call),
+      context?.ownFunctions(named: call.name).isEmpty != false
+    {
+      return true
+    }
+    return call.arguments.contains(where: find) || (call.window?.order.contains { find($0.expression) } ?? false)
+      || (call.window?.partition.contains(where: find) ?? false)
   }
 
   /// Whether an aggregate is one of a query around this one, because it reads columns of that and none of this (PostgreSQL

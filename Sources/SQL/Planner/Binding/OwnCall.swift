@@ -57,50 +57,15 @@ package struct OwnCall {
   var premise: Expression? { function.isStrict ? .conjunction(arguments.map { .not(.isNull($0)) }) : nil }
 }
 
-/// A function that takes a call's arguments, by their number and their names.
-private struct Candidate: Overload {
-  var object: TableDescriptor
-  var function: FunctionDescriptor
-  var types: [TypeKind] = []
-  /// The parameter of each argument.
-  var places: [Int] = []
-  /// Whether the last arguments are the elements of the last parameter.
-  var isPacked: Bool
-
-  init?(_ object: TableDescriptor, for call: FunctionCallSyntax) {
-    guard let function = object.function else { return nil }
-    self.object = object
-    self.function = function
-    let parameters = function.parameters
-    isPacked = function.isVariadic && !call.isVariadic && call.argumentNames.isEmpty
-    for index in call.arguments.indices {
-      if isPacked, index >= parameters.count - 1, let element = function.variadicType {
-        places.append(parameters.count - 1)
-        types.append(element)
-        continue
-      }
-      let name = index < call.argumentNames.count ? call.argumentNames[index] : ""
-      guard let place = name.isEmpty ? index : parameters.firstIndex(where: { $0.name == name }),
-        place < parameters.count, !places.contains(place)
-      else { return nil }
-      places.append(place)
-      types.append(parameters[place].type.kind)
-    }
-    for place in parameters.indices where !places.contains(place) && parameters[place].defaultValue == nil {
-      return nil
-    }
-  }
-}
-
 extension ExpressionBinder {
   /// Finds the function that a call means (PostgreSQL manual, 10.3).
-  /// - Returns: nil where no function of a user has the name.
+  /// - Returns: nil where that is no user's.
   mutating func resolvedOwnFunction(_ written: FunctionCallSyntax, isProcedure: Bool = false) throws(SQLError)
     -> OwnCall?
   {
     let call = isProcedure ? written : try withoutVoidParameters(written)
-    try context.requireUsage(ofSchema: call.name.dropLast().last, at: call.location)
-    let named = context.ownFunctions(named: call.name)
+    if !context.isStored { try context.requireUsage(ofSchema: call.name.dropLast().last, at: call.location) }
+    let named = try ownCallees(of: call)
     if named.isEmpty { return nil }
     if call.argumentNames.drop(while: \.isEmpty).contains("") {
       throw SQLError(.syntaxError, "positional argument cannot follow named argument", at: call.location)
@@ -112,19 +77,27 @@ extension ExpressionBinder {
   mutating func ownCall(
     _ call: FunctionCallSyntax, among named: [TableDescriptor], _ given: [Expression], isProcedure: Bool = false
   ) throws(SQLError) -> OwnCall {
-    let chosen: Candidate
+    let best: Candidate?
     do throws(SQLError) {
-      chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
+      best = try FunctionChoice(for: call, among: named, in: context).best(for: given.map(\.type), domain: domain)
     } catch { throw isProcedure ? error.ofProcedure : error }
-    try chosen.function.requireCallable(asProcedure: isProcedure, with: given.map(\.type), at: call.location)
-    context.names?.note(object: chosen.object.id, at: call.location)
+    guard let chosen = best, let object = named.first(where: { $0.id == chosen.ownID }),
+      var function = object.function.map(context.shaped)
+    else {
+      let error = try undefinedFunction(call)
+      throw isProcedure ? error.ofProcedure : error
+    }
+    try function.requireCallable(asProcedure: isProcedure, with: given.map(\.type), at: call.location)
+    context.names?.note(object: object.id, at: call.location)
     context.names?.note(arguments: given.map(\.type.kind), takenAs: chosen.types, at: call.location)
-    let inner = try context.entering(chosen.object)
-    var function = context.shaped(chosen.function)
+    let inner = try context.entering(object)
     var (values, declared, places) = (given, chosen.types, chosen.places)
     for (place, parameter) in function.parameters.enumerated() where !places.contains(place) {
       // The calling statement computes a default such as `nextval`, perhaps for each of its rows.
-      var binder = ExpressionBinder(context: inner, parameters: parameters)
+      var ofCaller = inner
+      ofCaller.roles = context.roles
+      ofCaller.searchPath = context.searchPath
+      var binder = ExpressionBinder(context: ofCaller, parameters: parameters)
       (binder.clause, binder.rowsAreMany, binder.subqueries) = (clause, rowsAreMany, subqueries)
       values.append(try binder.bindUnsettled(try inner.syntax(of: parameter.defaultValue ?? "NULL")))
       (parameters, subqueries) = (binder.parameters, binder.subqueries)
@@ -138,7 +111,7 @@ extension ExpressionBinder {
     }
     var arguments: [Expression] = []
     for (place, parameter) in function.parameters.enumerated() {
-      let isPacked = chosen.isPacked && place == function.parameters.count - 1 && chosen.places.contains(place)
+      let isPacked = chosen.isPacked && place == function.parameters.count - 1
       let type = isPacked ? SQLType(parameter.type.kind.element ?? .text, parameter.type.modifier) : parameter.type
       var own: [Expression] = []
       for index in places.indices where places[index] == place {
@@ -148,13 +121,18 @@ extension ExpressionBinder {
       }
       arguments.append(checked(isPacked ? .call(.array, own, parameter.type) : own[0], as: parameter.declared))
     }
+    for (index, place) in chosen.places.enumerated()
+    where !chosen.isPacked && [.anyElement, .anyNonArray].contains(chosen.types[index]) && !given[index].type.holdsRows
+    {
+      function.parameters[place].declared = domain(of: call.arguments[index])
+    }
     function = context.shaped(function)
     if !call.columnDefinitions.isEmpty { function.result = try definedRow(of: call, for: function) }
     // A body that is a string is the user's text, which must not name objects by their ids.
     var body = inner
     body.isStored = function.dependencies != nil
     var own = OwnCall(function: function, arguments: arguments, context: body, location: call.location)
-    (own.id, own.column) = (chosen.object.id, function.columns.first?.name ?? function.name)
+    (own.id, own.column) = (object.id, function.columns.first?.name ?? function.name)
     let entered = context.enteredFunctions
     own.isRecursive = entered.contains(own.id) || entered.count >= BindingContext.functionDepthMax
     return context.skipsBodies ? own.withoutBody : own
@@ -171,54 +149,11 @@ extension ExpressionBinder {
     }
     return context.shapes.type(of: fields)
   }
-
-  /// - Parameter all: in the order of the search path.
-  private mutating func choose(among all: [Candidate], _ types: [SQLType], _ call: FunctionCallSyntax) throws(SQLError)
-    -> Candidate
-  {
-    // Overloads for the rows of several relations differ in their fields alone.
-    let alike = all.filter { candidate in
-      let parameters = context.shaped(candidate.function).parameters
-      return zip(candidate.places, types).allSatisfy { !parameters[$0].type.hasShape || parameters[$0].type == $1 }
-    }
-    let fitting = alike.isEmpty ? all : alike
-    // For the same types the earlier schema wins, and then the function that is not variadic.
-    let visible = fitting.filter { candidate in
-      let same = fitting.filter { $0.types == candidate.types }
-      let first = same.filter { $0.object.schema == same[0].object.schema }
-      return candidate.object.schema == same[0].object.schema && (!candidate.isPacked || first.allSatisfy(\.isPacked))
-    }
-    switch selectOverload(visible, for: types.map(\.kind), casts: context.implicitCasts) {
-    case .one(let chosen): return chosen
-    case .none: throw try undefinedFunction(call)
-    case .several:
-      let shown = types.map { TypeCatalog.format(SQLType($0.kind)) }.joined(separator: ", ")
-      throw SQLError(
-        .ambiguousFunction, "function \(call.name.joined(separator: "."))(\(shown)) is not unique",
-        hint: "Could not choose a best candidate function. You might need to add explicit type casts.",
-        at: call.location)
-    }
-  }
 }
 
 extension BindingContext {
   /// Each body that is being bound takes room on the stack, and may be bound twice for each body around it.
   fileprivate static let functionDepthMax = 12
-
-  /// The functions of a name that users defined, in the order of the search path.
-  package func ownFunctions(named names: [String]) -> [TableDescriptor] {
-    let name = names.last ?? ""
-    if isStored, names.count == 1, let id = StoredQuery.id(of: RelationSyntax(name: name)) {
-      return catalog.tables[id].map { [$0] } ?? []
-    }
-    let named = catalog.tables.objects(.function(named: name))
-    var searched: TextSet = []
-    // A path that puts `pg_temp` last is meant to keep the caller's objects out, and an overload could still fit best.
-    if names.count == 1, leadingTemporarySchema == nil, let temporarySchema { _ = searched.insert(temporarySchema) }
-    return searchPath.schemas(for: names).filter { searched.insert($0) }.flatMap { schema in
-      named.filter { $0.schema == schema }
-    }
-  }
 
   /// The function with the fields of the rows that it takes and returns.
   package func shaped(_ function: FunctionDescriptor) -> FunctionDescriptor {
@@ -229,7 +164,9 @@ extension BindingContext {
       return SQLType(type.kind, rowType(of: relation).modifier)
     }
     if function.columns.count > 1 {
-      function.result = shapes.type(of: function.columns.map { RowShapes.Field(name: $0.name, type: $0.type) })
+      function.result = shapes.type(
+        of: function.columns.map { RowShapes.Field(name: $0.name, type: $0.type) },
+        domains: function.columns.map { $0.type.holdsRows ? nil : $0.declared })
     }
     return function
   }

@@ -9,8 +9,14 @@ import Values
 /// subqueries, arrays and function calls.
 package final class RowShapes: Sendable {
   package typealias Field = RecordValue.Field
+  private struct Shape: Hashable {
+    var fields: [Field]
+    /// Empty where no field has one.
+    var domains: [DeclaredType?]
+  }
+
   private final class Listing: Sendable {
-    let known = Mutex<(list: [[Field]], numbers: [[Field]: Int32])>(([], [:]))
+    let known = Mutex<(list: [Shape], numbers: [Shape: Int32])>(([], [:]))
   }
 
   private let listing: Listing
@@ -23,12 +29,13 @@ package final class RowShapes: Sendable {
   /// The same list, with the composite types of another catalog.
   package func with(_ other: CatalogSnapshot) -> RowShapes { other === catalog ? self : RowShapes(other, listing) }
 
-  package func type(of fields: [Field]) -> SQLType {
-    listing.known.withLock { known in
-      if let number = known.numbers[fields] { return SQLType(.record, .shape(number)) }
+  package func type(of fields: [Field], domains: [DeclaredType?] = []) -> SQLType {
+    let shape = Shape(fields: fields, domains: domains.contains { $0 != nil } ? domains : [])
+    return listing.known.withLock { known in
+      if let number = known.numbers[shape] { return SQLType(.record, .shape(number)) }
       let number = Int32(known.list.count)
-      known.list.append(fields)
-      known.numbers[fields] = number
+      known.list.append(shape)
+      known.numbers[shape] = number
       return SQLType(.record, .shape(number))
     }
   }
@@ -37,7 +44,16 @@ package final class RowShapes: Sendable {
   package func fields(of type: SQLType) -> [Field]? {
     if type.kind == .record, let object = type.composite { return catalog.tables[TableID(object)]?.fields }
     guard type.kind == .record, case .shape(let number) = type.modifier else { return nil }
-    return listing.known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)] : nil }
+    return listing.known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)].fields : nil }
+  }
+
+  /// Of a field of such rows.
+  func domain(ofField place: Int, in type: SQLType) -> DeclaredType? {
+    if let object = type.composite {
+      return catalog.tables[TableID(object)]?.visibleColumns.dropFirst(place).first?.domain?.type
+    }
+    guard case .shape(let number) = type.modifier else { return nil }
+    return listing.known.withLock { $0.list.dropFirst(Int(number)).first?.domains.dropFirst(place).first ?? nil }
   }
 
   /// Row values, and arrays of them, compare field by field without a conversion.

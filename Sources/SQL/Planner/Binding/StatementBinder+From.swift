@@ -130,7 +130,7 @@ extension StatementBinder {
           .objectNotInPrerequisiteState, "materialized view \"\(table.name)\" has not been populated",
           hint: "Use the REFRESH MATERIALIZED VIEW command.")
       }
-      var scope = try Scope(table: table, alias: relation.alias, at: nil)
+      var scope = try Scope(table: context.withDomains(table), alias: relation.alias, at: nil)
       scope = isTarget ? context.authorized(target: scope) : context.authorized(reading: scope, of: table)
       scope = try context.entry(scope, for: relation, table.id)
       return (try visibleRows(.table(table, .whole), of: table, named: scope.name, isTarget: isTarget), scope)

@@ -22,9 +22,7 @@ extension StatementBinder {
       let name = syntax.columnName ?? "function"
       var (column, outputs) = (functions.count == 1 ? relation : name, [ResultColumn]())
       let value: Expression
-      if case .call(let call) = syntax,
-        var own = try call.isBuiltIn ? binder.composedCall(call) : binder.resolvedOwnFunction(call)
-      {
+      if case .call(let call) = syntax, var own = try binder.callWithBody(call) {
         try own.requireColumns()
         // Stored SQL calls the function by its id.
         if functions.count > 1 { column = own.function.name }
@@ -38,7 +36,9 @@ extension StatementBinder {
       } else if case .call(let call) = syntax, !call.columnDefinitions.isEmpty {
         throw .unsupported("a column definition list for this function", at: call.location)
       } else if case .call(let call) = syntax,
-        FunctionCatalog.hasSetFunction(named: name) || context.yieldsRowsOfExtension(call)
+        FunctionCatalog.hasSetFunction(named: name)
+          && (call.isBuiltIn || call.name[0] == "information_schema" || context.isOfExtension(call))
+          || context.yieldsRowsOfExtension(call)
       {
         let (resolved, expression) = try binder.resolvedCall(name, call)
         value = expression
@@ -58,11 +58,19 @@ extension StatementBinder {
     if query == nil { plan.subqueries = subqueries ?? [] }
     let isPlain = query == nil && plan.subqueries.isEmpty && !columns.contains(where: \.type.hasShape)
     let isScalar = plan.columns.count == 1 && !plan.columns[0].type.hasShape
+    let domains = plan.columns.flatMap { column in
+      context.shapes.fields(of: column.type)?.indices.map { context.shapes.domain(ofField: $0, in: column.type) } ?? [
+        nil
+      ]
+    }
     // A row value becomes a column for each field.
     plan.setOutput(zip(plan.columns, plan.shape.projection).flatMap { binder.fields(of: $1) ?? [($0.name, $1)] })
     var scope = try Self.scope(named: relation, columnAliases, over: plan)
     scope.isScalar = isScalar
-    if functions.count == 1, scope.columns.count == (hasOrdinality ? 2 : 1), !columns.contains(where: \.type.hasShape) {
+    for (place, domain) in zip(scope.columns.indices, domains) { scope.columns[place].domain = domain }
+    if functions.count == 1, scope.columns.count == (hasOrdinality ? 2 : 1), !columns.contains(where: \.type.hasShape),
+      scope.columns[0].domain == nil
+    {
       scope.columns[0].domain = binder.domain(of: functions[0])
     }
     return (isPlain ? plan.source : .subquery(plan), scope)
@@ -70,6 +78,12 @@ extension StatementBinder {
 }
 
 extension ExpressionBinder {
+  /// Of a user's function, or of a built-in one that is made of others.
+  fileprivate mutating func callWithBody(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
+    if let own = try resolvedOwnFunction(call) { return own }
+    return call.isBuiltIn ? try composedCall(call) : nil
+  }
+
   /// The set that a user's function returns: its body, joined laterally to one row with the arguments.
   fileprivate mutating func rows(of call: OwnCall, named name: String, hasOrdinality: Bool) throws(SQLError)
     -> SelectPlan
@@ -113,9 +127,12 @@ extension SelectPlan {
 extension ExpressionSyntax {
   /// `unnest` of several arrays is that of each.
   fileprivate var sideBySide: [ExpressionSyntax] {
-    guard case .call(let call) = self, call.name.last == "unnest", call.arguments.count > 1 else { return [self] }
+    guard case .call(let call) = self, call.name.last == "unnest", call.isBuiltIn, call.arguments.count > 1 else {
+      return [self]
+    }
     return call.arguments.map { argument in
       var part = call
+      part.name = ["pg_catalog", "unnest"]
       part.arguments = [argument]
       return .call(part)
     }

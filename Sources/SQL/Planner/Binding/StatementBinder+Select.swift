@@ -67,8 +67,8 @@ extension StatementBinder {
     let items = try expandStars(syntax.items, scopes)
     let isGrouped =
       isGrouped || !syntax.groupBy.isEmpty || syntax.groupingSets != nil || syntax.having != nil
-      || items.contains { scopes.findAggregate(in: $0.value) }
-      || syntax.orderBy.contains { scopes.findAggregate(in: $0.expression) }
+      || items.contains { scopes.findAggregate(in: $0.value, besidesNamesakesIn: context) }
+      || syntax.orderBy.contains { scopes.findAggregate(in: $0.expression, besidesNamesakesIn: context) }
 
     let (keys, keyPlaces, keysOfItems, keyCalls) =
       isGrouped ? try bindGroupKeys(syntax, items, scopes) : ([], [], [:], [])

@@ -6,12 +6,12 @@ import Syntax
 import Values
 
 extension ExpressionBinder {
-  /// - Returns: nil for a call of any function but a `ReplicationFunction`, also of a user's namesake, and for the position where no routine can run.
+  /// - Returns: nil for a call of any function but a `ReplicationFunction`, and for the position where no routine can run.
   mutating func replicationCall(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
     guard let known = call.name.last.flatMap(ReplicationFunction.init(rawValue:)),
       let builtIn = FunctionCatalog.functions(named: known.rawValue).first
     else { return nil }
-    if known.parameterNames.isEmpty && subqueries == nil || meansOwnFunction(call, isAggregate: false) { return nil }
+    if known.parameterNames.isEmpty && subqueries == nil { return nil }
     var declared = zip(known.parameterNames, builtIn.argumentTypes).map {
       FunctionDescriptor.Parameter(name: $0, type: SQLType($1))
     }

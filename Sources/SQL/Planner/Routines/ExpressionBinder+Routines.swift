@@ -69,18 +69,4 @@ extension ExpressionBinder {
     context.routineUse.note()
     return callForEachRow(source, Array(operands), type)
   }
-
-  /// A built-in function hides those of users that take the same arguments.
-  mutating func builtInOrOwnFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression {
-    let before = (parameters, subqueries, setCalls, windowCalls, grouping)
-    do throws(SQLError) {
-      let (resolved, expression) = try resolvedCall(name, call)
-      return resolved.returnsSet ? try setValue(expression, resolved, column: nil, call) : expression
-    } catch  where error.state == .undefinedFunction || error.state == .featureNotSupported {
-      guard error.position == call.location.map({ $0 + 1 }), call.name.count == 1 else { throw error }
-      (parameters, subqueries, setCalls, windowCalls, grouping) = before
-      guard let own = try ownFunction(call) else { throw error }
-      return own
-    }
-  }
 }

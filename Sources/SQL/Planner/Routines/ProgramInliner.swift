@@ -28,6 +28,8 @@ struct ProgramInliner {
   private let program: Program
   private let context: BindingContext
   private var declared: [DeclaredType?]
+  /// Of `NEW` and `OLD`, by their numbers.
+  private var tables: [Int: DeclaredType] = [:]
   /// Each branch runs the rest of the program again.
   private var stepsLeft = 200
   /// The variables that get a value which may fail, and those that are read. The expression would lack an unread one's error.
@@ -77,6 +79,9 @@ struct ProgramInliner {
     guard let new = try? binder.record(visible.map { row[$0] }, names: names),
       let old = try? binder.record(visible.map { .column($0, table.columns[$0].type) }, names: names)
     else { return nil }
+    for (place, variable) in TriggerVariable.allCases.enumerated() where variable == .new || variable == .old {
+      inliner.tables[first + place] = DeclaredType(table.id)
+    }
     var values = inliner.startValues
     for (place, variable) in TriggerVariable.allCases.enumerated() {
       let (value, type) = variable.value(in: trigger, of: table, .update)
@@ -159,6 +164,7 @@ struct ProgramInliner {
     else { return nil }
     var variables = RoutineVariables(fragment.names, conflict: .useVariable)
     variables.values = values
+    variables.declared = declared.indices.map { tables[$0] ?? declared[$0] }
     read.formUnion(fragment.mentioned)
     var binder = self.binder(variables)
     guard let bound = try? binder.bindUnsettled(syntax), binder.parameters.slots.isEmpty, !binder.dependsOnTime,

@@ -1,6 +1,7 @@
 import Expressions
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -14,6 +15,10 @@ package struct RoutineVariables: Sendable {
   package var shapes: RowShapes?
   /// The transition tables of a trigger, each with the variable that has its rows as an array.
   package var tables: [(name: String, variable: Int)] = []
+  /// The domain or row type of each variable.
+  package var declared: [DeclaredType?] = []
+  /// Takes the place of the session's for the names in the statement.
+  package var searchPath: SearchPath?
 
   package init(_ names: VariableNames, conflict: VariableConflict, shapes: RowShapes? = nil) {
     self.names = names
@@ -25,6 +30,7 @@ package struct RoutineVariables: Sendable {
 extension BindingContext {
   package mutating func enter(_ variables: RoutineVariables?) {
     arguments = variables
+    if let own = variables?.searchPath { changedPath = exchange(&searchPath, with: own) }
     if let own = variables?.shapes { shapes = own.with(catalog) }
   }
 
@@ -38,7 +44,9 @@ extension BindingContext {
     let found: (type: SQLType, declared: DeclaredType?)? =
       switch try relation(RelationSyntax(schema: names.dropLast(2).last, name: table)) {
       case .table(let object), .query(let object, _):
-        catalog.shape(of: object).visibleColumns.first { $0.name == name }.map { ($0.type, $0.domain?.type) }
+        withDomains(catalog.shape(of: object)).visibleColumns.first { $0.name == name }.map {
+          ($0.type, $0.domain?.type)
+        }
       case .view(let view): view.columns.first { $0.name == name }.map { ($0.type, nil) }
       }
     guard let found else {
@@ -74,6 +82,25 @@ extension ExpressionBinder {
     }
     if target.fields.isEmpty { context.names?.note(parameter: target.variable + 1, named: names, at: location) }
     return value
+  }
+
+  /// The domain or row type of the variable, or of the field of one, that a name means.
+  func declaredType(ofVariable names: [String]) -> DeclaredType? {
+    guard let variables = context.arguments,
+      let target = variables.names.target(names, hasFields: { self.value(ofVariable: $0).type.kind == .record })
+    else { return nil }
+    var declared = variables.declared.dropFirst(target.variable).first ?? nil
+    var row = value(ofVariable: target.variable).type
+    if let table = declared.flatMap({ context.catalog.tables[$0.id] }), table.isTable {
+      row = context.rowType(of: table)
+    }
+    for name in target.fields {
+      guard let fields = context.shapes.fields(of: row), let place = fields.firstIndex(where: { $0.name == name })
+      else { return nil }
+      declared = context.shapes.domain(ofField: place, in: row)
+      row = fields[place].type
+    }
+    return declared
   }
 
   func value(ofVariable number: Int) -> Expression {

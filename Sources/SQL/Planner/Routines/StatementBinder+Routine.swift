@@ -8,7 +8,7 @@ import Values
 extension StatementBinder {
   /// `SELECT f(…)` and `SELECT * FROM f(…)`, where the session runs the statements of `f`; nil for any other query.
   mutating func bindRoutine(_ select: SelectSyntax) throws(SQLError) -> (RoutinePlan, [ResultColumn])? {
-    guard !isExplaining, let (call, alias, columnAliases, isTable) = select.onlyCall, !call.isBuiltIn, call.isPlain,
+    guard !isExplaining, let (call, alias, columnAliases, isTable) = select.onlyCall, call.isPlain,
       context.ownFunctions(named: call.name).contains(where: { $0.function.map(FunctionBody.isRoutine) ?? false })
     else { return nil }
     let before = self

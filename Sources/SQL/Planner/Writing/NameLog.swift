@@ -72,7 +72,8 @@ package final class NameLog: Sendable {
     var collations: [[String]: TableID] = [:]
     /// The functions of the operators of extensions.
     var operators: [Int: FunctionID] = [:]
-    var ownOperators: [Int: TableID] = [:]
+    /// By their symbols, as `BETWEEN` has two in one place.
+    var ownOperators: [Int: [String: TableID]] = [:]
     /// What the text needs without a mark for it.
     fileprivate(set) var needed: Set<TableID> = []
     fileprivate var read: [TableID: TextSet] = [:]
@@ -156,9 +157,9 @@ package final class NameLog: Sendable {
     state.withLock { $0.operators[location] = function }
   }
 
-  func note(ownOperator id: TableID, at location: Int?) {
+  func note(ownOperator id: TableID, named name: String, at location: Int?) {
     note(needed: id)
-    if let location { state.withLock { $0.ownOperators[location] = id } }
+    if let location { state.withLock { $0.ownOperators[location, default: [:]][name] = id } }
   }
 
   func note(systemSchema: String, at location: Int?) {

@@ -222,7 +222,7 @@ struct QueryWriter {
   private func order(_ items: [SortSyntax]) -> String {
     items.map { item in
       var text = self.text(item.expression)
-      if let name = item.usingOperator { text += " USING \(name)" }
+      if let name = item.usingOperator { text += " USING \(name.withoutSchema)" }
       if item.isDescending { text += " DESC" }
       if let first = item.nullsFirst, first != item.isDescending { text += first ? " NULLS FIRST" : " NULLS LAST" }
       return text
@@ -246,7 +246,10 @@ struct QueryWriter {
     case .starColumn(_, _, let name, _): return Deparser.quoted(name)
     case .parameter(let number, _): return "$\(number)"
     case .operation(let written, let operands, let at):
-      let name = spelling.operator(written, at: at)
+      let areRows = operands.count { if case .row = $0 { true } else { false } } == 2
+      let isMixed = areRows && spelling.findings.ownOperators[at ?? -1] != nil
+      // The fields of a row may have several operators.
+      let name = isMixed ? written.withoutSchema : spelling.operator(written, at: at)
       return operands.count == 1
         ? "(\(name) \(text(operands[0])))" : "(\(text(operands[0])) \(name) \(text(operands[1])))"
     case .and(let operands, _): return "(\(operands.map(text).joined(separator: " AND ")))"
@@ -257,13 +260,16 @@ struct QueryWriter {
     case .isDistinct(let a, let b, let isNegated, _):
       return "(\(text(a)) IS \(isNegated ? "NOT " : "")DISTINCT FROM \(text(b)))"
     case .inList(let operand, let elements, let isNegated, let at):
-      if spelling.showsOperatorOfExtension(at: at) {
+      if spelling.spellsOperatorOut(at: at) {
+        if isNegated, spelling.findings.ownOperators[at ?? -1]?["<>"] != nil {
+          return text(.and(elements.map { .operation("<>", [operand, $0], at: at) }, at: at))
+        }
         let test = ExpressionSyntax.or(elements.map { .operation("=", [operand, $0], at: at) }, at: at)
         return text(isNegated ? .not(test, at: at) : test)
       }
       return "(\(text(operand)) \(isNegated ? "NOT " : "")IN (\(list(elements))))"
     case .between(let operand, let low, let high, let isNegated, let isSymmetric, let at):
-      if spelling.showsOperatorOfExtension(at: at) {
+      if spelling.spellsOperatorOut(at: at) {
         let ranges = ([(low, high)] + (isSymmetric ? [(high, low)] : [])).map {
           ExpressionSyntax.and(
             [.operation(">=", [operand, $0], at: at), .operation("<=", [operand, $1], at: at)], at: at)
@@ -272,8 +278,17 @@ struct QueryWriter {
       }
       let words = "\(isNegated ? "NOT " : "")BETWEEN\(isSymmetric ? " SYMMETRIC" : "")"
       return "(\(text(operand)) \(words) \(text(low)) AND \(text(high)))"
+    case .quantified(_, let operand, .array(let elements, _), let isAll, let at?)
+    where spelling.findings.ownOperators[at] != nil:
+      return text(.inList(operand, elements, isNegated: isAll, at: at))
     case .quantified(let name, let operand, let array, let isAll, let at):
       return "(\(text(operand)) \(spelling.operator(name, at: at)) \(isAll ? "ALL" : "ANY") (\(text(array))))"
+    case .caseWhen(let operand?, let clauses, let otherwise, let at)
+    where clauses.contains(where: {
+      spelling.findings.ownOperators[$0.0.location ?? -1]?["="] != nil && $0.0.children.count < 2
+    }):
+      let tests = clauses.map { (ExpressionSyntax.operation("=", [operand, $0.0], at: $0.0.location), $0.1, $0.2) }
+      return text(.caseWhen(nil, tests, otherwise: otherwise, at: at))
     case .caseWhen(let operand, let clauses, let otherwise, _):
       let whens = clauses.map { " WHEN \(text($0.condition)) THEN \(text($0.result))" }.joined()
       return "CASE\(operand.map { " \(text($0))" } ?? "")\(whens)\(otherwise.map { " ELSE \(text($0))" } ?? "") END"

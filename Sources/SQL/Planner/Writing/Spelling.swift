@@ -201,12 +201,12 @@ struct Spelling {
   }
 
   /// `IN` and `BETWEEN` cannot name the schema of their operator, and a restore has no search path.
-  func showsOperatorOfExtension(at location: Int?) -> Bool {
-    reader != nil && location.flatMap { findings.operators[$0] } != nil
+  func spellsOperatorOut(at location: Int?) -> Bool {
+    location.map { findings.ownOperators[$0] != nil || reader != nil && findings.operators[$0] != nil } ?? false
   }
 
   func `operator`(_ name: String, at location: Int?) -> String {
-    if let id = location.flatMap({ findings.ownOperators[$0] }) {
+    if let id = location.flatMap({ findings.ownOperators[$0]?[name.withoutSchema] }) {
       return "OPERATOR(\(SQLText.identifier(StoredQuery.name(of: id))).\(name.withoutSchema))"
     }
     return Deparser.marked(name.withoutSchema, of: location.flatMap { findings.operators[$0] })

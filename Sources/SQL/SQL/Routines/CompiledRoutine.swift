@@ -13,6 +13,7 @@ final class CompiledRoutine {
   struct Key: Hashable {
     var id: TableID
     var types: [TypeKind] = []
+    var declared: [DeclaredType?] = []
     var fields: [RecordValue.Field]?
     var table: TableID?
     /// The trigger whose `WHEN` it is, or for whose arguments a built-in function is written.
@@ -60,14 +61,17 @@ final class CompiledRoutine {
   private var catalogNumberOfRowTypes = 0
 
   /// - Parameter fields: of the rows that it returns, where its declaration does not say them.
-  init(_ given: FunctionDescriptor, fields: [RecordValue.Field]? = nil, in context: BindingContext) throws(SQLError) {
+  init(
+    _ given: FunctionDescriptor, fields: [RecordValue.Field]? = nil, domains: [DeclaredType?] = [],
+    in context: BindingContext
+  ) throws(SQLError) {
     var function = given
     shapes = context.shapes
     // The caller's statement has listed these fields in shapes of its own.
     function.mapTypes { type, _ in type.holdsRows && type.composite == nil ? SQLType(type.kind) : type }
     function = context.shaped(function)
     let program = try Program(function)
-    if let fields { function.result = shapes.type(of: fields) }
+    if let fields { function.result = shapes.type(of: fields, domains: domains) }
     (self.function, self.program, found, returnsSet) = (function, program, program.found, function.returnsSet)
     result = Declaration(function.result, function.declaredResult)
     code = CodeWriter.code(of: program, function)

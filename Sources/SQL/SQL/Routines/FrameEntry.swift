@@ -48,18 +48,12 @@ extension SQLSession {
     routines.triggerDepth += site.triggerDepth
     let around = entry.place.callerOfPart ?? entry.function
     settings.function = around
-    guard site.hasOwnContext else { return }
-    let (own, caller) = (site.context, site.around)
-    if own != FunctionContext() || caller != FunctionContext() {
-      var context = bindingContext()
-      context.enter(caller)
-      context.enter(own)
-      settings.function = FunctionContext(
-        role: own.role ?? caller.role ?? around.role,
-        searchPath: (own.searchPath ?? caller.searchPath) == nil ? around.searchPath : context.searchPath)
+    if site.hasOwnContext {
+      settings.function.role = site.context.role ?? site.around.role ?? around.role
+      let path = (site.context.searchPath ?? site.around.searchPath).map { [Settings.clause(ofPath: $0)] } ?? []
+      try settings.beginCall(with: path + frame.routine.function.traits.settings)
     }
-    let path = (own.searchPath ?? caller.searchPath).map { [clause(ofPlaced: $0)] } ?? []
-    try settings.beginCall(with: path + frame.routine.function.traits.settings)
+    if frame.routine.function.traits.language == .sql, frame.program.fragmentCount > 1 { frame.firstPath = searchPath }
   }
 
   /// Does nothing for a call that the session has not entered.

@@ -130,6 +130,8 @@ final class RoutineFrame {
   // What the session sets when the call first needs it.
 
   var entry: FrameEntry?
+  /// Of a function in SQL with several statements. PostgreSQL resolves the names of them all before it runs the first.
+  var firstPath: SearchPath?
   /// Of the calling statement, for a function that must not see what that has written.
   var beginning: SavepointMark?
   var snapshot = Snapshot.forEachStatement
@@ -183,15 +185,18 @@ final class RoutineFrame {
 
   /// `INTO`: one row variable takes all columns, and any other variable one.
   /// - Parameter row: nil where the query has found none.
-  func queue(_ row: Row?, _ fields: [RecordValue.Field], for targets: [Program.Target]) {
+  func queue(_ row: Row?, _ fields: [RecordValue.Field], domains: [DeclaredType?] = [], for targets: [Program.Target]) {
     var type: SQLType?
-    queue(row ?? Row(repeating: .null, count: fields.count), fields, for: targets, as: &type)
+    queue(row ?? Row(repeating: .null, count: fields.count), fields, domains: domains, for: targets, as: &type)
   }
 
   /// - Parameter type: of such rows, once it is known.
-  func queue(_ row: Row, _ fields: [RecordValue.Field], for targets: [Program.Target], as type: inout SQLType?) {
+  func queue(
+    _ row: Row, _ fields: [RecordValue.Field], domains: [DeclaredType?], for targets: [Program.Target],
+    as type: inout SQLType?
+  ) {
     if targets.count == 1, targets[0].fields.isEmpty, declarations[targets[0].variable].type.kind == .record {
-      let known = type ?? routine.shapes.type(of: fields)
+      let known = type ?? routine.shapes.type(of: fields, domains: domains)
       type = known
       return assignments.append((TypedValue(.record(RecordValue(row, fields: fields)), known), targets[0]))
     }

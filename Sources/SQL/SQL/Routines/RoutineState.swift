@@ -11,6 +11,8 @@ final class RoutineState {
   /// The functions that are running and have needed the session, the innermost last.
   var frames: [RoutineFrame] = []
   var triggerDepth = 0
+  /// Whether a `RestrictedOperation` is running.
+  var isRestricted = false
   let lockedVersions = LockedVersions()
   /// Whether the statement that a function is starting may end the transaction.
   var allowsTransactionEnd = false

@@ -126,7 +126,9 @@ extension SQLSession {
   /// - Parameter statement: nil for a call in a formula.
   func site(of call: RoutineCall, from statement: CallingStatement?) throws(SQLError) -> CallSite {
     let (function, catalog) = (call.function, catalog)
-    let key = CompiledRoutine.Key(id: call.id, types: function.parameters.map(\.type.kind), fields: call.fields)
+    let key = CompiledRoutine.Key(
+      id: call.id, types: function.parameters.map(\.type.kind), declared: function.parameters.map(\.declared),
+      fields: call.fields)
     let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
       // The plan of a cursor may be older than the catalog.
       var current = function

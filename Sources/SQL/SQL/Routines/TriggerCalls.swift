@@ -125,7 +125,8 @@ private final class TriggerFunction {
       }
       return try CompiledRoutine(function, in: session.bindingContext())
     }
-    (site, layout) = (CallSite(routine), RowLayout(of: event.table, as: nil))
+    site = CallSite(routine, within: FunctionContext(role: event.actionOwner))
+    layout = RowLayout(of: event.table, as: nil)
   }
 
   init(of event: TriggerEvent, partition: Int16?, from caller: CallingStatement, in session: isolated SQLSession)
@@ -141,8 +142,10 @@ private final class TriggerFunction {
     let key = CompiledRoutine.Key(
       id: object.id, fields: layout.fields, table: trigger.owner?.partition ?? table.id,
       trigger: trigger.builtIn.map { _ in trigger.name })
-    let routine = try session.routines.routine(key, in: catalog) { () throws(SQLError) in
-      try CompiledRoutine(function, fields: key.fields, in: session.bindingContext())
+    let routine = try session.routines.routine(key, in: catalog) { [layout] () throws(SQLError) in
+      try CompiledRoutine(
+        function, fields: key.fields, domains: layout.positions.map { table.columns[$0].domain?.type },
+        in: session.bindingContext())
     }
     site = CallSite(routine, of: object, within: FunctionContext(role: event.actionOwner))
     site.triggerDepth = event.actionOwner == nil ? 1 : 2

@@ -55,11 +55,14 @@ extension SQLSession {
     (statement.stored, statement.catalogBeforeTable, statement.arguments) = (stored, before, variables)
     // A new table may get its domains behind its rows.
     let isLast = place.isLast
-    place.isLast = isLast && before == nil
+    place.isLast = isLast && before == nil && stored == nil
     defer { place.isLast = isLast }
+    let restricted = stored == nil ? nil : RestrictedOperation(in: self)
+    defer { restricted?.end(in: self) }
     guard case .command(let tag) = try await start(try begin(statement, parameters: parameters), sink: sink) else {
       return nil
     }
+    try restricted?.requireNothingDeferred(in: self)
     return tag
   }
 }

@@ -12,6 +12,9 @@ import Values
 extension SQLSession {
   var rights: Rights { facts.rights(of: settings.role, in: catalog) }
 
+  /// The role of users' expressions. A step of a definition runs as a superuser, but the defaults that it computes do not.
+  var roleOfExpressions: RoleID { place.callerOfPart.map(settings.role(in:)) ?? settings.role }
+
   /// `SET ROLE` and `SET SESSION AUTHORIZATION`.
   /// - Parameter name: nil for what the session began with.
   func changeRole(_ setting: String, to name: String?, isLocal: Bool, in function: FunctionContext) throws(SQLError) {
@@ -46,6 +49,7 @@ extension SQLSession {
     -> TableDescriptor
   {
     var context = bindingContext()
+    if place.isPart { context.enter(FunctionContext(role: roleOfExpressions)) }
     context.enter(function)
     let sequence = try context.sequence(named: name)
     try context.rights.require(wanted, on: sequence)

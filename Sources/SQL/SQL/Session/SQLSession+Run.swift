@@ -64,7 +64,7 @@ extension SQLSession {
 
   /// The names of catalog objects as the session sees them now.
   var names: CatalogNames {
-    let (catalog, searchPath, roles) = (catalog, searchPath, (settings.role, settings.sessionRole))
+    let (catalog, searchPath, roles) = (catalog, searchPath, (roleOfExpressions, settings.sessionRole))
     if let known = catalogNames, known.catalog === catalog, known.searchPath == searchPath, known.roles == roles,
       known.isForDump == settings.isOfDump
     {
@@ -90,6 +90,8 @@ extension SQLSession {
     )
     (context.isReplica, context.skipsTriggers) = (settings.isReplica, place.isPart)
     (context.isSeeded, context.optimizes) = (seededRandom != nil, settings.optimizes)
+    // The steps of a definition run as a superuser, and quote stored SQL.
+    context.isStored = place.isPart
     return context
   }
 

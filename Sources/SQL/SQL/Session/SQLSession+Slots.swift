@@ -78,7 +78,8 @@ extension SQLSession {
     switch slot {
     case .within(let function, let call):
       return try await value(of: call, context, in: function, from: caller, sink: sink)
-    case .routine(let call, let arguments):
+    case .routine(var call, let arguments):
+      call.caller.role = call.caller.role ?? function.role
       var values: Row = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
       return try await value(of: call, values, from: caller, sink: sink)
@@ -97,7 +98,9 @@ extension SQLSession {
       let value = try await evaluate(given, context)
       let isArray = given.type.kind.element != nil && catalog.tables[id]?.domain?.type.kind.element == nil
       if let domain = catalog.columnDomain(DeclaredType(id, isArray: isArray)) {
-        try await callingExecutor(context, from: caller, sink: sink).require(domain, of: value)
+        var executor = callingExecutor(context, from: caller, sink: sink)
+        executor.roleOfStoredCalls = function.role
+        try await executor.require(domain, of: value)
       }
       return value
     case .nextValue(let name):
@@ -221,7 +224,7 @@ extension SQLSession {
 
   /// Of a function whose body is part of the statement. It can have no other clause than that of its path.
   private func clause(for name: String, ofInlined function: FunctionContext) -> RoutineTraits.Setting? {
-    function.searchPath.flatMap { name.lowercased() == Settings.pathKey ? clause(ofPlaced: $0) : nil }
+    function.searchPath.flatMap { name.lowercased() == Settings.pathKey ? Settings.clause(ofPath: $0) : nil }
   }
 
   /// Changes a setting, and tells the client of it if it is one that clients are told of.

@@ -12,6 +12,7 @@ extension SQLSession {
   func runUtility(
     _ syntax: StatementSyntax, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
+    if routines.isRestricted { try RestrictedOperation.admit(syntax) }
     switch syntax {
     case .createTableAs(let create) where create.prepared != nil:
       return try await createTable(fromPrepared: create, execution, sink: sink)
@@ -247,7 +248,7 @@ extension SQLSession {
       let context = bindingContext()
       var all: [DeferrableConstraint] = []
       for name in names {
-        let schemas = name.schema.map { [$0] } ?? context.schemasSearched
+        let schemas = context.schemas(of: name)
         let tables = context.catalog.sortedTables.filter { table in
           schemas.contains(table.schema)
             && (table.constraintNames.contains(name.name) || table.trigger(named: name.name)?.deferral != nil)

@@ -13,20 +13,18 @@ import Values
 /// no node has named for ten seconds is dropped, so a node that dies leaves no such tables behind.
 extension SQLSession {
   /// Where names are looked up.
-  var searchPath: [String] {
-    let path = settings.searchPathOfFunction ?? rights.usable(settings.searchPath, in: catalog)
-    return path.placing(temporary: temporarySchema)
+  var searchPath: SearchPath {
+    facts.searchPath(settings.searchPath.written, of: roleOfExpressions, temporarySchema: temporarySchema, in: catalog)
   }
 
-  /// The `SET` clause for a function's path, in which the temporary schema may have its place already.
-  func clause(ofPlaced path: [String]) -> RoutineTraits.Setting {
-    Settings.clause(
-      ofPath: path.drop { $0 == temporarySchema }.map { $0 == temporarySchema ? TemporarySchema.alias : $0 })
-  }
-
-  /// Puts the name of a new relation that the parser has in `pg_temp` into the session's own schema.
+  /// Gives the name of a new object the session's own schema, where the name or the search path asks for that.
   func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError) {
-    if relation.schema == TemporarySchema.alias { relation.schema = try await makeTemporarySchema() }
+    guard bindingContext().isTemporary(new: relation) else { return }
+    if routines.isRestricted { throw RestrictedOperation.refusal("create temporary table") }
+    if relation.isUnlogged {
+      throw SQLError(.invalidTableDefinition, "only temporary relations may be created in temporary schemas")
+    }
+    relation.schema = try await makeTemporarySchema()
   }
 
   /// Made when it is first needed, whatever becomes of the transaction.

@@ -36,6 +36,8 @@ package final class DeferredEvents: @unchecked Sendable {
   package init(memory: MemoryBudget?) { self.memory = MemoryShare(of: memory) }
 
   package var isEmpty: Bool { pending.isEmpty }
+  /// With those that have run.
+  package var addedCount: Int { entries.count }
 
   /// Whether it should take no check that can be made at once, with so many more to come: its events stay in memory.
   func isCrowded(with count: Int) -> Bool { pending.count + count > 10_000 }

@@ -125,7 +125,7 @@ final class ForeignKeyActions {
     let operation = try RowOperation(
       action.deletes ? .delete : .update, on: child,
       assigned: action.deletes ? [] : child.completing(set).map(\.column),
-      isAction: true, executor)
+      isAction: true, executor.asOwner(of: child))
     let writer = try RowWriter([operation], of: child, output: nil, holdsClaims: true, executor)
     if followsKeys { writer.changedKeys = ChangedKeys(executor.limits) }
     commands[name] = Command(operation: operation, writer: writer)
@@ -232,8 +232,11 @@ final class ForeignKeyActions {
       if action.deletes { return nil }
       let (child, positions) = (action.child, action.columnsSet)
       if action.kind == .setDefault {
-        let sources = child.columns.enumerated().map {
-          positions.contains($0) ? ColumnSource(defaultOf: $1) : .value(.column($0, $1.type))
+        let executor = executor.asOwner(of: child)
+        let sources = child.columns.enumerated().map { position, column -> ColumnSource in
+          guard positions.contains(position) else { return .value(.column(position, column.type)) }
+          let source = ColumnSource(defaultOf: column)
+          return if case .value(let value) = source { .value(executor.withStoredRole(value)) } else { source }
         }
         return try await RowMaker(table: child, executor: executor).rows(from: [old], sources)[0]
       }

@@ -155,10 +155,13 @@ final class Reaction: Sendable {
   }
 
   /// Nil for anything but a trigger.
-  func triggerEvent(for change: RowChange) -> TriggerEvent? {
+  /// - Parameter actionOwner: for its `WHEN`, which is part of the action of a foreign key. Its function is not.
+  func triggerEvent(for change: RowChange, actionOwner: RoleID? = nil) -> TriggerEvent? {
     guard isTrigger, case .trigger(let trigger, let operation) = kind else { return nil }
     let own = RowChange(old: operation == .insert ? nil : change.old, new: operation == .delete ? nil : change.new)
-    return TriggerEvent(trigger, of: table, operation, own)
+    var event = TriggerEvent(trigger, of: table, operation, own)
+    event.actionOwner = actionOwner
+    return event
   }
 
   /// Nil unless it is about a key that goes away.

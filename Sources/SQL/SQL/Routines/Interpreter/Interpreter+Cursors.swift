@@ -71,6 +71,7 @@ extension Interpreter {
   private func begin(_ loop: RowLoop, over name: String, batchCount: Int, _ session: isolated SQLSession) {
     if let portal = session.portals[name] {
       (loop.portal, loop.fields) = ((name, portal, batchCount), (portal.columns ?? []).map(\.field))
+      loop.domains = (portal.columns ?? []).map(\.domain)
       session.routines.loopPortals.append(portal)
     }
     frame.scopes.append(.rows(loop))
@@ -93,7 +94,7 @@ extension Interpreter {
     session.close(loop)
     guard case .variables(let targets) = loop.use else { return frame.note(rowCount: loop.count) }
     if let (variable, value) = loop.restored { frame.values[variable] = value }
-    if loop.count == 0 { frame.queue(nil, loop.fields, for: targets) }
+    if loop.count == 0 { frame.queue(nil, loop.fields, domains: loop.domains, for: targets) }
     frame.setFound(loop.count > 0)
   }
 
@@ -126,7 +127,7 @@ extension Interpreter {
         RecordValue.Field(name: column.name, type: frame.routine.type(of: row?[place] ?? .null, column.type))
       }
       frame.rowCount = row == nil ? 0 : 1
-      frame.queue(row, fields, for: targets)
+      frame.queue(row, fields, domains: (columns ?? []).map(\.domain), for: targets)
     }
     frame.setFound(frame.rowCount > 0)
   }

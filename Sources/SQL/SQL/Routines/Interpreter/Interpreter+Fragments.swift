@@ -32,7 +32,7 @@ extension Interpreter {
 
   /// The fragment's statement. It is planned anew when a variable that it names has another type, as a `record` may.
   func cached(_ fragment: Fragment, _ session: isolated SQLSession) -> CachedStatement {
-    if let known = frame.routine.statements[fragment.number],
+    if let known = frame.routine.statements[fragment.number], known.arguments?.searchPath == frame.firstPath,
       fragment.mentioned.allSatisfy({ known.given[$0] == frame.declarations[$0].type }),
       known.arguments?.tables.allSatisfy({ own in frame.tables.contains { $0 == own } }) ?? true
     {
@@ -44,6 +44,8 @@ extension Interpreter {
     statement.arguments = RoutineVariables(
       fragment.names, conflict: frame.program.conflict, shapes: frame.routine.shapes)
     statement.arguments?.tables = frame.tables(in: statement.text)
+    statement.arguments?.searchPath = frame.firstPath
+    statement.arguments?.declared = frame.declarations.map(\.declared)
     statement.stored = frame.function.dependencies
     frame.routine.statements[fragment.number] = statement
     return statement
@@ -97,6 +99,7 @@ extension Interpreter {
       // These plan their queries later, so the values of the variables go into them as constants.
       var (parsed, variables) = (statement.statement, statement.arguments)
       variables?.values = zip(parameters, statement.given).map { .constant($0, $1) }
+      variables?.searchPath = nil
       parsed.parameterCount = 0
       (statement, parameters) = (CachedStatement(parsed, text: statement.text), [])
       statement.arguments = variables
@@ -156,7 +159,7 @@ extension Interpreter {
     _ session: isolated SQLSession
   ) async throws(SQLError) {
     let isWritten = if case .written = query { true } else { false }
-    var last: (rows: [Row], fields: [RecordValue.Field], isChange: Bool)?
+    var last: (rows: [Row], columns: [ResultColumn], isChange: Bool)?
     for prepared in try await prepare(query, operands, session) {
       let mayEnd = isWritten && frame.mayEndTransaction && !frame.isProtected
       switch try await start(prepared, session, mayEndTransaction: mayEnd) {
@@ -172,8 +175,8 @@ extension Interpreter {
           seen += batch.count
         }
         frame.rowCount = count ?? (readsAll ? seen : min(seen, 1))
-        last = (rows, (columns ?? []).map(\.field), count != nil)
-        if tag == .call, isWritten, let row = rows.first, let fields = last?.fields {
+        last = (rows, columns ?? [], count != nil)
+        if tag == .call, isWritten, let row = rows.first, let fields = columns?.map(\.field) {
           return try assignOutputs(row, fields, of: prepared.statement)
         }
       }
@@ -184,7 +187,7 @@ extension Interpreter {
         .syntaxError, "query has no destination for result data",
         hint: "If you want to discard the results of a SELECT, use PERFORM instead.")
     }
-    guard let (rows, fields, isChange) = last else {
+    guard let (rows, columns, isChange) = last else {
       throw SQLError(.syntaxError, "INTO used with a command that cannot return data")
     }
     if isStrict, rows.isEmpty { throw SQLError("P0002", "query returned no rows") }
@@ -193,7 +196,7 @@ extension Interpreter {
         "P0003", "query returned more than one row", hint: "Make sure the query returns a single row, or use LIMIT 1.")
     }
     if isWritten { frame.setFound(!rows.isEmpty) }
-    frame.queue(rows.first, fields, for: targets)
+    frame.queue(rows.first, columns.map(\.field), domains: columns.map(\.domain), for: targets)
   }
 
   /// Gives the variables among the arguments of `CALL` the procedure's outputs.

@@ -68,6 +68,8 @@ final class Formula {
   }
 
   let stamp: RoutineEnvironment.Stamp
+  /// `RoutineFrame.firstPath`.
+  private let path: SearchPath?
   /// Set where the plan holds only for the transaction that began then.
   private let transactionTime: Int64?
   /// The variables that it reads and that may get another type, with the types that they had.
@@ -88,6 +90,7 @@ final class Formula {
   init(_ operand: RoutineCode.Operand, _ plan: StatementPlan, in frame: RoutineFrame, _ environment: RoutineEnvironment)
   {
     stamp = environment.stamp
+    path = frame.firstPath
     transactionTime = plan.isReusable ? nil : environment.context.transactionTime
     premises = operand.fragment.mentioned.compactMap { number in
       let (variable, type) = (frame.program.variables[number], frame.declarations[number].type)
@@ -150,6 +153,7 @@ final class Formula {
 
   func holds(in frame: RoutineFrame, _ environment: RoutineEnvironment) -> Bool {
     guard stamp == environment.stamp else { return false }
+    if let path, path != frame.firstPath { return false }
     if let transactionTime, transactionTime != environment.context.transactionTime { return false }
     for premise in premises where !frame.declarations[premise.variable].type.isSame(as: premise.type) { return false }
     return true

@@ -87,6 +87,7 @@ final class RowLoop {
   var statements: ArraySlice<Interpreter.Prepared> = []
   var cursor: (any RowCursor)?
   var fields: [RecordValue.Field] = []
+  var domains: [DeclaredType?] = []
   var isOver = false
   /// The rows that the machine has taken.
   private(set) var count = 0
@@ -108,7 +109,7 @@ final class RowLoop {
     var isWhole = result.kind == .record
     switch use {
     case .variables(let targets):
-      frame.queue(row, fields, for: targets, as: &rowType)
+      frame.queue(row, fields, domains: domains, for: targets, as: &rowType)
       return true
     case .results:
       guard count == 1 else { break }

@@ -35,3 +35,26 @@ SELECT 'é'::word -- fails
 CREATE TABLE letters (c capitals, w word)
 INSERT INTO letters VALUES ('é', 'a')
 INSERT INTO letters VALUES ('A', 'é') -- fails
+-- The columns of views and the variables of functions.
+CREATE DOMAIN wingspan AS numeric(4, 1) NOT NULL
+CREATE TABLE wings (span wingspan, spans wingspan[])
+INSERT INTO wings VALUES (40, '{41}')
+CREATE VIEW wing_view AS SELECT span, spans, span + 1 AS more, 3::wingspan AS made FROM wings
+CREATE MATERIALIZED VIEW wing_copy AS SELECT * FROM wing_view
+SELECT attrelid::regclass::text, attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid IN ('wing_view'::regclass, 'wing_copy'::regclass) AND attnum > 0
+SELECT column_name::text, domain_name::text, data_type::text, is_nullable::text, numeric_precision::int FROM information_schema.columns WHERE table_name = 'wing_view'
+SELECT pg_typeof(span)::text, pg_typeof(spans)::text, pg_typeof(more)::text FROM wing_copy
+CREATE FUNCTION wing_types(a wingspan) RETURNS text LANGUAGE plpgsql AS $$ DECLARE b wingspan := 1; c wing_view.span%TYPE := 2; d b%TYPE := 3; e wingspan[]; w wings := ROW(1, NULL); BEGIN RETURN concat_ws(' ', pg_typeof(a), pg_typeof($1), pg_typeof(b), pg_typeof(c), pg_typeof(d), pg_typeof(e), pg_typeof(e[1]), pg_typeof(w), pg_typeof(w.span), pg_typeof(b + 1)); END $$
+CREATE FUNCTION wing_type(a wingspan) RETURNS text LANGUAGE sql AS $$ SELECT pg_typeof(a) || ' ' || pg_typeof($1) $$
+CREATE FUNCTION wing_steps(a wingspan) RETURNS text LANGUAGE sql AS $$ SELECT 1; SELECT pg_typeof(a) || ' ' || pg_typeof($1) $$
+SELECT wing_types(1), wing_type(1), wing_steps(1)
+CREATE FUNCTION any_type(anyelement) RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN pg_typeof($1); END'
+CREATE FUNCTION wing_pair(OUT a wingspan, OUT b int) LANGUAGE sql AS 'SELECT 1, 2'
+CREATE FUNCTION wing_records() RETURNS text LANGUAGE plpgsql AS 'DECLARE r record; s record; BEGIN SELECT span INTO r FROM wings; FOR s IN TABLE wings LOOP RETURN pg_typeof(r.span)::text || pg_typeof(s.spans); END LOOP; END'
+SELECT any_type(a), any_type(1.0), any_type(b), wing_records() FROM wing_pair()
+CREATE TABLE wing_like (LIKE wing_view, note text)
+CREATE FUNCTION wing_note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.note := pg_typeof(NEW.span); RETURN NEW; END'
+CREATE TRIGGER noted BEFORE INSERT OR UPDATE ON wing_like FOR EACH ROW EXECUTE FUNCTION wing_note()
+INSERT INTO wing_like TABLE wing_view RETURNING note
+UPDATE wing_like SET more = 1 RETURNING note
+CREATE OR REPLACE VIEW wing_view AS SELECT span::numeric(4, 1), spans, span + 1 AS more, 3::wingspan AS made FROM wings -- fails
