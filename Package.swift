@@ -101,6 +101,10 @@ let libraries: [Target] = [
   .target(name: "CVectors", path: "Sources/Base/C/CVectors", cSettings: [.unsafeFlags(["-O3", "-fno-math-errno"])]),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
   .target(name: "CConsoleFiles", path: "Sources/Base/C/CConsoleFiles"),
+  // Only the module `apus` imports it, so a new commit compiles no other one again.
+  .target(
+    name: "CCommit", path: "Sources/Base/C/CCommit",
+    cSettings: [.define("APUS_COMMIT", to: "\"\(Context.environment["APUS_COMMIT"] ?? "")\"")]),
 ]
 
 let modules: [Target] = [
@@ -290,7 +294,7 @@ let modules: [Target] = [
     dependencies: [
       "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations",
       "PostgresClient", "RedisClient", "S3Client", "SQLShell", "Schema", "Security", "Server", "Simulation", "Standby",
-      logging, argumentParser,
+      "CCommit", logging, argumentParser,
     ],
     swiftSettings: cold,
     // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
@@ -381,11 +385,11 @@ let package = Package(
   name: "apus",
   products: [.executable(name: "apus", targets: ["apus"])],
   dependencies: [
-    .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
-    .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
-    .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
-    .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
-    .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
+    .package(url: "https://github.com/apple/swift-nio", .upToNextMinor(from: "2.101.2")),
+    .package(url: "https://github.com/apple/swift-log", .upToNextMinor(from: "1.16.2")),
+    .package(url: "https://github.com/apple/swift-collections", .upToNextMinor(from: "1.6.0")),
+    .package(url: "https://github.com/apple/swift-argument-parser", .upToNextMinor(from: "1.8.2")),
+    .package(url: "https://github.com/jpsim/Yams", .upToNextMinor(from: "6.2.2")),
   ],
   targets: libraries + modules + suites
 )

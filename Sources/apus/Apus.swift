@@ -1,4 +1,5 @@
 import ArgumentParser
+import CCommit
 import Server
 
 @main
@@ -6,7 +7,7 @@ struct Apus: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "apus",
     abstract: "A distributed SQL database that speaks PostgreSQL, with keys and values for Redis clients.",
-    version: "apus \(ApusVersion.text)",
+    version: version,
     subcommands: [
       StartCommand.self, SetupCommand.self, DemoCommand.self, SQLCommand.self, KeyValueCommand.self, StatusCommand.self,
       ImportCommand.self,
@@ -16,6 +17,17 @@ struct Apus: AsyncParsableCommand {
       CertCommand.self, EncryptionCommand.self,
       BackupCommand.self, RestoreCommand.self, BranchCommand.self, RecoverCommand.self, ChangesCommand.self,
     ])
+
+  /// As `apus 1.2.3 (commit 0123abcd, unoptimized)`. `tools/package` and the benchmarks read it.
+  private static var version: String {
+    let commit = String(cString: apus_commit())
+    #if DEBUG
+      let build = ", unoptimized"
+    #else
+      let build = ""
+    #endif
+    return "apus \(ApusVersion.text) (commit \(commit.isEmpty ? "unknown" : commit)\(build))"
+  }
 
   /// `-h` alone asks for help. With a value, in a command that connects, it names the host, as in psql.
   static func main() async {

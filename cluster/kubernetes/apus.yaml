@@ -88,7 +88,7 @@ spec:
       initContainers:
         # Only this container sees the authority's key and the account's token.
         - name: configure
-          image: apus:0.1.0
+          image: apus:VERSION
           command: [configure-node]
           env:
             # The pods that the cluster began with. Never change it; later pods join.
@@ -109,7 +109,7 @@ spec:
             - {name: account, mountPath: /run/secrets/account, readOnly: true}
       containers:
         - name: apus
-          image: apus:0.1.0
+          image: apus:VERSION
           command: [apus, start, --config, /run/apus/apus.yaml]
           ports:
             - {name: sql, containerPort: 5433}

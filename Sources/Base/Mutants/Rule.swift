@@ -1,3 +1,4 @@
+#if !PACKAGE
 /// A rule that a test can switch off, to show that other tests notice (mutation testing).
 package enum Rule: String, CaseIterable, Sendable {
   // MARK: Acknowledged data stays
@@ -164,3 +165,4 @@ package enum Rule: String, CaseIterable, Sendable {
   /// A refused handshake does not tell the cluster's id.
   case keepsClusterIDSecret
 }
+#endif

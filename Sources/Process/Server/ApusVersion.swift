@@ -1,9 +1,10 @@
 import Keys
 import Runtime
+import SessionState
 
 /// The version of this program. `version()` in SQL, `apus --version` and the metrics show the same.
 package enum ApusVersion {
-  package static let text = "0.1.0"
+  package static let text = ServerVersion.release
 
   /// The cluster versions that it knows, or pretends to for a test of upgrades.
   package static let clusterVersions =

@@ -12,6 +12,9 @@ extension NodeConfiguration {
     }
     if let version = disturbance.pretendedVersion { switches.append("APUS_PRETEND_VERSION=\(version)") }
     if !linkDelays.isEmpty { switches.append("link_delays_ms=\(linkDelays.joined(separator: ","))") }
-    return switches + Rule.allCases.filter { !$0.holds }.map { "mutant \($0.rawValue)" }
+    #if !PACKAGE
+      switches += Rule.allCases.filter { !$0.holds }.map { "mutant \($0.rawValue)" }
+    #endif
+    return switches
   }
 }

@@ -36,8 +36,9 @@ package struct SessionFacts: Sendable {
 package enum ServerVersion {
   package static let number = "15.1"
   package static let numeric = 150_001
-  package static let product = "Apus 0.1.0"
-  package static var text: String { "PostgreSQL \(number) (\(product)) on \(platform), 64-bit" }
+  /// The number of this release of Apus. The program and its packages take it from here.
+  package static let release = "0.3.0"
+  package static var text: String { "PostgreSQL \(number) (Apus \(release)) on \(platform), 64-bit" }
 
   private static var platform: String {
     #if arch(x86_64)

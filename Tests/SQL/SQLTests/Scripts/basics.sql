@@ -99,10 +99,10 @@ statement_timeout:text
 5s
 SHOW
 
-SELECT version();
+SELECT regexp_replace(version(), '\d+\.\d+\.\d+', 'X.Y.Z') AS version;
 ----
 version:text
-PostgreSQL 15.1 (Apus 0.1.0) on x86_64-pc-linux-gnu, 64-bit
+PostgreSQL 15.1 (Apus X.Y.Z) on x86_64-pc-linux-gnu, 64-bit
 SELECT 1
 
 SELECT i FROM generate_series(1, 5) AS g(i) WHERE i % 2 = 1;
