@@ -10,6 +10,9 @@ struct SimulateCommand: ParsableCommand {
     discussion: """
       Every seed is one cluster with its own clients and faults; the same seed always gives the same run. Ends with \
       status 1 at the first seed that fails, and names it.
+
+      Each seed draws its number of nodes and regions, and which of --backups, --changes, --standby and --progress it has. \
+      With any of these six options, all seeds run as given: on three nodes in one region, unless you say otherwise.
       """)
 
   @Option(name: .long, help: "How many seeds to run: 100, or the one that is given.")
@@ -24,8 +27,11 @@ struct SimulateCommand: ParsableCommand {
   @Option(name: .long, help: "The kinds of faults, separated by commas; each seed draws its own where none are given.")
   var faults: String?
 
-  @Option(name: .long, help: "Nodes of each cluster: 3 or 5.")
-  var nodes = 3
+  @Option(name: .long, help: "Nodes of each cluster: 3 to 7.")
+  var nodes: Int?
+
+  @Option(name: .long, help: "Regions of each cluster: 1 to 3.")
+  var regions: Int?
 
   @Option(name: .long, help: "How much each client does; 1 is a few seconds of simulated time.")
   var scale = 1
@@ -60,10 +66,14 @@ struct SimulateCommand: ParsableCommand {
   var countMessages = false
 
   func validate() throws {
-    if countMessages, !(3...100).contains(nodes) { throw ValidationError("--nodes \(nodes): 3 to 100 is expected") }
-    guard nodes == 3 || nodes == 5 || countMessages else {
-      throw ValidationError("--nodes \(nodes): 3 or 5 is expected")
+    let counts = [
+      ("nodes", nodes, countMessages ? 3...100 : Scenario.nodeCounts),
+      ("regions", regions, Scenario.regionCounts),
+    ]
+    for case (let name, let count?, let range) in counts where !range.contains(count) {
+      throw ValidationError("--\(name) \(count): \(range.lowerBound) to \(range.upperBound) is expected")
     }
+    if countMessages, regions != nil { throw ValidationError("--count-messages takes no --regions") }
     guard seeds != 0 else { throw ValidationError("--seeds 0: at least one is needed") }
     guard (1...1_000).contains(scale) else { throw ValidationError("--scale \(scale): 1 to 1000 is expected") }
     guard (1...1_000).contains(jobs) else { throw ValidationError("--jobs \(jobs): 1 to 1000 is expected") }
@@ -86,13 +96,13 @@ struct SimulateCommand: ParsableCommand {
 
   func run() throws {
     if countMessages {
+      let nodes = nodes ?? 3
       let report = try ScaleRun.run(nodes: nodes, transactionsPerNode: max(10, 300 / nodes) * scale)
       return say(String(decoding: try JSONEncoder().encode(report), as: UTF8.self))
     }
     let workloads = WorkloadKind(rawValue: workload).map { [$0] } ?? WorkloadKind.allCases
-    var campaign = Campaign(workloads: workloads, nodes: nodes, scale: scale)
-    (campaign.families, campaign.backsUp, campaign.checksProgress) = (try families(), backups, checksProgress)
-    (campaign.readsChanges, campaign.hasStandby) = (changes, standby)
+    var campaign = Campaign(workloads: workloads, scenario: scenario, scale: scale)
+    campaign.families = try families()
     campaign.logLevel = Logger.Level(rawValue: log) ?? .critical
     let first = seed ?? (minutes == nil ? 1 : UInt64.random(in: 1...1_000_000_000))
     let count = minutes != nil ? 1 << 60 : seeds ?? (seed == nil ? 100 : 1)
@@ -126,6 +136,7 @@ struct SimulateCommand: ParsableCommand {
       let report = try campaign.run(seed: seed)
       totals.add(report)
       say("seed \(seed): \(report.workload.rawValue), event hash \(report.eventHash)")
+      say("scenario     \(campaign.scenario(of: seed).flags.joined(separator: " "))")
     } catch {
       say(failureText(campaign, seed, "\(error)"))
     }
@@ -137,9 +148,7 @@ struct SimulateCommand: ParsableCommand {
   private func runMany(_ campaign: Campaign, _ seeds: Range<UInt64>) throws {
     let began = Date()
     say("seeds from \(seeds.lowerBound) on")
-    let options =
-      ["--workload", workload, "--nodes", "\(nodes)", "--scale", "\(scale)", "--log", log]
-      + (faults.map { ["--faults", $0] } ?? []) + switches
+    let options = flags(with: scenario) + ["--log", log]
     let run = SeedRun(seeds, jobs: jobs, end: minutes.map { began + $0 * 60 }, goesOn: keepGoing, options)
     run.wait { outcomes, totals, failures in
       for outcome in outcomes {
@@ -151,9 +160,20 @@ struct SimulateCommand: ParsableCommand {
     if run.failures > 0 { throw ExitCode(1) }
   }
 
-  private var switches: [String] {
-    [("--backups", backups), ("--changes", changes), ("--standby", standby), ("--progress", checksProgress)].filter(\.1)
-      .map(\.0)
+  /// Nil where no flag chooses a part of it.
+  private var scenario: Scenario? {
+    let switches: [Scenario.Option: Bool] = [
+      .backups: backups, .changes: changes, .standby: standby, .progress: checksProgress,
+    ]
+    let options = Set(switches.filter(\.value).keys)
+    if nodes == nil, regions == nil, options.isEmpty { return nil }
+    return Scenario(nodes: nodes ?? 3, regions: regions ?? 1, options: options)
+  }
+
+  /// What gives a seed the same run in another process.
+  private func flags(with scenario: Scenario?) -> [String] {
+    let families = faults.map { ["--faults", $0] } ?? []
+    return ["--workload", workload, "--scale", "\(scale)"] + families + (scenario?.flags ?? [])
   }
 
   /// Written at once, also into a pipe.
@@ -162,8 +182,7 @@ struct SimulateCommand: ParsableCommand {
   private func failureText(_ campaign: Campaign, _ seed: UInt64, _ failure: String) -> String {
     """
     FAILED \(campaign.workload(of: seed).rawValue) \(failure)
-    replay with: apus simulate --seed \(seed) --workload \(workload) --nodes \(nodes) --scale \(scale)\
-    \(faults.map { " --faults \($0)" } ?? "")\(switches.map { " \($0)" }.joined())
+    replay with: apus simulate --seed \(seed) \(flags(with: campaign.scenario(of: seed)).joined(separator: " "))
     """
   }
 

@@ -4,13 +4,9 @@ import Runtime
 /// What many seeds have in common.
 package struct Campaign: Sendable {
   package var workloads: [WorkloadKind]
-  package var nodes: Int
+  /// Nil where each seed draws its own.
+  package var scenario: Scenario?
   package var scale: Int
-  package var backsUp = false
-  package var hasStandby = false
-  package var readsChanges = false
-  /// Whether each seed also has a `ProgressRun`.
-  package var checksProgress = false
   package var logLevel = Logger.Level.critical
   /// Nil for those that each seed draws.
   package var families: [FaultPlan.Family]?
@@ -39,26 +35,32 @@ package struct Campaign: Sendable {
     }
   }
 
-  package init(workloads: [WorkloadKind] = WorkloadKind.allCases, nodes: Int = 3, scale: Int = 1) {
+  package init(workloads: [WorkloadKind] = WorkloadKind.allCases, scenario: Scenario?, scale: Int = 1) {
     self.workloads = workloads
-    self.nodes = nodes
+    self.scenario = scenario
     self.scale = scale
   }
 
   /// The workload of a seed: the same whenever this seed is run with these workloads.
   package func workload(of seed: UInt64) -> WorkloadKind { workloads[Int(seed % UInt64(workloads.count))] }
 
+  package func scenario(of seed: UInt64) -> Scenario { scenario ?? Scenario(seed: seed) }
+
   /// - Throws: `SimulationFailure`.
   @discardableResult
   package func run(seed: UInt64) throws -> SimulationRun.Report {
-    if checksProgress { try ProgressRun.run(seed: seed, nodes: nodes, logLevel: logLevel) }
+    let scenario = scenario(of: seed)
+    if scenario.options.contains(.progress) {
+      try ProgressRun.run(seed: seed, nodes: scenario.nodes, regions: scenario.regions, logLevel: logLevel)
+    }
     var settings = SimulationRun.Settings(workload: workload(of: seed))
-    settings.nodes = nodes
+    settings.nodes = scenario.nodes
+    settings.regions = scenario.regions
     settings.scale = scale
     settings.logLevel = logLevel
-    settings.backsUp = backsUp
-    settings.hasStandby = hasStandby
-    settings.readsChanges = readsChanges
+    settings.backsUp = scenario.options.contains(.backups)
+    settings.hasStandby = scenario.options.contains(.standby)
+    settings.readsChanges = scenario.options.contains(.changes)
     settings.families = families
     return try SimulationRun.run(seed: seed, settings: settings)
   }

@@ -28,7 +28,8 @@ package struct ProgressRun {
   /// - Throws: `SimulationFailure`.
   @discardableResult
   package static func run(
-    seed: UInt64, fault: Fault? = nil, nodes: Int = 3, logLevel: Logger.Level = SimulatedCluster.standardLogLevel
+    seed: UInt64, fault: Fault? = nil, nodes: Int = 3, regions: Int = 1,
+    logLevel: Logger.Level = SimulatedCluster.standardLogLevel
   ) throws -> UInt64 {
     var world = SimulatedWorld.Settings()
     // It multiplies a link's latency, so a slow link would be a silent one.
@@ -38,6 +39,7 @@ package struct ProgressRun {
       cluster: SimulatedCluster(seed: seed, size: nodes, world: world, logLevel: logLevel),
       fault: fault ?? Fault.allCases[Int(seed % UInt64(Fault.allCases.count))],
       sick: 1 + Int(random.below(UInt64(nodes))))
+    run.cluster.spread(overRegions: regions)
     return try run.run(&random)
   }
 

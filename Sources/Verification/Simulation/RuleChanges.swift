@@ -16,7 +16,7 @@ extension SimulatedCluster {
     let nodes = members.filter { !changes.isLeaving($0) }.shuffled(using: &random)
     guard nodes.count >= 3, let core = nodes.lazy.compactMap({ self.registry.core(of: $0) }).first else { return }
     let catalog = core.catalog.current
-    let rule = Self.rule(
+    let rule = rule(
       zones: nodes.prefix(random.oneIn(3) ? 2 : 3), anyRegion: random.oneIn(2), preferences: Int(random.below(4)))
     let objects = catalog.tables.values.filter { !catalog.placedRanges(of: $0).isEmpty }.sorted { $0.id < $1.id }
     let other = catalog.tablespace(named: Self.tablespace)
@@ -43,7 +43,7 @@ extension SimulatedCluster {
     for name in [Self.tablespace, TablespaceDescriptor.clusterName] {
       let needed = core.catalog.current.tablespace(named: name)?.rule.blocks.compactMap(\.zone) ?? []
       if needed.allSatisfy(zones.contains) { continue }
-      let rule = Self.rule(zones: staying.prefix(3))
+      let rule = rule(zones: staying.prefix(3))
       core.runtime.loops[0].spawn { _ = try? await core.gateway.change(.tablespace(name, .set(rule)), deadline: nil) }
     }
   }
@@ -52,10 +52,10 @@ extension SimulatedCluster {
   /// - Parameters:
   ///   - anyRegion: whether that block leaves the region open, too.
   ///   - preferences: how many of the blocks, from the first one on, have a leader preference.
-  private static func rule(zones: ArraySlice<Int>, anyRegion: Bool = false, preferences: Int = 0) -> [TablespaceOption]
-  {
-    var places = zones.map { (region: "r", zone: "z\($0)") }
-    if places.count < 3 { places.append((anyRegion ? "*" : "r", "*")) }
+  private func rule(zones: ArraySlice<Int>, anyRegion: Bool = false, preferences: Int = 0) -> [TablespaceOption] {
+    var places = zones.map { (region: region(of: $0), zone: "z\($0)") }
+    // One of several regions may lose its last node, which could then never leave.
+    if places.count < 3 { places.append((anyRegion || !regions.isEmpty ? "*" : "r", "*")) }
     let blocks = zip(1..., places).map { rank, place in
       let preference = rank <= preferences ? #", "leader_preference": \#(rank)"# : ""
       return

@@ -88,6 +88,13 @@ package final class SimulatedCluster {
   /// The cluster versions that a node knows when it starts next, if it runs another release than this one.
   package var versions: [Int: ClosedRange<UInt32>] = [:]
 
+  func region(of node: Int) -> String { regions[node] ?? "r" }
+
+  /// Puts the members into so many regions, in turn. Nodes that join later are in the first one.
+  func spread(overRegions count: Int) {
+    for (place, node) in members.enumerated() where place % count > 0 { regions[node] = "r\(place % count + 1)" }
+  }
+
   /// Small limits, so that flushes, checkpoints and old segments come often.
   private func configuration(of node: Int) -> NodeCoreConfiguration {
     var members = introductions[node] ?? [:]
@@ -95,7 +102,7 @@ package final class SimulatedCluster {
       for founder in founders { members[NodeID(UInt32(founder))] = Self.address(of: founder) }
     }
     var configuration = NodeCoreConfiguration(
-      node: NodeID(UInt32(node)), cluster: ClusterID(high: 1, low: 2), cloud: "sim", region: regions[node] ?? "r",
+      node: NodeID(UInt32(node)), cluster: ClusterID(high: 1, low: 2), cloud: "sim", region: region(of: node),
       zone: "z\(node)",
       dataDirectory: Self.dataDirectory, listen: Self.address(of: node), advertise: Self.address(of: node),
       sqlAddress: Address(host: "node\(node)", port: 5433), httpAddress: Address(host: "node\(node)", port: 8433),

@@ -13,6 +13,7 @@ package struct SimulationRun {
   package struct Settings: Sendable {
     package var workload: WorkloadKind
     package var nodes = 3
+    package var regions = 1
     /// Event loops of each node. Nil: the seed draws 1 to 3 for each.
     package var loops: Int?
     /// How much the workload has to do.
@@ -82,6 +83,7 @@ package struct SimulationRun {
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
+    cluster.spread(overRegions: settings.regions)
     cluster.repeatsOneIn = settings.repeatsOneIn
     cluster.loops = { node in
       var random = SeededRandom(seed: seed &* 1_009 &+ UInt64(node))

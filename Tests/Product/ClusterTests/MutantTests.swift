@@ -102,7 +102,8 @@ struct MutantTests {
     switch Self.finder(of: rule) {
     case .simulation(let workload, let flags):
       let output = try Program.run(
-        apus, ["simulate", "--workload", workload, "--seed", "1", "--seeds", "100", "--jobs", "1"] + flags)
+        apus,
+        ["simulate", "--workload", workload, "--seed", "1", "--seeds", "100", "--jobs", "1", "--nodes", "3"] + flags)
       #expect(output.status == 1 && output.text.contains("--seed "), "\(output.text.suffix(500))")
       return
     case .test(let name):

@@ -5,10 +5,15 @@ import Testing
 struct ReplayTests {
   @Test("runs alike in two processes, whose sets and dictionaries have other orders", arguments: ["bank", "schema"])
   func otherProcess(workload: String) throws {
-    let hashes = try (0..<2).map { _ in
-      let output = try Program.run(SharedCluster.binary.path, ["simulate", "--workload", workload, "--seed", "5"])
-      return try #require(output.text.firstMatch(of: /event hash \d+/), "\(output.text)").0
+    func run(_ flags: [String]) throws -> (hash: Substring, flags: [String]) {
+      let text = try Program.run(
+        SharedCluster.binary.path, ["simulate", "--workload", workload, "--seed", "5"] + flags
+      ).text
+      let found = try #require(text.firstMatch(of: /event hash (\d+)\nscenario +(.+)/), "\(text)")
+      return (found.1, found.2.split(separator: " ").map(String.init))
     }
-    #expect(hashes[0] == hashes[1])
+    // The second process is given the scenario that the first one has drawn.
+    let drawn = try run([])
+    #expect(try run(drawn.flags).hash == drawn.hash)
   }
 }

@@ -12,7 +12,7 @@ struct SimulationTests {
 
   private static func run(_ seeds: ClosedRange<UInt64>) async throws -> [SimulationRun.Report] {
     try await onAllCores(seeds) { seed in
-      let campaign = Campaign()
+      let campaign = Campaign(scenario: Scenario())
       do {
         return try campaign.run(seed: seed)
       } catch { throw Workloads.Failure(workload: campaign.workload(of: seed), cause: error) }
@@ -46,8 +46,14 @@ struct SimulationTests {
 
   @Test("of five nodes keep them too", arguments: ([1_001, 1_002, 1_003, 1_004] as [UInt64]).usualShare)
   func fiveNodes(seed: UInt64) throws {
-    let campaign = Campaign(nodes: 5)
+    let campaign = Campaign(scenario: Scenario(nodes: 5))
     try campaign.run(seed: seed)
+  }
+
+  @Test("come in every combination of nodes, regions and options")
+  func scenarios() {
+    let drawn = Set((1...100_000).map { Scenario(seed: $0) })
+    #expect(drawn.count == Scenario.nodeCounts.count * Scenario.regionCounts.count << Scenario.Option.allCases.count)
   }
 
   @Test("keep them while neighbouring tables come and go, and second processes try the folders")
