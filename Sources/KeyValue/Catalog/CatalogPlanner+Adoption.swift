@@ -110,7 +110,7 @@ extension CatalogPlanner {
         }
       }
       for range in links {
-        link(object.storage(like: range.lower, of: old), of: object.id, to: range, in: &plan, counters: &counters)
+        link(object.storage(like: range.lower, of: old), of: object, to: range, in: &plan, counters: &counters)
       }
     }
   }

@@ -251,6 +251,38 @@ struct BackupTests {
     }
   }
 
+  @Test(
+    "a branch gets no replica on a node that its origin has yet to leave",
+    arguments: ["TABLESPACE s", "PARTITION BY LIST (k); CREATE TABLE p PARTITION OF u DEFAULT TABLESPACE s"])
+  func branchDuringMove(placement: String) throws {
+    @Sendable func rule(zone: Int) -> String {
+      let block = #"{"cloud": "sim", "region": "r", "zone": "z\#(zone)", "min_num_replicas": 1}"#
+      return #"(replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#
+    }
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 4) { $0.chunkBytes = 256 }
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("CREATE TABLESPACE s WITH \(rule(zone: 1))")
+    try session.run("CREATE TABLE u (k int PRIMARY KEY) \(placement)")
+    try session.run("INSERT INTO u SELECT generate_series(1, 300)")
+    let services = try cluster.members.map { node in
+      try cluster.run(on: node) { core in
+        var settings = BackupService.Settings()
+        settings.copiedBytes = 0
+        return BackupService(on: core, settings: settings, logger: Logger(label: "backups")) { _, _ in
+          throw SQLError(.internalError, "a branch needs no destination")
+        }
+      }
+    }
+    defer { extendLifetime(services) }
+    try cluster.run(on: 1) { core in
+      _ = try await core.run("ALTER TABLESPACE s SET \(rule(zone: 3))", timeout: "9s")
+      _ = try await services[0].branch("b", from: nil, at: nil, record: nil)
+    }
+    #expect(cluster.registry.firstFailure == nil)
+    #expect(cluster.world.faults.probeCount("a branch copies what it could not link") == 1)
+    #expect(try OpenSession(on: 1, of: cluster, database: "b").run("SELECT count(*) FROM u") == "300")
+  }
+
   @Test("a branch that too few replicas can link copies its rows, and leaves no tablet or file of the attempt")
   func failedLinks() throws {
     let (cluster, watch) = try SimulatedCluster.withTable(seed: 4)
