@@ -6,7 +6,8 @@ struct ImportSource {
     /// Qualified and quoted.
     var name: String
     /// Without a replica identity, the source refuses the updates and deletes that a publication would send.
-    /// One with a generated column counts as none, since that column is not sent.
+    /// One with a generated column counts as none, since Apus finds no row by that column.
+    /// Nor does `FULL` count with a virtual column, which no publication can send.
     var hasIdentity: Bool
     /// A publication cannot have an unlogged table. And without its deletes, the inserts of a table would break its unique indexes.
     var isCopiedAtEnd: Bool
@@ -50,7 +51,8 @@ struct ImportSource {
   /// Those that hold rows themselves.
   func tables() throws(PostgresError) -> [Table] {
     let columns = """
-      , relreplident = 'f' OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid AND indimmediate
+      , relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = 'v')
+        OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid AND indimmediate
         AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
         AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey) AND attgenerated <> '')),
         relpersistence = 'u', EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion))
@@ -115,6 +117,12 @@ struct ImportSource {
     for (name, hasIdentity) in zip(Self.publications(of: slot), [true, false]) {
       if try server.value("SELECT 1 FROM pg_publication WHERE pubname = $1", name) == nil {
         statements.append("CREATE PUBLICATION \(name)" + (hasIdentity ? "" : " WITH (publish = 'insert, truncate')"))
+      }
+      // From release 18 on, the source refuses updates and deletes unless it sends the generated columns of a `FULL` identity.
+      if hasIdentity, release >= 18,
+        try server.value("SELECT pubgencols FROM pg_publication WHERE pubname = $1", name) != "s"
+      {
+        statements.append("ALTER PUBLICATION \(name) SET (publish_generated_columns = stored)")
       }
       let wanted = Set(tables.filter { $0.hasIdentity == hasIdentity && !$0.isCopiedAtEnd }.map(\.name))
       let present = try server.values(
