@@ -147,7 +147,8 @@ start_node() { # number
   # The program has Swift's runtime in it, which prints the backtrace of a crash only if it finds the toolchain.
   if swift=$(command -v swift); then export SWIFT_ROOT=${SWIFT_ROOT:-$(dirname "$(dirname "$(realpath "$swift")")")}; fi
   if [ -f "$dir/encryption.key" ] && ! grep -q '^encryption_key:' "$home/apus.yaml"; then
-    echo "encryption_key: \"$dir/encryption.key\"" >>"$home/apus.yaml"
+    # An editor may have left the last line without its end.
+    printf '\nencryption_key: "%s"\n' "$dir/encryption.key" >>"$home/apus.yaml"
   fi
   # Not in the node's file: an older program, to which an upgrade may go back, would refuse the setting there.
   local APUS_KV_PORT=0

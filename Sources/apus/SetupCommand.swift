@@ -72,9 +72,7 @@ struct SetupCommand: ParsableCommand {
       }
       added += [("join", join), ("join_token", token)]
     }
-    let kept = text.split(separator: "\n").filter { line in !added.contains { line.hasPrefix("\($0.0):") } }
-    let lines = kept.map(String.init) + added.map { "\($0): '\($1.replacing("'", with: "''"))'" }
-    let new = lines.joined(separator: "\n") + "\n"
+    let new = try SettingsText.setting(added, in: text, named: config)
     return (new, try NodeConfiguration.load(file: (config, new), environment: [:], flags: [:]))
   }
 
