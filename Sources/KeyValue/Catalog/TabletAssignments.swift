@@ -31,6 +31,8 @@ package actor TabletAssignments {
   private var wanted: CatalogSnapshot?
   /// Whether `wanted` has everything that was committed when this node started.
   private var isCurrent = false
+  /// Whether the node has opened, since its start, all replicas of a current catalog that it could open.
+  package private(set) var hasOpenedReplicas = false
 
   package init(
     node: NodeID, place: Place, directory: TabletDirectory, recovery: LogRecovery,
@@ -73,6 +75,7 @@ package actor TabletAssignments {
       let isCurrent = isCurrent
       reached = (target.version, isCurrent)
       await reconcile(with: target, isCurrent: isCurrent)
+      hasOpenedReplicas = isCurrent
     }
     isReconciling = false
   }

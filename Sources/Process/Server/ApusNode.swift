@@ -227,7 +227,8 @@ package final class ApusNode: Sendable {
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       standby: standby, backups: backups, log: log, recent: recent,
       alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep, subscriptions: subscriptions),
-      console: console, started: runtime.clock.wallMicroseconds(), traces: traces
+      console: console, started: runtime.clock.wallMicroseconds(), traces: traces,
+      replicas: StartingReplicas(of: node)
     )
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, passwords: passwords, roles: roles)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {

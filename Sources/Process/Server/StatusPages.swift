@@ -31,6 +31,7 @@ struct StatusPages: Sendable {
   /// Microseconds since the Unix epoch.
   var started: UInt64
   var traces: TraceService?
+  var replicas: StartingReplicas
 
   func respond(to request: HTTPRequest, of visitor: Visitor?) async -> HTTPResponse {
     switch request.path {
@@ -87,6 +88,8 @@ struct StatusPages: Sendable {
       ("lease", isCurrent, isCurrent ? "the catalog here is as it is everywhere" : "the catalog's leader is not heard"))
     let quorum = await catalogHasLeader()
     checks.append(("quorum", quorum, quorum ? "the catalog has a leader" : "the catalog has no leader that can serve"))
+    let start = replicas.check
+    checks.append(("replicas", start.isOK, start.note))
     let clock = alarms.clock
     checks.append(("clock", clock.isOK, clock.note))
     let isStalled = node.tablets.isDiskStalled

@@ -118,6 +118,22 @@ extension ClusterTests {
     try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE t (k int)", timeout: .seconds(30))
   }
 
+  @Test("A node that starts again is ready only when it has opened all its replicas")
+  func readyWithReplicas() throws {
+    let cluster = try SharedCluster.scratch("ready")
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    try PostgresConnection(cluster.targets[0]).execute(
+      "CREATE TABLE t (k int, PRIMARY KEY (k HASH)) SPLIT INTO 60 TABLETS")
+    func hasReplicas() throws -> Bool {
+      try Wire.http(cluster.sqlPort + 3_002, "metrics").contains("\napus_replicas 62\n")
+    }
+    try Wait.until("node 3 has the table's tablets, the shared one and the catalog's") { try hasReplicas() }
+    try cluster.node(3, "kill")
+    try cluster.node(3, "start")
+    #expect(try hasReplicas())
+  }
+
   @Test("The wrong script options")
   func wrongOptions() throws {
     let cluster = try SharedCluster.running()
