@@ -19,7 +19,7 @@ struct ExpiryCheck {
     let heads = expired.filter { !settled.contains(Self.hash(of: $0, in: table)) }
     for start in stride(from: 0, to: heads.count, by: Lanes.keysMax) {
       let part = heads[start...].prefix(Lanes.keysMax)
-      let keys = try part.map { try table.relation.documentKey(for: $0) }
+      let keys = try part.map { try table.documentKey(for: $0) }
       let newest = try await rowsOnceUnlocked(at: keys, in: table)
       // A holder of the table finds keys alive without their locks. Its commit raises the table's version.
       if plane.catalog.tables[table.relation.id]?.version != table.relation.version { isStale = true }

@@ -79,7 +79,7 @@ final class RowFetcher {
       let range = table.tablets.part(with: first)?.range ?? .everything
       let own = rest.prefix(while: range.contains)
       var batch = WriteBatch()
-      batch.putIfAbsent(own.map { Head.placeholder(for: keys[$0] ?? []) }, into: table.relation)
+      batch.putIfAbsent(own.map { table.padded(Head.placeholder(for: keys[$0] ?? [])) }, into: table.relation)
       layer.base.beginStatement()
       try await layer.write(batch)
       rest = rest.dropFirst(own.count)
@@ -98,7 +98,7 @@ final class RowFetcher {
       let batches = try await open(read)
       while let batch = try await batches.next() {
         for row in batch {
-          let key = try table.relation.documentKey(for: row)
+          let key = try table.documentKey(for: row)
           missing.remove(key)
           try add(row, key)
         }

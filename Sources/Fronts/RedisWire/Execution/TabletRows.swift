@@ -50,7 +50,7 @@ final class TabletRows: RowSource {
     let found: Row?
     switch access {
     case .reads(let tablet):
-      var row = KeyTable.nulls
+      var row = table.padded(KeyTable.nulls)
       found = try tablet.read(use, at: key, into: &row) ? row : nil
     case .writes(let tablet):
       guard let rows = try? tablet.base.lock([key], in: table.relation, Self.locking, columns: use.columns) else {
@@ -67,7 +67,7 @@ final class TabletRows: RowSource {
     var rows: [Row] = []
     switch access {
     case .reads(let tablet):
-      var (row, bytes) = (KeyTable.nulls, 0)
+      var (row, bytes) = (table.padded(KeyTable.nulls), 0)
       let use = query.withValues ? table.whole : table.withoutValue
       _ = try tablet.scan(use, [query.range], isBackward: query.isBackward, versionsMax: 8_000, into: &row) { row in
         rows.append(row)

@@ -44,17 +44,24 @@ final class KeyTable: Sendable {
 
   /// - Throws: where SQL has given the table something that commands would not maintain or obey.
   init(_ relation: TableDescriptor, database: Int, in catalog: CatalogSnapshot) throws {
-    let hasColumns = relation.columns.elementsEqual(Column.allCases) {
+    // A restored dump adds the key last, which leaves the row id behind as a dropped column.
+    let hasOthers = relation.columns.dropFirst(Column.allCases.count).contains { !$0.isHidden }
+    let hasColumns = relation.columns.prefix(Column.allCases.count).elementsEqual(Column.allCases) {
       $0.name == $1.definition.name && $0.type == $1.definition.type && $0.isNotNull == ($1.rawValue < 3)
     }
-    let hasKey = relation.keyPositions == [0, 1, 2] && relation.primaryKey.hashColumnCount == 1
     let hasRules =
       !relation.indexes.isEmpty || !relation.triggers.isEmpty || !relation.checks.isEmpty
       || !relation.foreignKeys.isEmpty || relation.traits.hasRowSecurity || !catalog.referencing(relation.id).isEmpty
-    guard hasColumns, hasKey, !hasRules, relation.partitioning == nil else {
+    guard hasColumns, !hasOthers, relation.keyPositions == [0, 1, 2], !hasRules, relation.partitioning == nil else {
       throw CommandError(
         "the table \(relation.schema).\(relation.name) was altered: it must keep its columns and its key, and have no "
           + "index, trigger, constraint or row security")
+    }
+    guard relation.primaryKey.hashColumnCount == 1 else {
+      let name = "\(relation.schema).\(relation.name)"
+      throw CommandError(
+        "the key of \(name) has lost its hash, as in a dump without comments: run "
+          + "SELECT create_distributed_table('\(name)', 'key')")
     }
     (self.relation, self.database, tablets) = (relation, database, catalog.map)
     let parts = catalog.map.parts(of: relation.wholeRange)
@@ -65,11 +72,19 @@ final class KeyTable: Sendable {
     withoutValue = RelationUse(relation, columns: all.dropLast(), of: relation)
   }
 
+  /// The row with a NULL for each dropped column.
+  func padded(_ row: Row) -> Row {
+    let missing = relation.columns.count - row.count
+    return missing > 0 ? row + repeatElement(.null, count: missing) : row
+  }
+
   // MARK: Document keys
 
   func documentKey(of key: Bytes, generation: Int = 0, member: Bytes = []) throws -> Bytes {
     try relation.documentKey(keyValues: [.bytes(key), .int8(Int64(generation)), .bytes(member)])
   }
+
+  func documentKey(for row: Row) throws -> Bytes { try relation.documentKey(for: padded(row)) }
 
   /// The rows of one generation of a collection.
   func range(of key: Bytes, generation: Int) throws -> KeyRange {
@@ -83,7 +98,7 @@ final class KeyTable: Sendable {
   }
 
   func bucket(of row: Row) throws -> Int {
-    Int(try relation.documentKey(for: row).bigEndian(at: PrimaryKey.storageIDSize) >> 48)
+    Int(try documentKey(for: row).bigEndian(at: PrimaryKey.storageIDSize) >> 48)
   }
 
   // MARK: Reads

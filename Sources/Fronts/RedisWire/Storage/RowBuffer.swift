@@ -50,7 +50,7 @@ final class RowBuffer {
       var (puts, deletions, room): ([Row], [Bytes], Int) = ([], [], bytesMax)
       puts.reserveCapacity(rest.count)
       while room > 0, let place = rest.first, values[place].table === table {
-        if let row = values[place].row { puts.append(row) } else { deletions.append(keys[place]) }
+        if let row = values[place].row { puts.append(table.padded(row)) } else { deletions.append(keys[place]) }
         room -= keys[place].count + (values[place].row?.storedBytes ?? 0)
         rest.removeFirst()
       }
@@ -81,11 +81,10 @@ final class RowBuffer {
   /// A page of the source with the changes that fall into it.
   /// - Returns: the rows, and what is left of the range.
   func merging(_ page: Page, of query: PageQuery) throws -> (rows: [Row], rest: KeyRange?) {
-    let relation = query.table.relation
     var covered = query.range
     var rest: KeyRange?
     if !page.isLast, let last = page.rows.last {
-      let key = try relation.documentKey(for: last)
+      let key = try query.table.documentKey(for: last)
       // No document key begins with another one, so this is the next possible key.
       let cut = query.isBackward ? key : KeyRange.successor(ofPrefix: key) ?? covered.upper
       let (below, above) = (KeyRange(lower: covered.lower, upper: cut), KeyRange(lower: cut, upper: covered.upper))
@@ -96,7 +95,7 @@ final class RowBuffer {
     }
     if merged.isEmpty { return (page.rows, rest) }
     for row in page.rows {
-      let key = try relation.documentKey(for: row)
+      let key = try query.table.documentKey(for: row)
       if changes[key] == nil { merged.append((key, row)) }
     }
     merged.sort { KeyRange.isLess($0.key, $1.key) }

@@ -1,3 +1,4 @@
+import LiveWorkloads
 import PostgresClient
 import RedisClient
 import Testing
@@ -75,6 +76,28 @@ extension ClusterTests {
       let before = try #require(try redis.metric("transactions_total", of: 3))
       try redis.client(3).expect(Self.redisTranscript)
       #expect(try #require(try redis.metric("transactions_total", of: 3)) > before)
+    }
+  }
+
+  @Test("Redis clients use the keys of a restored dump")
+  func redisDump() throws {
+    try RedisCluster.with { redis in
+      func restore(_ options: String) throws {
+        let script = #"""
+          dump=$(pg_dump -n kv0 \#(options) "$0") && psql -Xq -v ON_ERROR_STOP=1 -c 'DROP SCHEMA kv0 CASCADE' -f - "$0" <<<"$dump"
+          """#
+        let restored = try Program.run("/bin/bash", ["-c", script, redis.sql.target.connectionString])
+        try #require(restored.status == 0, "\(restored.text)")
+      }
+      let client = try redis.client(2)
+      try client.expect("RPUSH jobs a b => 2")
+      try restore("")
+      try client.expect("LPOP jobs => a")
+      try restore("--no-comments")
+      try client.expect("LPOP jobs => !ERR")
+      try redis.sql.execute("SELECT create_distributed_table('kv0.data', 'key')")
+      try client.expect("LPOP jobs => b")
+      try client.expect(Self.redisTranscript)
     }
   }
 
