@@ -370,6 +370,7 @@ struct ConstraintBuilder {
         "argument of CHECK must be type boolean, not type \(TypeCatalog.format(bound.type))", at: condition.location)
     }
     bound = try binder.coerce(bound, to: .boolean, .implicit, at: condition.location)
+    try binder.requireNoSlots(at: condition.location)
     let used = bound.columnsUsed.sorted()
     let middle = used.count == 1 ? table.columns[used[0]].name : nil
     let ofPartitions = context.catalog.partitions(of: table).flatMap(\.checks).map(\.name)

@@ -103,6 +103,7 @@ struct DomainBuilder {
     binder.clause = "check constraints"
     (binder.rowsAreMany, binder.storesRoutines) = (true, storesRoutines)
     let bound = try binder.bindCondition(condition)
+    try binder.requireNoSlots(at: condition.location)
     let sql = binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: ["VALUE"]))
     return (binder.stored(catalog.clusterVersion < ClusterVersion.applications ? bound : bound.leftToSession), sql)
   }

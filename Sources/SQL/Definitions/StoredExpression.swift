@@ -16,6 +16,12 @@ extension ExpressionBinder {
     (self.clause, rowsAreMany) = (clause, true)
   }
 
+  /// - Throws: 0A000 where it has bound a call that only a statement can make.
+  func requireNoSlots(at location: Int?) throws(SQLError) {
+    if parameters.slots.isEmpty { return }
+    throw .unsupported("this function in \(clause)", hint: "Call it in a function in PL/pgSQL.", at: location)
+  }
+
   /// What it has bound, as a descriptor keeps it.
   func stored(_ expression: Expression) -> Expression { expression.recording(context.calledFunctions?.all ?? []) }
 }

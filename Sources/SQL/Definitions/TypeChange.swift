@@ -99,9 +99,11 @@ struct TypeChange {
 
   /// The same SQL may mean other operators and functions for the new types.
   private func rebound(
-    _ sql: String, over table: TableDescriptor, isCondition: Bool, _ context: BindingContext
+    _ sql: String, over table: TableDescriptor, isCondition: Bool, storesRoutines: Bool = false,
+    _ context: BindingContext
   ) throws(SQLError) -> (Expression, sql: String) {
     var binder = try ExpressionBinder(over: table, clause: "stored expressions", context)
+    binder.storesRoutines = storesRoutines
     do throws(SQLError) {
       let syntax = try context.syntax(of: sql)
       let bound = isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
@@ -115,7 +117,10 @@ struct TypeChange {
 
   private mutating func rebindChecks(of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
     for var check in table.checks where isReached(check.expression) {
-      let (condition, sql) = try rebound(check.condition, over: table, isCondition: true, context)
+      let needsSession = check.expression.conditionForSession != nil
+      let (bound, sql) = try rebound(
+        check.condition, over: table, isCondition: true, storesRoutines: needsSession, context)
+      let condition = needsSession ? bound.leftToSession : bound
       let scope = table.scope(of: check)
       (check.expression, check.sql) = (condition.recording(check.expression.recordedFunctions), "CHECK (\(sql))")
       checks.append(scope?.limiting(check, on: table) ?? check)

@@ -20,7 +20,6 @@ package enum SlotSource: Sendable {
   case cancelBackend(Expression)
   case terminateBackend(Expression)
   case blockingBackends(Expression)
-  case isLocalTable(Expression)
   case size(SizeFunction, Expression)
   /// Of a sequence that is named by its id.
   case sequenceState(Expression, lastAlone: Bool)
@@ -52,7 +51,7 @@ package enum SlotSource: Sendable {
   package var arguments: [Expression] {
     switch self {
     case .nextValue(let a), .currentValue(let a), .sleep(let a), .cancelBackend(let a), .terminateBackend(let a),
-      .blockingBackends(let a), .isLocalTable(let a), .size(_, let a), .sequenceState(let a, _), .setSeed(let a):
+      .blockingBackends(let a), .size(_, let a), .sequenceState(let a, _), .setSeed(let a):
       [a]
     case .advisory(_, let keys), .distribute(let keys): keys
     case .exportSnapshot, .seededRandom: []
@@ -82,7 +81,6 @@ package enum SlotSource: Sendable {
     case .cancelBackend: .cancelBackend(arguments[0])
     case .terminateBackend: .terminateBackend(arguments[0])
     case .blockingBackends: .blockingBackends(arguments[0])
-    case .isLocalTable: .isLocalTable(arguments[0])
     case .size(let function, _): .size(function, arguments[0])
     case .sequenceState(_, let lastAlone): .sequenceState(arguments[0], lastAlone: lastAlone)
     case .node(let call, _): .node(call, arguments)
@@ -118,7 +116,7 @@ package enum SlotSource: Sendable {
     case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node,
       .resetStatements:
       true
-    case .currentValue, .lastValue, .fact, .currentSetting, .blockingBackends, .isLocalTable, .size, .outerColumn,
+    case .currentValue, .lastValue, .fact, .currentSetting, .blockingBackends, .size, .outerColumn,
       .sequenceState, .cursorKey, .domain, .underSettings:
       false
     }

@@ -13,6 +13,7 @@ extension CatalogNames {
     let first = arguments.first ?? .null
     var oid: UInt32 = 0
     if case .oid(let given) = first { oid = given }
+    if let known = SessionValue(named: function) { return known.value(of: arguments, in: bindingContext) }
     if let value = try valueOfTraits(function, arguments) { return value }
     switch function {
     case "to_regprocedure": return try found(arguments, as: .regprocedure)

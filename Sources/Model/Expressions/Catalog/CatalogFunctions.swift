@@ -2,7 +2,7 @@ import Values
 
 extension BuiltinFunction {
   /// Functions that the session's catalog answers, by their names, with any arguments: `ObjectNames.Source` has them.
-  static let namesOfCatalog: Set<String> = [
+  static let namesOfCatalog = Set(SessionValue.allCases.map(\.declaration.name)).union([
     "current_setting", "row_security_active", "to_regprocedure", "to_regoper", "to_regoperator", "to_regcollation",
     "pg_relation_is_updatable", "pg_column_is_updatable", "pg_get_replica_identity_index",
     "acldefault", "makeaclitem", "col_description", "format_type", "has_any_column_privilege", "has_column_privilege",
@@ -26,7 +26,7 @@ extension BuiltinFunction {
     "pg_tablespace_location", "pg_tablespace_size", "pg_total_relation_size",
     "pg_ts_config_is_visible", "pg_ts_dict_is_visible", "pg_ts_parser_is_visible", "pg_ts_template_is_visible",
     "pg_type_is_visible", "shobj_description", "to_regclass", "to_regnamespace", "to_regproc", "to_regtype",
-  ]
+  ])
 
   /// What asks the catalog for the value of a function.
   static func ofCatalog(_ name: String) -> Implementation {

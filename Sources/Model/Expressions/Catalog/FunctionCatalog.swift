@@ -103,7 +103,8 @@ package enum FunctionCatalog {
         })
       let castFunctions = Set(FunctionCatalog.casts.values.map(\.function))
       var used: Set<Routine> = []
-      let own = (BuiltinFunction.own + BuiltinFunction.ofRows + BuiltinFunction.later + library.signatures).map {
+      let unnamed = BuiltinFunction.own + BuiltinFunction.ofRows + SessionValue.allCases.map(\.signature)
+      let own = (unnamed + BuiltinFunction.later + library.signatures).map {
         ($0, Routine.id($0.id.rawValue))
       }
       functions = (BuiltinFunction.readAll() + own).map { signature, source in

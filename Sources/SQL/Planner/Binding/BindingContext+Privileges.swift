@@ -277,7 +277,7 @@ extension BindingContext {
 extension ExpressionBinder {
   /// `current_user` or `session_user`. An expression that a descriptor keeps asks the session that computes it.
   func user(isOfSession: Bool) throws(SQLError) -> Expression {
-    if context.calledFunctions != nil || followsSettings(), isOfSession || !context.roles.isOfDefiner {
+    if context.calledFunctions != nil || followsSettings() && (isOfSession || !context.roles.isOfDefiner) {
       return try FunctionCatalog.resolveFunction(isOfSession ? "session_user" : "current_user", []).expression([])
     }
     let role = isOfSession ? context.roles.session : context.roles.current

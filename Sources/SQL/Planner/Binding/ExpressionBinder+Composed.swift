@@ -40,19 +40,21 @@ extension ExpressionBinder {
     return own
   }
 
-  /// What a function of the session is in a column's default, which is stored bound; nil for any other call.
-  mutating func callInDefault(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
-    guard context.isInDefault else { return nil }
+  /// What a function of the session is in a default or a check, which are stored bound; nil for any other call.
+  mutating func storedCall(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    guard context.isInDefault || storesRoutines && context.calledFunctions != nil,
+      context.catalog.clusterVersion >= ClusterVersion.applications
+    else { return nil }
     if name == "current_setting" { return try resolvedCall(name, call).1 }
     func leftToSession(_ id: FunctionID, _ arguments: [Expression], _ type: SQLType) -> Expression {
       .call(.routine, [.constant(.oid(id.rawValue), .oid)] + arguments, type)
     }
-    if let fact = SessionFact(rawValue: name), call.arguments.isEmpty,
+    if let fact = SessionFact(rawValue: name), call.arguments.isEmpty, fact != .processID || context.isInDefault,
       let function = FunctionCatalog.functions(named: name).first
     {
       return leftToSession(function.id, [], fact.type)
     }
-    guard name == "nextval", call.arguments.count == 1 else { return nil }
+    guard context.isInDefault, name == "nextval", call.arguments.count == 1 else { return nil }
     let given = try coerce(
       try bindUnsettled(call.arguments[0]), to: SQLType(.regclass), .explicit, at: call.arguments[0].location)
     let evaluation = EvaluationContext(

@@ -92,6 +92,7 @@ extension ExpressionBinder {
     } catch { throw error.inside(function) }
     let counts = value.columnCounts
     guard counts.keys.allSatisfy({ $0 < SubqueryPlan.valueBase }) else { return nil }
+    if losesContext(of: call, in: value) { return nil }
     // A stored expression has no slots.
     if storesRoutines, binder.parameters.slots.count > parameters.slots.count { return nil }
     for (place, argument) in arguments.enumerated() where argument.isVolatile {

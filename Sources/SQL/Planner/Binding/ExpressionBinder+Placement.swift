@@ -6,17 +6,6 @@ import Schema
 import Values
 
 extension ExpressionBinder {
-  /// Where the node is that the client talks to: YugabyteDB's functions, and the same under our name.
-  func placeFunction(_ name: String) -> Expression? {
-    guard let node = context.catalog.nodes[ProcessID.node(of: context.facts.processID)] else { return nil }
-    switch name {
-    case "yb_server_cloud", "apus_server_cloud": return .constant(.text(node.cloud), .text)
-    case "yb_server_region", "apus_server_region": return .constant(.text(node.region), .text)
-    case "yb_server_zone", "apus_server_zone": return .constant(.text(node.zone), .text)
-    default: return nil
-    }
-  }
-
   // MARK: - The table that a row is from
 
   /// Where a table of FROM has its columns.

@@ -28,21 +28,21 @@ extension ExpressionBinder {
     case "CURRENT_TIME", "CURRENT_TIME_N": return try now(as: .timeTZ)
     case "CURRENT_ROLE", "CURRENT_USER", "USER", "SESSION_USER":
       return try user(isOfSession: name == "SESSION_USER")
-    case "CURRENT_CATALOG": return .constant(.text(context.facts.database), SQLType(.name))
-    case "CURRENT_SCHEMA": return currentSchema()
+    case "CURRENT_CATALOG": return try SessionValue.database.expression(in: context)
+    case "CURRENT_SCHEMA": return try currentSchema()
     default: throw .unsupported(name, at: location)
     }
   }
 
-  private mutating func currentSchema() -> Expression {
-    let known = Expression.constant(context.currentSchema, SQLType(.name))
+  private mutating func currentSchema() throws(SQLError) -> Expression {
+    let known = try SessionValue.schema.expression(in: context)
     return followsSettings() ? guardedCall(.fact(.schema), known.type, writtenAs: [known]) : known
   }
 
   /// Functions whose value comes from the session; nil for any other name.
   mutating func sessionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     let count = call.arguments.count
-    if let stored = try callInDefault(name, call) { return stored }
+    if let stored = try storedCall(name, call) { return stored }
     if let composed = try composedCall(call) { return try eachValue(of: composed, call) }
     if let advisory = AdvisoryCall(name), count == 0 ? advisory.action == .unlockAll : count <= 2 {
       var keys: [Expression] = []
@@ -54,7 +54,7 @@ extension ExpressionBinder {
     }
     // Without a role these ask about the session's, which is not the one that counts in a SECURITY DEFINER function.
     if context.roles.isOfDefiner, name == "pg_has_role" || name.hasPrefix("has_") && name.hasSuffix("_privilege"),
-      count == (name == "has_column_privilege" ? 3 : 2), call.isBuiltIn
+      count == (name == "has_column_privilege" ? 3 : 2), call.isBuiltIn, context.calledFunctions == nil
     {
       var named = call
       let role = context.facts.shownName(of: context.roles.current, in: context.catalog)
@@ -74,15 +74,7 @@ extension ExpressionBinder {
       guard let declared = declaredType(of: call.arguments[0]) else { return value }
       return .constant(.oid(context.catalog.oid(of: declared)), SQLType(.regtype))
     case ("pg_collation_for", 1): return try collationName(of: call.arguments[0])
-    case ("version", 0): return .constant(.text(ServerVersion.text), .text)
-    case ("current_database", 0): return .constant(.text(context.facts.database), SQLType(.name))
-    case ("current_schema", 0): return currentSchema()
-    case ("pg_backend_pid", 0):
-      context.sessionUse.note()
-      return .constant(.int4(context.facts.processID), .int4)
-    case ("pg_my_temp_schema", 0):
-      let schema = context.temporarySchema.flatMap { context.catalog.schema(named: $0) }
-      return .constant(.oid(schema?.id.rawValue ?? 0), SQLType(.oid))
+    case ("current_schema", 0): return try currentSchema()
     case ("pg_export_snapshot", 0): return try slot(.exportSnapshot, .text, call)
     case ("setseed", 1):
       context.seedUse.note()
@@ -92,7 +84,6 @@ extension ExpressionBinder {
       // So that GROUP BY finds it in the output.
       subqueries?[number].writing = Array(name.utf8)
       return value
-    case ("pg_is_in_recovery", 0): return .constant(.bool(context.catalog.isStandby), .boolean)
     case ("current_user", 0), ("session_user", 0): return try user(isOfSession: name == "session_user")
     case ("pg_sleep", 1):
       let seconds = try argument(call, 0, .float8)
@@ -106,10 +97,6 @@ extension ExpressionBinder {
       return try slot(.terminateBackend(try argument(call, 0, .int4)), .boolean, call)
     case ("pg_blocking_pids", 1):
       return try slot(.blockingBackends(try argument(call, 0, .int4)), SQLType(.int4Array), call)
-    case ("current_schemas", 1):
-      guard case .constant(.bool(let withImplicit), _) = try argument(call, 0, .boolean) else { return nil }
-      let schemas = context.currentSchemas(withImplicit: withImplicit)
-      return .constant(.array(ArrayValue(schemas.map { .text($0) }, of: .name)), SQLType(.nameArray))
     case ("set_config", 3):
       let source = SlotSource.setConfig(
         name: try argument(call, 0, .text), value: try argument(call, 1, .text),
@@ -144,10 +131,12 @@ extension ExpressionBinder {
         name: try sequenceName(call), value: try argument(call, 1, .int8), isCalled: isCalled)
       return try slot(source, .int8, call)
     case ("yb_is_local_table", 1), ("apus_is_local_table", 1):
-      if case .column(let names, let at) = call.arguments[0], let source = tableSource(ofTableOID: names) {
+      if context.calledFunctions == nil, case .column(let names, let at) = call.arguments[0],
+        let source = tableSource(ofTableOID: names)
+      {
         return isLocal(source, at: at)
       }
-      return try slot(.isLocalTable(try argument(call, 0, .oid)), .boolean, call)
+      return try SessionValue.isLocalTable.expression(of: [try argument(call, 0, .oid)], in: context)
     case ("apus_drain_node", 1): return try slot(.node(.drain, [try argument(call, 0, .int4)]), .boolean, call)
     case ("apus_recommission_node", 1):
       return try slot(.node(.recommission, [try argument(call, 0, .int4)]), .boolean, call)
@@ -168,8 +157,12 @@ extension ExpressionBinder {
     case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
     case ("apus_join_node", 2):
       return try slot(.node(.join, [try argument(call, 0, .text), try argument(call, 1, .int4)]), .text, call)
-    case (let name, 0): return placeFunction(name)
-    default: return nil
+    default:
+      guard let value = SessionValue(named: name), value.declaration.arguments.count == count else { return nil }
+      let arguments = try value.declaration.arguments.enumerated().map { place, type throws(SQLError) in
+        try argument(call, place, SQLType(type))
+      }
+      return try value.expression(of: arguments, in: context)
     }
   }
 

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -50,13 +51,18 @@ extension ExpressionBinder {
       return .call(.routine, [.constant(.oid(call.id.rawValue), .oid)] + call.arguments, function.result)
     }
     if !call.isRecursive, ReplicationFunction(call.id) == nil || !function.body.isEmpty,
-      let value = ProgramInliner.value(of: call)
+      let value = ProgramInliner.value(of: call), !losesContext(of: call, in: value)
     {
       return call.premise.map { .when([WhenClause(condition: $0, result: value)], otherwise: nil, value.type) } ?? value
     }
     throw .unsupported(
       "the function \(function.name) in \(clause)",
       hint: "Here a function may only assign, branch and return, and may not read tables.", at: call.location)
+  }
+
+  /// Whether a stored copy of a function's body would ask the session for what the function's own role or search path decides.
+  func losesContext(of call: OwnCall, in body: Expression) -> Bool {
+    context.calledFunctions != nil && call.context.function != FunctionContext() && body.storedNeedsCatalog
   }
 
   /// A stored default as part of a statement: the session runs its calls for each row.

@@ -49,10 +49,3 @@ extension SQLSession {
     }
   }
 }
-
-extension SQLSession {
-  /// Whether a table's leaders are to be in the region of this session's node: `yb_is_local_table`.
-  func isLocalTable(_ oid: UInt32) -> Bool {
-    catalog.tables[TableID(oid)].map { bindingContext().isLocal($0) } ?? false
-  }
-}

@@ -167,9 +167,6 @@ extension SQLSession {
       guard case .int4(let processID) = try await evaluate(processID, context) else { return .null }
       let blocking = await dataPlane.openTransactions().processIDs(blocking: processID)
       return .array(ArrayValue(blocking.map { .int4($0) }, of: .int4))
-    case .isLocalTable(let table):
-      guard case .oid(let oid) = try await evaluate(table, context) else { return .null }
-      return .bool(isLocalTable(oid))
     case .cursorKey(let cursor, let table, let place):
       let named = routines.frames.last?.portalName(ofVariable: cursor)
       return try currentKey(of: named ?? cursor, in: table, place)

@@ -11,7 +11,7 @@ extension ClusterTests {
       arguments: [
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
         "values", "points", "prepared_queries", "migration_steps",
-        "sessions", "publications", "subscriptions",
+        "sessions", "session_values", "publications", "subscriptions",
         "row_security", "merge_and_views", "aggregates_and_options", "policies_with_routines",
         "text_search", "jsonpath", "inverted_indexes", "frequent_terms", "narrowed_reads", "merged_queries",
         "merged_views",
