@@ -158,6 +158,12 @@ extension GatewayTransaction {
     }
     try await takeSnapshot()
     guard let snapshot = state.withLock({ $0.snapshot }), run.time <= snapshot else { return false }
+    // The scope has the index that the binder chose, and the tree may read another one.
+    if let scope = state.withLock({ $0.snapshotScope }), case let catalog = catalog,
+      !relations.allSatisfy({ catalog.tables[$0.table]?.allKeys.isWithin(scope) == true })
+    {
+      return false
+    }
     if run.time == snapshot || !Rule.continuedQueriesHaveOneTime.holds { return true }
     var (reads, catalog) = (ReadSet([:]), catalog)
     for (table, selection) in run.keys {

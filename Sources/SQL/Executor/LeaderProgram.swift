@@ -112,6 +112,10 @@ package final class LeaderProgram: LeaderPlan {
     transaction.options.isolation > .readCommitted && transaction.id.start < readableFrom
   }
 
+  /// Whether the gateway may run the tree in the place of this query. A session keeps no snapshot for a query of one read, though
+  /// its tree may go through an index.
+  func fitsSnapshot(of query: SelectPlan) -> Bool { query.readsInSteps || relations.count <= 1 }
+
   /// The context of an execution, with the parameters that the plan adds; nil where its values do not suit the plan.
   func context(for given: EvaluationContext) -> EvaluationContext? {
     var bytes = 0

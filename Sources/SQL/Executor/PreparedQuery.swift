@@ -175,16 +175,20 @@ extension Executor {
   /// The rows of a statement's query at the gateway: from where a node has stopped, or else by its tree if that suits this execution.
   func open(_ start: QueryStart) async throws(SQLError) -> any RowCursor {
     if let stopped = start.stopped, let rows = try await resume(stopped, of: start.plan) { return rows }
-    guard let tree = start.query?.atGateway(self) else { return try await open(start.plan) }
+    guard let tree = start.query?.atGateway(self), tree.program.fitsSnapshot(of: start.plan) else {
+      return try await open(start.plan)
+    }
     if start.plan.readsInSteps { try await transaction?.takeSnapshot() }
     return try with(parameters: tree.context.parameters).run(tree.program.tree.root)
   }
 
-  /// Nil where another transaction has changed what the node has read.
+  /// Nil where another transaction has changed what the node has read, or the statement's snapshot does not cover the tree.
   private func resume(_ stopped: PreparedQuery.Stopped, of plan: SelectPlan) async throws(SQLError) -> (any RowCursor)?
   {
     let program = stopped.attempt.program
-    guard try await transaction?.adopt(stopped.run, over: program.relations, deadline: deadline) == true else {
+    guard program.fitsSnapshot(of: plan),
+      try await transaction?.adopt(stopped.run, over: program.relations, deadline: deadline) == true
+    else {
       return nil
     }
     var executor = self

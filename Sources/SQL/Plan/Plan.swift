@@ -300,6 +300,8 @@ extension SelectPlan {
       default: source.isTable ? 1 : 0
       }
     let below = inner.reduce(0) { $0 + $1.readCount }
+    // A cursor may reach its only table long after its first row.
+    if case .setOperation(let operation) = source, operation.branches.count > 1, below > 0 { return 2 }
     return own + min(2, repeatsQueries || isPlannedLate ? 2 * below : below)
   }
 

@@ -1,5 +1,7 @@
 import Executor
+import Operations
 import Runtime
+import Schema
 import SessionState
 import Values
 
@@ -63,6 +65,9 @@ final class Portal {
 /// Rows that a portal has yet to send, in pieces as the client asks for them.
 final class PortalRows {
   private let cursor: any RowCursor
+  private let transaction: (any Transaction)?
+  /// Gives the transaction the query's snapshot back. In `READ COMMITTED`, other statements take their own between two fetches.
+  private var resumeQuery: (@Sendable () -> Void)?
   private var waiting: ArraySlice<Row> = []
   private var isWhole = false
   private var hasFailed = false
@@ -76,8 +81,15 @@ final class PortalRows {
   /// Where it is not the number of rows sent.
   let count: Int?
 
-  /// - Parameter memory: for rows that it has to keep.
-  init(cursor: any RowCursor, tagName: CommandTag, count: Int?, memory: MemoryBudget?) {
+  /// - Parameters:
+  ///   - memory: for rows that it has to keep.
+  ///   - transaction: the one in which the query has just begun.
+  init(
+    cursor: any RowCursor, tagName: CommandTag, count: Int?, memory: MemoryBudget?,
+    in transaction: (any Transaction)? = nil
+  ) {
+    self.transaction = transaction
+    resumeQuery = transaction?.suspendStatement()
     self.cursor = cursor
     self.memory = MemoryShare(of: memory)
     self.tagName = tagName
@@ -122,7 +134,13 @@ final class PortalRows {
       throw SQLError(.objectNotInPrerequisiteState, "a cursor cannot be read by a function that it calls")
     }
     isFetching = true
-    defer { isFetching = false }
+    let resumeCaller = transaction?.suspendStatement()
+    resumeQuery?()
+    defer {
+      resumeQuery = transaction?.suspendStatement()
+      resumeCaller?()
+      isFetching = false
+    }
     do {
       return try await cursor.next()
     } catch {

@@ -47,7 +47,8 @@ extension SQLSession {
       columns: columns.map { Array($0.dropLast(current?.count ?? 0)) })
     (portal.current, portal.isBinary) = (current, cursor.isBinary)
     portal.readsInSteps = begun.plan.readsInSteps
-    let portalRows = PortalRows(cursor: rows, tagName: .select, count: nil, memory: limits.execution.memory)
+    let portalRows = PortalRows(
+      cursor: rows, tagName: .select, count: nil, memory: limits.execution.memory, in: transaction?.data)
     portal.rows = portalRows
     portal.scrolled = ScrolledRows(
       portalRows, history: history, memory: limits.execution.memory, bytesMax: limits.execution.memoryBytesMax)
@@ -116,7 +117,8 @@ extension SQLSession {
   /// A cursor yields the rows as they were when it was opened. The tablets do not know what a transaction had written by
   /// then, so before a statement that writes, the rows that open cursors have left are fetched and kept here.
   ///
-  /// So are those of a cursor that looks up rows by an index, where the statement is to see a newer snapshot.
+  /// So are those of a cursor that looks up rows by an index, where the statement is to see a newer snapshot: the transaction holds
+  /// the history of its latest snapshot only.
   func keepOpenRows(from plan: StatementPlan) async throws(SQLError) {
     if case .select = plan.body {
       try await keepOpenRows(writing: false)

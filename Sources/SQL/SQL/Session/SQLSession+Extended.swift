@@ -260,7 +260,8 @@ extension SQLSession {
       portal.isDone = true
       return tag
     case .rows(let cursor, let columns, let tagName, let count):
-      portal.rows = PortalRows(cursor: cursor, tagName: tagName, count: count, memory: limits.execution.memory)
+      portal.rows = PortalRows(
+        cursor: cursor, tagName: tagName, count: count, memory: limits.execution.memory, in: transaction?.data)
       portal.readsInSteps = execution.plan.readsInSteps
       if portal.columns == nil { portal.columns = columns }
       return nil

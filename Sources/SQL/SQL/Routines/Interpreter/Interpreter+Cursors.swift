@@ -53,7 +53,9 @@ extension Interpreter {
     }
     let portal = Portal(statement: prepared.statement, parameters: [], columns: columns)
     portal.readsInSteps = prepared.statement.plan?.readsInSteps ?? true
-    portal.rows = PortalRows(cursor: rows, tagName: .select, count: nil, memory: session.limits.execution.memory)
+    portal.rows = PortalRows(
+      cursor: rows, tagName: .select, count: nil, memory: session.limits.execution.memory, in: session.transaction?.data
+    )
     let name = unusedPortalName(session)
     session.add(portal, as: name)
     begin(loop, over: name, batchCount: 100, session)
