@@ -2,10 +2,10 @@ import ArgumentParser
 import PostgresClient
 import Server
 
-/// `apus check`: whether indexes agree with their tables, and replicas with each other.
+/// `apus check`: whether rows keep their constraints, indexes agree with their tables, and replicas with each other.
 struct CheckCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "check", abstract: "Compare each index with its table, and the replicas of each tablet.",
+    commandName: "check", abstract: "Verify constraints, and compare indexes with tables and replicas with leaders.",
     discussion: """
       It reads each table as of one snapshot, takes no locks and changes nothing. It prints what differs, and then ends with \
       status 1. It also lists the damage that nodes have found and repaired since they started.
@@ -39,6 +39,9 @@ struct CheckCommand: AsyncParsableCommand {
         for table in tables + found.filter({ seen.insert($0[1]).inserted }).compactMap({ $0[0] }) {
           let findings = try findings(in: table, connection)
           for finding in findings { print("\(database): \(table): \(finding)") }
+          for notice in connection.takeNotices() {
+            _ = CleanExit.failure("note: \(database): \(table): \(notice.message)")
+          }
           (tableCount, findingCount) = (tableCount + 1, findingCount + findings.count)
         }
       }

@@ -236,13 +236,36 @@ package final class GatewayTransaction: Transaction {
   package func readNewest(
     _ read: TableRead, locking: RowLocking, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
+    let table = try await newestTable(of: read, deadline: deadline)
+    let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
+    return try await lock(read, locking, table, shares, isNewest: true, deadline: deadline)
+  }
+
+  package func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError)
+    -> any RowBatches
+  {
+    let table = try await newestTable(of: read, deadline: deadline)
+    // The snapshot's catalog may have a relation that was emptied or dropped since, and its tablets would still serve a read.
+    guard gateway.catalog.table(table.id, version: table.version) != nil else { throw await gateway.changed(table) }
+    let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
+    try requireAtHome(shares.lazy.map(\.tablet), of: table)
+    note(reading: shares, of: table)
+    return TableReader(
+      gateway: gateway, table: table, read: read, shares: shares, deadline: deadline, transaction: self, time: time,
+      isNewest: true)
+  }
+
+  package func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime {
+    try await gateway.snapshotTime(of: keys)
+  }
+
+  private func newestTable(of read: TableRead, deadline: Deadline?) async throws(SQLError) -> TableDescriptor {
     try requireActive()
     try await gateway.awaitWritable(read.table, for: self, deadline: deadline)
     let table = try table(of: read)
     // The snapshot's catalog lacks a partition that was attached since, and a constraint holds for its rows, too.
     try requireAttachedRows(of: table, readsNewest: true)
-    let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
-    return try await lock(read, locking, table, shares, isNewest: true, deadline: deadline)
+    return table
   }
 
   private func lock(

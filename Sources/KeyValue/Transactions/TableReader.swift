@@ -22,6 +22,8 @@ actor TableReader: RowBatches {
   private let deadline: Deadline?
   /// Whose read it is; nil for one that stands alone.
   private let transaction: GatewayTransaction?
+  /// Whether it reads what is committed now, and not the transaction's snapshot.
+  private let isNewest: Bool
   /// Of a partitioned table or its index: the table's `readableFrom` when the read began.
   private let partitionsKnownFrom: HybridTime?
   private var shares: [Share]
@@ -51,8 +53,9 @@ actor TableReader: RowBatches {
   init(
     gateway: Gateway, table: TableDescriptor, read: TableRead,
     shares: [(tablet: TabletDescriptor, selection: KeySelection)], deadline: Deadline?,
-    transaction: GatewayTransaction? = nil, time: HybridTime? = nil
+    transaction: GatewayTransaction? = nil, time: HybridTime? = nil, isNewest: Bool = false
   ) {
+    self.isNewest = isNewest
     self.time = time
     self.transaction = transaction
     self.gateway = gateway
@@ -105,7 +108,7 @@ actor TableReader: RowBatches {
     if hasBegun { return }
     hasBegun = true
     if time != nil { return holdHistory() }
-    if let transaction {
+    if let transaction, !isNewest {
       time = try await transaction.readTime(of: shares.map(\.selection))
     } else if shares.count > 1 {
       time = try await gateway.snapshotTime(of: shares.compactMap(\.selection.hull))
@@ -185,7 +188,7 @@ actor TableReader: RowBatches {
       try await gateway.requirePartitions(
         of: table, knownFrom: partitionsKnownFrom, at: time, for: transaction?.id, deadline: deadline)
     }
-    if let time { transaction?.hasRead(at: time) }
+    if let time, !isNewest { transaction?.hasRead(at: time) }
     holdHistory()
     // Who wants columns wants them all, and has work to do with them.
     if read.wantsColumns, left > 0, !openShares.isEmpty { askAhead() }
@@ -228,7 +231,7 @@ actor TableReader: RowBatches {
     shares.replaceSubrange(
       index...index, with: parts.map { Share(tablet: $0.tablet, selection: $0.selection, resume: share.resume) })
     if time == nil, shares.count > 1 {
-      if let transaction {
+      if let transaction, !isNewest {
         time = try await transaction.readTime(of: shares.map(\.selection))
       } else {
         time = try await gateway.snapshotTime(of: shares.compactMap(\.selection.hull))

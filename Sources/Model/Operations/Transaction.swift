@@ -151,6 +151,13 @@ package protocol Transaction: AnyObject, Sendable {
     _ read: TableRead, locking: RowLocking, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches
 
+  /// The same without locks, and so as of one time.
+  /// - Parameter time: from `newestTime`, where several reads have to agree.
+  func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
+
+  /// A time at which these keys have all that is committed now.
+  func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime
+
   /// Inserts rows into a table that the transaction has made or emptied, and that nobody else can see: they take no memory
   /// until the commit, however many they are. The transaction cannot go back to a mark before them any more.
   /// - Returns: nil, and nothing was done, where that is not so.

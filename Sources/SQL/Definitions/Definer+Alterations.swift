@@ -266,6 +266,9 @@ extension Definer {
     by name: String, of table: TableID, in scope: PartitionScope?, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let deadline = changes.deadline
+    if changes.transaction == nil {
+      return try await ReferenceValidation(key: name, table: table, scope: scope, changes: changes).run()
+    }
     try await changes.scan(table, scope: scope) { (rows, table, transaction) throws(SQLError) in
       guard let key = table.foreignKeys.first(where: { $0.name == name }) else {
         throw SQLError(.undefinedObject, "the constraint was dropped by another statement")

@@ -8,8 +8,8 @@ import Values
 /// Goes over all rows of a table in batches, each in a transaction of its own that keeps the rows as they are (locked in
 /// share mode) until what was made of them is committed.
 ///
-/// For what must become true of rows that are there already while others write: entries of a new index, keys that a new
-/// foreign key refers to. Whoever writes knows of the new rule before the scan begins, so that a row is either seen by
+/// For what must become true of rows that are there already while others write, such as the entries of a new index.
+/// Whoever writes knows of the new rule before the scan begins, so that a row is either seen by
 /// the scan or written under the rule.
 struct LockedScan: Sendable {
   let dataPlane: any DataPlane

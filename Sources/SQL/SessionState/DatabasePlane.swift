@@ -319,6 +319,12 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.readNewest(read, locking: locking, deadline: deadline)
   }
 
+  func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
+  {
+    try await cluster.readNewest(read, at: time, deadline: deadline)
+  }
+
+  func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime { try await cluster.newestTime(of: keys) }
   func keepLocks(deadline: Deadline?) async throws(SQLError) { try await cluster.keepLocks(deadline: deadline) }
   var hasLostLocks: Bool { cluster.hasLostLocks }
   func mark() -> SavepointMark { cluster.mark() }

@@ -75,6 +75,64 @@ struct CheckTests {
     #expect(try run("SELECT unnest(apus_check('m'))").isEmpty)
   }
 
+  @Test("finds the rows that break a foreign key, unless that is NOT VALID")
+  func foreignKeys() throws {
+    _ = try run("CREATE TABLE p (k int UNIQUE); INSERT INTO p SELECT k FROM t")
+    _ = try run("ALTER TABLE t ADD CONSTRAINT up FOREIGN KEY (k) REFERENCES p (k)")
+    _ = try run("ALTER TABLE t ADD FOREIGN KEY (k) REFERENCES p (k) NOT VALID")
+    #expect(try findings() == [])
+    _ = try run("SET session_replication_role = replica; DELETE FROM p WHERE k IN (7, 1400)")
+    #expect(
+      try findings() == [
+        "foreign key constraint \"up\" is violated by 2 of the rows. Key (k)=(7) is not present in table \"p\"."
+      ])
+  }
+
+  @Test("finds the rows that break NOT NULL, a domain, a check or an exclusion constraint")
+  func otherConstraints() throws {
+    _ = try run(
+      """
+      DROP TABLE t; CREATE DOMAIN small AS int CHECK (VALUE < 10);
+      CREATE TABLE t (k int PRIMARY KEY, n int NOT NULL CHECK (n > 0), d small, s int, EXCLUDE (s WITH =));
+      INSERT INTO t SELECT k, k, k, k FROM generate_series(1, 5) k
+      """)
+    #expect(try findings() == [])
+    // A blind write passes all constraints and indexes by.
+    try cluster.run(on: 1) { core in
+      let table = try #require(core.catalog.current.relation(schema: "public", name: "t"))
+      let rows: [Row] = [[.int4(1), .null, .int4(10), .int4(1)], [.int4(2), .int4(0), .int4(2), .int4(5)]]
+      var write = TableMutation(
+        table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
+      write.isBlind = true
+      _ = try await core.gateway.mutate(write, deadline: nil)
+    }
+    #expect(
+      try findings().filter { !$0.hasPrefix("index") } == [
+        "not-null constraint of column \"n\" is violated by 1 of the rows. Key (k)=(1) is one of them.",
+        "check constraint \"small_check\" of the domain of column \"d\" is violated by 1 of the rows. Key (k)=(1) is one of them.",
+        "check constraint \"t_n_check\" is violated by 1 of the rows. Key (k)=(2) is one of them.",
+        "exclusion constraint \"t_s_excl\" is violated by 1 of the rows. Key (s)=(5) conflicts with key (s)=(5).",
+      ])
+  }
+
+  @Test("runs the function of a check as the table's owner, and does not let it write")
+  func functions() throws {
+    func define(_ body: String) throws {
+      _ = try run("CREATE OR REPLACE FUNCTION fits(k int) RETURNS bool LANGUAGE plpgsql AS $$BEGIN \(body); END$$")
+    }
+    try define("RETURN true")
+    _ = try run("CREATE ROLE keeper")
+    _ = try run(
+      "DROP TABLE t; CREATE TABLE t (k int CHECK (fits(k))); ALTER TABLE t OWNER TO keeper; INSERT INTO t VALUES (1), (2)"
+    )
+    try define("RETURN k = 1 AND current_user = 'keeper'")
+    #expect(
+      try findings() == ["check constraint \"t_k_check\" is violated by 1 of the rows. Key (k)=(2) is one of them."])
+    try define("DELETE FROM t; RETURN false")
+    #expect(try findings() == [])
+    #expect(try run("SELECT k FROM t").count == 2)
+  }
+
   @Test("finds a row that one replica has lost")
   func replica() throws {
     cluster.world.advance(nanoseconds: 5_000_000_000)

@@ -172,7 +172,9 @@ class Bench:
     def _index_faults(self, schema: Schema) -> list[str]:
         """A query finds a wrong entry only if it happens to use the index."""
         tables = [table for table in schema.indexed if self.is_apus and table in self._changed]
-        return [str(row[0]) for table in tables for row in self._must(f"SELECT unnest(apus_check('{table}'))").rows]
+        found = [str(row[0]) for table in tables for row in self._must(f"SELECT unnest(apus_check('{table}'))").rows]
+        # A trigger can keep a row from following its foreign key, also in PostgreSQL. The comparison of the tables judges these rows.
+        return [finding for finding in found if not finding.startswith("foreign key constraint")]
 
     def _end_case(self, case: Case) -> Row:
         """Resets the sessions, and returns the setting that the case has left."""

@@ -1,5 +1,6 @@
 import CatalogChanges
 import Definitions
+import Executor
 import Expressions
 import Keys
 import Operations
@@ -10,8 +11,8 @@ import Values
 
 extension SQLSession {
   /// - Parameter arguments: the node's number, or the tablet's; before it, to join, the address where other nodes reach it.
-  func call(_ function: NodeFunction, _ arguments: [Datum]) async throws(SQLError) -> Datum {
-    if case .check = function { return try await check(arguments[0]) }
+  func call(_ function: NodeFunction, _ arguments: [Datum], sink: any ResultSink) async throws(SQLError) -> Datum {
+    if case .check = function { return try await check(arguments[0], sink: sink) }
     // A standby has nodes and tablets of its own.
     if !settings.isOnStandby || settings.currentCharacteristics.isReadOnly { try requireWritable("a change of a node") }
     switch (function, arguments.last) {
@@ -77,7 +78,7 @@ extension SQLSession {
     return backups
   }
 
-  private func check(_ relation: Datum) async throws(SQLError) -> Datum {
+  private func check(_ relation: Datum, sink: any ResultSink) async throws(SQLError) -> Datum {
     guard case .oid(let id) = relation else { return .null }
     guard let table = dataPlane.catalog.tables[TableID(id)], table.isStored, !table.isIndex else {
       throw SQLError(
@@ -85,7 +86,30 @@ extension SQLSession {
         hint: "The check of a table covers its indexes and partitions.")
     }
     let findings = try await dataPlane.inconsistencies(of: table.id, deadline: statementDeadline())
-    return .array(ArrayValue(findings.map { .text($0) }, of: .text))
+    let constraints = try await checkConstraints(of: table, sink: sink)
+    for warning in constraints.unverified { try await notice(warning, .warning, sink) }
+    return .array(ArrayValue((findings + constraints.findings).map { .text($0) }, of: .text))
+  }
+
+  /// The caller is a superuser. So the functions of checks run as the table's owner, and change neither rows nor the session.
+  private func checkConstraints(of table: TableDescriptor, sink: any ResultSink) async throws(SQLError)
+    -> ConstraintCheck.Result
+  {
+    // A transaction that one of the functions began would stay read-only.
+    if table.hasRoutineChecks { try beginData() }
+    let restricted = RestrictedOperation(in: self)
+    defer { restricted.end(in: self) }
+    var readOnly = settings.currentCharacteristics
+    readOnly.isReadOnly = true
+    settings.setCharacteristics(readOnly)
+    let function = settings.function
+    settings.function.role = table.access.owner
+    defer { settings.function = function }
+    var executor = executor(parameters: [])
+    attachValues(to: &executor, sink: sink)
+    return try await queryLoop.compute { [executor] () throws(SQLError) in
+      try await ConstraintCheck.run(on: table, by: executor)
+    }
   }
 
   private func make(_ change: CatalogChange) async throws(SQLError) {

@@ -187,7 +187,7 @@ extension SQLSession {
       try rights(in: function).requireSuperuser(to: "change or check nodes, tablets or the cluster")
       var values: [Datum] = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
-      return try await call(change, values)
+      return try await call(change, values, sink: sink)
     case .resetStatements(let arguments):
       try rights(in: function).requireSuperuser(to: "reset the statistics of statements")
       var values: [Datum] = []

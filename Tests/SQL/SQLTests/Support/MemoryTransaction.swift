@@ -294,6 +294,13 @@ final class MemoryTransaction: Transaction {
     return try await newest.view.read(read, deadline: deadline)
   }
 
+  func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
+  {
+    try await readNewest(read, locking: ReferencedKeys.locking, deadline: deadline)
+  }
+
+  func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime { .max }
+
   private static func bytes(_ row: Row) -> [UInt8] {
     var writer = ByteWriter()
     for value in row { writer.write(value) }

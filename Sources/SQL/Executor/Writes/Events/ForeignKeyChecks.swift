@@ -12,6 +12,8 @@ struct ForeignKeyChecks {
 
   /// Without an index each part of a search costs a scan.
   private static let (indexedKeysMax, scannedKeysMax) = (128, 2_000)
+  /// An error names the earliest key that one of so many rows refers to.
+  private static let comparedRowsMax = 1_000
 
   init(_ key: ForeignKey, of child: TableDescriptor, _ keyValues: KeyValueTransaction) {
     (self.key, self.keyValues) = (key, keyValues)
@@ -157,15 +159,7 @@ struct ForeignKeyChecks {
   /// The row that refers to the earliest of the keys.
   private func firstRow(referringTo keys: [GoneKeys.Key]) async throws(SQLError) -> Row? {
     for part in try parts(of: keys) {
-      // All of them, as a first one may be gone when its lock is free; only of too many one is enough.
-      var rows: [Row]
-      do throws(SQLError) {
-        rows = try await newestRows(part, limit: nil)
-      } catch {
-        guard error.state == .programLimitExceeded || error.state == .outOfMemory else { throw error }
-        rows = try await newestRows(part, limit: 1)
-        if rows.isEmpty { throw error }
-      }
+      let rows = try await newestRows(part, limit: Self.comparedRowsMax)
       if rows.isEmpty { continue }
       let byValue = Dictionary(rows.map { (comparable(key.values(in: $0)), $0) }) { first, _ in first }
       return keys.lazy.compactMap { byValue[comparable($0.old)] }.first ?? rows[0]
@@ -204,23 +198,9 @@ struct ForeignKeyChecks {
 
   /// The referring rows, locked. They have only the columns of the foreign key and of the primary key.
   func newestRows(_ rows: ReferencingRows, limit: Int?) async throws(SQLError) -> [Row] {
-    func newest(_ read: TableRead) async throws(SQLError) -> [Row] {
-      try await keyValues.base.readNewest(
-        keyValues.current(read), locking: ReferencedKeys.locking, deadline: keyValues.deadline
-      ).all()
-    }
-    let selection: KeySelection
-    switch try rows.path(in: catalog) {
-    case .ranges(let ranges): selection = .ranges(ranges)
-    case .index(let read, _):
-      let keys = try await newest(read).map { values throws(SQLError) in try child.documentKey(keyValues: values) }
-      if keys.isEmpty { return [] }
-      selection = .points(keys.sortedOnce)
-    }
     let positions = key.columns + child.keyPositions
-    return try await newest(child.read(positions, of: selection, where: rows.condition, limit: limit)).map {
-      child.row(of: $0, at: positions)
-    }
+    let search = ReferenceSearch(rows: rows, child: child, keyValues: keyValues)
+    return try await search.lock(columns: positions, limit: limit).map { child.row(of: $0, at: positions) }
   }
 }
 
