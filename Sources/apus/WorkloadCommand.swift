@@ -13,11 +13,13 @@ struct WorkloadCommand: ParsableCommand {
       count (exact). bank: transfers in blocks of every isolation level (every look finds the same total). append: lists \
       appended to and read in blocks of every level (no anomaly that a level excludes). Their tables are workload_set and \
       so on, made anew by each run. kv: the registers as Redis strings. multi: transfers by MULTI (whole, and once). These two \
-      use the SQL ports plus 1000, without a login, and leave keys that begin with workload: in database 0. The exit status is 1 where a promise was broken.
+      use the SQL ports plus 1000, without a login, and leave keys that begin with workload: in database 0. constraints: \
+      random writes on a schema that the seed makes (every snapshot keeps all constraints and sums). The exit status is 1 where a promise was broken.
       """)
 
   @Argument(
-    help: "Any of \(WorkloadKind.allCases.map(\.rawValue).joined(separator: ", ")); all of SQL where none is given.")
+    help: "Any of \(WorkloadKind.allCases.map(\.rawValue).joined(separator: ", ")); the first five where none is given."
+  )
   var workloads: [WorkloadKind] = []
 
   @Option(help: "The nodes' SQL ports, with commas.")
@@ -39,7 +41,7 @@ struct WorkloadCommand: ParsableCommand {
     guard (1...86_400).contains(seconds) else { throw ValidationError("--seconds must be 1 to 86400") }
     let seed = seed ?? UInt64.random(in: 1...999_999)
     print("seed \(seed)")
-    let kinds = workloads.isEmpty ? WorkloadKind.allCases.filter { !$0.usesRedis } : workloads
+    let kinds = workloads.isEmpty ? WorkloadKind.usual.filter { !$0.usesRedis } : workloads
     let first = try server.target()
     let targets = (server.port.map { [$0] } ?? numbers).map { port in
       var target = first

@@ -46,6 +46,29 @@ final class WorkloadClient {
     }
   }
 
+  /// Runs statements on one session until one fails, and then rolls back the block that they have begun.
+  func execute(inOrder statements: [String]) -> (results: [PostgresResult], error: PostgresError?) {
+    guard let connection = connected() else { return ([], nil) }
+    let began = run.now
+    var results: [PostgresResult] = []
+    do throws(PostgresError) {
+      for sql in statements { results.append(try connection.execute(sql, timeout: run.options.statementTimeout)) }
+    } catch {
+      abort(after: error, on: connection)
+      return (results, error)
+    }
+    run.succeeded(client: number, since: began)
+    answers += 1
+    if answers >= Self.answersPerSession { moveOn() }
+    return (results, nil)
+  }
+
+  private func abort(after error: PostgresError, on connection: PostgresConnection) {
+    run.failed(with: error)
+    if connection.isUsable { _ = try? connection.execute("ROLLBACK", timeout: run.options.statementTimeout) }
+    if !connection.isUsable || error.isOfNode { giveUp() }
+  }
+
   /// What a client knows of the end of a block.
   enum Ending {
     case committed
@@ -65,10 +88,8 @@ final class WorkloadClient {
       try connection.execute("BEGIN ISOLATION LEVEL \(level.sql)", timeout: timeout)
       try body { sql throws(PostgresError) in try connection.execute(sql, timeout: timeout) }
     } catch {
-      run.failed(with: error)
       // Without COMMIT nothing happens, whatever became of the session.
-      if connection.isUsable { _ = try? connection.execute("ROLLBACK", timeout: timeout) }
-      if !connection.isUsable || error.isOfNode { giveUp() }
+      abort(after: error, on: connection)
       return .aborted
     }
     do throws(PostgresError) {

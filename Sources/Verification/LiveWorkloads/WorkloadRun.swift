@@ -1,3 +1,4 @@
+import Checkers
 import Foundation
 import PostgresClient
 import RedisClient
@@ -12,6 +13,11 @@ package enum WorkloadKind: String, CaseIterable, Sendable {
   case append
   case kv
   case multi
+  case constraints
+
+  /// Those that run unless others are named. The clients of `constraints` wait for each other on purpose, which would hide how long
+  /// a fault holds clients up.
+  package static let usual = allCases.filter { $0 != .constraints }
 
   /// Whether it goes through the Redis port, which not every cluster has.
   package var usesRedis: Bool { self == .kv || self == .multi }
@@ -37,7 +43,7 @@ package struct WorkloadOptions: Sendable {
   package var thinkMicroseconds: UInt32 = 2_000
 
   package init(
-    targets: [PostgresConnection.Target], seed: UInt64, kinds: some Sequence<WorkloadKind> = WorkloadKind.allCases
+    targets: [PostgresConnection.Target], seed: UInt64, kinds: some Sequence<WorkloadKind> = WorkloadKind.usual
   ) {
     self.targets = targets
     self.seed = seed
@@ -54,6 +60,7 @@ package struct WorkloadOptions: Sendable {
     case .append: appendClients
     case .kv: keyClients
     case .multi: multiClients
+    case .constraints: ConstraintJudge.clientCount
     }
   }
 }
@@ -72,6 +79,7 @@ package final class WorkloadRun: Sendable {
   private let append: AppendWorkload
   private let keys: RegisterWorkload
   private let multi: MultiWorkload
+  private let constraints: ConstraintWorkload
 
   private struct Progress {
     /// When each client last had an answer that something happened, in nanoseconds since the start.
@@ -92,6 +100,7 @@ package final class WorkloadRun: Sendable {
     registers = RegisterWorkload(seed: options.seed)
     bank = BankWorkload(seed: options.seed)
     append = AppendWorkload(seed: options.seed)
+    constraints = ConstraintWorkload(seed: options.seed)
     // Keys of an earlier run must not count.
     let prefix = "workload:\(UUID().uuidString.prefix(8)):"
     (keys, multi) = (
@@ -139,6 +148,7 @@ package final class WorkloadRun: Sendable {
     case .counter: CounterWorkload.schema
     case .bank: BankWorkload.schema
     case .append: AppendWorkload.schema
+    case .constraints: constraints.schema
     case .kv, .multi: []
     }
   }
@@ -152,6 +162,7 @@ package final class WorkloadRun: Sendable {
     case .append: append.run
     case .kv: keys.run
     case .multi: multi.run
+    case .constraints: constraints.run
     }
   }
 
@@ -163,6 +174,7 @@ package final class WorkloadRun: Sendable {
     case .multi: try multi.check(at: connection.target)
     case .counter: try counters.check(connection)
     case .bank: try bank.check(connection)
+    case .constraints: try constraints.check(connection)
     // As a session of its own for each node.
     case .append: try append.check(connection, at: now, session: 1_000_000 + connection.target.port)
     }
@@ -177,6 +189,7 @@ package final class WorkloadRun: Sendable {
     case .append: append.report(into: &report)
     case .kv: keys.report(into: &report)
     case .multi: multi.report(into: &report)
+    case .constraints: constraints.report(into: &report)
     }
   }
 

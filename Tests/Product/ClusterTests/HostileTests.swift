@@ -1,11 +1,12 @@
 import Foundation
 import LiveWorkloads
 import PostgresClient
+import TestSupport
 import Testing
 
 extension ClusterTests {
   /// Bytes that no good client sends.
-  static func hostileBytes(_ generator: inout SeededGenerator) -> [(name: String, bytes: [UInt8])] {
+  static func hostileBytes(_ generator: inout Seed) -> [(name: String, bytes: [UInt8])] {
     func noise(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8.random(in: 0...255, using: &generator) } }
     let clientHello: [UInt8] =
       [0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xFC, 0x03, 0x03] + noise(32) + [0x20] + noise(464)
@@ -48,7 +49,7 @@ extension ClusterTests {
   func hostileBytes() throws {
     let cluster = try SharedCluster.running()
     let seed = ProcessInfo.processInfo.environment["SEED"].flatMap { UInt64($0) } ?? UInt64.random(in: 1...1_000_000)
-    var generator = SeededGenerator(seed: seed)
+    var generator = Seed(seed)
     let processes = (1...3).map { cluster.processID(of: $0) }
     for (name, bytes) in Self.hostileBytes(&generator) {
       for port in [cluster.sqlPort, cluster.sqlPort + 1000, cluster.sqlPort + 2000, cluster.sqlPort + 3000] {

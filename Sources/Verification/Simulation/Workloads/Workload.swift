@@ -59,6 +59,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case keyValue = "kv"
   case tenant
   case report
+  case constraints
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -69,7 +70,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
       .alter, .keyValue:
       true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant,
-      .report:
+      .report, .constraints:
       false
     }
   }
@@ -104,6 +105,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .trigger: TriggerWorkload(scale: scale)
     case .tenant: TenantWorkload(scale: scale)
     case .report: ReportWorkload(scale: scale)
+    case .constraints: ConstraintWorkload(scale: scale)
     }
   }
 }
