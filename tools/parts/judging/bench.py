@@ -173,7 +173,7 @@ class Bench:
         """A query finds a wrong entry only if it happens to use the index."""
         tables = [table for table in schema.indexed if self.is_apus and table in self._changed]
         found = [str(row[0]) for table in tables for row in self._must(f"SELECT unnest(apus_check('{table}'))").rows]
-        # A trigger can keep a row from following its foreign key, also in PostgreSQL. The comparison of the tables judges these rows.
+        # A trigger can keep a row from following its foreign key, also in PostgreSQL. The tables are compared for that.
         return [finding for finding in found if not finding.startswith("foreign key constraint")]
 
     def _end_case(self, case: Case) -> Row:
