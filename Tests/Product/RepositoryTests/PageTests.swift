@@ -30,6 +30,16 @@ struct PageTests {
     }
   }
 
+  @Test(
+    "the README lists every page of the manual, and the page on testing every tool",
+    arguments: [("README.md", "Sources/apus/apus.docc"), ("Sources/apus/apus.docc/Testing.md", "tools")])
+  func listsAreWhole(page: String, directory: String) throws {
+    let text = try String(contentsOf: Self.root.appending(path: page), encoding: .utf8)
+    let names = try FileManager.default.contentsOfDirectory(atPath: Self.root.appending(path: directory).path)
+    let unlisted = names.filter { $0.first?.isLetter == true && !text.contains("\(directory)/\($0)") }
+    #expect(unlisted.isEmpty)
+  }
+
   @Test("every relative link leads to a file, and to a heading where it names one")
   func linksResolve() throws {
     let others = ["Sources", "Tests", "cluster", "tools"].flatMap { RepositoryTests.files(under: $0, ending: ".md") }
