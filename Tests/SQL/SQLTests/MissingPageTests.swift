@@ -29,7 +29,7 @@ import Values
     }
     _ = await session.transcript("CREATE TABLE \(PostgreSQLFunction.table) (a int)")
     var types: [String] = []
-    for entry in TypeCatalog.all where entry.type != "p" && entry.type != "c" && entry.elementOID == 0 {
+    for entry in TypeCatalog.all where entry.type != "p" && entry.type != "c" && entry.category != "A" {
       let said = await session.transcript("SELECT NULL::\(entry.internalName)")
       if said.hasPrefix("ERROR: 0A000") { types.append(entry.internalName) }
     }
