@@ -101,7 +101,7 @@ extension CatalogNames {
     case "pg_type_is_visible":
       if let kind = TypeCatalog.kind(oid: oid) {
         guard let own = kind.ownObject else {
-          return catalog.schema(ofBuiltIn: oid).map { .bool(isOnPath($0)) } ?? .null
+          return catalog.schema(ofBuiltIn: oid).map { .bool(isOnPath($0) && !isHidden(kind)) } ?? .null
         }
         return catalog.tables[TableID(own)].map { .bool(isVisible($0)) } ?? .null
       }
@@ -183,7 +183,7 @@ extension CatalogNames {
     guard arguments.count > 1, case .int4(let modifier) = arguments[1] else {
       return .text(name(of: oid, as: .regtype) ?? "???")
     }
-    return .text(naming(TypeCatalog.format(TypeCatalog.type(kind, typmod: modifier))))
+    return .text(qualifier(ofType: kind) + naming(TypeCatalog.format(TypeCatalog.type(kind, typmod: modifier))))
   }
 
   private func expression(_ arguments: [Datum]) -> Datum {

@@ -69,6 +69,20 @@ extension CatalogNames {
     return SQLText.identifier(schema) + "."
   }
 
+  /// Whether the search path has a user's type of the same name before a type of `pg_catalog`.
+  func isHidden(_ kind: TypeKind) -> Bool {
+    guard searchPath.schemas.first != "pg_catalog", kind.ownObject == nil, !kind.isOfExtension else { return false }
+    return bindingContext.ownType(named: [TypeCatalog.entry(kind.element ?? kind).internalName]) != nil
+  }
+
+  /// What the name of a type needs before it. One that is a keyword of SQL always means the built-in type.
+  func qualifier(ofType kind: TypeKind) -> String {
+    guard isHidden(kind) else { return "" }
+    let element = kind.element ?? kind
+    return TypeCatalog.format(SQLType(element)) == SQLText.identifier(TypeCatalog.entry(element).internalName)
+      ? "pg_catalog." : ""
+  }
+
   /// With its schema, unless the search path leads to it.
   func collationName(_ oid: UInt32) -> String? {
     catalog.collationName(oid).map { schema, name in
@@ -77,7 +91,8 @@ extension CatalogNames {
   }
 
   func isVisible(collation oid: UInt32) -> Bool {
-    guard let (schema, name) = catalog.collationName(oid), schema != "pg_catalog" else { return true }
+    guard let (schema, name) = catalog.collationName(oid) else { return true }
+    if schema == "pg_catalog" { return !bindingContext.hidesPredefinedCollation(named: [name]) }
     return (try? bindingContext.collation(named: [name], at: nil))?.oid == oid
   }
 

@@ -54,7 +54,9 @@ package final class CatalogNames: ObjectNames.Source {
     switch type {
     case .regclass: relationName(oid)
     case .regtype:
-      TypeCatalog.kind(oid: oid).map { naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded()) }
+      TypeCatalog.kind(oid: oid).map {
+        qualifier(ofType: $0) + naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded())
+      }
         ?? catalog.declaredType(oid: oid).map { naming($0.mark) } ?? multirangeName(oid)
         ?? StandardDomain.allCases.first { $0.oid == oid }.map { "information_schema.\($0.rawValue)" }
     case .regnamespace: catalog.schemaName(oid).map(Deparser.quoted)

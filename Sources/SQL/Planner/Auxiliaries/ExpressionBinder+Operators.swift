@@ -76,6 +76,13 @@ extension BindingContext {
     }
   }
 
+  /// Whether a user who wrote an operator of stored SQL today would get a user's.
+  fileprivate func hidesOperator(_ name: String, _ operands: [SQLType]) -> Bool {
+    var today = self
+    today.isStored = false
+    return isStored && (try? today.ownOperator(name, operands, at: nil)) != nil
+  }
+
   /// - Throws: 0A000 where a construct that takes only built-in operators would mean a user's.
   func requireBuiltInOperator(_ name: String, _ operands: [SQLType], in construct: String, at location: Int?)
     throws(SQLError)
@@ -93,7 +100,10 @@ extension ExpressionBinder {
   mutating func ownOperation(_ name: String, _ operands: [Expression], syntax: [ExpressionSyntax], at location: Int?)
     throws(SQLError) -> Expression?
   {
-    guard let (id, own) = try context.ownOperator(name, operands.map(\.type), at: location) else { return nil }
+    guard let (id, own) = try context.ownOperator(name, operands.map(\.type), at: location) else {
+      if let names = context.names, context.hidesOperator(name, operands.map(\.type)) { names.note(hiddenAt: location) }
+      return nil
+    }
     context.names?.note(ownOperator: id, named: name.withoutSchema, at: location)
     context.calledFunctions?.note(id)
     var given = operands

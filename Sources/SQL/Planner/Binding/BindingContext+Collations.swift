@@ -13,10 +13,16 @@ extension BindingContext {
     return catalog.type(named: names.dropLast() + [wanted], searchPath: searchPath) { $0.collation != nil }
   }
 
+  /// Whether the search path has a user's collation of this name before `pg_catalog`.
+  package func hidesPredefinedCollation(named names: [String]) -> Bool {
+    guard !isStored, let own = ownCollation(named: names) else { return false }
+    return searchPath.schemas.prefix { $0 != "pg_catalog" }.contains(own.schema)
+  }
+
   /// - Throws: 42704 where there is none of this name.
   package func collation(named names: [String], at location: Int?) throws(SQLError) -> Collation.Definition {
     if names.dropLast().last ?? "pg_catalog" == "pg_catalog",
-      let predefined = PredefinedCollation.named(names.last ?? "")
+      let predefined = PredefinedCollation.named(names.last ?? ""), !hidesPredefinedCollation(named: names)
     {
       if predefined.oid == PredefinedCollation.defaultOID { return facts.locale.collation }
       if predefined.locale != nil { try catalog.requireUpgrade(for: "collations of ICU") }

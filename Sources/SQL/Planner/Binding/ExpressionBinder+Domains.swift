@@ -78,6 +78,7 @@ extension ExpressionBinder {
   private func declaredResult(of call: FunctionCallSyntax) -> DeclaredType? {
     let own = context.ownFunctions(named: call.name).compactMap(\.function)
     if own.contains(where: { $0.declaredResult != nil }) {
+      if own.count == 1, !FunctionCatalog.knows(call.name.last ?? "") { return own[0].declaredResult }
       var binder = self
       if let chosen = try? binder.resolvedOwnFunction(call) { return chosen.function.declaredResult }
     }

@@ -76,7 +76,8 @@ extension ExpressionBinder {
     _ name: String, _ call: FunctionCallSyntax
   ) throws(SQLError) -> (ResolvedCall, Expression) {
     var call = call
-    if !call.argumentNames.isEmpty { try putInOrder(name, &call) }
+    let isInOrder = call.argumentNames.isEmpty
+    if !isInOrder { try putInOrder(name, &call) }
     var arguments = try unsettled(call.arguments)
     let takesElements = call.isVariadic && FunctionCatalog.functions(named: name).contains { $0.variadicType == .any }
     let (hasArrayOfRest, casts, location) = (call.isVariadic && !takesElements, context.implicitCasts, call.location)
@@ -92,6 +93,10 @@ extension ExpressionBinder {
     }
     if let names = context.names, let id = resolved.function, Extension.owning(id.rawValue) != nil {
       names.note(operator: id, at: call.location)
+    }
+    // Shown SQL must not lead to a user's namesake.
+    if let names = context.names, isInOrder, !context.catalog.tables.ids(.function(named: name)).isEmpty {
+      names.note(arguments: arguments.map(\.type.kind), takenAs: resolved.argumentTypes.map(\.kind), at: call.location)
     }
     let bound = try self.call(resolved, arguments, syntax: call.arguments)
     guard takesElements, let id = resolved.function, FunctionCatalog.function(id)?.variadicType == .any else {

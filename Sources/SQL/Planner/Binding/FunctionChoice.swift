@@ -51,8 +51,10 @@ struct FunctionChoice {
   /// - Returns: nil where none takes these types.
   /// - Throws: 42725 where several fit equally.
   func best(for types: [SQLType], domain: (ExpressionSyntax) -> DeclaredType?) throws(SQLError) -> Candidate? {
-    let arguments = types.enumerated().map { place, type in
+    let arguments = try types.enumerated().map { place, type throws(SQLError) in
       let matters = candidates.count > 1 && candidates.contains { $0.operands[place].domain != nil }
+      // To find the domain of a call binds that again.
+      if matters, case .call = call.arguments[place] { try context.depth.rewind() }
       return Candidate.Operand(type: type, domain: matters ? domain(call.arguments[place]) : nil)
     }
     switch Candidate.select(among: candidates, for: arguments, casts: context.implicitCasts) {
@@ -126,6 +128,15 @@ extension ExpressionBinder {
   }
 }
 
+extension StatementBinder {
+  /// For a call in FROM.
+  func meansBuiltIn(_ call: FunctionCallSyntax, behind visible: [Scope]) throws(SQLError) -> Bool {
+    var probe = ExpressionBinder(context: context, scopes: Scopes(visible, outer: outer), parameters: parameters)
+    probe.subqueries = []
+    return try probe.ownCallees(of: call).isEmpty
+  }
+}
+
 extension BindingContext {
   /// The user's function without parameters that a name means; nil where there is none, or a built-in one comes first.
   package func ownFunction(withoutParameters names: [String]) throws(SQLError) -> TableDescriptor? {
@@ -150,7 +161,7 @@ extension BindingContext {
 
 extension FunctionCatalog {
   /// Whether a call of this name may mean a built-in function, or a cast.
-  fileprivate static func knows(_ name: String) -> Bool {
+  static func knows(_ name: String) -> Bool {
     !functions(named: name).isEmpty || !extensionFunctions(named: name).isEmpty || !laterFunctions(named: name).isEmpty
       || (try? TypeCatalog.named(name)) != nil
   }

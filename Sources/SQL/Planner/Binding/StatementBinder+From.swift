@@ -71,7 +71,7 @@ extension StatementBinder {
       }
       if functions.count == 1, !hasOrdinality, case .call(let call) = functions[0],
         let records = JSONRecords(call, "populate", argument: 1),
-        let columns = try context.columns(of: call.arguments[0])
+        let columns = try context.columns(of: call.arguments[0]), try meansBuiltIn(call, behind: visible)
       {
         let rows = FromSyntax.subquery(
           records.query(columns), alias: alias ?? call.name.last, columnAliases: columnAliases, isLateral: true)

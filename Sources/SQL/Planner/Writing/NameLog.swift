@@ -77,6 +77,8 @@ package final class NameLog: Sendable {
     /// What the text needs without a mark for it.
     fileprivate(set) var needed: Set<TableID> = []
     fileprivate var read: [TableID: TextSet] = [:]
+    /// The built-in operators that need their schema for the reader of stored SQL.
+    fileprivate(set) var hidden: Set<Int> = []
     fileprivate var grouped: Set<TableID> = []
   }
   private let state = Mutex(Findings())
@@ -161,6 +163,8 @@ package final class NameLog: Sendable {
     note(needed: id)
     if let location { state.withLock { $0.ownOperators[location, default: [:]][name] = id } }
   }
+
+  func note(hiddenAt location: Int?) { if let location { state.withLock { _ = $0.hidden.insert(location) } } }
 
   func note(systemSchema: String, at location: Int?) {
     guard let location else { return }

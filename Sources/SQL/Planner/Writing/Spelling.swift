@@ -209,6 +209,9 @@ struct Spelling {
     if let id = location.flatMap({ findings.ownOperators[$0]?[name.withoutSchema] }) {
       return "OPERATOR(\(SQLText.identifier(StoredQuery.name(of: id))).\(name.withoutSchema))"
     }
+    if reader != nil, let location, findings.hidden.contains(location), findings.operators[location] == nil {
+      return "OPERATOR(pg_catalog.\(name.withoutSchema))"
+    }
     return Deparser.marked(name.withoutSchema, of: location.flatMap { findings.operators[$0] })
   }
 

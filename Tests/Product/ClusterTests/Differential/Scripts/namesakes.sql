@@ -2,6 +2,7 @@
 CREATE TABLE birds (n int, name varchar CHECK (initcap(name) <> 'mine'), shown text DEFAULT initcap('b'::varchar))
 INSERT INTO birds VALUES (1, 'swift'), (2, 'swallow')
 CREATE VIEW earlier AS SELECT initcap(name), concat(name::text, 'x'::text), n + 0.5 AS more, abs(n), '2020-02-02'::date AS day FROM birds
+CREATE VIEW plain AS SELECT initcap(name), abs(n), n * 2 AS twice FROM birds
 CREATE VIEW alone AS SELECT 1 + 0.5 AS more
 CREATE FUNCTION standard(varchar) RETURNS text RETURN initcap($1)
 -- The better match wins.
@@ -45,7 +46,9 @@ CREATE FUNCTION kind(text) RETURNS text RETURN 'text'
 CREATE FUNCTION to_json(birds) RETURNS json RETURN '"a bird"'::json
 SELECT upper('a'::code), upper('a'::text), upper('a'), kind('a'::code), kind('a'::text), kind('a'), kind('a'::varchar)
 SELECT to_json(b), to_json(a) FROM birds b, alone a
-DROP FUNCTION to_json(birds)
+CREATE FUNCTION json_populate_record(birds, json) RETURNS int RETURN 7
+SELECT * FROM json_populate_record(NULL::birds, '{}')
+DROP FUNCTION to_json(birds), json_populate_record(birds, json)
 CREATE FUNCTION nothing(int, numeric) RETURNS numeric RETURN 0
 CREATE FUNCTION near(int, numeric) RETURNS bool RETURN abs($1 - $2) < 1
 CREATE OPERATOR + (LEFTARG = int, RIGHTARG = numeric, FUNCTION = nothing)
@@ -73,12 +76,15 @@ SELECT now() < '2002-01-01', abs(3), version() = 'mine', 3 * 4, '2020-2-2'::date
 SELECT pg_get_expr(adbin, adrelid), pg_typeof(NULL::feature_namesakes.date)::text FROM pg_attrdef WHERE adrelid = 'shown'::regclass
 SELECT CURRENT_TIMESTAMP < '2002-01-01', timeofday() = 'mine', pg_catalog.abs(3), 3 OPERATOR(pg_catalog.*) 4
 TABLE earlier
+CREATE COLLATION "POSIX" (provider = icu, locale = 'en')
+SELECT 'a' < 'B' COLLATE "POSIX", 'a' < 'B' COLLATE pg_catalog."POSIX", pg_typeof(CURRENT_DATE)::text, format_type(1182, -1), pg_type_is_visible(1082)
+SELECT pg_get_viewdef('plain')
 CREATE VIEW frozen AS SELECT now(), 3 * 4 AS product, 5 BETWEEN 1 AND 9 AS inside, 'x'::date::text AS day
 CREATE TABLE parts (n int) PARTITION BY RANGE (n)
 CREATE TABLE low PARTITION OF parts FOR VALUES FROM (0) TO (10)
 INSERT INTO parts VALUES (5)
 SET search_path = feature_namesakes
 TABLE frozen
-DROP VIEW earlier, later
+DROP VIEW plain, earlier, later
 ALTER TABLE birds ALTER name TYPE varchar(20)
 INSERT INTO birds VALUES (3, 'martin') RETURNING *
