@@ -12,10 +12,7 @@ extension ClusterTests {
     let fixture = StoredFixture(format: format)
     let cluster = try SharedCluster.scratch("stored")
     defer { _ = try? cluster.destroy() }
-    try fixture.unpack("cluster", into: cluster.directory)
-    let description = cluster.directory.appendingPathComponent("cluster.conf")
-    try (String(contentsOf: description, encoding: .utf8) + "sql_port=\(cluster.sqlPort)\n")
-      .write(to: description, atomically: false, encoding: .utf8)
+    try fixture.unpack("cluster", as: cluster)
     func storedFormats() throws -> [Int] {
       try (1...3).map { Int(try Data(contentsOf: cluster.directory.appendingPathComponent("node\($0)/identity"))[8]) }
     }
@@ -38,7 +35,51 @@ extension ClusterTests {
     try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
   }
 
-  @Test("An encrypted backup of an earlier release restores its end, and a moment inside an increment", arguments: [11])
+  @Test("An encrypted cluster of an earlier release keeps its slot and its standby through an upgrade", arguments: [12])
+  func storedClusterWithStandby(format: Int) throws {
+    let fixture = StoredFixture(format: format)
+    var primary = try SharedCluster.scratch("stored-primary")
+    defer { _ = try? primary.destroy() }
+    // An hour after the fixture's time: a day after it, the slots are invalid.
+    let skew = try Date("2025-01-01T01:00:00Z", strategy: .iso8601).timeIntervalSinceNow
+    primary.environment["APUS_WALL_SKEW_US"] = "\(Int(skew * 1e6))"
+    try fixture.unpack("cluster", as: primary)
+    try primary.start()
+    #expect(try primary.metric("apus_cluster_version", of: 1) == Double(format))
+    for name in ["tablets", "reads", "own-reads", "slot"] { try fixture.expectTranscript(name, port: primary.sqlPort) }
+
+    var standby = try SharedCluster.scratch("stored-standby")
+    defer { _ = try? standby.destroy() }
+    let services = standby.directory.appendingPathComponent("services")
+    standby.nodes = 1
+    standby.environment = primary.environment
+    standby.environment["PGSERVICEFILE"] = services.path
+    try fixture.unpack("standby", as: standby)
+    try "[primary]\nhost=127.0.0.1\nport=\(primary.sqlPort)\n".write(to: services, atomically: false, encoding: .utf8)
+    try standby.start()
+    func awaitStandby(loggedRows: Int) throws {
+      let session = try PostgresConnection(standby.targets[0])
+      try Wait.until("the standby follows", seconds: 60) {
+        (try? session.execute("TABLE logged").rows.count) == loggedRows
+      }
+    }
+    try awaitStandby(loggedRows: 1)
+    for name in ["reads", "own-reads"] { try fixture.expectTranscript(name, port: standby.sqlPort) }
+
+    for cluster in [standby, primary] {
+      try run(["upgrade", "finalize", "--http", "127.0.0.1:\(cluster.httpPort(of: 1))"], with: cluster)
+    }
+    try primary.stop()
+    try primary.start()
+    for name in ["reads", "own-reads", "slot", "own-writes", "writes"] {
+      try fixture.expectTranscript(name, port: primary.sqlPort + 1)
+    }
+    try awaitStandby(loggedRows: 2)
+    for cluster in [standby, primary] { try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster) }
+  }
+
+  @Test(
+    "An encrypted backup of an earlier release restores its end, and a moment inside an increment", arguments: [11, 12])
   func storedBackup(format: Int) throws {
     let fixture = StoredFixture(format: format)
     let cluster = try SharedCluster.scratch("restored")
@@ -63,6 +104,9 @@ extension ClusterTests {
     try fixture.expectTranscript("tablets", port: cluster.sqlPort)
     try fixture.expectTranscript("reads", port: cluster.sqlPort + 1)
     try fixture.expectTranscript("writes", port: cluster.sqlPort + 2)
+    for name in ["own-reads", "own-writes"] where format >= 12 {
+      try fixture.expectTranscript(name, port: cluster.sqlPort)
+    }
     try run(restore + ["--time", moment, "--only", "apus", "--as", "earlier"], with: cluster)
     try fixture.expectTranscript("earlier", port: cluster.sqlPort, database: "earlier")
     try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
@@ -110,6 +154,13 @@ private struct StoredFixture {
     let script = #"tar -C "$0" -xf "$1".tar.*"#
     let unpacked = try Program.run("/bin/sh", ["-c", script, target.path, directory.appendingPathComponent(name).path])
     try #require(unpacked.status == 0, "\(unpacked.text)")
+  }
+
+  func unpack(_ name: String, as cluster: LocalCluster) throws {
+    try unpack(name, into: cluster.directory)
+    let description = cluster.directory.appendingPathComponent("cluster.conf")
+    try (String(contentsOf: description, encoding: .utf8) + "sql_port=\(cluster.sqlPort)\n")
+      .write(to: description, atomically: false, encoding: .utf8)
   }
 
   /// Runs `name.sql` with psql, and compares the output with `name.out`.

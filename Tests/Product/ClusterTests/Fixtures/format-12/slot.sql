@@ -1,0 +1,1 @@
+SELECT data FROM pg_logical_slot_peek_changes('unread', NULL, NULL) WHERE data LIKE 'table public.%';
