@@ -76,6 +76,8 @@ package struct Executor: Sendable {
   package var transaction: (any Transaction)?
   package var counters: ExecutionCounters?
   package var loadPermission: LoadPermission?
+  /// Set for a statement that may have `FOR UPDATE` or its kin.
+  package var rowLockFlag: RowLockFlag?
   /// Set while a query runs on the session's loop.
   var budget: RowBudget?
   /// Set for a statement that may call functions of the session.
@@ -284,11 +286,14 @@ package struct Executor: Sendable {
     }
     let pipeline = RowPipeline(filter: scan.filter?.foldConstants(evaluation), output: output)
     if pipeline.filter?.isNeverTrue == true || rest == .points([]) { return ListCursor([]) }
+    func watched(_ rows: any RowCursor) -> any RowCursor {
+      scan.locking == nil ? rows : rowLockFlag?.watching(rows) ?? rows
+    }
     switch scan.access {
     case .index(let path):
       let rows = try await open(
         path, pipeline, direction: scan.direction, locking: scan.locking, expecting: expected, within: rest)
-      return charged(rows ?? ListCursor([]))
+      return charged(watched(rows ?? ListCursor([])))
     case .indexOnly(let path): try requireReadable(path.index)
     case .table: break
     }
@@ -297,7 +302,7 @@ package struct Executor: Sendable {
     else { return ListCursor([]) }
     (read.selection, read.expectedRows) = (rest ?? read.selection, expected)
     if scan.locking == nil, expected == nil, let found = readAtOnce(read) { return charged(ListCursor(found)) }
-    return charged(TabletCursor(try await self.read(read, locking: scan.locking)))
+    return charged(watched(TabletCursor(try await self.read(read, locking: scan.locking))))
   }
 
   /// Rows that are no table's.

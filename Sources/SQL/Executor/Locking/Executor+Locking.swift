@@ -55,7 +55,9 @@ extension Executor {
     _ locker: any RowLocker, _ batching: LockingCursor.Batching, _ slice: Slice, of plan: SelectPlan
   ) -> any RowCursor {
     let locked = LockingCursor(locker, batching, wanted: slice.rowsRead(plan.rowsDemanded))
-    return slicing(locked, offset: slice.offset, limit: slice.limit, visibleCount: plan.visibleCount)
+    return slicing(
+      rowLockFlag?.watching(locked) ?? locked, offset: slice.offset, limit: slice.limit, visibleCount: plan.visibleCount
+    )
   }
 }
 

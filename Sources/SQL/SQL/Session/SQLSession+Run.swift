@@ -261,13 +261,16 @@ extension SQLSession {
     if execution.plan.runsRoutines { attachValues(to: &execution.executor, sink: sink) }
     switch execution.plan.body {
     case .select(let plan):
-      if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
+      let locking = plan.innermostLocking
+      if let locking { try requireWritable("SELECT \(locking.strength.clause)") }
       let rows: any RowCursor
       if case .done(let locked) = try await send(execution) {
         transaction?.noteWrite(of: locked.returned.count)
         rows = ListCursor(locked.returned)
-      } else if execution.plan.writes, plan.yieldsAllThatItLocks(execution.executor) {
-        rows = LockedRowsCursor(try await open(plan, of: execution), in: transaction)
+      } else if locking != nil {
+        transaction?.noteWrite(of: 0)
+        transaction?.watchLocks(of: &execution.executor)
+        rows = try await open(plan, of: execution)
       } else {
         rows = try await open(plan, of: execution)
       }

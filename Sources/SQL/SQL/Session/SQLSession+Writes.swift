@@ -45,7 +45,9 @@ extension SQLSession {
   )
     async throws(SQLError) -> WriteOutcome
   {
-    let executor = writing(given, sink: sink) { [catalog] in scope.keys(in: catalog, given.evaluation) }
+    var watched = given
+    transaction?.watchLocks(of: &watched)
+    let executor = writing(watched, sink: sink) { [catalog] in scope.keys(in: catalog, given.evaluation) }
     return try await queryLoop.compute(unless: isCheap) { () throws(SQLError) in
       try await executor.execute(scope.plan, declined: declined)
     }

@@ -73,6 +73,7 @@ final class SessionTransaction {
   var droppedAtCommit: [TableID] = []
   /// Its attempts to write, and how many of them have found no row to change.
   var writes = (begun: 0, idle: 0)
+  private var rowLockFlag: RowLockFlag?
   var mayHaveWritten: Bool { writes.begun > 0 }
   /// Whether a statement has asked for its id, or it had one at a rollback to a savepoint.
   var hasShownID = false
@@ -100,13 +101,19 @@ final class SessionTransaction {
 
   /// Whether PostgreSQL would have given it an id.
   var hasID: Bool {
-    if hasShownID || writes.begun > writes.idle { return true }
+    if hasShownID || writes.begun > writes.idle || rowLockFlag?.isSet == true { return true }
     guard hasDefined, let data else { return false }
     return data.catalog.pending.values.contains { $0.owner == data.id }
   }
 
   /// Before a rollback to a savepoint, which may undo all of its definitions.
   func keepID() { if hasDefined { hasShownID = hasID } }
+
+  /// Has a statement report the rows that its queries lock.
+  func watchLocks(of executor: inout Executor) {
+    rowLockFlag = rowLockFlag ?? RowLockFlag()
+    executor.rowLockFlag = rowLockFlag
+  }
 
   /// Notes the end of a statement that has written or locked no other rows than it counts.
   func noteWrite(of count: Int) {
@@ -118,40 +125,7 @@ final class SessionTransaction {
   func noteWrite(of count: Int, inWith: Int = 0, by plan: StatementPlan) {
     let onlyReads = if case .select(let query) = plan.body { query.innermostLocking == nil } else { false }
     guard count == 0 || onlyReads, inWith == 0 else { return }
-    // The other tables of `changes` lock rows.
-    let parts = plan.parts
-    if parts.count == plan.changes.count + 1, !parts.contains(where: \.mayLockUncountedRows) { noteWrite(of: 0) }
-  }
-}
-
-/// The rows of a query that locks those which it yields. Its transaction learns whether there were any.
-final class LockedRowsCursor: RowCursor {
-  private let rows: any RowCursor
-  /// Nil behind the first batch.
-  private var transaction: SessionTransaction?
-
-  init(_ rows: any RowCursor, in transaction: SessionTransaction?) {
-    (self.rows, self.transaction) = (rows, transaction)
-  }
-
-  func next() async throws(SQLError) -> [Row]? {
-    let batch = try await rows.next()
-    transaction.take()?.noteWrite(of: batch?.count ?? 0)
-    return batch
-  }
-}
-
-extension SelectPlan {
-  /// Whether it locks rows, and yields none only where it has locked none.
-  func yieldsAllThatItLocks(_ executor: Executor) -> Bool {
-    guard offset.map({ $0.isCheap && (try? executor.count($0, "OFFSET")) == 0 }) ?? true else { return false }
-    if locking != nil || !joinLocks.isEmpty { return true }
-    guard filter == nil, sets.isEmpty, subqueries.isEmpty, case .plain = shape else { return false }
-    switch source {
-    case .subquery(let inner): return inner.yieldsAllThatItLocks(executor)
-    case .common(let table): return table.inlined?.yieldsAllThatItLocks(executor) ?? false
-    default: return false
-    }
+    if !plan.parts.contains(where: \.mayLockUncountedRows) { noteWrite(of: 0) }
   }
 }
 

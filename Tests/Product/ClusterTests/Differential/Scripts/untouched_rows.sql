@@ -67,6 +67,54 @@ BEGIN
 SELECT * FROM t FOR UPDATE OFFSET 1
 SELECT txid_current_if_assigned() IS NULL
 ROLLBACK
+BEGIN
+SELECT * FROM t WHERE id = 9 FOR UPDATE OFFSET 2
+SELECT txid_current_if_assigned() IS NULL
+SELECT * FROM t WHERE id = 1 FOR UPDATE OFFSET 2
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+SELECT * FROM t WHERE v + 1 = 9 ORDER BY v LIMIT 1 OFFSET 1 FOR SHARE SKIP LOCKED
+SELECT txid_current_if_assigned() IS NULL
+SELECT * FROM t WHERE v + 1 = 1 ORDER BY v LIMIT 1 OFFSET 1 FOR SHARE SKIP LOCKED
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+SELECT count(*) FROM (SELECT FROM t WHERE v + 1 = 9 FOR UPDATE) s
+SELECT txid_current_if_assigned() IS NULL
+SELECT count(*) FROM (SELECT FROM t WHERE v + 1 = 1 FOR UPDATE) s
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+SELECT * FROM t JOIN other USING (id) WHERE id = 9 OFFSET 3 FOR UPDATE
+SELECT txid_current_if_assigned() IS NULL
+SELECT * FROM t JOIN other USING (id) WHERE id = 1 OFFSET 3 FOR UPDATE
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+SELECT EXISTS (SELECT FROM t WHERE id = 9 FOR KEY SHARE)
+SELECT txid_current_if_assigned() IS NULL
+SELECT EXISTS (SELECT FROM t WHERE id = 1 FOR KEY SHARE)
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+SELECT count(*) FROM other o, LATERAL (SELECT FROM t WHERE id = o.id * 9 FOR UPDATE) s
+SELECT txid_current_if_assigned() IS NULL
+SELECT count(*) FROM other o, LATERAL (SELECT FROM t WHERE id = o.id * 1 FOR UPDATE) s
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+WITH l AS (SELECT * FROM t WHERE id = 9 FOR UPDATE) SELECT * FROM l OFFSET 1
+SELECT txid_current_if_assigned() IS NULL
+WITH l AS (SELECT * FROM t WHERE id = 1 FOR UPDATE) SELECT * FROM l OFFSET 1
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
+BEGIN
+WITH l AS (SELECT * FROM t WHERE id = 9 FOR UPDATE) DELETE FROM other USING l WHERE w = l.v
+SELECT txid_current_if_assigned() IS NULL
+WITH l AS (SELECT * FROM t WHERE id = 1 FOR UPDATE) DELETE FROM other USING l WHERE w = l.v
+SELECT txid_current_if_assigned() IS NULL
+ROLLBACK
 -- The addresses of a partition's rows
 CREATE TABLE p (id int, v int) PARTITION BY RANGE (id)
 CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (10)
