@@ -127,7 +127,7 @@ let modules: [Target] = [
   module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
   module("Model/CatalogChanges", ["Coding", "Expressions", "Keys", "PlacementRules", "Schema", "Values"]),
   module("Model/Operations", ["Batches", "CatalogChanges", "Coding", "Expressions", "Keys", "Schema", "Values"]),
-  module("Model/VectorIndex", ["Batches", "CVectors", "Coding", "Expressions", "Schema", "Values"]),
+  module("Model/VectorIndex", ["Batches", "CVectors", "Coding", "Expressions", "Keys", "Schema", "Values"]),
 
   // KeyValue: replicated tablets, the map of them, and transactions across them.
   module("KeyValue/Raft", ["Coding", "Mutants", deque]),

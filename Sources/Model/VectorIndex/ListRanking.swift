@@ -82,5 +82,10 @@ struct ListRanking: Ranking {
     }
   }
 
+  var termsWithoutDistance: [TermRange]? {
+    guard metric == .cosine else { return [] }
+    return model.keepsZeros ? [TermRange(first: Model.termOfZeros, last: Model.termOfZeros)] : nil
+  }
+
   var candidatesPerRow: Int? { metric == .taxicab || metric == .jaccard ? Int(20 * max(1, effort.factor)) : nil }
 }

@@ -10,11 +10,15 @@ final class Model: IndexModel {
   let rowCount: Int
   /// How many lists a search for ten rows has to read.
   let probeCount: Int
+  /// Whether vectors of zeros have entries although they have no angle.
+  let keepsZeros: Bool
 
   /// So a term never begins as that of a model does.
   static let listsMax = 16_384
+  static let termOfZeros = term(ofList: listsMax)
 
-  init(mean: Point, centers: NarrowPoints, rowCount: Int, probeCount: Int) {
+  init(mean: Point, centers: NarrowPoints, rowCount: Int, probeCount: Int, keepsZeros: Bool = false) {
+    self.keepsZeros = keepsZeros
     (self.mean, self.centers, self.rowCount, self.probeCount) = (mean, centers, rowCount, probeCount)
   }
 
@@ -52,6 +56,7 @@ final class Model: IndexModel {
     writer.writeCount(probeCount)
     for numbers in [mean, centers.units] { writer.writeArray(numbers) { $0.write($1) } }
     writer.write(centers.elements.withUnsafeBytes { Array($0) })
+    if keepsZeros { writer.write(keepsZeros) }
     return writer.bytes
   }
 
@@ -64,11 +69,12 @@ final class Model: IndexModel {
     let (rowCount, probeCount): (UInt32, UInt16) = (try reader.readNarrow(), try reader.readNarrow())
     let (mean, units) = (try numbers(), try numbers())
     let elements = try reader.readBytes().withUnsafeBytes { Array($0.bindMemory(to: Int16.self)) }
+    let keepsZeros = reader.isAtEnd ? false : try reader.readBool()
     guard reader.isAtEnd, !mean.isEmpty, mean.count % 64 == 0, (1...Self.listsMax).contains(units.count),
       elements.count == units.count * mean.count, (mean + units).allSatisfy(\.isFinite)
     else { throw .malformed(what: "model of a vector index") }
     self.init(
       mean: mean, centers: NarrowPoints(width: mean.count, elements: elements, units: units), rowCount: Int(rowCount),
-      probeCount: Int(probeCount))
+      probeCount: Int(probeCount), keepsZeros: keepsZeros)
   }
 }

@@ -24,6 +24,7 @@ final class Trainer: ModelTrainer {
 
   private let space: Space
   private let sampleMax: Int
+  private let keepsZeros: Bool
   private var phase = Phase.sampling
   private var rowCount = 0
   private var seed: UInt64 = 1
@@ -38,8 +39,9 @@ final class Trainer: ModelTrainer {
   private var reaches: [Int] = []
   private(set) var model: [UInt8]?
 
-  init(_ space: Space, memoryBytesMax: Int) {
+  init(_ space: Space, memoryBytesMax: Int, keepsZeros: Bool) {
     self.space = space
+    self.keepsZeros = keepsZeros
     // An array that grows takes up to twice its size.
     sampleMax = max(4 * Self.rowsMin, min(200_000, memoryBytesMax / (4 * space.width)))
     (sample, centers) = (NarrowPoints(width: space.width), NarrowPoints(width: space.width))
@@ -84,7 +86,10 @@ final class Trainer: ModelTrainer {
       }
       let probeCount = reaches.sorted()[Int(Double(reaches.count) * Self.recall)]
       model =
-        Model(mean: mean, centers: centers, rowCount: min(rowCount, Int(UInt32.max)), probeCount: probeCount).bytes
+        Model(
+          mean: mean, centers: centers, rowCount: min(rowCount, Int(UInt32.max)), probeCount: probeCount,
+          keepsZeros: keepsZeros
+        ).bytes
       phase = .done
     case .done: return false
     }

@@ -1,4 +1,5 @@
 import CVectors
+import Keys
 import Schema
 import Values
 
@@ -20,13 +21,16 @@ struct VectorMethod: NearestMethod {
   var orderingOperator: String { space.metric.rawValue }
 
   func postings(of keys: Row, by model: (any IndexModel)?) throws(SQLError) -> [Posting] {
-    guard var point = keys.last.flatMap(space.point) else { return [] }
+    guard let value = keys.last, !value.isNull else { return [] }
     let model = own(model)
+    var code = [UInt8](repeating: 0, count: vectors_code_size(space.width))
+    guard var point = space.point(of: value) else {
+      return model.keepsZeros ? [Posting(term: Model.termOfZeros, payload: code)] : []
+    }
     point.add(model.mean, times: -1)
     let list = model.nearestList(to: point)
     let center = model.centers[list]
     point.add(center, times: -1)
-    var code = [UInt8](repeating: 0, count: vectors_code_size(space.width))
     if space.metric == .innerProduct {
       vectors_encode(point, nil, space.width, UInt16(list), &code)
     } else {
@@ -53,7 +57,10 @@ struct VectorMethod: NearestMethod {
     return ListRanking(near: point, in: space, by: own(model), effort)
   }
 
-  func trainer(memoryBytesMax: Int) -> any ModelTrainer { Trainer(space, memoryBytesMax: memoryBytesMax) }
+  func trainer(memoryBytesMax: Int, clusterVersion: UInt32) -> any ModelTrainer {
+    let keepsZeros = space.metric == .cosine && clusterVersion >= ClusterVersion.zeroVectors
+    return Trainer(space, memoryBytesMax: memoryBytesMax, keepsZeros: keepsZeros)
+  }
 
   func model(from bytes: [UInt8]) throws(SQLError) -> any IndexModel {
     guard let model = try? Model(bytes), model.mean.count == space.width else {

@@ -35,7 +35,7 @@ struct NearestRows {
   private let distanceColumn: Int
   /// Of one vector.
   private let valueBytes: Int
-  private let distanceMax: Double?
+  private let bounds: DistanceBounds
   /// Nil where the query may yield a row with any key.
   private let keys: [KeyRange]?
   private var rankings: [(partition: Int16, ranking: any Ranking)] = []
@@ -64,7 +64,8 @@ struct NearestRows {
     (self.search, self.executor, self.relation, self.needed) = (search, executor, relation, needed)
     valueBytes = target.heapSizeEstimate
     sorter = RowSorter(keys: plan.sort, types: plan.shape.projection.map(\.type))
-    (distanceColumn, distanceMax) = (plan.sort[0].column, search.distanceMax(context))
+    distanceColumn = plan.sort[0].column
+    bounds = search.distanceBounds(context)
     keys = search.keys.isWhole(of: search.table) ? nil : selection.asRanges
 
     let partitions = try search.partitions(context)
@@ -99,6 +100,8 @@ struct NearestRows {
       let count = Int(min(limit, budget))
       let candidates = try await candidates(amongNearest: rank, limit: count)
       guard try await examine(candidates, expecting: rank) else { return nil }
+      // The most promising terms have nearly all of the nearest rows, but few of those in a band further out.
+      if bounds.mayRejectNearest, best.count < needed || examined.count > 2 * passedCount { return nil }
       let isCut = candidates.count == count
       let expected = search.mayDropRows ? Double(needed * examined.count) / max(0.5, Double(passedCount)) : rank
       if let reach {
@@ -109,7 +112,9 @@ struct NearestRows {
           continue
         }
         let found = min(expected, Double(within))
-        guard termCount(for: found) > Self.growthMin * termCount(for: rank) else { return best }
+        guard termCount(for: found) > Self.growthMin * termCount(for: rank) else {
+          return try await addRowsWithoutDistance(limit: Int(budget)) ? best : nil
+        }
         rank = found
       } else {
         let hasAllTerms = rankings.allSatisfy { $0.ranking.termCount(forRows: rank) == $0.ranking.termCount }
@@ -124,7 +129,7 @@ struct NearestRows {
   /// The distance beyond which no row changes the result; nil while any may.
   private var reach: Double? {
     guard best.count == needed, case .float8(let distance) = best[needed - 1][distanceColumn] else {
-      return distanceMax
+      return bounds.upper
     }
     return distance.isNaN ? .infinity : distance
   }
@@ -133,11 +138,31 @@ struct NearestRows {
     Double(rankings.reduce(0) { $0 + $1.ranking.termCount(forRows: rank) })
   }
 
+  /// The columns of an entry that have the primary key of its row.
+  private var owner: [Expression] {
+    (search.index.leadingKeyCount + 1..<relation.columns.count - 1).map { .column($0, relation.columns[$0].type) }
+  }
+
+  /// Fills the rest of the result with the rows whose distance is NaN, as far as they pass the conditions.
+  /// - Returns: false where the index lacks them, or has too many.
+  private mutating func addRowsWithoutDistance(limit: Int) async throws(SQLError) -> Bool {
+    guard best.count < needed, bounds.admitsNaN else { return true }
+    let output = RowPipeline.Output.rows(projection: [.constant(.null, .float8)] + owner, limit: limit)
+    for (partition, ranking) in rankings {
+      guard let terms = ranking.termsWithoutDistance else { return false }
+      guard !terms.isEmpty,
+        let entries = try relation.entries(withTermsIn: terms, behind: [search.index.prefix(ofPartition: partition)])
+      else { continue }
+      let read = executor.tableRead(relation, entries, RowPipeline(filter: nil, output: output), direction: nil)
+      let found = if let rows = executor.readAtOnce(read) { rows } else { try await executor.read(read).all() }
+      let candidates = found.map { Candidate(bound: -.infinity, entry: $0) }
+      guard found.count < limit, try await examine(candidates, expecting: Double(needed)) else { return false }
+    }
+    return true
+  }
+
   /// The best entries, the best first.
   private func candidates(amongNearest rank: Double, limit: Int) async throws(SQLError) -> [Candidate] {
-    let owner = (search.index.leadingKeyCount + 1..<relation.columns.count - 1).map {
-      Expression.column($0, relation.columns[$0].type)
-    }
     let order = [SortKey(column: 0, descending: false, nullsFirst: false)]
     var found: [Candidate] = []
     for (partition, ranking) in rankings {

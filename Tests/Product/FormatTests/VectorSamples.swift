@@ -1,4 +1,5 @@
 import Coding
+import Keys
 import Schema
 import Testing
 import Values
@@ -24,17 +25,26 @@ extension Sample {
       let bytes = postings.flatMap { $0.term + ($0.payload ?? []) }
       return Sample("entry of \(name) \(model == nil ? "without" : "with") a model", bytes: bytes) { $0 }
     }
-    let (small, _) = try method("vector_l2_ops", 3)
-    let trainer = small.trainer(memoryBytesMax: 1 << 20)
-    for number in 0..<130 { trainer.add(try vector(number, of: 3, as: .vector)) }
-    while trainer.step() {}
-    let bytes = try #require(trainer.model)
-    let stored = Sample("model", bytes: bytes) { bytes in
-      _ = try small.model(from: bytes)
-      return bytes
+    func trained(_ name: String, by method: any NearestMethod) throws -> Sample {
+      let trainer = method.trainer(memoryBytesMax: 1 << 20, clusterVersion: ClusterVersion.zeroVectors)
+      for number in 0..<130 { trainer.add(try vector(number, of: 3, as: .vector)) }
+      while trainer.step() {}
+      return Sample(name, bytes: try #require(trainer.model)) { bytes in
+        _ = try method.model(from: bytes)
+        return bytes
+      }
     }
-    let model = try small.model(from: bytes)
-    return [stored, try entry("vector_l2_ops", 3, by: model), try entry("vector_ip_ops", 3, by: model)]
+    let (small, _) = try method("vector_l2_ops", 3)
+    let stored = try trained("model", by: small)
+    let model = try small.model(from: stored.bytes)
+    let (cosine, _) = try method("vector_cosine_ops", 3)
+    let keeping = try trained("model that keeps zeros", by: cosine)
+    let zeros = try cosine.postings(
+      of: [.bytes(try FloatVector([0, 0, 0], as: .vector).held)], by: try cosine.model(from: keeping.bytes))
+    let ofZeros = Sample("entry of zeros", bytes: zeros.flatMap { $0.term + ($0.payload ?? []) }) { $0 }
+    return [
+      stored, keeping, ofZeros, try entry("vector_l2_ops", 3, by: model), try entry("vector_ip_ops", 3, by: model),
+    ]
       + (try ["vector_l2_ops", "halfvec_cosine_ops", "bit_hamming_ops"].map { try entry($0, 150) })
   }
 }

@@ -37,7 +37,7 @@ package protocol NearestMethod: AccessMethod {
   /// - Parameter setting: gives the value of a setting of the session.
   func ranking(near value: Datum, by model: (any IndexModel)?, setting: (String) -> String?) -> (any Ranking)?
 
-  func trainer(memoryBytesMax: Int) -> any ModelTrainer
+  func trainer(memoryBytesMax: Int, clusterVersion: UInt32) -> any ModelTrainer
 
   /// - Throws: XX001 for bytes that no trainer of this method has made.
   func model(from bytes: [UInt8]) throws(SQLError) -> any IndexModel
@@ -80,6 +80,9 @@ package protocol Ranking: Sendable {
 
   /// Where that bound is too low to end a search: how many rows are worth a look for each that is wanted.
   var candidatesPerRow: Int? { get }
+
+  /// The terms of the rows whose distance is NaN; nil where such rows may exist without an entry.
+  var termsWithoutDistance: [TermRange]? { get }
 }
 
 /// Returns the method of the module `VectorIndex`. The linker joins the two, as it does for `Functions`.

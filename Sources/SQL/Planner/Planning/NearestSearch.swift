@@ -74,25 +74,8 @@ package struct NearestSearch {
     keys.isWhole ? KeyPlanner(table: table).plan(site.condition(in: catalog)).keys : keys
   }
 
-  /// The distance beyond which the conditions let no row through: `distance < x`, or `1 - distance > x`.
-  package func distanceMax(_ context: EvaluationContext) -> Double? {
-    func number(_ value: Expression) -> Double? {
-      value.readsColumns ? nil : try? value.evaluate(row: [], context).double()
-    }
-    let own = distance.foldConstants(context)
-    return site.conditions.compactMap { condition -> Double? in
-      guard case .call(let function, let operands, _) = condition, let comparison = Comparison(function),
-        comparison != .equal, comparison != .notEqual
-      else { return nil }
-      let isLess = comparison == .less || comparison == .lessOrEqual
-      let (low, high) = isLess ? (operands[0], operands[1]) : (operands[1], operands[0])
-      if low.foldConstants(context).isSame(as: own) { return number(high) }
-      guard case .call(let minus, let parts, _) = high, parts.count == 2,
-        FunctionCatalog.operatorName(of: minus) == "-",
-        parts[1].foldConstants(context).isSame(as: own), let whole = number(parts[0]), let least = number(low)
-      else { return nil }
-      return whole - least
-    }.filter(\.isFinite).min()
+  package func distanceBounds(_ context: EvaluationContext) -> DistanceBounds {
+    DistanceBounds(on: distance, of: site.operand, in: site.conditions, context)
   }
 
   /// The query over the table's rows with these keys alone.

@@ -1,4 +1,4 @@
-# Cluster version 12.
+# Cluster version 13.
 # `same` says whether a vector index has answered a query, and with the rows that it yields without one.
 create extension vector;
 ----
@@ -572,4 +572,75 @@ select same($$select v from grown order by v <=> place(4) limit 9$$);
 ----
 same:text
 index, 9 rows, same
+SELECT 1
+
+# The cosine distance of zeros is NaN, which is greater than any number.
+insert into grown values ('[0,0,0,0]'), ('[0,0,0,0]'), (null);
+----
+INSERT 0 3
+
+select same($$select v from grown where 1 - (v <=> place(4)) > 0.99999 order by v <=> place(4) limit 50$$);
+----
+same:text
+index, 3 rows, same
+SELECT 1
+
+select same($$select v from grown where v <=> place(4) < 0.00001 order by v <=> place(4) limit 50$$);
+----
+same:text
+index, 1 rows, same
+SELECT 1
+
+delete from grown where v = '[0,0,0,0]';
+----
+DELETE 2
+
+select same($$select v from grown where 1 - (v <=> place(4)) > 0.99999 order by v <=> place(4) limit 50$$);
+----
+same:text
+index, 1 rows, same
+SELECT 1
+
+# A band further out lies in many lists.
+create table wide as select n, array(select sin(n * n * i * i + i) from generate_series(1, 24) i)::vector(24) v from generate_series(1, 600) n;
+----
+SELECT 600
+
+create index on wide using hnsw (v vector_l2_ops);
+----
+CREATE INDEX
+
+set hnsw.ef_search = 1;
+----
+SET
+
+select same(format('select n from wide where v <-> %1$L between 3.8 and 3.9 order by v <-> %1$L limit 20', v)) from wide where n = 1;
+----
+same:text
+scan, 9 rows, same
+SELECT 1
+
+reset hnsw.ef_search;
+----
+RESET
+
+select same($$select v from grown where v <=> place(4) > 0.00001 order by v <=> place(4) limit 3$$);
+----
+same:text
+index, 3 rows, same
+SELECT 1
+
+# An index without a model has no entries for zeros.
+truncate grown;
+----
+TRUNCATE TABLE
+
+insert into grown values ('[0,0,0,0]'), (place(4)), (place(5));
+----
+INSERT 0 3
+
+select same($$select v from grown where 1 - (v <=> place(4)) > 0.99999 order by v <=> place(4) limit 50$$);
+----
+same:text
+scan, 2 rows, same
 SELECT 1
