@@ -4,6 +4,7 @@ import Coding
 import Keys
 import Logging
 import MVCC
+import Node
 import Schema
 import SessionState
 import Transactions
@@ -52,9 +53,10 @@ extension BackupService {
       }
       let repository = repository(order.access)
       let count = record.count ?? 0
-      let chain = try await chain(for: order, in: repository, after: known, job)
+      var warnings: [String] = []
+      let chain = try await chain(for: order, in: repository, after: known, job) { warnings.append($0) }
       order.access = order.access.answered
-      var (parent, warnings) = (chain?.tip, [String]())
+      var parent = chain?.tip
       if cleansUp {
         try await removeLeftovers(in: repository, job)
         if let tip = parent?.name,
@@ -105,18 +107,20 @@ extension BackupService {
       if all.contains(where: { $0.since ?? .max < time && time <= $0.time }) { return Manifest?.none }
       return try all.last { $0.time < time }.flatMap(repository.soundManifest)
     }
-    guard let last else { return }
+    guard let last, try await !isOfLostHistory(last) else { return }
     let name = BackupName(time: time, since: last.name.time, node: node.configuration.node)
     job.progress.withLock { $0.backup = name.description }
     let manifest = try await write(name, after: last, order, job, where: isWanted)
     try await job.perform { try repository.put(manifest) }
   }
 
+  /// - Parameter warn: is told where the cluster has lost the history of the newest backup.
   /// - Returns: the chain that the next backup goes on with; nil where that has to be full.
   /// - Throws: where the destination has backups of another cluster or database, or with another key.
-  func chain(for order: BackupOrder, in repository: Repository, after known: ChainEnd? = nil, _ job: Job) async throws
-    -> (full: BackupName, tip: Manifest)?
-  {
+  func chain(
+    for order: BackupOrder, in repository: Repository, after known: ChainEnd? = nil, _ job: Job,
+    warn: (String) -> Void = { _ in }
+  ) async throws -> (full: BackupName, tip: Manifest)? {
     if let known, known.count == record.count, known.tip.time.rawValue == record.attempted,
       let tip = try? await job.perform({ try [known.full, known.tip].map(repository.manifest)[1] })
     {
@@ -132,10 +136,21 @@ extension BackupService {
     guard newest.database == order.database else {
       throw refusal(newest.database.map { "database \"\($0)\"" } ?? "the whole cluster")
     }
-    // A cluster whose disks were all set back has another history than this backup.
+    if try await isOfLostHistory(newest) {
+      let cause = "the cluster has another history than the backup \(newest.name): \(TimelineRecorder.causeOfGap)"
+      logger.warning("a chain of backups ends", metadata: ["reason": "\(cause)"])
+      warn("\(cause), so this one is full")
+      return nil
+    }
+    // A promotion ends all chains. Without a timeline this is also the only sign that the disks were set back.
     let isOwnHistory = newest.name.time.rawValue <= record.attempted ?? 0
     guard !order.isFull, newest.name == chains.tip, isOwnHistory, let full = chains.newestFull else { return nil }
     return try await job.perform { try repository.soundManifest(full) } == nil ? nil : (full, newest)
+  }
+
+  private func isOfLostHistory(_ backup: Manifest) async throws -> Bool {
+    guard backup.clusterVersion >= ClusterVersion.timelines else { return false }
+    return try await !node.timeline.contains(backup.name.time)
   }
 
   private func write(
@@ -144,6 +159,7 @@ extension BackupService {
   ) async throws -> Manifest {
     var manifest = Manifest(
       name: name, lineage: node.lineage, clusterVersion: gateway.catalog.clusterVersion, database: order.database)
+    try await node.timeline.record(through: name.time)
     (manifest.catalog, manifest.isCatalogWhole) = try await gateway.exportCatalog(since: name.since, at: name.time)
     let catalog = try await node.catalog(asNewAs: name.time)
     if order.database != nil {

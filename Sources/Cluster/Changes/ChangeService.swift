@@ -20,6 +20,7 @@ package final class ChangeService: ReplicationPlane {
 
   var gateway: Gateway { node.gateway }
   var runtime: Runtime { node.runtime }
+  var positions: ConsumerPositions { ConsumerPositions(node: node) }
 
   package init(on node: NodeCore, logger: Logger) {
     (self.node, slots) = (node, SlotStore(node: node))
@@ -73,7 +74,7 @@ package final class ChangeService: ReplicationPlane {
     if case .text(let given)? = arguments.first { name = given }
     switch function {
     case .position, .insertPosition, .flushPosition:
-      try await yield([[StreamPosition(after: try await gateway.timeForBackup()).datum]])
+      try await yield([[try await positions.now().datum]])
     case .create:
       guard case .text(let plugin) = arguments[1], case .bool(let isTemporary) = arguments[2],
         case .bool(false) = arguments[3]
@@ -114,6 +115,7 @@ package final class ChangeService: ReplicationPlane {
         throw SQLError(
           .objectNotInPrerequisiteState, "cannot advance replication slot to \(target), minimum is \(slot.confirmed)")
       }
+      try await positions.requireOwn(target, for: slot)
       slot.confirmed = target
     }.confirmed
   }
@@ -182,7 +184,7 @@ package final class ChangeService: ReplicationPlane {
     }
     switch try ReplicationCommand(command) {
     case .identify:
-      let position = StreamPosition(after: try await gateway.timeForBackup())
+      let position = try await positions.now()
       try await answer([
         "systemid": .text("\(node.identity.cluster.high >> 1)"), "timeline": .int4(1), "xlogpos": .text("\(position)"),
         "dbname": .text(caller.facts.database),
@@ -240,6 +242,7 @@ package final class ChangeService: ReplicationPlane {
     }
     let slot = try await slots.change(name) { slot throws(SQLError) in
       try await slots.requireReadable(slot, by: caller)
+      try await positions.requireOwn(position, for: slot)
       (slot.owner, slot.progress) = (.init(caller.status), .init())
     }
     try await Sender(of: slot, from: position, options, self, caller, sink).run()

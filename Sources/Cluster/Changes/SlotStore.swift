@@ -95,7 +95,7 @@ struct SlotStore: Sendable {
       throw SQLError(.duplicateObject, "replication slot \"\(name)\" already exists")
     }
     // Until the slot was stored, nothing held the history behind its first position.
-    let start = StreamPosition(after: try await node.gateway.timeForBackup())
+    let start = try await ConsumerPositions(node: node).now()
     return try await change(name) { stored throws(SQLError) in
       guard stored == slot else { throw .slotUsedMeanwhile(name) }
       stored.confirmed = start

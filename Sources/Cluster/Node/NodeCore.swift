@@ -45,6 +45,7 @@ package final class NodeCore: Sendable {
   let mover: ReplicaMover
   private let balancer: LoadBalancer
   package let gateway: Gateway
+  package let timeline: TimelineRecorder
   /// Nil for a plain node.
   package let keyRotation: KeyRotation?
   package let logger: Logger
@@ -276,6 +277,7 @@ package final class NodeCore: Sendable {
     gateway = Gateway(
       router: router, clock: clock,
       services: services.gatewayServices(), commits: commits)
+    timeline = TimelineRecorder(gateway: gateway, replica: replica, start: clock.latest())
     services.serve(on: transport, commits: commits)
     gateway.serve()
     peers.install(gateway.peerServices)

@@ -26,7 +26,12 @@ struct Enrollment {
 
     let store = PositionStore(node: node)
     let old = gateway.catalog.isStandby ? try await store.read() : nil
-    let continued = continuation(of: old, with: other)
+    var continued = continuation(of: old, with: other)
+    let hasDiverged = try await isLost(continued)
+    if hasDiverged {
+      guard replaces else { throw SQLError.anotherHistory }
+      continued = nil
+    }
     if continued == nil, !replaces { try await requireEmpty(before: other) }
     let given = complete(wanted, isNew: old?.state != .following)
     let image = try await source.image(at: HybridTime(rawValue: other.time), in: Job(on: node.runtime))
@@ -39,10 +44,22 @@ struct Enrollment {
     try await node.set(.source, to: try given.json)
     try await store.change { current in
       guard current?.state == old?.state else { throw SQLError.refusal("another command has changed the standby") }
-      return continuation(of: current, with: other) ?? Position(.following, source: other.lineage)
+      return continuation(of: hasDiverged ? nil : current, with: other) ?? Position(.following, source: other.lineage)
     }
     // The source may have been this cluster's standby.
     try await StandbySlot(of: other.lineage, on: node).drop()
+  }
+
+  /// Whether the source has lost the history that has led to a position.
+  private func isLost(_ position: Position?) async throws -> Bool {
+    guard let time = position?.recordedTime else { return false }
+    var asked = source
+    asked.recordedTime = time
+    do {
+      return try await asked.introduce().clusterVersion < ClusterVersion.timelines
+    } catch let error as SQLError where error.message == SQLError.anotherHistory.message {
+      return true
+    }
   }
 
   /// A stream tells changes from the steps of their statements, and a standby has only their net effect.

@@ -84,6 +84,7 @@ struct Follower {
   private mutating func recall() async throws -> Known? {
     guard let position = try await store.read(), position.state == .following else { return nil }
     source.lineage = position.source
+    source.recordedTime = position.recordedTime
     // The last follower's commit may have changed the catalog.
     _ = try await node.catalog(asNewAs: try await gateway.timeForBackup())
     guard let time = position.time else { return Known(position: position) }
@@ -104,12 +105,17 @@ struct Follower {
   // MARK: A window
 
   /// - Parameter known: changes only with the commit.
-  private func apply(to known: inout Known) async throws {
+  private mutating func apply(to known: inout Known) async throws {
     var position = known.position
     let since = position.time.map(HybridTime.init)
     position.asked = node.clock.latest().microseconds
     let window = try await source.window(since: since)
+    // The source was set back to a release that has no timeline.
+    if position.isRecorded == true, !window.isRecorded { throw SQLError.anotherHistory }
     position.time = window.end.rawValue
+    position.isRecorded = window.isRecorded ? true : nil
+    // The source may be set back while the standby reads this window.
+    source.recordedTime = position.recordedTime
     guard window.clusterVersion <= gateway.catalog.clusterVersion else { throw SQLError.sourceIsNewer }
 
     let before = known.source?.image

@@ -25,6 +25,10 @@ struct Position: Codable, Sendable, Equatable {
   var time: UInt64?
   /// When the standby asked for that time: microseconds of its own clock.
   var asked: UInt64 = 0
+  /// True where the source's timeline has that time.
+  var isRecorded: Bool?
+
+  var recordedTime: HybridTime? { isRecorded == true ? time.map(HybridTime.init) : nil }
 
   init(_ state: State, source: UInt64) { (self.state, self.source) = (state, source) }
 }

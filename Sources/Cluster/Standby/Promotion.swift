@@ -66,6 +66,7 @@ struct Promotion {
         hint: "Wait until it has caught up; see apus standby status.")
     }
     source.lineage = position.source
+    source.recordedTime = position.recordedTime
     let stop = try await source.stop()
     let giveUp = node.runtime.clock.monotonicNanoseconds() + Self.patienceNanoseconds
     while try await store.read()?.time ?? 0 < stop.time {

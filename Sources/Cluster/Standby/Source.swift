@@ -10,6 +10,8 @@ struct Source: Sendable {
   let node: NodeCore
   /// Nil until it has introduced itself.
   var lineage: UInt64?
+  /// The source answers only while its timeline has this time.
+  var recordedTime: HybridTime?
 
   /// The loss of a node of the source must not end a long copy.
   private static let rowAttemptsMax = 20
@@ -43,11 +45,18 @@ struct Source: Sendable {
   }
 
   private func ask(_ question: SourceRequest.Question) async throws(SQLError) -> [UInt8] {
-    try await link.ask(SourceRequest(standby: node.lineage, source: lineage, question: question).encoded)
+    try await link.ask(
+      SourceRequest(standby: node.lineage, source: lineage, question: question, recordedTime: recordedTime).encoded)
   }
 }
 
 extension SQLError {
+  static var anotherHistory: SQLError {
+    .refusal(
+      "the source has another history than the standby: \(TimelineRecorder.causeOfGap)",
+      hint: "Promote the standby to keep its data, or run apus standby follow --replace to copy the source again.")
+  }
+
   /// Nothing was changed, and another attempt would end alike.
   static func refusal(_ message: String, detail: String? = nil, hint: String? = nil) -> SQLError {
     SQLError(.objectNotInPrerequisiteState, message, detail: detail, hint: hint)

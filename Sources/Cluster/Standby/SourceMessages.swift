@@ -25,6 +25,8 @@ struct SourceRequest: Sendable {
   /// Nil for any cluster.
   var source: UInt64?
   var question: Question
+  /// A time that the source has recorded in its timeline for this standby. Earlier releases ignore it.
+  var recordedTime: HybridTime?
 
   /// Begins each request. The JSON of a command begins otherwise.
   static let version: UInt8 = 1
@@ -50,6 +52,7 @@ struct SourceRequest: Sendable {
       writer.writeFixed(time.rawValue)
     case .stop: writer.write(UInt8(6))
     }
+    if let recordedTime { writer.writeFixed(recordedTime.rawValue) }
     return writer.bytes
   }
 }
@@ -71,6 +74,7 @@ extension SourceRequest {
     case 6: question = .stop
     default: throw .malformed(what: "request of a standby")
     }
+    if !reader.isAtEnd { recordedTime = try time() }
   }
 }
 
@@ -111,6 +115,8 @@ struct Window: Sendable {
   /// The versions of the catalog's definitions in it, as a `VersionRun`; or all definitions as of its end.
   var catalog: [UInt8]
   var isCatalogWhole: Bool
+  /// Whether the source's timeline has its end. Earlier releases neither send nor read this.
+  var isRecorded = false
 
   var encoded: [UInt8] {
     var writer = ByteWriter()
@@ -119,6 +125,7 @@ struct Window: Sendable {
     writer.writeFixed(lastID)
     writer.write(catalog)
     writer.write(isCatalogWhole)
+    if isRecorded { writer.write(isRecorded) }
     return writer.bytes
   }
 }
@@ -129,6 +136,7 @@ extension Window {
     self.init(
       end: HybridTime(rawValue: try reader.readFixed()), clusterVersion: try reader.readFixed(),
       lastID: try reader.readFixed(), catalog: try reader.readBytes(), isCatalogWhole: try reader.readBool())
+    if !reader.isAtEnd { isRecorded = try reader.readBool() }
   }
 }
 

@@ -32,6 +32,7 @@ final class SourceService: Sendable {
     guard request.source ?? node.lineage == node.lineage else {
       throw SQLError.refusal("another cluster answers at the address of the source")
     }
+    if let time = request.recordedTime, try await !node.timeline.contains(time) { throw SQLError.anotherHistory }
     switch request.question {
     case .introduce:
       return try Introduction(
@@ -75,7 +76,7 @@ final class SourceService: Sendable {
     let catalog = run.isEmpty ? gateway.catalog : try await node.catalog(asNewAs: end)
     return Window(
       end: end, clusterVersion: catalog.clusterVersion, lastID: catalog.drawn.table, catalog: run,
-      isCatalogWhole: isWhole)
+      isCatalogWhole: isWhole, isRecorded: try await node.timeline.record(through: end))
   }
 
   // MARK: Rows

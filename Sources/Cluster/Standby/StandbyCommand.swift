@@ -34,7 +34,7 @@ package struct StandbyStatus: Codable, Sendable {
     /// The first copy has not ended.
     case copying
     case following
-    /// It takes no writes and has no source, as after a planned switch.
+    /// It takes no writes and has no source, as after a planned switch; or its source has another history.
     case stopped
     case promoting
   }

@@ -87,8 +87,9 @@ package final class StandbyService: StandbyPlane {
     case nil, .stopped?: return StandbyStatus(state: .stopped)
     case .promoted?: return StandbyStatus(state: .promoting, time: position?.time)
     case .following?:
+      let hasDiverged = node.sourceFailure?.hasPrefix(SQLError.anotherHistory.message) == true
       return StandbyStatus(
-        state: position?.time == nil ? .copying : .following, time: position?.time,
+        state: position?.time == nil ? .copying : hasDiverged ? .stopped : .following, time: position?.time,
         lagSeconds: position?.lagSeconds(on: node), failure: node.sourceFailure)
     }
   }

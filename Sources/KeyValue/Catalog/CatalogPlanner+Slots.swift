@@ -15,6 +15,17 @@ extension CatalogPlanner {
     return completed(Plan(puts: [.slot(new)]), counters: counters)
   }
 
+  /// The span reaches to the leader's own time, so that one write serves all requests that wait behind it.
+  func extendTimeline(by bytes: [UInt8]) throws(SQLError) -> Plan {
+    guard let span = try? Timeline(decoding: bytes).spans.first else {
+      throw SQLError(.internalError, "a span of the timeline cannot be read")
+    }
+    if timeline.contains(span.upperBound) { return Plan() }
+    var extended = timeline
+    extended.add(span.lowerBound...max(span.upperBound, StreamPosition(time.rawValue).time))
+    return Plan(puts: [.note(.timeline, extended.encoded)])
+  }
+
   /// A merged tablet has the later history cutoff of the two, and a slot may have held only one of two shared tablets.
   func requireNoLateSlot(reading left: TabletDescriptor, or right: TabletDescriptor) throws(SQLError) {
     guard left.table == nil else { return }

@@ -15,6 +15,7 @@ package struct CatalogPlanner: Sendable {
   package var sequencePosition: @Sendable (TableID) -> SequencePosition? = { _ in nil }
   /// By their keys.
   package var slots: [UInt64: ReplicationSlot] = [:]
+  var timeline = Timeline()
   /// The history window.
   var historyMicroseconds = UInt64.max
   /// Whether what is planned counts for one transaction until it commits.
@@ -97,6 +98,7 @@ package struct CatalogPlanner: Sendable {
     case .adopt(let adoption): plan = try adopt(adoption, counters: &counters)
     case .standby(let change): return try self.plan(change)
     case .openLinked(let tablets): plan = try open(linked: tablets)
+    case .note(.timeline, let bytes?): return try extendTimeline(by: bytes)
     case .note(let note, let bytes): return bytes.map { Plan(puts: [.note(note, $0)]) } ?? Plan(removals: [.note(note)])
     case .slot(let old, let new): return try replace(old, by: new)
     case .made(let change, _): return try self.plan(change)

@@ -86,6 +86,8 @@ package actor CatalogService {
     leave()
     guard case .done(let outcome) = answer else { return answer }
     if case .commit = request.action { return answer }
+    // A node that misses a time in its timeline catches up, so a slow node need not delay standbys and streams.
+    if case .change(.note(.timeline, _), _) = request.action { return answer }
     return await settled(outcome)
   }
 
@@ -108,6 +110,7 @@ package actor CatalogService {
     guard catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
     var planner = self.planner
     planner.configuredNodes = members()
+    planner.timeline = replica.timeline
     (planner.slots, planner.historyMicroseconds) = (replica.slots, host.historyMicroseconds)
     planner.sequencePosition = { [replica] in replica.position(of: $0) }
     let plan: CatalogPlanner.Plan

@@ -32,6 +32,8 @@ package enum BackupNote: UInt8, Sendable {
   case sourceFailure = 4
   /// Where the cluster has last taken over from its source.
   case takeover = 5
+  /// When the cluster has run. A change adds its span to the stored ones. It needs `ClusterVersion.timelines`.
+  case timeline = 6
 }
 
 extension TableDescriptor {

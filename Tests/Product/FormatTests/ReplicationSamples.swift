@@ -32,6 +32,7 @@ extension Sample {
       ("publication", record(.publication(publication))),
       ("member of a publication", record(.publicationMember(member))),
       ("replication slot", .slot(slot)),
+      ("timeline", .note(.timeline, Timeline([HybridTime(rawValue: 5)...HybridTime(rawValue: 9)]).encoded)),
     ]
   }
 }

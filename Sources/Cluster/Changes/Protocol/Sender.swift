@@ -15,6 +15,8 @@ final class Sender: Sendable {
     /// `sent` lies behind all transactions that have left whole.
     var progress = ReplicationSlot.Progress()
     var flushed: StreamPosition
+    /// The end of the last transaction that has left, or the beginning of the stream.
+    var lastEnd = StreamPosition(0)
     /// When the last change left, or the stream began, in monotonic nanoseconds.
     var activeAt: UInt64
   }
@@ -41,6 +43,7 @@ final class Sender: Sendable {
     (self.slot, self.options, self.service, self.caller, self.sink) = (slot, options, service, caller, sink)
     var state = State(flushed: slot.confirmed, activeAt: service.runtime.clock.monotonicNanoseconds())
     state.progress.sent = max(start, slot.confirmed)
+    state.lastEnd = state.progress.sent
     self.state = Mutex(state)
   }
 
@@ -94,10 +97,14 @@ final class Sender: Sendable {
     var plugin = try OutputPlugins.make(slot.plugin, options, settings: caller.settings)
     let stream = service.stream(of: slot, from: state.withLock(\.progress.sent), plugin.selection, for: caller)
     var (batch, byteCount, rest): ([[UInt8]], Int, UInt64) = ([], 0, Self.pauses.shortest)
+    var lastEnd = state.withLock(\.lastEnd)
     func flush() async throws(SQLError) {
       if !batch.isEmpty {
         try await sink.send(batch)
-        state.withLock { $0.activeAt = now }
+        state.withLock { state in
+          state.activeAt = now
+          state.lastEnd = lastEnd
+        }
       }
       (batch, byteCount) = ([], 0)
       state.withLock { $0.progress.sent = max($0.progress.sent, StreamPosition(after: stream.time)) }
@@ -113,6 +120,7 @@ final class Sender: Sendable {
             batch.append(header("w", [position, position]) + message)
             byteCount += message.count
           }
+          if case .commit(let transaction) = event { lastEnd = transaction.end }
           rest = Self.pauses.shortest
           if byteCount >= Self.batchBytes { try await flush() }
           return true
@@ -148,7 +156,9 @@ final class Sender: Sendable {
       }
       let asks = timeout > 0 && !hasAsked && now - heard > timeout / 2
       if isAsked || asks || now - told >= 1_000 * Self.millisecond {
-        await sink.post(header("k", [state.withLock(\.progress.sent)]) + [asks ? 1 : 0])
+        let known = state.withLock { $0 }
+        let position = max(known.lastEnd, service.positions.recorded(through: known.progress.sent))
+        await sink.post(header("k", [position]) + [asks ? 1 : 0])
         (told, hasAsked) = (now, hasAsked || asks)
       }
       try await pause(200 * Self.millisecond)
@@ -183,6 +193,9 @@ final class Sender: Sendable {
     var savedAt = now
     while true {
       try await pause(1_000 * Self.millisecond)
+      // Keepalives tell only recorded positions.
+      let sent = state.withLock(\.progress.sent)
+      if service.positions.recorded(through: sent) < sent { _ = try? await service.positions.now() }
       let activeAt = state.withLock(\.activeAt)
       guard now - activeAt < Self.idleSaveInterval || now - savedAt >= Self.idleSaveInterval else { continue }
       savedAt = now

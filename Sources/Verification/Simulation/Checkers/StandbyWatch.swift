@@ -280,5 +280,7 @@ extension StandbyWatch {
 
 extension SQLError {
   /// Faults may end a window or a command, but never with such an error.
-  fileprivate var blamesData: Bool { [.dataCorrupted, .internalError, .ioError].contains(state) }
+  fileprivate var blamesData: Bool {
+    [.dataCorrupted, .internalError, .ioError].contains(state) || message.contains(TimelineRecorder.causeOfGap)
+  }
 }
