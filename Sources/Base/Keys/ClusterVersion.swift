@@ -65,6 +65,10 @@ package enum ClusterVersion {
   package static let sessionValues: UInt32 = 13
   /// From here on the catalog records timelines, which tell a cluster from one that was set back to copies of its disks.
   package static let timelines: UInt32 = 13
+  /// From here on nodes tell each other which tables their sessions have locked.
+  package static let tableLocks: UInt32 = 13
+  /// From here on stored SQL keeps its names for the columns of a function in FROM.
+  package static let columnsOfFunctions: UInt32 = 13
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

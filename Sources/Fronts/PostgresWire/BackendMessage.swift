@@ -140,8 +140,7 @@ extension BackendMessage {
       out.writeField("d", error.dataType, encoding)
       out.writeField("n", error.constraint, encoding)
       out.writeField("P", error.position.map { String($0) }, encoding)
-      // asyncpg, pgjdbc and Rails prepare the statement again only if the error names this routine of PostgreSQL.
-      if error.message == SQLError.changedResult.message { out.writeField("R", "RevalidateCachedQuery", encoding) }
+      out.writeField("R", error.routine, encoding)
       out.writeInteger(0 as UInt8)
     }
   }

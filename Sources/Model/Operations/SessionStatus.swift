@@ -22,6 +22,7 @@ package struct SessionStatus: Hashable, Sendable {
   package var changedTable: UInt32?
   package var progress: WorkProgress?
   package var advisoryLocks: [AdvisoryLock] = []
+  package var tableLocks: [TableLock] = []
 
   /// As PostgreSQL's `track_activity_query_size`.
   package static let queryBytesMax = 1024
@@ -73,10 +74,10 @@ package struct AdvisoryLock: Hashable, Sendable {
 }
 
 extension ByteWriter {
-  /// - Parameter withDetails: from cluster version 11 on. The details follow all sessions.
-  package mutating func write(_ sessions: [SessionStatus], withDetails: Bool) {
+  /// What a later cluster version adds follows all sessions.
+  package mutating func write(_ sessions: [SessionStatus], clusterVersion: UInt32) {
     writeArray(sessions) { $1.write(to: &$0) }
-    guard withDetails else { return }
+    guard clusterVersion >= ClusterVersion.progress else { return }
     for session in sessions {
       writeOptional(session.progress) { $1.write(to: &$0) }
       writeOptional(session.clientPort) { $0.writeVarint(UInt64($1)) }
@@ -84,6 +85,14 @@ extension ByteWriter {
         writer.writeVarint(UInt64(lock.key.space))
         writer.writeSigned(lock.key.number)
         writer.write(lock.isShared)
+        writer.write(lock.isGranted)
+      }
+    }
+    guard clusterVersion >= ClusterVersion.tableLocks else { return }
+    for session in sessions {
+      writeArray(session.tableLocks) { writer, lock in
+        writer.writeVarint(UInt64(lock.table.rawValue))
+        writer.writeVarint(UInt64(lock.mode.rawValue))
         writer.write(lock.isGranted)
       }
     }
@@ -101,6 +110,14 @@ extension ByteReader {
       sessions[index].advisoryLocks = try readArray(minimumSize: 4) { reader throws(CodingError) in
         let key = AdvisoryLock.Key(space: try reader.readNarrow(), number: try reader.readSigned())
         return AdvisoryLock(key, isShared: try reader.readBool(), isGranted: try reader.readBool())
+      }
+    }
+    if isAtEnd { return sessions }
+    for index in sessions.indices {
+      sessions[index].tableLocks = try readArray(minimumSize: 3) { reader throws(CodingError) in
+        let table = TableID(try reader.readNarrow())
+        guard let mode = TableLock.Mode(rawValue: try reader.readNarrow()) else { throw .malformed(what: "lock mode") }
+        return TableLock(table, mode, isGranted: try reader.readBool())
       }
     }
     return sessions

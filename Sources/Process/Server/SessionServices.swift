@@ -14,7 +14,7 @@ enum SessionServices {
     let loop = node.runtime.loops[0]
     node.transport.handle(NodeService.sessions.rawValue, on: loop) { [catalog = node.catalog] _, _, _ in
       var writer = ByteWriter()
-      writer.write(registry.statuses, withDetails: catalog.current.clusterVersion >= ClusterVersion.progress)
+      writer.write(registry.statuses, clusterVersion: catalog.current.clusterVersion)
       return writer.bytes
     }
     node.transport.handle(NodeService.signalSession.rawValue, on: loop) { _, bytes, _ in

@@ -7,14 +7,26 @@ import Values
 
 /// Keeps the meaning of views and function bodies while the relations that they read change.
 extension Definer {
-  /// Stores the views of a relation again that do not list its columns: directory format 9 has such views. To be called before
-  /// the relation's columns change.
+  /// Stores the views of a relation again that do not list its columns: directory format 9 has such views, and before
+  /// cluster version 13 no view lists the fields that it reads of a row. To be called before the relation's columns change.
   func protectOldViews(reading relation: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
     let catalog = changes.catalog
     let readers = ([relation] + catalog.partitions(of: relation)).flatMap(catalog.possibleUsers)
     try await storeAgain(readers, changes) { view in
       view.dependencies.contains { $0.names == nil && $0.hasColumns(of: relation, in: catalog) }
     }
+    let sources = readers.filter {
+      $0.function != nil || $0.columns.contains { $0.type.composite == relation.id.rawValue }
+    }
+    let outdated = sources.flatMap(catalog.possibleUsers).filter { object in
+      let names = NameLog()
+      guard object.view != nil, (try? StoredQuery.bind(object, in: bindingContext(), noting: names)) != nil else {
+        return false
+      }
+      let read = names.dependencies(in: catalog).first { $0.relation == relation.id }
+      return read?.columns != object.dependencies.first { $0.relation == relation.id }?.columns
+    }
+    try await storeAgain(outdated, changes) { _ in true }
   }
 
   /// The same before a label of an enumeration changes: such views have its text.
@@ -82,10 +94,17 @@ extension Definer {
       $0.dependencies.contains { $0.relation == table.id } && isWorking($0.id)
     }
     try await drop()
-    let broken = readers.filter { !isWorking($0.id) }
-    if broken.isEmpty { return }
     let key = "constraint \(table.primaryKey.constraintName) on table \(table.name)"
-    guard cascade else { throw .hasDependents(key, dependents: broken.map(\.shownKind)) }
+    try await dropReaders(readers.filter { !isWorking($0.id) }, of: key, cascade: cascade, changes)
+  }
+
+  /// Drops the views and functions that need a part of an object.
+  /// - Throws: 2BP01 without `CASCADE`.
+  func dropReaders(_ broken: [TableDescriptor], of part: String, cascade: Bool, _ changes: SchemaChanges)
+    async throws(SQLError)
+  {
+    if broken.isEmpty { return }
+    guard cascade else { throw .hasDependents(part, dependents: broken.map(\.shownKind)) }
     for reader in broken { try await notice(SQLError("00000", "drop cascades to \(reader.shownKind)"), .notice) }
     try await changes.change(.dropObjects(broken.map(\.id), cascade: true))
   }

@@ -55,7 +55,11 @@ package struct SchemaChanges: Sendable {
     activity.changes(change.changedTable)
     defer { activity.changes(nil) }
     let made = version.map { CatalogChange.made(change, from: $0) } ?? change
-    if let transaction { return try await transaction.change(made, deadline: deadline) }
+    if let transaction {
+      let result = try await transaction.change(made, deadline: deadline)
+      if let table = change.changedTable { activity.holds(table) }
+      return result
+    }
     try await dataPlane.awaitUsers(of: made, options: options, deadline: deadline)
     let result = try await dataPlane.change(made, deadline: deadline)
     basis.version = nil

@@ -26,6 +26,10 @@ package struct ScopeColumn: Sendable {
   package var origin: Origin?
   /// As `ResultColumn.domain`.
   package var domain: DeclaredType?
+  /// As `ResultColumn.surrogate`.
+  package var surrogate: Surrogate?
+  /// Of a column of a function in FROM: the table or composite type whose field it is, and its name there.
+  package var field: (rowType: UInt32, name: String)?
   /// Of a column of the table that a statement changes: that change (`TargetReads`).
   package var targetOf: Int?
 
@@ -60,5 +64,6 @@ extension ScopeColumn {
   package init(_ column: ResultColumn) {
     self.init(name: column.name, type: column.type)
     domain = column.domain
+    surrogate = column.surrogate
   }
 }

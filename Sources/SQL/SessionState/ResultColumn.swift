@@ -11,6 +11,8 @@ package struct ResultColumn: Sendable {
   package var format: DataFormat
   /// Set where its values have a domain, or are arrays of one. `type` is the type below that.
   package var domain: DeclaredType?
+  /// Set where its values are those of `ctid` or `xmin`, or follow from them.
+  package var surrogate: Surrogate?
   package init(
     name: String, type: SQLType, tableOID: UInt32 = 0, attributeNumber: Int16 = 0, format: DataFormat = .text
   ) {
@@ -20,6 +22,18 @@ package struct ResultColumn: Sendable {
     self.attributeNumber = attributeNumber
     self.format = format
   }
+}
+
+/// A value that takes the place of one of PostgreSQL's storage, and has only some of its properties.
+package enum Surrogate: Sendable {
+  /// `ctid` names a row, but no page.
+  case address
+  /// A `ctid` that the statement has cast.
+  case addressText
+  /// `xmin` tells versions of a row apart, but names no transaction.
+  case version
+  /// `txid_current()` is the `xmin` of no row.
+  case transactionID
 }
 
 package enum DataFormat: Int16, Sendable {

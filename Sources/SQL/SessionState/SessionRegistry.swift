@@ -26,6 +26,9 @@ package final class SessionActivity: Sendable {
     var clientPort: UInt16?
     var advisoryLocks: [AdvisoryLock.Key: AdvisoryLock] = [:]
     var changedTable: UInt32?
+    var lockMode = TableLock.Mode.accessExclusive
+    /// Oldest first.
+    var tableLocks: [TableLock] = []
     var progress: WorkProgress?
     var counts = SessionCounts(sessions: 1, open: 1)
     var idleInTransactionMicroseconds: UInt64 = 0
@@ -53,6 +56,12 @@ package final class SessionActivity: Sendable {
     (status.changedTable, status.progress, status.clientPort) = (now.changedTable, now.progress, now.clientPort)
     status.advisoryLocks = now.advisoryLocks.values.sorted {
       ($0.key.space, $0.key.number) < ($1.key.space, $1.key.number)
+    }
+    status.tableLocks = now.tableLocks
+    if let table = now.changedTable.map({ TableID($0) }),
+      !now.tableLocks.contains(TableLock(table, now.lockMode, isGranted: true))
+    {
+      status.tableLocks.append(TableLock(table, now.lockMode, isGranted: false))
     }
     status.query = SQLParser.redacted(
       String(decoding: now.query.utf8.prefix(SessionStatus.queryBytesMax), as: UTF8.self))
@@ -99,6 +108,27 @@ package final class SessionActivity: Sendable {
 
   /// The session waits for a change of a table's definition to reach everybody; nil: it does no more.
   package func changes(_ table: TableID?) { state.withLock { $0.changedTable = table?.rawValue } }
+
+  /// The mode in which the running statement locks the tables that it changes.
+  package var lockMode: TableLock.Mode {
+    get { state.withLock { $0.lockMode } }
+    set { state.withLock { $0.lockMode = newValue } }
+  }
+
+  /// The session's transaction has locked a table in `lockMode`.
+  package func holds(_ table: TableID) {
+    state.withLock { state in
+      let lock = TableLock(table, state.lockMode, isGranted: true)
+      if !state.tableLocks.contains(lock) { state.tableLocks.append(lock) }
+    }
+  }
+
+  package var tableLockCount: Int { state.withLock { $0.tableLocks.count } }
+
+  /// - Parameter count: `tableLockCount` at the savepoint to which the transaction rolls back.
+  package func releaseTables(keeping count: Int = 0) {
+    state.withLock { $0.tableLocks.removeLast(max(0, $0.tableLocks.count - count)) }
+  }
 
   /// The session holds an advisory lock or waits for it; nil: it does no more.
   package func has(_ lock: AdvisoryLock?, on key: AdvisoryLock.Key) { state.withLock { $0.advisoryLocks[key] = lock } }

@@ -202,7 +202,8 @@ extension CatalogNames {
     }
     let columns =
       index.keys.map { key in
-        key.column.map { Deparser.quoted(index.table.columns[$0].name) } ?? key.shown(isPretty: arguments.flag(2))
+        key.column.map { Deparser.quoted(index.table.columns[$0].name) }
+          ?? key.shown(isPretty: arguments.flag(2), withCollation: false)
       }
       + index.includes.map { Deparser.quoted(index.table.columns[$0].name) }
     let place = Int(number) - 1

@@ -38,7 +38,11 @@ package struct ListedIndex {
     var order: String {
       isDescending ? (nullsFirst ? " DESC" : " DESC NULLS LAST") : nullsFirst ? " NULLS FIRST" : ""
     }
-    func shown(isPretty: Bool) -> String { column == nil ? (isPretty ? sql.pretty : sql).asIndexKey : sql }
+    func shown(isPretty: Bool, withCollation: Bool = true) -> String {
+      if column != nil { return sql }
+      let (key, clause) = sql.splittingCollation
+      return (isPretty ? key.pretty : key).asIndexKey + (withCollation ? clause : "")
+    }
     /// `pg_index.indoption`.
     var option: Int { (isDescending ? 1 : 0) | (nullsFirst ? 2 : 0) }
   }

@@ -60,21 +60,8 @@ extension CatalogSnapshot {
   func shownPartitionKey(of object: TableDescriptor) -> String? {
     guard let table = object.partition.map({ tables[$0.table] }) ?? object else { return nil }
     return (object.partition?.partitioning ?? object.partitioning).map { partitioning in
-      let names = table.keys(of: partitioning).map { $0.column != nil || $0.isCall ? $0.sql : "(\($0.sql))" }
+      let names = table.keys(of: partitioning).map { $0.column != nil ? $0.sql : $0.sql.asIndexKey }
       return "\(partitioning.strategy)".uppercased() + " (\(names.joined(separator: ", ")))"
-    }
-  }
-}
-
-extension IndexKey {
-  /// Whether its text is a name and one pair of brackets, and so needs no others around it.
-  fileprivate var isCall: Bool {
-    let rest = sql.drop { $0.isLetter || $0.isNumber || $0 == "_" }
-    guard rest.first == "(", rest.count < sql.count else { return false }
-    var depth = 0
-    return rest.dropLast().allSatisfy { character in
-      if character == "(" { depth += 1 } else if character == ")" { depth -= 1 }
-      return depth > 0
     }
   }
 }

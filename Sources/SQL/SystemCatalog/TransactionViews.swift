@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Plan
 import Schema
 import Values
@@ -35,8 +36,8 @@ enum TransactionViews {
   }
 
   /// `pg_locks` (PostgreSQL manual, 54.12): for each transaction itself, each relation that it has rows of, and, not
-  /// granted, the transactions that it waits for, which is how PostgreSQL shows the wait for a row; also not granted, the
-  /// relation of each session that is waiting to change one; and the advisory locks.
+  /// granted, the transactions that it waits for, which is how PostgreSQL shows the wait for a row; and for each session
+  /// the locks of whole tables and the advisory locks that it holds or waits for.
   static let locks = VirtualTable(
     schema: "pg_catalog", name: "pg_locks", oid: 12_073,
     columns: [
@@ -53,6 +54,11 @@ enum TransactionViews {
     let databases = Dictionary(
       sessions.map { ($0.processID, oids[aliases.contains($0.database) ? input.facts.database : $0.database] ?? .null) }
     ) { first, _ in first }
+    let transactions = await input.dataPlane.openTransactions()
+    let catalog = input.dataPlane.catalog
+    let changed = Dictionary(grouping: catalog.pending.keys.sorted()) { catalog.pending[$0]?.owner }
+    let bySession = Dictionary(grouping: transactions, by: \.processID)
+    let changers = Set(sessions.filter { $0.changedTable != nil }.map(\.processID))
     let ofSessions = sessions.flatMap { session -> [Row] in
       func row(_ type: String, _ object: Row, _ mode: String, isGranted: Bool) -> Row {
         [.text(type), databases[session.processID] ?? .null] + object + [
@@ -65,19 +71,25 @@ enum TransactionViews {
         let object = Row(repeating: .null, count: 5) + halves + [.int2(lock.key.space)]
         return row("advisory", object, lock.isShared ? "ShareLock" : "ExclusiveLock", isGranted: lock.isGranted)
       }
-      guard let table = session.changedTable else { return advisory }
-      return advisory + [
-        row("relation", [.oid(table)] + Row(repeating: .null, count: 7), "AccessExclusiveLock", isGranted: false)
-      ]
+      let own = (bySession[session.processID] ?? []).flatMap { changed[$0.id] ?? [] }
+      let tables = session.tableLocks(having: own).filter {
+        (catalog.tables[$0.table] ?? catalog.pending[$0.table]?.newest)?.isRelation == true
+      }
+      return advisory
+        + tables.map { lock in
+          let object = [.oid(lock.table.rawValue)] + Row(repeating: .null, count: 7)
+          return row("relation", object, lock.mode.name, isGranted: lock.isGranted)
+        }
     }
-    return await input.dataPlane.openTransactions().flatMap { activity in
+    return transactions.flatMap { activity in
       func row(_ type: String, relation: TableID? = nil, of holder: TransactionID? = nil, _ mode: String) -> Row {
         let since = holder == activity.id ? nil : activity.wait?.sinceMicroseconds
         let isGranted = holder == nil || holder == activity.id
         return [
           .text(type), relation == nil ? .null : activity.processID.flatMap { databases[$0] } ?? .null,
           relation.map { .oid($0.rawValue) } ?? .null, .null, .null,
-          .null, holder.map(ActivityView.number) ?? .null, .null, .null, .null, .text("\(activity.id)"),
+          .null, relation == nil ? holder.map(ActivityView.number) ?? .null : .null, .null, .null, .null,
+          .text("\(activity.id)"),
           activity.processID.map { .int4($0) } ?? .null, .text(mode), .bool(isGranted), .bool(false),
           isGranted ? .null : ActivityView.time(since),
         ]
@@ -85,10 +97,27 @@ enum TransactionViews {
       let relations = activity.tables.map {
         row("relation", relation: $0.table, $0.writes ? "RowExclusiveLock" : "RowShareLock")
       }
-      let own = activity.touched.isEmpty ? [] : [row("transactionid", of: activity.id, "ExclusiveLock")]
+      let hasWritten = !activity.touched.isEmpty || changed[activity.id] != nil
+      let own = hasWritten ? [row("transactionid", of: activity.id, "ExclusiveLock")] : []
+      // A session that changes a table has its wait among its own locks.
+      if activity.processID.map(changers.contains) == true { return relations + own }
+      if let wait = activity.wait, let holder = catalog.holder(of: wait.table), wait.blockers.contains(holder) {
+        return relations + own + [row("relation", relation: wait.table, of: holder, "RowExclusiveLock")]
+      }
       let waits = (activity.wait?.blockers ?? []).map { row("transactionid", of: $0, "ShareLock") }
       return relations + own + waits
     } + ofSessions
+  }
+}
+
+extension SessionStatus {
+  /// The locks that the session reports, and those that follow from its changes. A node of an earlier release reports none.
+  /// - Parameter changed: the objects that its transaction has made, changed or dropped.
+  fileprivate func tableLocks(having changed: [TableID]) -> [TableLock] {
+    var listed = Set(tableLocks.filter { $0.mode > .rowExclusive }.map(\.table))
+    let awaited = changedTable.map { [TableLock(TableID($0), .accessExclusive, isGranted: false)] } ?? []
+    let implied = awaited + changed.map { TableLock($0, .accessExclusive, isGranted: true) }
+    return tableLocks + implied.filter { listed.insert($0.table).inserted }
   }
 }
 

@@ -126,7 +126,7 @@ import Testing
       < BindComplete
       < DataRow "0" "row 0"
       < CommandComplete "SELECT 1"
-      < Error S=ERROR | V=ERROR | C=26000 | M=prepared statement "missing" does not exist
+      < Error S=ERROR | V=ERROR | C=26000 | M=prepared statement "missing" does not exist | R=FetchPreparedStatement
       < ReadyForQuery I
       < BindComplete
       < DataRow "0" "row 0"

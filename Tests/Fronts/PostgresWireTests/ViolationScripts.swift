@@ -199,7 +199,7 @@ import Testing
       > Bind "" "missing"
       > Terminate
       > Sync
-      < Error S=ERROR | V=ERROR | C=26000 | M=prepared statement "missing" does not exist
+      < Error S=ERROR | V=ERROR | C=26000 | M=prepared statement "missing" does not exist | R=FetchPreparedStatement
       < closed
       """#)
   }

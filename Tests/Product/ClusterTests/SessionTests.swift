@@ -71,11 +71,30 @@ extension ClusterTests {
       let waits = try onlooker.execute("SELECT wait_event_type FROM pg_stat_activity WHERE pid = \(pid)")
       let locks = try onlooker.execute(
         "SELECT mode, granted FROM pg_locks WHERE pid = \(pid) AND relation = 'awaited'::regclass")
-      return waits.rows == [["Lock"]] && locks.rows == [["AccessExclusiveLock", "f"]]
+      return waits.rows == [["Lock"]] && locks.rows == [["ShareLock", "f"]]
     }
     try writer.execute("COMMIT")
     while try builder.nextResult(timeout: .seconds(20)) != nil {}
     #expect(try onlooker.execute("SELECT id FROM awaited WHERE n = 11").rows == [["1"]])
+  }
+
+  @Test("Each node lists the lock of a table, and the writer that waits for it")
+  func heldTableLock() throws {
+    let cluster = try SharedCluster.running()
+    let holder = try PostgresConnection(cluster.targets[0])
+    let writer = try PostgresConnection(cluster.targets[1])
+    let onlooker = try PostgresConnection(cluster.targets[2])
+    try holder.execute("DROP TABLE IF EXISTS barred; CREATE TABLE barred (id int) PARTITION BY LIST (id)")
+    try holder.execute("CREATE TABLE barred_part PARTITION OF barred DEFAULT")
+    try holder.execute("BEGIN; LOCK barred_part IN SHARE MODE")
+    try writer.send("BEGIN; INSERT INTO barred VALUES (1); COMMIT")
+    let locks = "SELECT mode, granted FROM pg_locks WHERE relation = 'barred'::regclass ORDER BY granted"
+    try Wait.until("both are listed") {
+      try onlooker.execute(locks).rows == [["RowExclusiveLock", "f"], ["ShareLock", "t"]]
+    }
+    try holder.execute("COMMIT")
+    while try writer.nextResult(timeout: .seconds(20)) != nil {}
+    try Wait.until("both are gone") { try onlooker.execute(locks).rows.isEmpty }
   }
 
   @Test("COPY of many batches loads every row, alone, in a block, and into a table of the block", arguments: [0, 1, 2])

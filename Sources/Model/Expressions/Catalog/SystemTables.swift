@@ -194,6 +194,9 @@ extension FunctionID {
 extension BuiltinFunction {
   static let ofRows: [FunctionSignature] = [
     FunctionSignature(
+      id: .givenAddress, name: "given_address", kind: .function, argumentTypes: [.anyElement], variadicType: nil,
+      returnType: .anyElement, isStrict: true, volatility: .immutable),
+    FunctionSignature(
       id: .rowAddress, name: "row_address", kind: .function, argumentTypes: [], variadicType: .any, returnType: .text,
       isStrict: true, volatility: .immutable),
     FunctionSignature(
@@ -206,6 +209,8 @@ extension FunctionID {
   package static let nextValue = FunctionID(1574)
   /// `ctid`: a text that follows from the values of a row's key.
   package static let rowAddress = FunctionID(9180)
+  /// `RowAddress.given`.
+  package static let givenAddress = FunctionID(9182)
   /// The state of a user's aggregate after all its inputs. Its arguments are the inputs as an array of rows, the first state, the
   /// coded step over the state and an input's fields, and whether that step is strict.
   package static let fold = FunctionID(9181)

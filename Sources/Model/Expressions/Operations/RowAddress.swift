@@ -19,6 +19,20 @@ package enum RowAddress {
     return String(decoding: writer.bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
   }
 
+  /// A text, or an array of texts, as `ctid` can be compared with it. A `tid` before or behind all rows becomes such a text.
+  /// - Throws: 0A000 for any other `tid`.
+  package static func given(_ value: Datum) throws(SQLError) -> Datum {
+    if case .array(let array) = value {
+      return .array(ArrayValue(try array.elements.map(given), of: .text))
+    }
+    guard case .text(let text) = value, case let tid = text.filter({ !$0.isWhitespace }), tid.hasPrefix("(") else {
+      return value
+    }
+    if tid == "(0,0)" { return .text("") }
+    guard tid.hasPrefix("(\(UInt32.max),") else { throw .addressAsTID }
+    return .text("g")
+  }
+
   /// Nil for a text that is no address of a key of these types.
   package static func key(of text: String, types: [SQLType]) -> [Datum]? {
     let halves = text.utf8.compactMap { digits.firstIndex(of: $0) }
@@ -43,4 +57,10 @@ package enum RowAddress {
     }
     return key
   }
+}
+
+extension SQLError {
+  package static let addressAsTID = SQLError(
+    .featureNotSupported, "ctid as the page and place of a row is not supported",
+    hint: "Tables have no pages, and ctid is a text. Name rows, and ranges of rows, by their primary key.")
 }

@@ -25,6 +25,14 @@ extension Definer {
     for case .dropColumn(let attribute, true, _) in alterations where found.column(named: attribute) == nil {
       try await skip("column \"\(attribute)\" of relation \"\(found.name)\" does not exist")
     }
+    try await protectOldViews(reading: found, changes)
+    for case .dropColumn(let attribute, _, let cascade) in alterations {
+      let part = "column \(attribute) of composite type \(found.name)"
+      try await dropReaders(catalog.readers(of: attribute, in: found), of: part, cascade: cascade, changes)
+    }
+    for case .setType(let attribute, _, _, _) in alterations where !catalog.readers(of: attribute, in: found).isEmpty {
+      throw SQLError(.featureNotSupported, "cannot alter type of a column used by a view or rule")
+    }
     try await changeAttributes(of: found.id, changes) { type throws(SQLError) in
       for alteration in alterations {
         switch alteration {
@@ -45,10 +53,13 @@ extension Definer {
 
   func renameAttribute(_ old: String, of name: RelationSyntax, to new: String) async throws(SQLError) {
     let changes = try schemaChanges("ALTER TYPE", isOneStep: false)
-    try await changeAttributes(of: try composite(name).id, changes) { type throws(SQLError) in
-      let position = try type.requirePosition(of: old)
-      try type.requireNoAttribute(named: new)
-      type.columns[position].name = new
+    let found = try composite(name)
+    try await renaming(old, of: found, to: new, changes) { () async throws(SQLError) in
+      try await changeAttributes(of: found.id, changes) { type throws(SQLError) in
+        let position = try type.requirePosition(of: old)
+        try type.requireNoAttribute(named: new)
+        type.columns[position].name = new
+      }
     }
   }
 
@@ -153,6 +164,14 @@ extension Definer {
 }
 
 extension CatalogSnapshot {
+  /// The views and functions whose stored SQL reads an attribute.
+  fileprivate func readers(of attribute: String, in type: TableDescriptor) -> [TableDescriptor] {
+    guard let column = type.column(named: attribute) else { return [] }
+    return possibleUsers(of: type).filter { user in
+      user.dependencies.contains { $0.relation == type.id && $0.columns.contains(column.id) }
+    }
+  }
+
   /// What has a column of the type, a domain over it, and for a composite type the stored SQL that names it.
   fileprivate func users(ofRowType id: TableID) -> [TableDescriptor] {
     let isComposite = tables[id]?.isComposite == true
@@ -160,7 +179,7 @@ extension CatalogSnapshot {
       !user.isIndex
         && (user.domain?.type.composite == id.rawValue
           || user.columns.contains { !$0.isHidden && $0.type.composite == id.rawValue }
-          || isComposite && user.dependencies.contains { $0.relation == id })
+          || isComposite && user.names(id))
     }
   }
 

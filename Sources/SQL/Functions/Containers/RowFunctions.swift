@@ -5,6 +5,7 @@ import Values
 extension FunctionLibrary {
   mutating func defineRowFunctions() {
     define(.rowAddress, .general { key, _ in .text(RowAddress.text(of: key)) })
+    define(.givenAddress, .general { (values, _) throws(SQLError) in try RowAddress.given(values.argument(0)) })
     define(.fold, .general { (arguments, context) throws(SQLError) in try folded(arguments, context) })
     // The bytes that the value takes between nodes.
     unary("pg_column_size") { value in

@@ -67,13 +67,8 @@ extension BindingContext {
     return filter.map { .and([own, $0], at: nil) } ?? own
   }
 
-  /// - Throws: 0A000 for `ONLY` and a partitioned table, which has no rows but those of its partitions.
-  package func requireRows(of relation: RelationSyntax) throws(SQLError) {
-    guard relation.isOnly, let object = object(relation),
-      object.partitioning != nil || object.partition?.partitioning != nil
-    else { return }
-    throw .unsupported("ONLY for the partitioned table \"\(relation.name)\"", at: relation.location)
-  }
+  /// Whether `ONLY` stands before a partitioned table, which has no rows but those of its partitions.
+  func namesNoRows(_ relation: RelationSyntax) -> Bool { relation.isOnly && object(relation)?.isDivided == true }
 
   /// - Throws: 40001 for a table or partition that has got rows by `ATTACH` since the transaction's snapshot.
   func requireAttachedRows(of relation: RelationSyntax) throws(SQLError) {
@@ -98,8 +93,9 @@ extension BindingContext {
 
 extension StatementBinder {
   /// The partition that a change names, or that is below its views. Its table takes the place of its name.
-  func partition(writtenAs relation: inout RelationSyntax) throws(SQLError) -> TableDescriptor? {
+  mutating func partition(writtenAs relation: inout RelationSyntax) throws(SQLError) -> TableDescriptor? {
     try context.requireAttachedRows(of: relation)
+    if context.namesNoRows(relation) { written.hasNoRows = true }
     return written.partition ?? context.replacePartition(&relation)
   }
 

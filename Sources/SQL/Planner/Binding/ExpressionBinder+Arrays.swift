@@ -58,6 +58,7 @@ extension ExpressionBinder {
   ) throws(SQLError) -> Expression {
     var value = try bindUnsettled(operand)
     var elements = try bindUnsettled(array)
+    if isAddress(value, writtenAs: operand) { elements = try asAddress(elements, isArray: true) }
     var element: SQLType
     if elements.type.kind == .unknown {
       element = .unknown

@@ -86,7 +86,10 @@ extension ExpressionBinder {
       return try bindUnsettled(.column(names + [name], at: at))
     }
     let bound = try bindUnsettled(operand)
-    if let field = fields(of: bound)?.first(where: { $0.name == name }) { return field.value }
+    if let field = fields(of: bound)?.first(where: { $0.name == name }) {
+      if let rowType = bound.type.composite { context.names?.note(field: name, of: rowType) }
+      return field.value
+    }
     if bound.type.kind == .record, bound.type.composite != nil {
       throw SQLError(
         .undefinedColumn, "column \"\(name)\" not found in data type \(TypeCatalog.format(bound.type))", at: location)

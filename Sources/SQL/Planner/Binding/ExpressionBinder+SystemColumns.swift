@@ -41,6 +41,36 @@ extension ExpressionBinder {
     let address = Expression.call(.rowAddress, source.table.keyPositions.map(source.scope.value) + [version], .text)
     return seen(address, named: "ctid", at: location)
   }
+
+  @inline(never)
+  func checkSurrogates(in syntax: ExpressionSyntax) throws(SQLError) { try SurrogateUses(self).check(syntax) }
+
+  @inline(never)
+  func isAddress(_ value: Expression, writtenAs syntax: ExpressionSyntax) -> Bool {
+    if case .call(.rowAddress, _, _) = value { return true }
+    return value.type.kind == .text && SurrogateUses(self).isAddress(syntax)
+  }
+
+  /// The operands of a comparison of `ctid` with a value from outside; nil for any other.
+  mutating func addressOperands(_ left: Expression, _ right: Expression, writtenAs syntax: [ExpressionSyntax])
+    throws(SQLError) -> (Expression, Expression)?
+  {
+    if let first = syntax.first, isAddress(left, writtenAs: first) { return (left, try asAddress(right)) }
+    if syntax.count == 2, isAddress(right, writtenAs: syntax[1]) { return (try asAddress(left), right) }
+    return nil
+  }
+
+  /// A value that `ctid` is compared with. Only its evaluation tells whether a parameter is an address or names a page.
+  mutating func asAddress(_ value: Expression, isArray: Bool = false) throws(SQLError) -> Expression {
+    let kind = value.type.kind.element ?? value.type.kind
+    let isOfRow = value.readsColumns || value.contains(where: parameters.isOuterColumn)
+    guard kind == .tid || [.unknown, .text, .varchar].contains(kind) && !isOfRow else { return value }
+    let text = try coerce(value, to: isArray ? .textArray : .text, .explicit, at: nil)
+    guard case .constant(let given, let type) = text, !context.isForDefinition else {
+      return .call(.givenAddress, [text], text.type)
+    }
+    return .constant(try RowAddress.given(given), type)
+  }
 }
 
 extension StatementBinder {

@@ -115,6 +115,7 @@ package struct ExpressionBinder {
       expression = try FunctionCatalog.coerce(
         expression, to: plain, context: castContext, settings: context.format, now: context.now)
       context.names?.note(literal: given, as: expression, at: location)
+      if castContext == .implicit { context.names?.note(operand: expression, at: location) }
     } catch {
       throw error.at(location)
     }
@@ -164,6 +165,7 @@ package struct ExpressionBinder {
       if isRoot { callees = [:] }
     }
     let bound = underSettings(try context.withDefaultCollation(try bindNode(syntax)))
+    if isRoot { try checkSurrogates(in: syntax) }
     // Casts and comparisons of rows make it deeper than its text.
     if isRoot, bound.isTooDeep { throw Nesting.tooDeep }
     if isInsideAggregate || grouping == nil { return bound }
@@ -364,6 +366,9 @@ package struct ExpressionBinder {
   package mutating func operation(
     _ name: String, left: Expression?, right: Expression, operands: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression {
+    if let left, name != "||", let (a, b) = try addressOperands(left, right, writtenAs: operands) {
+      return try operation(name, left: a, right: b, operands: [], at: location)
+    }
     var given = (left.map { [$0] } ?? []) + [right]
     if let own = try ownOperation(name, given, syntax: operands, at: location) { return own }
     let name = name.withoutCatalog
@@ -469,6 +474,9 @@ package struct ExpressionBinder {
     guard let first = values.first else { return .constant(.bool(false), .boolean) }
     if values.count == 1 {
       return try operation("=", left: bound, right: first, operands: [operand] + elements, at: location)
+    }
+    if isAddress(bound, writtenAs: operand) {
+      values = try values.map { value throws(SQLError) in try asAddress(value) }
     }
     if bound.isVolatile || readsVolatileCall(bound), let tests = comparisons(operand, elements, values, at: location) {
       try rewind(to: before)

@@ -42,15 +42,46 @@ extension BindingContext {
   /// Whether it binds the INSERT that fills a materialized view: the only stored change outside of a function.
   var isRefreshing: Bool { isStored && arguments == nil }
 
+  /// The entry of FROM for functions. Their columns may be the fields of a table or a composite type, which can change.
+  /// - Parameters:
+  ///   - results: the type of each function's value, and of the ordinality.
+  ///   - location: nil for several functions.
+  func entry(_ scope: Scope, ofFunctionsYielding results: [SQLType], _ aliases: [String], at location: Int?)
+    throws(SQLError) -> Scope
+  {
+    var scope = scope
+    let rowTypes = results.flatMap { type in shapes.fields(of: type)?.map { _ in type.composite } ?? [nil] }
+    for case (let position, let rowType?) in zip(scope.columns.indices, rowTypes) {
+      scope.columns[position].field = (rowType, scope.columns[position].name)
+    }
+    guard let location, case let rowType?? = rowTypes.first, isStored || names != nil,
+      catalog.clusterVersion >= ClusterVersion.columnsOfFunctions
+    else {
+      // Without one of these columns, the aliases would name others.
+      for column in scope.columns.prefix(aliases.count) { names?.note(read: column) }
+      try scope.rename(aliases, at: nil)
+      return scope
+    }
+    names?.note(needed: TableID(rowType))
+    let relation = RelationSyntax(name: scope.name, alias: scope.name, columnAliases: aliases, location: location)
+    return try entry(
+      scope, for: relation, TableID(rowType), adding: scope.columns.filter { $0.field == nil }.map(\.name))
+  }
+
   /// The entry of FROM for a table or view.
   /// - Parameter scope: with the names that the catalog has.
-  func entry(_ scope: Scope, for relation: RelationSyntax, _ id: TableID) throws(SQLError) -> Scope {
+  /// - Parameter further: the names of columns behind those of the relation.
+  func entry(_ scope: Scope, for relation: RelationSyntax, _ id: TableID, adding further: [String] = [])
+    throws(SQLError) -> Scope
+  {
     var scope = scope
     scope.source = relation.location
     for position in scope.columns.indices where !scope.columns[position].isHidden {
       scope.columns[position].catalogName = scope.columns[position].name
     }
-    if let stored = storedDependencies.first(where: { $0.relation == id })?.names { scope.show(only: stored) }
+    if let stored = storedDependencies.first(where: { $0.relation == id })?.names {
+      scope.show(only: stored + further.map { ViewDefinition.ColumnName(written: $0, current: $0) })
+    }
     try scope.rename(relation.columnAliases, at: relation.location)
     names?.note(entry: scope, for: relation)
     return scope

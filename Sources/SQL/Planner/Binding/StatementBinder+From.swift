@@ -69,7 +69,9 @@ extension StatementBinder {
         let (source, scope) = try bindNamed(servers)
         return (source, scope, [])
       }
-      if functions.count == 1, !hasOrdinality, case .call(let call) = functions[0],
+      // Stored SQL takes the general way, which keeps its columns when the table changes.
+      if functions.count == 1, !hasOrdinality, context.names == nil, !context.isStored,
+        case .call(let call) = functions[0],
         let records = JSONRecords(call, "populate", argument: 1),
         let columns = try context.columns(of: call.arguments[0]), try meansBuiltIn(call, behind: visible)
       {
@@ -121,7 +123,6 @@ extension StatementBinder {
       try scope.rename(relation.columnAliases, at: relation.location)
       return (.common(table), scope)
     }
-    try context.requireRows(of: relation)
     if !isTarget { try context.requireAttachedRows(of: relation) }
     switch try context.relation(relation) {
     case .table(let table):
@@ -133,7 +134,7 @@ extension StatementBinder {
       var scope = try Scope(table: context.withDomains(table), alias: relation.alias, at: nil)
       scope = isTarget ? context.authorized(target: scope) : context.authorized(reading: scope, of: table)
       scope = try context.entry(scope, for: relation, table.id)
-      return (try visibleRows(.table(table, .whole), of: table, named: scope.name, isTarget: isTarget), scope)
+      return (try visibleRows(.table(table, .whole), of: table, named: relation, isTarget: isTarget), scope)
     case .query(let view, let definition):
       lockedEntries.isNextLocked = lockedEntries.contains(relation.alias ?? view.name)
       defer { lockedEntries.isNextLocked = false }
@@ -144,13 +145,14 @@ extension StatementBinder {
           name: column.0.name, type: column.1.type, isHidden: column.0.isHidden, tableOID: view.id.rawValue,
           attributeNumber: Int16(index + 1))
         own.domain = column.1.domain
+        own.surrogate = column.1.surrogate
         return own
       }
       let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
         hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
       // A partition may have policies.
-      let rows = try visibleRows(.subquery(plan), of: view, named: scope.name, isTarget: false)
+      let rows = try visibleRows(.subquery(plan), of: view, named: relation, isTarget: false)
       return (rows, try context.entry(context.authorized(reading: scope, of: view), for: relation, view.id))
     case .view(var view):
       if let before = context.catalogBeforeTable {
@@ -428,7 +430,6 @@ extension BindingContext {
       let table = object(RelationSyntax(schema: type.names.count > 1 ? type.names[0] : nil, name: name)), table.isTable,
       table.columns.allSatisfy({ $0.domain == nil })
     else { return nil }
-    names?.note(object: table.id, at: type.location)
     return table.columns.filter { !$0.isHidden }.map { JSONRecords.Column($0.name, $0.type) }
   }
 }

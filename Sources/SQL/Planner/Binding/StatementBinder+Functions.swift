@@ -63,9 +63,12 @@ extension StatementBinder {
         nil
       ]
     }
+    let results = plan.shape.projection.map(\.type)
     // A row value becomes a column for each field.
     plan.setOutput(zip(plan.columns, plan.shape.projection).flatMap { binder.fields(of: $1) ?? [($0.name, $1)] })
-    var scope = try Self.scope(named: relation, columnAliases, over: plan)
+    var scope = try context.entry(
+      try Self.scope(named: relation, [], over: plan), ofFunctionsYielding: results, columnAliases,
+      at: functions.count == 1 ? functions[0].location : nil)
     scope.isScalar = isScalar
     for (place, domain) in zip(scope.columns.indices, domains) { scope.columns[place].domain = domain }
     if functions.count == 1, scope.columns.count == (hasOrdinality ? 2 : 1), !columns.contains(where: \.type.hasShape),

@@ -281,6 +281,7 @@ extension StatementBinder {
       default: break
       }
       let bound = try binder.bind(syntax)
+      if query.groupBy.count == 1 { try SurrogateUses(binder).requireGroups(of: [syntax]) }
       let key = binder.withFirstSubqueries(bound)
       if !key.isSame(as: bound) {
         // A subquery that now stands for others, too, has to run for their rows.
@@ -354,6 +355,7 @@ extension StatementBinder {
         }
       }
       guard position < output.count, visibleCount <= output.count else { continue }
+      try SurrogateUses(binder).requireOrder(of: [position < visibleCount ? targets[position].value : item.expression])
       let (key, isDescending) = try item.key(output[position])
       if !key.type.kind.hasSameOrder(as: output[position].type.kind) {
         position = output.count

@@ -94,12 +94,16 @@ extension StatementBinder {
       branches[index] = try bindSelect(branch, literals: types)
     }
     let domains = (0..<width).map { place in DeclaredType.common(branches.lazy.map { $0.columns[place].domain }) }
+    let surrogates = (0..<width).map { place in branches.lazy.compactMap { $0.columns[place].surrogate }.first }
     for index in branches.indices { branches[index] = try branches[index].converted(to: types, binder(clause: name)) }
 
     let names = branches[0].columns.map(\.name)
     var columns = zip(names, types).map { ResultColumn(name: $0, type: $1) }
-    for place in columns.indices { columns[place].domain = domains[place] }
-    let scopes = Scopes([Scope(name: "*SELECT*", columns: columns.map { ScopeColumn(name: $0.name, type: $0.type) })])
+    for place in columns.indices {
+      columns[place].domain = domains[place]
+      columns[place].surrogate = surrogates[place]
+    }
+    let scopes = Scopes([Scope(name: "*SELECT*", columns: columns.map(ScopeColumn.init))])
     let items = names.enumerated().map { position, name in
       TargetSyntax(
         name: name, value: .starColumn(scope: 0, position: position, name: name, at: nil), location: nil)

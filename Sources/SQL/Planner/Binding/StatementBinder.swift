@@ -148,7 +148,6 @@ package struct StatementBinder {
       if let with = update.with { try bindWith(with) }
       context.authorize(change: syntax)
       if case .update(let lowered) = try beginWrite(syntax) { update = lowered }
-      try context.requireRows(of: update.relation)
       updatedPartition = try partition(writtenAs: &update.relation)
       update.filter = try located(update.filter, in: update.relation)
       if let updatedPartition, written.partition == nil {
@@ -161,7 +160,6 @@ package struct StatementBinder {
       if let with = delete.with { try bindWith(with) }
       context.authorize(change: syntax)
       if case .delete(let lowered) = try beginWrite(syntax) { delete = lowered }
-      try context.requireRows(of: delete.relation)
       let partition = try partition(writtenAs: &delete.relation)
       delete.filter = try located(delete.filter, in: delete.relation)
       if let partition, written.partition == nil {
@@ -322,6 +320,7 @@ package struct StatementBinder {
     } else {
       column.domain = binder.domain(of: item.value)
     }
+    column.surrogate = SurrogateUses(binder).surrogate(item.value)
     return column
   }
 }

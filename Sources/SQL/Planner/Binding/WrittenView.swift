@@ -136,7 +136,7 @@ extension StatementBinder {
     let query = try StoredQuery.parse(definition.sql)
     let relation = try WrittenView.relation(of: query, in: view, inner, action: action)
     guard let source = inner.object(relation) else { return [] }
-    try inner.requireRows(of: relation)
+    if inner.namesNoRows(relation) { written.hasNoRows = true }
     try inner.requireAttachedRows(of: relation)
     let below = try open(source, in: inner, action: action)
     var shape = inner.catalog.shape(of: source)

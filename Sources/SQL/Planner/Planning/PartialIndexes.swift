@@ -93,6 +93,14 @@ extension Expression {
     }
   }
 
+  private var isLiteral: Bool {
+    switch self {
+    case .constant: true
+    case .cast, .call(.array, _, _): operands.allSatisfy(\.isLiteral)
+    default: false
+    }
+  }
+
   /// Whether it is true, whatever else the row has, where an operand has a constant value.
   private func holds(where operand: Expression, is value: Expression) -> Bool {
     guard case .constant(let datum, let type) = value, !datum.isNull, !type.kind.hasLooseEquality, operand.readsColumns
@@ -106,8 +114,11 @@ extension Expression {
     } else {
       return false
     }
-    let tested = replacing { $0.isSame(as: operand) ? known : nil }
     let context = EvaluationContext(statementTime: 0, transactionTime: 0)
+    // A dump writes a list as an array of literals with casts.
+    let tested = replacing { $0.isSame(as: operand) ? known : nil }.replacing {
+      $0.isLiteral ? $0.foldConstants(context, includingStable: false) : nil
+    }
     guard tested.isCheap, case .constant(.bool(true), _) = tested.foldConstants(context, includingStable: false)
     else { return false }
     return true

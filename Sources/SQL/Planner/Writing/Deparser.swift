@@ -10,9 +10,6 @@ package struct Deparser {
   /// What stands for parameters that have a name of their own, as columns of an outer query.
   package var parameters: [Int: String] = [:]
 
-  /// Whether the text is to be stored (see `marked`).
-  var marksOperators = false
-
   /// - Parameter columns: names, put in quotes where they need them.
   package init(columns: [String]) { self.columns = columns.map(Self.quoted) }
 
@@ -39,7 +36,7 @@ package struct Deparser {
     case .not(.isBool(let operand, let expected)): return "(\(text(operand)) IS NOT \(expected ? "TRUE" : "FALSE"))"
     case .not(.isDistinct(let a, let b)): return "(NOT (\(text(a)) IS DISTINCT FROM \(text(b))))"
     case .not(.inList(let operand, let elements)):
-      return "(\(text(operand)) \(comparison("<>", of: operand)) ALL (\(array(elements))))"
+      return "(\(text(operand)) <> ALL (\(array(elements))))"
     case .not(let operand): return "(NOT \(text(operand)))"
     case .isNull(let operand): return "(\(text(operand)) IS NULL)"
     case .isBool(let operand, let expected): return "(\(text(operand)) IS \(expected ? "TRUE" : "FALSE"))"
@@ -55,7 +52,7 @@ package struct Deparser {
     case .quantified(let id, let operand, let array, let isAll):
       return "(\(text(operand)) \(operatorName(id) ?? "=") \(isAll ? "ALL" : "ANY") (\(text(array))))"
     case .inList(let operand, let elements):
-      return "(\(text(operand)) \(comparison("=", of: operand)) ANY (\(array(elements))))"
+      return "(\(text(operand)) = ANY (\(array(elements))))"
     }
   }
 
@@ -134,14 +131,7 @@ package struct Deparser {
     return "/*#\(function.rawValue)*/\(name)"
   }
 
-  private func operatorName(_ id: FunctionID) -> String? {
-    Self.operatorNames[id.withoutLetters].map { marksOperators ? Self.marked($0, of: id.withoutLetters) : $0 }
-  }
-
-  private func comparison(_ name: String, of operand: Expression) -> String {
-    guard marksOperators, operand.type.kind.isOfExtension else { return name }
-    return Self.marked(name, of: FunctionCatalog.comparison(name, of: operand.type.kind))
-  }
+  private func operatorName(_ id: FunctionID) -> String? { Self.operatorNames[id.withoutLetters] }
 
   private static let operatorNames: [FunctionID: String] = {
     var names: [FunctionID: String] = [:]

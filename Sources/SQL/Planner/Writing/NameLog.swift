@@ -64,6 +64,8 @@ package final class NameLog: Sendable {
     var commonNames: [Int: [String]] = [:]
     /// Nil for one that is taken as several types.
     var literals: [Int: Literal?] = [:]
+    /// Each operand as the expression around it takes it. Here the last visit counts.
+    var operands: [Int: Expression] = [:]
     /// The types to which a user's function converts its arguments.
     var conversions: [Int: [TypeKind?]] = [:]
     /// Names by which columns of relations are found through a join.
@@ -135,8 +137,14 @@ package final class NameLog: Sendable {
   }
 
   func note(read column: ScopeColumn) {
+    if let field = column.field { note(field: field.name, of: field.rowType) }
     // The target of a change is no entry of FROM: its columns have the catalog's names.
     if column.tableOID != 0 { note(read: column.catalogName ?? column.name, of: TableID(column.tableOID)) }
+  }
+
+  func note(field name: String, of rowType: UInt32) {
+    note(needed: TableID(rowType))
+    note(read: name, of: TableID(rowType))
   }
 
   func note(read column: String, of relation: TableID) {
@@ -208,6 +216,10 @@ package final class NameLog: Sendable {
     }
   }
 
+  func note(operand: Expression, at location: Int?) {
+    if let location { state.withLock { $0.operands[location] = operand } }
+  }
+
   func note(arguments given: [TypeKind], takenAs wanted: [TypeKind], at location: Int?) {
     guard let location else { return }
     let conversions: [TypeKind?] = zip(given, wanted).map { given, wanted in
@@ -255,7 +267,7 @@ package final class NameLog: Sendable {
       let object = catalog.tables[id]
       let columns = (read[id] ?? []).compactMap { object?.column(named: $0)?.id }
       let holder = object?.partition.flatMap { catalog.tables[$0.table] } ?? object
-      let names = holder.flatMap { $0.isTable || $0.view != nil ? $0.visibleColumns : nil }?.map {
+      let names = holder.flatMap { $0.isTable || $0.isComposite || $0.view != nil ? $0.visibleColumns : nil }?.map {
         ViewDefinition.ColumnName(written: $0.name, current: $0.name)
       }
       return ViewDefinition.Dependency(

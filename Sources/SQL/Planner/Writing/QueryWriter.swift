@@ -180,6 +180,7 @@ struct QueryWriter {
         return "CAST(\(text(operand)) AS \(self.type(type)))"
       }
       let calls = all.count == 1 ? all[0] : "ROWS FROM(\(all.joined(separator: ", ")))"
+      let columns = spelling.columnAliases(ofFunctionAt: functions.first?.location) ?? columns
       // The relation keeps its name when a user's function or type gets another.
       return calls + (hasOrdinality ? " WITH ORDINALITY" : "") + alias(name ?? functions.first?.columnName, columns)
     case .subquery(let query, let name, let columns, let isLateral):
@@ -270,11 +271,8 @@ struct QueryWriter {
       return "(\(text(operand)) \(isNegated ? "NOT " : "")IN (\(list(elements))))"
     case .between(let operand, let low, let high, let isNegated, let isSymmetric, let at):
       if spelling.spellsOperatorOut(at: at) {
-        let ranges = ([(low, high)] + (isSymmetric ? [(high, low)] : [])).map {
-          ExpressionSyntax.and(
-            [.operation(">=", [operand, $0], at: at), .operation("<=", [operand, $1], at: at)], at: at)
-        }
-        return text(isNegated ? .not(.or(ranges, at: at), at: at) : .or(ranges, at: at))
+        let test = ExpressionSyntax.between(operand, low, high, isNegated: false, isSymmetric: isSymmetric, at: at)
+        return text(isNegated ? .not(test.asComparisons, at: at) : test.asComparisons)
       }
       let words = "\(isNegated ? "NOT " : "")BETWEEN\(isSymmetric ? " SYMMETRIC" : "")"
       return "(\(text(operand)) \(words) \(text(low)) AND \(text(high)))"
@@ -354,10 +352,10 @@ struct QueryWriter {
     }
   }
 
-  private func type(_ type: TypeNameSyntax) -> String {
-    if let own = spelling.object(at: type.location) { return own + (type.isArray ? "[]" : "") }
-    if let known = try? ExpressionBinder.type(type) { return TypeCatalog.format(known) }
+  func type(_ type: TypeNameSyntax) -> String {
     let modifiers = type.modifiers.isEmpty ? "" : "(\(type.modifiers.map(String.init).joined(separator: ",")))"
+    if let own = spelling.object(at: type.location) { return own + modifiers + (type.isArray ? "[]" : "") }
+    if let known = try? ExpressionBinder.type(type) { return TypeCatalog.format(known) }
     return type.names.map(Deparser.quoted).joined(separator: ".") + modifiers + (type.isArray ? "[]" : "")
   }
 
@@ -365,14 +363,20 @@ struct QueryWriter {
     // `f(t)` for `t.f`.
     if let column = spelling.column(call.name, at: call.location) { return column.sql }
     if call.name == ["grouping"] { return "GROUPING(\(list(call.arguments)))" }
-    let name = (call.name.first == "pg_catalog" ? Array(call.name.dropFirst()) : call.name).map(Deparser.quoted)
-    var arguments = call.arguments.enumerated().map { index, argument in
-      let name = index < call.argumentNames.count ? call.argumentNames[index] : ""
-      var text = self.text(argument)
-      if let type = spelling.conversion(ofArgument: index, at: call.location), !argument.isString {
-        text = "(\(text))::\(Deparser.name(ofConstant: type))"
+    let arguments = call.arguments.enumerated().map { index, argument in
+      guard let type = spelling.conversion(ofArgument: index, at: call.location), !argument.isString else {
+        return text(argument)
       }
-      return (name.isEmpty ? "" : "\(Deparser.quoted(name)) => ") + text
+      return "(\(text(argument)))::\(Deparser.name(ofConstant: type))"
+    }
+    return self.call(call, arguments: arguments)
+  }
+
+  func call(_ call: FunctionCallSyntax, arguments: [String]) -> String {
+    let name = (call.name.first == "pg_catalog" ? Array(call.name.dropFirst()) : call.name).map(Deparser.quoted)
+    var arguments = arguments
+    for (index, name) in zip(arguments.indices, call.argumentNames) where !name.isEmpty {
+      arguments[index] = "\(Deparser.quoted(name)) => \(arguments[index])"
     }
     if call.isVariadic, let last = arguments.popLast() { arguments.append("VARIADIC \(last)") }
     var text =
@@ -430,7 +434,7 @@ extension ExpressionSyntax {
 }
 
 extension ExpressionSyntax.BooleanTest {
-  fileprivate var words: String {
+  var words: String {
     switch self {
     case .isTrue: "TRUE"
     case .isNotTrue: "NOT TRUE"

@@ -134,8 +134,11 @@ struct Spelling {
     }
     let alias = aliases[location] ?? syntax.alias ?? syntax.name
     let text = [schema, name].compactMap { $0 }.map(SQLText.identifier).joined(separator: ".")
-    return (text, alias == name && columns.isEmpty ? nil : Self.alias(alias, columns))
+    return (syntax.isOnly ? "ONLY " + text : text, alias == name && columns.isEmpty ? nil : Self.alias(alias, columns))
   }
+
+  /// The list of names behind a function's alias; nil where it stays as it is written.
+  func columnAliases(ofFunctionAt location: Int?) -> [String]? { location.flatMap { columnAliases[$0] } }
 
   /// The list of names behind a join's alias.
   func columnAliases(of join: JoinSyntax) -> [String] {

@@ -25,66 +25,35 @@ package enum StoredExpression {
 }
 
 extension ExpressionBinder {
-  /// SQL for an expression that this binder has bound. It has PostgreSQL's form, which follows from the bound expression,
-  /// where that is read back as the same. Else it is what the user wrote, with its names resolved: a bound expression has
-  /// lost the calls of users' functions and the casts to domains, and some of its functions have no name in SQL.
+  /// SQL for an expression that this binder has bound. It has PostgreSQL's form where the binder can read that back. Else it is
+  /// what the user wrote, with its names resolved.
   package func storedText(of syntax: ExpressionSyntax, boundAs bound: Expression, by deparser: Deparser) -> String {
-    let names = NameLog()
-    _ = rebound(syntax, noting: names)
-    let findings = names.findings
-    var deparser = deparser
-    deparser.marksOperators = true
-    let text = deparser.text(bound)
-    if !syntax.choosesCollation, findings.collations.isEmpty, !bound.functions.contains(.withElements),
-      findings.needed.allSatisfy({ context.catalog.tables[$0]?.auxiliary == nil }),
-      findings.objects.values.allSatisfy({ context.catalog.tables[$0].map { $0.hasOwnType } ?? true }),
-      let again = (try? context.syntax(of: text)).flatMap({ rebound($0, noting: nil) }),
-      deparser.text(again) == text, again.functions == bound.functions
-    {
-      return text
-    }
-    return resolvedText(of: syntax, findings)
+    guard let text = try? ExpressionWriter(binder: self, deparser: deparser).text(of: syntax, as: bound),
+      let again = try? rebound(context.syntax(of: text), noting: nil, isStored: true),
+      again.type == bound.type
+    else { return resolvedText(of: syntax) }
+    return text
   }
 
   /// What the user wrote, with its names resolved.
   package func resolvedText(of syntax: ExpressionSyntax) -> String {
     let names = NameLog()
-    _ = rebound(syntax, noting: names)
-    return resolvedText(of: syntax, names.findings)
+    _ = try? rebound(syntax, noting: names)
+    return writer(names).text(syntax)
   }
 
-  private func resolvedText(of syntax: ExpressionSyntax, _ findings: NameLog.Findings) -> String {
-    QueryWriter(spelling: Spelling(storingExpression: findings, namesRows: scopes.list.count > 1)).text(syntax)
+  func writer(_ names: NameLog) -> QueryWriter {
+    QueryWriter(spelling: Spelling(storingExpression: names.findings, namesRows: scopes.list.count > 1))
   }
 
-  private func rebound(_ syntax: ExpressionSyntax, noting names: NameLog?) -> Expression? {
+  func rebound(_ syntax: ExpressionSyntax, noting names: NameLog?, isStored: Bool = false) throws(SQLError)
+    -> Expression
+  {
     var context = context
     context.names = names
+    if isStored { context.isStored = true }
     var binder = ExpressionBinder(context: context, scopes: scopes, parameters: ParameterTypes(count: 0, given: []))
     binder.storesRoutines = storesRoutines
-    return try? binder.bindUnsettled(syntax)
-  }
-}
-
-extension ExpressionSyntax {
-  /// Whether it has `COLLATE` or an operator of `BytewiseOrder`. Stored SQL keeps these also where they change nothing here, since
-  /// a dump may go to a server with another default collation.
-  fileprivate var choosesCollation: Bool {
-    var left = [self]
-    while let part = left.popLast() {
-      if case .collate = part { return true }
-      if case .operation(let name, _, _) = part, BytewiseOrder.comparison(for: name, over: []) != nil { return true }
-      left += part.parts
-    }
-    return false
-  }
-}
-
-extension Expression {
-  /// Those that it calls, in order. A list of IN is read back as an array.
-  fileprivate var functions: [FunctionID] {
-    let inner = operands.flatMap(\.functions)
-    guard case .call(let id, _, _) = self, id != .array else { return inner }
-    return [id] + inner
+    return try binder.bindUnsettled(syntax)
   }
 }

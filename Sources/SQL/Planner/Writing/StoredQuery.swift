@@ -89,6 +89,13 @@ package enum StoredQuery {
   }
 }
 
+extension TableDescriptor {
+  /// Whether the stored SQL of a view or function has an object's mark. It also depends on row types whose fields it only reads.
+  package func names(_ id: TableID) -> Bool {
+    (view?.sql ?? function?.body ?? "").contains("\"\(StoredQuery.name(of: id))\"")
+  }
+}
+
 extension SelectSyntax {
   /// The same query with these names for its columns: a view may call them otherwise than its query does. Clauses that go by
   /// an old name go by the column's place instead.

@@ -10,24 +10,50 @@ extension String {
     return bytes.replacingTokens(tokens) { $0 == 0 || $0 == tokens.count - 1 ? "" : nil }
   }
 
-  /// Also without those around a name, a number or a call that is cast.
+  /// Stored SQL with only the brackets that PostgreSQL's pretty form has.
   package var pretty: String {
-    let bytes = Array(withoutOuterBrackets.utf8)
+    let bytes = Array(utf8)
     let tokens = Lexer.tokens(of: bytes)
-    var needless: Set<Int> = []
-    for open in tokens.indices where tokens[open].kind == .mark(UInt8(ascii: "(")) {
-      // Behind a name they hold arguments.
-      guard open == 0 || " (,[".utf8.contains(bytes[tokens[open].start - 1]), let close = tokens.operandEnd(open + 1),
-        close < tokens.count, bytes[tokens[close].start...].starts(with: ")::".utf8)
-      else { continue }
-      needless.formUnion([open, close])
+    let brackets = PrettyBrackets(bytes, tokens)
+    // A line break takes the place of the blank before a bracket that is gone.
+    return bytes.replacingTokens(tokens) { brackets.replacements[$0] }.withCasesOnLines
+  }
+
+  /// An expression with a line for each part of CASE.
+  var withCasesOnLines: String {
+    let bytes = Array(utf8)
+    var result: [UInt8] = []
+    var copied = 0
+    var depth = 0
+    for token in Lexer.tokens(of: bytes) {
+      if bytes.isWord(token, "end") { depth = Swift.max(0, depth - 1) }
+      if ["case", "when", "else", "end"].contains(where: { bytes.isWord(token, $0) }) {
+        result += ("\n" + String(repeating: "    ", count: depth)).utf8
+        copied = token.start
+      }
+      if bytes.isWord(token, "case") { depth += 1 }
+      result += bytes[copied..<token.end]
+      copied = token.end
     }
-    return bytes.replacingTokens(tokens) { needless.contains($0) ? "" : nil }
+    return String(decoding: result, as: UTF8.self)
+  }
+
+  /// The key of an index without the `COLLATE` around the whole, and that clause.
+  package var splittingCollation: (key: String, clause: String) {
+    let bytes = Array(utf8)
+    let tokens = Lexer.tokens(of: bytes)
+    guard tokens.count > 4, tokens.closing(0) == tokens.count - 1,
+      let word = tokens.indices.suffix(5).last(where: { bytes.isWord(tokens[$0], "collate") }),
+      word == tokens.count - 3 || tokens[word + 2].kind == .mark(UInt8(ascii: "."))
+    else { return (self, "") }
+    let cut = tokens[word - 1].end
+    return (String(decoding: bytes[1..<cut], as: UTF8.self), String(decoding: bytes[cut...].dropLast(), as: UTF8.self))
   }
 
   /// An expression as the key of an index: in brackets, unless it is a column or a call.
   package var asIndexKey: String {
     let tokens = Lexer.tokens(of: Array(utf8))
+    if PrettyBrackets(Array(utf8), tokens).isKeywordCall { return self }
     return tokens.operandEnd(0) == tokens.count && tokens[0].kind != .number ? self : "(\(self))"
   }
 }

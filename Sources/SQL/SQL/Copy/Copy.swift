@@ -44,6 +44,8 @@ extension SQLSession {
     let (plan, slots) = try outputPlan(copy)
     try requireLockedNames()
     try plan.columns.requireSendable()
+    // COPY names no types, so the client would read the text as the six bytes of a `tid`.
+    if options.format == .binary, plan.columns.contains(where: { $0.surrogate == .address }) { throw .addressAsTID }
     try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)
     var query = execution

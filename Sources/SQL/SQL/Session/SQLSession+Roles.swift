@@ -77,15 +77,6 @@ extension SQLSession {
 
   // MARK: Statements
 
-  /// - Parameter mode: from 1 for ACCESS SHARE, in PostgreSQL's order.
-  func authorize(locking table: TableDescriptor, mode: Int) throws(SQLError) {
-    let (accessShare, rowExclusive) = (1, 3)
-    let writing: Privileges = [.update, .delete, .truncate]
-    if !rights.owns(table), rights.maintains(table) { return }
-    try rights.require(
-      mode == accessShare ? .select : mode == rowExclusive ? writing.union(.insert) : writing, on: table)
-  }
-
   /// The tables that ANALYZE or VACUUM may work on. It skips the others with a warning.
   func maintained(_ tables: [TableDescriptor], by command: String, _ sink: any ResultSink) async throws(SQLError)
     -> [TableDescriptor]

@@ -54,6 +54,7 @@ extension SQLSession {
   private func haveCommitted(_ ending: SessionTransaction, began: UInt64? = nil) {
     countCommit(of: ending, began: began)
     transaction = nil
+    activity.releaseTables()
     dropPortals()
     settings.endTransaction()
     giveBackMemory()
@@ -75,6 +76,7 @@ extension SQLSession {
   func rollBackTransaction() async {
     guard let ending = transaction else { return }
     transaction = nil
+    activity.releaseTables()
     counts.rollbacks += 1
     dropPortals()
     settings.restore(ending.settingsBefore)
@@ -101,6 +103,7 @@ extension SQLSession {
         // What came since is undone in any case: nobody need wait for its locks. Where this fails, ROLLBACK TO will say so.
         transaction?.keepID()
         if let mark = savepoint.mark { try? await transaction?.data?.rollback(to: mark) }
+        activity.releaseTables(keeping: savepoint.tableLockCount)
         await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
         return
       }
@@ -110,6 +113,7 @@ extension SQLSession {
       if let chained = transaction?.chained { settings.setCharacteristics(chained) }
       let data = transaction?.data
       transaction?.data = nil
+      activity.releaseTables()
       await data?.rollback()
       await advisoryLocks.transactionEnded()
     }
@@ -198,6 +202,7 @@ extension SQLSession {
     let data = transaction?.data
     transaction?.data = nil
     transaction?.deferred = nil
+    activity.releaseTables()
     do throws(SQLError) {
       try await data?.commit(deadline: statementDeadline())
     } catch {
@@ -276,6 +281,12 @@ extension SQLSession {
       try await rollBack(toSavepoint: index)
       return "ROLLBACK"
     case .twoPhase(let command):
+      if command == "PREPARE TRANSACTION" {
+        // It ends its block whatever its outcome is, and drivers send no ROLLBACK behind it.
+        let hasFailed = transaction?.phase == .failed
+        await rollBackTransaction()
+        if hasFailed { return "ROLLBACK" }
+      }
       throw .unsupported(command, hint: "Use COMMIT; a transaction's rows may be on any number of nodes.")
     }
   }
@@ -300,7 +311,8 @@ extension SQLSession {
     // The data plane's transaction begins with a query: until then its level can still be chosen.
     if !Rule.levelIsChosenLate.holds { _ = try beginData() }
     let savepoint = SessionTransaction.Savepoint(
-      name: name, mark: transaction?.data?.mark(), locksTaken: advisoryLocks.takenCount, settings: settings,
+      name: name, mark: transaction?.data?.mark(), locksTaken: advisoryLocks.takenCount,
+      tableLockCount: activity.tableLockCount, settings: settings,
       portalNumber: nextPortalNumber, channels: transaction?.channels ?? ChannelChanges(),
       droppedAtCommit: transaction?.droppedAtCommit ?? [], savepointBytes: transaction?.savepointBytes ?? 0,
       deferred: transaction?.deferred?.events.mark ?? DeferredEvents.Mark())
@@ -324,6 +336,7 @@ extension SQLSession {
     let savepoint = transaction.savepoints[index]
     transaction.keepID()
     if let mark = savepoint.mark { try await transaction.data?.rollback(to: mark) }
+    activity.releaseTables(keeping: savepoint.tableLockCount)
     await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
     routines.lockedVersions.forgetThose(notIn: catalog)
     transaction.savepoints.removeSubrange((index + 1)...)

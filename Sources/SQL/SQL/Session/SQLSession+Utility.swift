@@ -13,6 +13,9 @@ extension SQLSession {
     _ syntax: StatementSyntax, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     if routines.isRestricted { try RestrictedOperation.admit(syntax) }
+    let outerMode = activity.lockMode
+    activity.lockMode = syntax.lockMode
+    defer { activity.lockMode = outerMode }
     switch syntax {
     case .createTableAs(let create) where create.prepared != nil:
       return try await createTable(fromPrepared: create, execution, sink: sink)
@@ -200,7 +203,7 @@ extension SQLSession {
       throw SQLError(.noActiveTransaction, "LOCK TABLE can only be used in transaction blocks")
     }
     let rowExclusive = 3
-    var tables: [TableDescriptor] = []
+    var locked: [TableDescriptor] = []
     let context = bindingContext()
     for relation in relations {
       try context.requireUsage(ofSchema: relation.schema)
@@ -211,12 +214,17 @@ extension SQLSession {
         } catch { throw error.located(in: execution.statement.text) }
         continue
       }
-      try authorize(locking: found, mode: mode)
-      if found.isTable { tables.append(found) }
+      locked += try catalog.relations(lockedWith: found, isOnly: relation.isOnly, mode: mode, by: rights)
     }
+    var tables = locked.filter(\.isTable)
     guard mode > rowExclusive else {
       if settings.currentCharacteristics.level.isolation > .readCommitted { transaction?.lockedNames.note(tables) }
+      for relation in locked { activity.holds(relation.id) }
       return
+    }
+    // The writers of a partition name its table.
+    if mode >= TableLock.Mode.share.rawValue {
+      tables += Set(locked.compactMap(\.partition?.table)).sorted().compactMap { catalog.tables[$0] }
     }
     let changes = try definer(execution, sink: sink).schemaChanges("LOCK TABLE", isOneStep: false)
     // PostgreSQL logs this mode for its standbys, under the transaction's id.
@@ -237,6 +245,7 @@ extension SQLSession {
           .lockNotAvailable, "could not obtain lock on relation \"\(table.name)\"", detail: error.detail)
       }
     }
+    for relation in locked { activity.holds(relation.id) }
   }
 
   private func setConstraints(

@@ -36,6 +36,7 @@ final class SessionTransaction {
     var mark: SavepointMark?
     /// Of `AdvisoryLocks`.
     var locksTaken: Int
+    var tableLockCount: Int
     var settings: Settings
     /// Portals from this number on were made behind it.
     var portalNumber: UInt64

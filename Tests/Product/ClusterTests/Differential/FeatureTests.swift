@@ -15,7 +15,7 @@ extension ClusterTests {
         "row_security", "merge_and_views", "aggregates_and_options", "policies_with_routines",
         "text_search", "jsonpath", "inverted_indexes", "frequent_terms", "narrowed_reads", "merged_queries",
         "merged_views",
-        "exclusion_constraints",
+        "exclusion_constraints", "shown_expressions", "only_and_locks", "views_over_rows",
         "trigrams", "documents",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "plpgsql_expressions", "kept_domains", "untouched_rows", "namesakes", "search_paths", "acting_roles",

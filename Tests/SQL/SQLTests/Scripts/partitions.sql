@@ -436,8 +436,8 @@ SELECT 1
 # It would have no rows.
 SELECT * FROM ONLY users;
 ----
-ERROR: 0A000: ONLY for the partitioned table "users" is not supported
-POSITION: 20
+id:integer|region:text|email:text|name:text
+SELECT 0
 
 DROP TABLE users;
 ----
@@ -1015,8 +1015,8 @@ DETAIL: The new partition may contain only the columns present in parent.
 # It would have no rows.
 SELECT * FROM ONLY logs;
 ----
-ERROR: 0A000: ONLY for the partitioned table "logs" is not supported
-POSITION: 20
+day:integer|body:text
+SELECT 0
 
 DELETE FROM ONLY logs_2 WHERE day = 77;
 ----

@@ -15,6 +15,8 @@ struct StoredCondition {
 
 /// What a row has to meet: one of these conditions. Without any, no row does.
 struct RowRule {
+  static var noRows: RowRule { RowRule(choices: []) }
+
   var choices: [StoredCondition]
   /// Of a restrictive policy.
   var name: String?
@@ -138,12 +140,15 @@ extension StatementBinder {
   }
 
   /// The rows of an entry of FROM that the role may see.
-  mutating func visibleRows(_ source: RowSource, of table: TableDescriptor, named name: String, isTarget: Bool)
+  mutating func visibleRows(
+    _ source: RowSource, of table: TableDescriptor, named relation: RelationSyntax, isTarget: Bool
+  )
     throws(SQLError) -> RowSource
   {
     if isTarget { return try writtenRows(source, of: table) }
+    if context.namesNoRows(relation) { return try hiding(source, of: table, by: [.noRows]) }
     guard table.traits.hasRowSecurity else { return source }
-    let locked = lockedEntries.contains(name) ? try context.rules(of: table, for: .update) : []
+    let locked = lockedEntries.contains(relation.alias ?? table.name) ? try context.rules(of: table, for: .update) : []
     if table.partition != nil, !locked.isEmpty {
       throw .unsupported(
         "locking rows of a partition under its own policies", hint: "Lock them through the partitioned table.")

@@ -18,6 +18,8 @@ struct WrittenRelation {
   var views: [WrittenView] = []
   /// The partition below these views, or that of `MERGE`: the statement finds no other rows.
   var partition: TableDescriptor?
+  /// Whether the statement or its view names a partitioned table with `ONLY`.
+  var hasNoRows = false
 
   private static let systemColumns = ["tableoid", "ctid", "xmin", "xmax"]
 
@@ -83,7 +85,7 @@ extension StatementBinder {
   private func layers(of table: TableDescriptor) throws(SQLError) -> [[RowRule]] {
     let views = written.views.reversed().compactMap(\.filter).map { [RowRule(choices: [$0])] }
     let policies = try policies(of: table, for: written.command, areNew: false)
-    var first = policies
+    var first = written.hasNoRows ? [.noRows] : policies
     if let partition = written.partition {
       let own = StoredCondition(
         syntax: context.condition(of: partition, and: nil, on: RelationSyntax(name: table.name)),
