@@ -12,8 +12,8 @@ struct ReplayTests {
       let found = try #require(text.firstMatch(of: /event hash (\d+)\nscenario +(.+)/), "\(text)")
       return (found.1, found.2.split(separator: " ").map(String.init))
     }
-    // The second process is given the scenario that the first one has drawn.
-    let drawn = try run([])
-    #expect(try run(drawn.flags).hash == drawn.hash)
+    // The second process is given the scenario that the first one has printed.
+    let first = try run(["--nodes", "3"])
+    #expect(try run(first.flags).hash == first.hash)
   }
 }
