@@ -1,21 +1,36 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+/// Set by `tools/package`: all modules are fully optimized, and the program has no mutants.
+let isForPackage = Context.environment["APUS_PACKAGE"] == "1"
+
 /// Settings of every Swift target: language mode 6, an async call stays on its loop, warnings are errors.
-let common: [SwiftSetting] = [
-  .swiftLanguageMode(.v6),
-  .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-  .enableUpcomingFeature("ExistentialAny"),
-  .treatAllWarnings(as: .error),
-]
+let common: [SwiftSetting] =
+  [
+    .swiftLanguageMode(.v6),
+    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+    .enableUpcomingFeature("ExistentialAny"),
+    .treatAllWarnings(as: .error),
+  ] + (isForPackage ? [.define("PACKAGE")] : [])
 
 /// In release, exclusive access is not checked at run time, which takes some 5 % of a transaction's CPU; a debug build has it.
 let strict: [SwiftSetting] =
   common + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
-/// Settings of modules that no statement waits for, and of tests whose time goes into what they test. Not optimized, they are built in a
-/// quarter of the time.
-let cold: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+/// Settings that shorten the optimized build, unless it is for a package.
+func lessOptimized(_ flags: String...) -> [SwiftSetting] {
+  isForPackage ? strict : strict + [.unsafeFlags(flags, .when(configuration: .release))]
+}
+
+/// For modules that no read or write of rows waits for, and for tests whose time goes into what they test. They are built in a quarter of
+/// the time.
+let cold = lessOptimized("-Onone")
+
+/// For modules that mostly call others. Without specialized generics they are built in about half of the time.
+let unspecialized = lessOptimized("-Osize", "-Xllvm", "-sil-disable-pass=generic-specializer")
+
+/// For modules that need specialized generics, and that a prepared statement does not run. They inline less.
+let compact = lessOptimized("-Osize")
 
 /// Settings of targets that hold raw pointers: each use of one must say `unsafe`, and exclusive access is always checked.
 let strictMemory: [SwiftSetting] =
@@ -122,10 +137,11 @@ let modules: [Target] = [
   module("Base/Security", ["CLibSSL", "Passwords", "Runtime", nio, logging]),
 
   // Model: expressions, and the descriptions of tables and placement that all layers share.
-  module("Model/PlacementRules", ["Keys", "Values"]),
+  module("Model/PlacementRules", ["Keys", "Values"], settings: compact),
   module("Model/Expressions", ["Batches", "Coding", "Encodings", "Mutants", "Values"]),
   module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
-  module("Model/CatalogChanges", ["Coding", "Expressions", "Keys", "PlacementRules", "Schema", "Values"]),
+  module(
+    "Model/CatalogChanges", ["Coding", "Expressions", "Keys", "PlacementRules", "Schema", "Values"], settings: cold),
   module("Model/Operations", ["Batches", "CatalogChanges", "Coding", "Expressions", "Keys", "Schema", "Values"]),
   module("Model/VectorIndex", ["Batches", "CVectors", "Coding", "Expressions", "Keys", "Schema", "Values"]),
 
@@ -149,7 +165,7 @@ let modules: [Target] = [
     [
       "CatalogChanges", "Coding", "Keys", "MVCC", "Mutants", "Operations", "PlacementRules", "Runtime", "Schema",
       "Storage", "Tablet", "Transport", "Values", "WriteAheadLog", nio, logging,
-    ]),
+    ], settings: compact),
   module(
     "KeyValue/Transactions",
     [
@@ -158,14 +174,14 @@ let modules: [Target] = [
     ]),
   module(
     "KeyValue/Encryption",
-    ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging]),
+    ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging], settings: compact),
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Operations", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.
   module(
     "SQL/Functions",
     ["CCrypt", "CICU", "COpenSSL", "CStemmer", "CVectors", "Coding", "Encodings", "Expressions", "Mutants", "Values"]),
-  module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"]),
+  module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"], settings: compact),
   module(
     "SQL/SessionState",
     [
@@ -178,7 +194,7 @@ let modules: [Target] = [
     [
       "Batches", "Coding", "Expressions", "Keys", "Mutants", "Operations", "PlacementRules", "Plan", "Schema",
       "SessionState", "Syntax", "Values",
-    ]),
+    ], settings: compact),
   module(
     "SQL/Executor",
     [
@@ -190,14 +206,14 @@ let modules: [Target] = [
     [
       "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules", "Plan", "Planner", "Schema",
       "SessionState", "Syntax", "Values", "VectorIndex",
-    ]),
+    ], settings: cold),
   module(
     "SQL/Definitions",
     [
       "Batches", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants",
       "Operations", "Passwords", "PlacementRules", "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax",
       "SystemCatalog", "Values", "VectorIndex",
-    ]),
+    ], settings: cold),
   module(
     "SQL/SQL",
     [
@@ -211,7 +227,7 @@ let modules: [Target] = [
     [
       "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Raft", "Runtime", "Schema",
       "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
-    ]),
+    ], settings: unspecialized),
   module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
   module(
     "Cluster/BackupFiles",
@@ -222,21 +238,21 @@ let modules: [Target] = [
       "BackupFiles", "Catalog", "CatalogChanges", "Coding", "Keys", "MVCC", "Node", "Operations", "PlacementRules",
       "Runtime", "Schema", "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
       logging,
-    ]),
+    ], settings: unspecialized),
   module(
     "Cluster/Standby",
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Coding", "KeyValueLayer", "Keys", "MVCC", "Mutants",
       "Node", "Operations", "PlacementRules", "Runtime", "Schema", "SessionState", "Tablet", "Transactions",
       "Transport", "Values", logging,
-    ]),
+    ], settings: unspecialized),
   module(
     "Cluster/Changes",
     [
       "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "Operations",
       "PlacementRules", "Plan", "Planner", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet",
       "Transactions", "Values", logging,
-    ]),
+    ], settings: compact),
 
   // Fronts: the PostgreSQL and Redis protocols, and their clients.
   module(
@@ -254,13 +270,13 @@ let modules: [Target] = [
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module("Fronts/PostgresClient", ["CLibPQ", "Encodings"]),
-  module("Fronts/SQLShell", ["CEditLine", "Encodings", "Mutants", "PostgresClient"]),
+  module("Fronts/SQLShell", ["CEditLine", "Encodings", "Mutants", "PostgresClient"], settings: compact),
   module(
     "Fronts/Subscriptions",
     [
       "Keys", "Node", "Operations", "PostgresClient", "PostgresWire", "Runtime", "SQL", "Schema", "SessionState",
       "Tablet", "Transactions", "Values", logging,
-    ]),
+    ], settings: compact),
 
   // Process: settings, sockets and HTTP pages around a node.
   module("Process/TraceExport", ["CCurl", "Runtime", "Traces", logging]),
@@ -279,14 +295,14 @@ let modules: [Target] = [
     ], settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.
-  module("Verification/Checkers"),
+  module("Verification/Checkers", settings: compact),
   module(
     "Verification/Simulation",
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Checkers", "Coding", "Executor", "Keys",
       "Node", "Operations", "Raft", "RedisWire", "Runtime", "SQL", "Schema", "SessionState", "Standby", "Storage",
       "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
-    ]),
+    ], settings: compact),
   module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
 
   .executableTarget(
