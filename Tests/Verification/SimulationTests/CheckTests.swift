@@ -115,6 +115,18 @@ struct CheckTests {
       ])
   }
 
+  @Test("has no finding for a row that kept its checks in the session that wrote it")
+  func changeableChecks() throws {
+    _ = try run(
+      """
+      DROP TABLE t; CREATE DOMAIN new_year AS timestamptz CHECK (VALUE::date = '2020-01-01');
+      CREATE TABLE t (a timestamptz CHECK (a::date = '2020-01-01'), b new_year)
+      """)
+    _ = try run("SET timezone = 9; INSERT INTO t VALUES ('2020-01-01', '2020-01-01'); RESET timezone")
+    #expect(try run("SELECT 1 FROM t WHERE a::date <> '2020-01-01'").count == 1)
+    #expect(try findings() == [])
+  }
+
   @Test("runs the function of a check as the table's owner, and does not let it write")
   func functions() throws {
     func define(_ body: String) throws {

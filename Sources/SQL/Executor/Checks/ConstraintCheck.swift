@@ -11,12 +11,14 @@ package struct ConstraintCheck {
   package struct Result: Sendable {
     /// One line for each broken constraint.
     package var findings: [String] = []
-    /// One warning for each constraint whose condition has raised an error.
+    /// One warning for each constraint whose condition has raised an error, or may have held when the rows were written.
     package var unverified: [SQLError] = []
   }
 
   private struct Constraint {
     let title: String
+    /// Whether its condition depends on the time or the session, as `due > now()` does.
+    var isChangeable = false
     /// Describes each of the rows that break it.
     let violations: ([Row]) async throws(SQLError) -> [String]
     var count = 0
@@ -55,7 +57,10 @@ package struct ConstraintCheck {
       }
     }
     for constraint in constraints {
-      if let example = constraint.example {
+      if constraint.isChangeable, constraint.count > 0 {
+        let cause = "it depends on the time or the session, and is false now for \(constraint.count) of the rows"
+        result.unverified.append(SQLError(.checkViolation, "\(constraint.title) is not verified: \(cause)"))
+      } else if let example = constraint.example {
         result.findings.append("\(constraint.title) is violated by \(constraint.count) of the rows. \(example)")
       }
       if let failure = constraint.failure {
@@ -78,7 +83,8 @@ package struct ConstraintCheck {
     table.columns.enumerated().flatMap { position, column in
       (column.domain?.rules ?? []).filter { $0.check?.isValidated ?? true }.map { rule in
         let name = rule.check.map { "check constraint \"\($0.name)\"" } ?? "not-null constraint"
-        return constraint("\(name) of the domain of column \"\(column.name)\"") { row throws(SQLError) in
+        let title = "\(name) of the domain of column \"\(column.name)\""
+        return constraint(title, condition: rule.check?.expression) { row throws(SQLError) in
           try await executor.isBroken(rule, by: row[position])
         }
       }
@@ -88,15 +94,19 @@ package struct ConstraintCheck {
   private var checks: [Constraint] {
     table.orderedChecks.filter(\.isValidated).map { check in
       let condition = check.expression.conditionForSession ?? check.expression
-      return constraint("check constraint \"\(check.name)\"") { row throws(SQLError) in
+      return constraint("check constraint \"\(check.name)\"", condition: condition) { row throws(SQLError) in
         if case .bool(false) = try await executor.value(ofStored: condition, row) { true } else { false }
       }
     }
   }
 
-  private func constraint(_ title: String, isBroken: @escaping (Row) async throws(SQLError) -> Bool) -> Constraint {
+  private func constraint(
+    _ title: String, condition: Expression? = nil, isBroken: @escaping (Row) async throws(SQLError) -> Bool
+  ) -> Constraint {
     let shown = table.hasUserKey ? table.userKeyPositions : table.columns.indices.filter { !table.columns[$0].isHidden }
-    return Constraint(title: title) { rows throws(SQLError) in
+    // A user's function is volatile unless it says otherwise, so that tells nothing.
+    let isChangeable = condition?.contains { !$0.callsRoutine && $0.volatility != .immutable } ?? false
+    return Constraint(title: title, isChangeable: isChangeable) { rows throws(SQLError) in
       var found: [String] = []
       for row in rows where try await isBroken(row) {
         found.append("\(table.shownKey(shown, shown.map { row[$0] })) is one of them.")
