@@ -5,7 +5,7 @@ import Values
 extension SQLSession {
   /// An error as the session's role sees it.
   func shown(_ error: SQLError) -> SQLError {
-    naming(catalog.namingPartition(in: withoutForbiddenValues(error), schema: error.shownSchema ?? ""))
+    naming(catalog.namingPartition(in: withLabels(withoutForbiddenValues(error)), schema: error.shownSchema ?? ""))
   }
 
   /// An error with the names of types that the catalog has.
@@ -31,15 +31,26 @@ extension SQLSession {
     var bare = error
     bare.detail = nil
     // That of a partition's bound names no table.
-    guard let name = error.table else { return bare }
+    guard error.table != nil else { return bare }
+    // A failed transaction may have taken its new table along.
+    guard let quoted = quotedTable(of: error) else { return error }
+    return !rights.has(.select, on: quoted) || rights.isLimited(byPoliciesOf: quoted) ? bare : error
+  }
+
+  private func withLabels(_ error: SQLError) -> SQLError {
+    guard let detail = error.detail, detail.contains("#"), let table = quotedTable(of: error) else { return error }
+    var labeled = error
+    labeled.detail = KeyLabels(table: table, format: formatSettings).insert(into: detail)
+    return labeled
+  }
+
+  /// The table whose values the error of a constraint shows.
+  private func quotedTable(of error: SQLError) -> TableDescriptor? {
+    guard let name = error.table else { return nil }
     let table = catalog.relation(schema: error.shownSchema ?? "", name: name)
     // That of a foreign key may quote the table that is referred to.
     let key = table?.foreignKeys.first { $0.name == error.constraint }
-    let quoted =
-      error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
-    // A failed transaction may have taken its new table along.
-    guard let quoted, !rights.has(.select, on: quoted) || rights.isLimited(byPoliciesOf: quoted) else { return error }
-    return bare
+    return error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
   }
 }
 

@@ -406,3 +406,21 @@ drop type mood;
 ----
 DROP TYPE
 
+# The detail of an error has labels, and leaves a text alone that looks like the number of one.
+create type suit as enum ('clubs', 'hearts');
+----
+CREATE TYPE
+
+create table cards (s suit, note text, primary key (s, note));
+----
+CREATE TABLE
+
+create table hands (held suit, note text, constraint dealt foreign key (held, note) references cards);
+----
+CREATE TABLE
+
+insert into hands values ('hearts', '#65536');
+----
+ERROR: 23503: insert or update on table "hands" violates foreign key constraint "dealt"
+DETAIL: Key (held, note)=(hearts, #65536) is not present in table "cards".
+
