@@ -11,6 +11,9 @@ extension JoinTree {
     guard case .join(var join) = self, join.kind != .full else { return self }
     join.left = join.left.withLeftJoinsLast(leaving: &rest)
     guard join.kind == .inner, !join.right.reads(join.left) else { return .join(join) }
+    // A column outside the tree is the value of a subquery, which may read `b`.
+    let own = places
+    guard join.conditions.allSatisfy({ $0.columnsUsed.isSubset(of: own) }) else { return .join(join) }
     let left = join.left.withoutLeftJoins(following: join.conditions)
     let right = join.right.withLeftJoinsLast(leaving: &rest).withoutLeftJoins(following: join.conditions)
     let moved: [JoinNode] = left.joins + right.joins
