@@ -91,3 +91,7 @@ SELECT id FROM notes n WHERE EXISTS (SELECT FROM remarks r JOIN mails m ON m.id 
 SELECT id FROM notes n WHERE EXISTS (SELECT FROM remarks r LEFT JOIN mails m ON m.id = r.id WHERE r.note = n.id AND r.word = 'w5' AND m.id IS NULL)
 UPDATE notes n SET amount = 0 WHERE EXISTS (SELECT FROM remarks r WHERE r.note = n.id AND r.word = 'w5') RETURNING id
 DELETE FROM remarks r WHERE EXISTS (SELECT FROM notes n WHERE n.id = r.note AND n.title = 'n7') RETURNING id
+-- The subquery of an inner join reads the optional side of an earlier left join.
+CREATE TABLE hops (id int PRIMARY KEY, next int)
+INSERT INTO hops VALUES (1, 2), (2, 3), (3, 1), (4, NULL)
+SELECT a.id, d.id FROM hops a LEFT JOIN (SELECT * FROM hops LIMIT 9) b ON b.id = a.next JOIN hops c ON c.id = (SELECT min(id) FROM hops WHERE next = b.next) JOIN hops d ON d.id = c.next

@@ -1,0 +1,1 @@
+"""The parts of tools/judge-queries and tools/bench statements."""

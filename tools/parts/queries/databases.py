@@ -1,0 +1,52 @@
+"""The servers of a comparison, and a session on each that has the same shop."""
+
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from parts.judging.definitions import TABLESPACES
+from parts.judging.ways import administer, tablespaces
+from parts.regression import servers
+from parts.regression.client import Session
+
+from .shop import LOGIN, ROLE, Shop, must
+
+OTHER_PLANS = "SET enable_hashjoin = off; SET enable_hashagg = off; SET enable_seqscan = off"
+# The server and the settings of each way to run a statement.
+WAYS = {
+    "apus": ("single", ""),
+    "unoptimized": ("single", "SET apus.optimize = off"),
+    "spilling": ("single", "SET work_mem = '64kB'"),
+    "split": ("split", ""),
+    "self-check": ("postgresql", OTHER_PLANS),
+}
+
+
+@contextmanager
+def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator[tuple[Session, dict[str, Session]]]:
+    """PostgreSQL's session, and that of each way."""
+    with ExitStack() as stack:
+        directory = Path(stack.enter_context(TemporaryDirectory(prefix="apus-queries-")))
+        directory.chmod(0o755)
+        settings = "-c max_parallel_workers_per_gather=0 -c random_page_cost=1.1 -c work_mem=64MB"
+        starts = {
+            "postgresql": servers.postgresql(directory, port + 10, settings),
+            "single": servers.apus(directory / "single", port, 1, is_built=True),
+            "split": servers.apus(directory / "split", port + 1, 3, is_built=True),
+        }
+        ports: dict[str, int] = {}
+
+        def connect(name: str, settings: str) -> Session:
+            if name not in ports:
+                server = stack.enter_context(starts[name])
+                ports[name] = server.port
+                setup = ["CREATE DATABASE shop", f"CREATE ROLE {ROLE}", *(tablespaces() if name == "split" else [])]
+                administer(server, "postgres" if name == "postgresql" else "apus", *setup)
+                with closing(Session(server.port, "shop", timeout=600)) as loader:
+                    shop.load(loader, TABLESPACES if name == "split" else ())
+            session = stack.enter_context(closing(Session(ports[name], "shop", timeout + 60)))
+            must(session, f"{LOGIN}; {settings}; SET statement_timeout = {int(timeout * 1000)}")
+            return session
+
+        yield connect("postgresql", ""), {way: connect(*WAYS[way]) for way in ways}
