@@ -195,7 +195,7 @@ extension ClusterTests {
     let busyBefore = cluster.busyLoops(millisecondsMin: 500)
     let rows = (1...100_000).map { "(\($0), 'x')" }.joined(separator: ",")
     let result = try PostgresConnection(cluster.targets[0]).execute(
-      "SELECT count(*) FROM (VALUES \(rows)) v", timeout: .seconds(30))
+      "SELECT count(*) FROM (VALUES \(rows)) v", timeout: .seconds(600))
     #expect(result.rows == [["100000"]])
     #expect(cluster.busyLoops(millisecondsMin: 500) == busyBefore)
   }

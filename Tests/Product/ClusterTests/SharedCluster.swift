@@ -60,7 +60,12 @@ private enum AtExit {
       AtExit.cluster.withLock { cluster in
         // SIGKILL first: the scripts need a program that could be gone.
         cluster?.killAll()
-        let busyLoops = cluster?.busyLoops() ?? []
+        #if DEBUG
+          // Unoptimized code takes over ten times as long for the same steps.
+          let busyLoops = cluster?.busyLoops(millisecondsMin: 10_000) ?? []
+        #else
+          let busyLoops = cluster?.busyLoops() ?? []
+        #endif
         _ = try? cluster?.destroy()
         if let directory = cluster?.directory { try? FileManager.default.removeItem(at: directory) }
         if busyLoops.isEmpty { return }
