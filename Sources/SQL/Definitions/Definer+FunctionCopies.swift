@@ -71,11 +71,12 @@ struct FunctionCopies {
   /// - Parameter context: with the function as it is now.
   fileprivate func renew(in object: inout TableDescriptor, _ context: BindingContext) throws(SQLError) {
     if var domain = object.domain {
-      let builder = DomainBuilder(context: context, name: object.name)
-      if let sql = staleSQL(of: domain.defaultValue) {
+      if case .expression(let old, let sql)? = domain.defaultValue, isStale(old) {
+        let builder = DomainBuilder(context: context.rebinding(old), name: object.name)
         domain.defaultValue = try builder.value(context.syntax(of: sql), of: domain.type)
       }
       for (place, check) in domain.checks.enumerated() where isStale(check.expression) {
+        let builder = DomainBuilder(context: context.rebinding(check.expression), name: object.name)
         domain.checks[place].expression = try builder.bind(context.syntax(of: check.condition), of: domain)
           .stored
       }
@@ -84,8 +85,8 @@ struct FunctionCopies {
     }
     for (position, column) in context.catalog.shape(of: object).columns.enumerated() where !column.isHidden {
       let isOwn = object.partition?.ownDefaults.contains { $0.column == column.id } ?? true
-      guard isOwn, let sql = staleSQL(of: column.defaultValue) else { continue }
-      let value = try DefaultBuilder(context: context).value(context.syntax(of: sql), for: column)
+      guard isOwn, case .expression(let old, let sql)? = column.defaultValue, isStale(old) else { continue }
+      let value = try DefaultBuilder(context: context.rebinding(old)).value(context.syntax(of: sql), for: column)
       if let place = object.partition?.ownDefaults.firstIndex(where: { $0.column == column.id }) {
         object.partition?.ownDefaults[place].value = value
       } else {
@@ -94,11 +95,11 @@ struct FunctionCopies {
     }
     for (position, column) in object.columns.enumerated() where hasOtherValues {
       guard case .generated(let value, let sql)? = column.defaultValue, isStale(value) else { continue }
-      object.columns[position].defaultValue = try DefaultBuilder(context: context)
+      object.columns[position].defaultValue = try DefaultBuilder(context: context.rebinding(value))
         .generated(context.syntax(of: sql), for: column, of: object)
     }
     for (place, check) in object.checks.enumerated() where isStale(check.expression) && object.scope(of: check) == nil {
-      var binder = try ExpressionBinder(over: object, clause: "check constraints", context)
+      var binder = try ExpressionBinder(over: object, clause: "check constraints", context.rebinding(check.expression))
       binder.storesRoutines = true
       let condition = try binder.bindCondition(try context.syntax(of: check.condition))
       object.checks[place].expression = binder.stored(condition.leftToSession)
@@ -111,7 +112,7 @@ struct FunctionCopies {
   {
     func renewed(_ old: Expression, _ sql: String, isCondition: Bool) throws(SQLError) -> Expression {
       guard isStale(old) else { return old }
-      var binder = try ExpressionBinder(over: table, clause: "index expressions", context)
+      var binder = try ExpressionBinder(over: table, clause: "index expressions", context.rebinding(old))
       let syntax = try context.syntax(of: sql)
       let bound = isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
       return binder.stored(try context.immutable(bound, in: "index expression", at: nil))

@@ -113,6 +113,9 @@ extension Definer {
     as given: CreateTableAsSyntax
   ) async throws(SQLError) -> Int? {
     var syntax = given
+    if syntax.isMaterializedView, bindingContext().isTemporary(new: syntax.relation) {
+      throw SQLError(.insufficientPrivilege, "cannot create temporary table within security-restricted operation")
+    }
     try await place(table: &syntax.relation, onCommit: syntax.onCommit)
     let changes = try schemaChanges("CREATE TABLE AS", isOneStep: false)
     var context = bindingContext()

@@ -119,7 +119,8 @@ struct TypeChange {
     for var check in table.checks where isReached(check.expression) {
       let needsSession = check.expression.conditionForSession != nil
       let (bound, sql) = try rebound(
-        check.condition, over: table, isCondition: true, storesRoutines: needsSession, context)
+        check.condition, over: table, isCondition: true, storesRoutines: needsSession,
+        context.rebinding(check.expression))
       let condition = needsSession ? bound.leftToSession : bound
       let scope = table.scope(of: check)
       (check.expression, check.sql) = (condition.recording(check.expression.recordedFunctions), "CHECK (\(sql))")
@@ -140,14 +141,15 @@ struct TypeChange {
           }
           continue
         }
-        let (bound, sql) = try rebound(key.sql, over: table, isCondition: false, context)
+        let (bound, sql) = try rebound(key.sql, over: table, isCondition: false, context.rebinding(key.expression))
         let value = try context.immutable(bound, in: "index expression", at: nil)
         if index.method == nil { try context.catalog.requireOrder(ofIndexKey: value.type) }
         index.keys[place].expression = value.recording(key.expression.recordedFunctions)
         index.keys[place].sql = sql
       }
       if let predicate = index.predicate, isReached(predicate.expression) {
-        let (bound, sql) = try rebound(predicate.sql, over: table, isCondition: true, context)
+        let (bound, sql) = try rebound(
+          predicate.sql, over: table, isCondition: true, context.rebinding(predicate.expression))
         let condition = try context.immutable(bound, in: "index predicate", at: nil)
         let own = IndexPredicate(expression: condition.recording(predicate.expression.recordedFunctions), sql: sql)
         index.predicate = table.scope(of: index)?.limiting(own, on: table) ?? own

@@ -84,6 +84,14 @@ extension CatalogNames {
     return (isInReach(object) ? "" : SQLText.identifier(object.schema) + ".") + SQLText.identifier(own.name)
   }
 
+  /// Of a built-in object, where the search path leads to a user's namesake.
+  func hiddenSearchName(_ oid: UInt32, as type: TypeKind) -> String? {
+    guard searchPath.schemas.first != "pg_catalog", let name = SearchLanguage.with(oid: oid, as: type)?.name(as: type),
+      bindingContext.searchNamesakes(type)[name] != nil
+    else { return nil }
+    return "pg_catalog." + name
+  }
+
   /// Of a user's object, or of a built-in one whose name begins with the database.
   func searchID(named name: String, as type: TypeKind) throws(SQLError) -> UInt32 {
     let (kind, parts): (Auxiliary.Kind, [String]) = (

@@ -64,7 +64,7 @@ package final class CatalogNames: ObjectNames.Source {
     case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
     case .regoper, .regoperator: operatorName(oid, withOperands: type == .regoperator)
     case .regcollation: collationName(oid)
-    case .regconfig, .regdictionary: searchName(oid)
+    case .regconfig, .regdictionary: searchName(oid) ?? hiddenSearchName(oid, as: type)
     default: labels(of: type).first { $0.number == oid }?.name
     }
   }

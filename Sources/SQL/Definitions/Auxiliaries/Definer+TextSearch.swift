@@ -11,6 +11,7 @@ extension Definer {
   /// The id of a built-in object or of a user's.
   func searchObject(_ kind: Auxiliary.Kind, named names: [String]) throws(SQLError) -> TableID {
     let type: TypeKind = kind == .configuration ? .regconfig : .regdictionary
+    if names.count == 1, let own = bindingContext().searchNamesakes(type)[names[0]] { return own }
     let builtIn = try? SearchLanguage.named(names.map(SQLText.identifier).joined(separator: "."), as: type)
     if let builtIn, builtIn != .unaccent || catalog.installed(extension: builtIn.name) != nil {
       return TableID(builtIn.oid(as: type))

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Values
 
 extension BindingContext {
@@ -12,6 +13,41 @@ extension BindingContext {
     }
     let found = searchPath.schemas(for: names).lazy.compactMap { schema in named.first { $0.schema == schema } }.first
     return found.flatMap { catalog.tables[$0.id] }
+  }
+
+  /// The objects of users that the search path has before built-in ones of the same name, by that name.
+  /// - Parameter type: `regconfig` or `regdictionary`.
+  package func searchNamesakes(_ type: TypeKind) -> [String: TableID] {
+    let kind: Auxiliary.Kind = type == .regconfig ? .configuration : .dictionary
+    var found: [String: TableID] = [:]
+    for schema in searchPath.schemas.prefix(while: { $0 != "pg_catalog" }).reversed() {
+      for object in catalog.auxiliaries where object.schema == schema && object.own.kind == kind {
+        let builtIn = try? SearchLanguage.named(SQLText.identifier(object.own.name), as: type)
+        if let builtIn, builtIn != .unaccent { found[object.own.name] = object.id }
+      }
+    }
+    return found
+  }
+
+  /// The one of these that a literal names. Stored SQL names them by their ids.
+  /// - Throws: 0A000 for a name that is known only later, when the built-in object would win.
+  @inline(never)
+  func searchNamesake(for name: Expression, as type: SQLType, at location: Int?) throws(SQLError) -> Expression? {
+    guard !isStored, [.unknown, .text, .varchar, .name].contains(name.type.kind) else { return nil }
+    let namesakes = searchNamesakes(type.kind)
+    guard let hidden = namesakes.keys.min() else { return nil }
+    guard case .constant(let value, let given) = name, given.kind == .unknown else {
+      throw .unsupported(
+        "a computed name of a text search object, while the search path hides the built-in \"\(hidden)\",",
+        hint: "Write the name as a literal, or put pg_catalog first.", at: location)
+    }
+    guard case .text(let text) = value, let parts = SQLText.names(in: text, separator: "."), parts.count == 1,
+      let id = namesakes[parts[0]]
+    else { return nil }
+    let own = Expression.constant(.oid(id.rawValue), type)
+    names?.note(literal: name, as: own, at: location)
+    names?.note(operand: own, at: location)
+    return own
   }
 
   /// The further arguments by which a function of text search knows the objects of users (see `SearchConfiguration`).

@@ -12,6 +12,13 @@ extension BindingContext {
     !isStored || storedDependencies.isEmpty || storedDependencies.contains { $0.relation == id }
   }
 
+  /// For the SQL of a stored expression. Before cluster version 13, that does not name the operators of `BETWEEN`, `IN` and `CASE`.
+  package func rebinding(_ stored: Expression) -> BindingContext {
+    var context = self
+    context.recordedFunctions = stored.recordedFunctions
+    return context
+  }
+
   /// The operators of users that a name leads to.
   /// - Parameter name: `+`, `public.+`, or as stored SQL has it, `#16384.+`.
   fileprivate func ownOperators(named name: String) -> [Candidate] {
@@ -49,7 +56,7 @@ extension BindingContext {
   func ownOperator(_ name: String, _ operands: [SQLType], at location: Int?) throws(SQLError)
     -> (id: TableID, definition: OperatorDescriptor)?
   {
-    let own = ownOperators(named: name)
+    var own = ownOperators(named: name)
     if own.isEmpty { return nil }
     let arguments = operands.map { Candidate.Operand(type: $0) }
     // An unknown operand is first taken to be of the other's type.
@@ -62,7 +69,10 @@ extension BindingContext {
     if case .none = select(own) { return nil }
     let builtIn = builtInOperators(named: name)
     // Stored SQL without dependencies, as that of a check or a system view, may be older than the operator, which may be any role's.
-    if isStored, storedDependencies.isEmpty, case .one = select(builtIn) { return nil }
+    if isStored, storedDependencies.isEmpty, case .one = select(builtIn) {
+      own = own.filter { candidate in recordedFunctions.contains { $0 == candidate.ownID } }
+      if case .none = select(own) { return nil }
+    }
     switch select(own + builtIn) {
     case .one(let chosen):
       return chosen.ownID.flatMap { id in catalog.tables[id]?.auxiliary?.operatorDefinition.map { (id, $0) } }

@@ -32,6 +32,8 @@ package struct BindingContext: Sendable {
   package var isStored = false
   /// What such SQL has seen of its relations.
   var storedDependencies: [ViewDefinition.Dependency] = []
+  /// The functions and operators of users that a stored expression has called, while its SQL is bound again.
+  var recordedFunctions: [TableID] = []
   /// Whether it binds the query that stands for a partition.
   var isInPartition = false
   /// Whether that query yields `ctid`. A statement is bound without it first, as it reads all columns.

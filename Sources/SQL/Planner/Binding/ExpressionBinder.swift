@@ -95,6 +95,9 @@ package struct ExpressionBinder {
   package mutating func coerce(
     _ expression: Expression, to type: SQLType, _ castContext: CastContext, at location: Int?
   ) throws(SQLError) -> Expression {
+    if type.kind.isSearchName, let own = try context.searchNamesake(for: expression, as: type, at: location) {
+      return own
+    }
     var expression = expression
     if case .parameter(let index, let from) = expression, from.kind == .unknown {
       // Another place may have settled it since.

@@ -122,7 +122,9 @@ extension ExpressionBinder {
   private func lacks(_ id: FunctionID, for call: FunctionCallSyntax) -> Bool {
     guard let function = FunctionCatalog.function(id) else { return false }
     if function.kind == .aggregate { return FunctionCatalog.aggregate(AggregateID(id.rawValue)) == nil }
-    guard function.kind == .function, !function.isImplemented else { return false }
+    guard function.kind == .function, !function.isImplemented, JSONRecords(call, "to", argument: 0) == nil else {
+      return false
+    }
     var probe = self
     do throws(SQLError) { return try probe.sessionFunction(function.name, call) == nil } catch { return false }
   }

@@ -103,8 +103,8 @@ extension StatementBinder {
       condition = Expression.conjunction((condition?.conjuncts ?? []) + [own])
     }
     func isMeant(_ others: [Expression]) -> Bool {
-      others.allSatisfy { other in keys.contains { $0.isSame(as: other) } }
-        && keys.allSatisfy { key in others.contains { $0.isSame(as: key) } }
+      others.allSatisfy { other in keys.contains { $0.isEquivalent(to: other) } }
+        && keys.allSatisfy { key in others.contains { $0.isEquivalent(to: key) } }
     }
     let planner = AccessPlanner(table: table, catalog: context.catalog)
     func inferred() -> ConflictArbiter {

@@ -83,6 +83,11 @@ extension StatementBinder {
         try binder.bindFunctions(functions, hasOrdinality, alias: alias, columnAliases: columnAliases)
       }
     case .subquery(let select, let alias, let columnAliases, let isLateral):
+      if case (var call, let columns)? = select.records, try !meansBuiltIn(call, behind: visible) {
+        call.columnDefinitions = columns
+        return try bindRelation(
+          .functions([.call(call)], hasOrdinality: false, alias: alias, columnAliases: []), behind: visible)
+      }
       guard let alias else {
         throw SQLError(
           .syntaxError,

@@ -11,7 +11,7 @@ extension TableDescriptor {
 
   /// Whether every row with an entry satisfies a condition, so that a scan of the index need not test it.
   func index(_ index: IndexDescriptor, guarantees condition: Expression) -> Bool {
-    predicateParts(of: index).contains { $0.isSame(as: condition) }
+    predicateParts(of: index).contains { $0.isEquivalent(to: condition) }
   }
 
   /// Whether the values of its parameters decide if a partial index has all rows of a condition.
@@ -41,7 +41,7 @@ extension [Expression] {
 
 extension Expression {
   fileprivate func implies(_ part: Expression) -> Bool {
-    if isSame(as: part) { return true }
+    if isEquivalent(to: part) { return true }
     if case .or(let branches) = self { return branches.allSatisfy { $0.conjuncts.imply(part) } }
     if case .not(.isNull(let operand)) = part, needsValue(of: operand) { return true }
     if case .inList(let operand, let values) = self {
@@ -93,14 +93,6 @@ extension Expression {
     }
   }
 
-  private var isLiteral: Bool {
-    switch self {
-    case .constant: true
-    case .cast, .call(.array, _, _): operands.allSatisfy(\.isLiteral)
-    default: false
-    }
-  }
-
   /// Whether it is true, whatever else the row has, where an operand has a constant value.
   private func holds(where operand: Expression, is value: Expression) -> Bool {
     guard case .constant(let datum, let type) = value, !datum.isNull, !type.kind.hasLooseEquality, operand.readsColumns
@@ -115,10 +107,7 @@ extension Expression {
       return false
     }
     let context = EvaluationContext(statementTime: 0, transactionTime: 0)
-    // A dump writes a list as an array of literals with casts.
-    let tested = replacing { $0.isSame(as: operand) ? known : nil }.replacing {
-      $0.isLiteral ? $0.foldConstants(context, includingStable: false) : nil
-    }
+    let tested = replacing { $0.isSame(as: operand) ? known : nil }.withLiteralsFolded
     guard tested.isCheap, case .constant(.bool(true), _) = tested.foldConstants(context, includingStable: false)
     else { return false }
     return true

@@ -33,7 +33,16 @@ extension StatementBinder {
   mutating func bindCall(_ call: FunctionCallSyntax) throws(SQLError) -> (RoutinePlan, [ResultColumn]?) {
     guard call.isPlain, let (own, plan) = try bindRoutine(call, isProcedure: true) else {
       var binder = self.binder(clause: "CALL arguments")
-      throw try binder.undefinedFunction(call).ofProcedure
+      var choice = FunctionChoice(for: call, among: [], in: context)
+      choice.addBuiltIn()
+      let types = try binder.unsettled(call.arguments).map(\.type)
+      guard try choice.best(for: types, domain: { _ in nil }) != nil else {
+        throw try binder.undefinedFunction(call).ofProcedure
+      }
+      let shown = types.map { TypeCatalog.format($0.unmodified) }.joined(separator: ", ")
+      throw SQLError(
+        .wrongObjectType, "\(call.name.joined(separator: "."))(\(shown)) is not a procedure",
+        hint: "To call a function, use SELECT.", at: call.location)
     }
     guard !call.arguments.contains(where: \.hasSubquery) else {
       throw SQLError(.featureNotSupported, "cannot use subquery in CALL argument")
