@@ -29,7 +29,8 @@ extension ExpressionBinder {
 extension BindingContext {
   /// An expression of an index or a generated column, with the present settings for the bodies of `IMMUTABLE` functions.
   /// - Throws: 42P17 with the message where it is not immutable.
-  func immutable(_ bound: Expression, else message: String, at location: Int?) throws(SQLError) -> Expression {
+  func immutable(_ given: Expression, else message: String, at location: Int?) throws(SQLError) -> Expression {
+    let bound = fixingSessionValues(in: given, isPromised: false)
     if bound.volatility == .immutable { return bound }
     guard let fixed = bound.fixing(format) else {
       throw .unsupported(
@@ -43,6 +44,20 @@ extension BindingContext {
 
   func immutable(_ bound: Expression, in part: String, at location: Int?) throws(SQLError) -> Expression {
     try immutable(bound, else: "functions in \(part) must be marked IMMUTABLE", at: location)
+  }
+
+  /// With constants for `current_database()` and its like in the bodies of `IMMUTABLE` functions.
+  private func fixingSessionValues(in node: Expression, isPromised: Bool) -> Expression {
+    if case .call(.withFunctions, let operands, _) = node, operands.count == 1 {
+      let body = fixingSessionValues(in: operands[0], isPromised: true)
+      // A query has these constants too, and marks only a body that is stable with them.
+      return body.volatility == .immutable ? body : node.mapOperands { _ in body }
+    }
+    if isPromised, case .call(let id, let arguments, let type) = node, let call = SessionValue(rawValue: id.rawValue) {
+      let known: [Datum] = arguments.compactMap { if case .constant(let datum, _) = $0 { datum } else { nil } }
+      if known.count == arguments.count { return .constant(call.value(of: known, in: self), type) }
+    }
+    return node.mapOperands { fixingSessionValues(in: $0, isPromised: isPromised) }
   }
 }
 

@@ -26,7 +26,8 @@ extension Expression {
     case (.parameter(let a, _), .parameter(let b, _)): return a == b
     case (.call(let a, _, _), .call(let b, _, _)): guard a == b else { return false }
     case (.cast(_, let a, let x), .cast(_, let b, let y)):
-      guard a == b, x == y, a.kind.hasSameOrder(as: b.kind) else { return false }
+      // Only a length makes an explicit cast differ from an implicit one.
+      guard a == b, x == y || a.modifier == .none, a.kind.hasSameOrder(as: b.kind) else { return false }
     case (.quantified(let a, _, _, let x), .quantified(let b, _, _, let y)): guard a == b, x == y else { return false }
     case (.isBool(_, let a), .isBool(_, let b)): guard a == b else { return false }
     case (.when(_, let a, _), .when(_, let b, _)): guard (a == nil) == (b == nil) else { return false }

@@ -33,13 +33,20 @@ extension BindingContext {
   /// - Throws: 0A000 for a name that is known only later, when the built-in object would win.
   @inline(never)
   func searchNamesake(for name: Expression, as type: SQLType, at location: Int?) throws(SQLError) -> Expression? {
-    guard !isStored, [.unknown, .text, .varchar, .name].contains(name.type.kind) else { return nil }
-    let namesakes = searchNamesakes(type.kind)
+    guard !isStored, [.unknown, .text, .varchar, .name].contains(name.type.kind.element ?? name.type.kind) else {
+      return nil
+    }
+    if case .constant(.null, _) = name { return nil }
+    let namesakes = searchNamesakes(type.kind.element ?? type.kind)
     guard let hidden = namesakes.keys.min() else { return nil }
     guard case .constant(let value, let given) = name, given.kind == .unknown else {
       throw .unsupported(
         "a computed name of a text search object, while the search path hides the built-in \"\(hidden)\",",
         hint: "Write the name as a literal, or put pg_catalog first.", at: location)
+    }
+    if type.kind.element != nil, case .text(let text) = value {
+      try type.requireNoHiddenSearchName(in: text) { word, _ in namesakes[word] != nil }
+      return nil
     }
     guard case .text(let text) = value, let parts = SQLText.names(in: text, separator: "."), parts.count == 1,
       let id = namesakes[parts[0]]
@@ -73,5 +80,26 @@ extension BindingContext {
       return (object.id.rawValue, SearchConfiguration(mappings.mapValues { $0.compactMap(dictionary) }))
     }
     return SearchConfiguration.arguments(for: definitions, as: name.type.kind)
+  }
+}
+
+extension SQLType {
+  /// For the text of a parameter or of a field of COPY.
+  /// - Throws: 0A000 where it has the bare name of a built-in text search object that a user's hides. Parsing takes the built-in one.
+  package func requireNoHiddenSearchName(in text: String, _ names: ObjectNames?) throws(SQLError) {
+    try requireNoHiddenSearchName(in: text) { word, kind in
+      guard let builtIn = try? SearchLanguage.named(word, as: kind) else { return false }
+      return names?.name(of: builtIn.oid(as: kind), as: kind) == "pg_catalog." + word
+    }
+  }
+
+  fileprivate func requireNoHiddenSearchName(in text: String, isHidden: (String, TypeKind) -> Bool) throws(SQLError) {
+    guard representation == .oid || representation == .array, case let own = kind.element ?? kind, own.isSearchName
+    else { return }
+    let words = text.lowercased().filter { !$0.isWhitespace && $0 != "\"" && $0 != "\\" }.split { "{,}".contains($0) }
+    guard let hidden = words.first(where: { isHidden(String($0), own) }) else { return }
+    throw .unsupported(
+      "the name \"\(hidden)\" here, while the search path hides the built-in text search object,",
+      hint: "Write the name with its schema.")
   }
 }

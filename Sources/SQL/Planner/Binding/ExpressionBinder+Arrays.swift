@@ -58,7 +58,9 @@ extension ExpressionBinder {
   ) throws(SQLError) -> Expression {
     var value = try bindUnsettled(operand)
     var elements = try bindUnsettled(array)
-    if isAddress(value, writtenAs: operand) { elements = try asAddress(elements, isArray: true) }
+    if isAddress(value, writtenAs: operand), SurrogateUses.comparesAddresses(name) {
+      elements = try asAddress(elements, isArray: true)
+    }
     var element: SQLType
     if elements.type.kind == .unknown {
       element = .unknown

@@ -41,7 +41,7 @@ extension ExpressionBinder {
   }
 
   /// The table of `pg_catalog` of which a name is a system column.
-  private func systemTable(of column: String, _ names: [String]) -> Scope? {
+  func systemTable(of column: String, _ names: [String]) -> Scope? {
     let found = entries(without: column, names).filter { scope in
       guard let table = scope.columns.first.flatMap({ context.virtualTables.table(oid: $0.tableOID) }) else {
         return false

@@ -95,7 +95,9 @@ package struct ExpressionBinder {
   package mutating func coerce(
     _ expression: Expression, to type: SQLType, _ castContext: CastContext, at location: Int?
   ) throws(SQLError) -> Expression {
-    if type.kind.isSearchName, let own = try context.searchNamesake(for: expression, as: type, at: location) {
+    if (type.kind.element ?? type.kind).isSearchName,
+      let own = try context.searchNamesake(for: expression, as: type, at: location)
+    {
       return own
     }
     var expression = expression
@@ -369,7 +371,9 @@ package struct ExpressionBinder {
   package mutating func operation(
     _ name: String, left: Expression?, right: Expression, operands: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression {
-    if let left, name != "||", let (a, b) = try addressOperands(left, right, writtenAs: operands) {
+    if let left, SurrogateUses.comparesAddresses(name),
+      let (a, b) = try addressOperands(left, right, writtenAs: operands)
+    {
       return try operation(name, left: a, right: b, operands: [], at: location)
     }
     var given = (left.map { [$0] } ?? []) + [right]

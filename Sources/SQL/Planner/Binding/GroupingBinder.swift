@@ -153,7 +153,8 @@ extension Scopes {
       switch syntax {
       case .column(let names, _):
         guard case .outer? = try? resolve(names, at: nil) else { return false }
-        readsOuter = true
+        // The argument of a function belongs to no query.
+        if locate(names)?.scope.argumentCount == nil { readsOuter = true }
         return true
       case .starColumn, .subquery: return false
       default: return syntax.parts.allSatisfy(isFree)

@@ -355,7 +355,9 @@ extension StatementBinder {
         }
       }
       guard position < output.count, visibleCount <= output.count else { continue }
-      try SurrogateUses(binder).requireOrder(of: [position < visibleCount ? targets[position].value : item.expression])
+      try SurrogateUses(binder).requireOrder(
+        of: position < visibleCount ? targets[position].value : item.expression, as: output[position].type,
+        after: keys.map { output[$0.column] })
       let (key, isDescending) = try item.key(output[position])
       if !key.type.kind.hasSameOrder(as: output[position].type.kind) {
         position = output.count

@@ -1,5 +1,6 @@
 import Expressions
 import Plan
+import Schema
 import SessionState
 import Syntax
 import Values
@@ -9,16 +10,33 @@ import Values
 /// No type tells these values from others, so this follows them through the syntax, and through the columns of subqueries and views.
 struct SurrogateUses {
   private let binder: ExpressionBinder
+  /// Whether the `xmin` of a system catalog counts. Database IDEs sort by it and ask for its maximum, which loses no rows.
+  private var includesCatalogs = false
 
   /// - Parameter binder: one that has bound the expressions in question.
   init(_ binder: ExpressionBinder) { self.binder = binder }
+
+  private static let regexOperators = ["~", "~*", "!~", "!~*"]
+
+  /// Whether a text in brackets is a `tid` where this operator has it beside `ctid`.
+  static func comparesAddresses(_ name: String) -> Bool {
+    name != "||" && !regexOperators.contains(name.withoutCatalog)
+  }
+
+  private var withCatalogs: SurrogateUses {
+    var uses = self
+    uses.includesCatalogs = true
+    return uses
+  }
 
   /// What a value is, or is computed from.
   func surrogate(_ syntax: ExpressionSyntax) -> Surrogate? {
     switch syntax {
     case .column(let names, _):
       if let column = binder.scopes.column(of: syntax) { return column.surrogate }
-      if names.last == "xmin", binder.hasStoredRelation(without: "xmin", names) { return .version }
+      if names.last == "xmin", binder.hasStoredRelation(without: "xmin", names) {
+        return includesCatalogs || binder.systemTable(of: "xmin", names) == nil ? .version : nil
+      }
       return names.last == "ctid" && !binder.scopes.list.isEmpty ? .address : nil
     case .starColumn: return binder.scopes.column(of: syntax)?.surrogate
     case .cast(let operand, _, _): return surrogate(operand).map { $0 == .address ? .addressText : $0 }
@@ -62,7 +80,8 @@ struct SurrogateUses {
       case .operation(let name, let operands, _): try check(name, operands)
       case .quantified(let name, _, _, _, _): try check(name, syntax.children)
       case .isDistinct, .inList: try check("=", syntax.children)
-      case .between, .extremum: try requireOrder(of: syntax.children)
+      case .between: try withCatalogs.requireOrder(of: syntax.children)
+      case .extremum: try requireOrder(of: syntax.children)
       case .subquery(var query):
         guard case .quantified(let name, let test, _) = query.kind else { break }
         query.kind = .scalar
@@ -81,10 +100,14 @@ struct SurrogateUses {
     case "<", "<=", ">", ">=":
       // Each `xmin` is greater than these, as each transaction's id is.
       if case .constant(.integer(0...2), _)? = operands.last { return }
-      try requireOrder(of: operands)
+      try withCatalogs.requireOrder(of: operands)
     case "=", "<>":
       guard operands.contains(where: { surrogate($0) == .transactionID }) else { return }
-      try requireNoVersion(among: operands, "comparing xmin with the id of a transaction")
+      try withCatalogs.requireNoVersion(among: operands, "comparing xmin with the id of a transaction")
+    case _ where Self.regexOperators.contains(name):
+      // Such a pattern looks for the comma between a page and a place.
+      guard case .constant(.string(let pattern), let at)? = operands.last, isAddress(operands[0]) else { return }
+      if pattern.contains(","), !pattern.contains("{") { throw SQLError.addressAsTID.at(at) }
     default: break
     }
   }
@@ -104,6 +127,17 @@ struct SurrogateUses {
 
   func requireOrder(of values: [ExpressionSyntax]) throws(SQLError) {
     try requireNoVersion(among: values, "the order of xmin")
+  }
+
+  /// For a key of ORDER BY. A later key may be a text, which has no order in time in PostgreSQL either, or follow the primary key.
+  func requireOrder(of key: ExpressionSyntax, as type: SQLType, after earlier: [Expression]) throws(SQLError) {
+    guard surrogate(key) == .version, earlier.isEmpty || type.representation != .text else { return }
+    if binder.scopes.list.count == 1, binder.grouping == nil, let source = binder.tableSource(of: "xmin", ["xmin"]),
+      source.table.keyPositions.map(source.scope.value).allSatisfy({ earlier.contains(where: $0.isSame) })
+    {
+      return
+    }
+    try requireOrder(of: [key])
   }
 
   /// The rows of one transaction have one `xmin` in PostgreSQL.

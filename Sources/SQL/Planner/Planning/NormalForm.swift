@@ -34,13 +34,15 @@ extension Expression {
   @inline(never)
   private func withNormalRoot() -> Expression {
     switch self {
-    case .cast(let operand, let type, true) where type.modifier == .none:
-      // Only a length makes an explicit cast differ from an implicit one.
+    case .cast(.cast(let operand, let inner, _), let type, _) where inner == operand.type && type.kind == .text:
+      // The inner cast is a COLLATE, and the outer one has its collation.
       return .cast(operand, to: type, isExplicit: false)
     case .inList(let operand, _) where operand.type.kind == .varchar:
-      if operands.contains(where: \.type.kind.hasCollation) { return self }
-      return mapOperands { .cast($0, to: .text, isExplicit: false) }
+      return mapOperands {
+        Expression.cast($0, to: SQLType.text.collated(like: $0.type.kind), isExplicit: false).withNormalRoot()
+      }
     case .when(let clauses, .constant(.null, _)?, let type): return .when(clauses, otherwise: nil, type)
+    case .not(.or(let branches)): return .and(branches.map { Expression.not($0).withNormalRoot() })
     case .not(.and(let bounds)) where bounds.count == 2:
       guard let below = bounds[0].comparing(by: "<", insteadOf: ">="),
         let above = bounds[1].comparing(by: ">", insteadOf: "<=")

@@ -43,6 +43,7 @@ extension Expression {
   fileprivate func implies(_ part: Expression) -> Bool {
     if isEquivalent(to: part) { return true }
     if case .or(let branches) = self { return branches.allSatisfy { $0.conjuncts.imply(part) } }
+    if case .not(.or(let branches)) = self { return branches.map(Expression.not).imply(part) }
     if case .not(.isNull(let operand)) = part, needsValue(of: operand) { return true }
     if case .inList(let operand, let values) = self {
       return operand.isKnownByEquality && values.count <= Self.triedValuesMax

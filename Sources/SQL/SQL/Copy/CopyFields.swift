@@ -1,5 +1,6 @@
 import Encodings
 import Expressions
+import Planner
 import Schema
 import SessionState
 import Values
@@ -40,6 +41,7 @@ struct CopyFields: Sendable {
         continue
       }
       do {
+        try types[place].requireNoHiddenSearchName(in: field, settings.names)
         values.append(
           try TextFormat.parse(
             field, as: types[place], settings: settings, now: now))

@@ -1,6 +1,7 @@
 import Encodings
 import Expressions
 import Plan
+import Planner
 import SessionState
 import Values
 
@@ -42,7 +43,10 @@ extension StatementPlan {
     guard let bytes else { return .null }
     switch format {
     case .binary: return try encoding.value(binary: bytes, as: type, settings: settings)
-    case .text: return try TextFormat.parse(encoding.text(bytes), as: type, settings: settings, now: now)
+    case .text:
+      let text = try encoding.text(bytes)
+      try type.requireNoHiddenSearchName(in: text, settings.names)
+      return try TextFormat.parse(text, as: type, settings: settings, now: now)
     }
   }
 }

@@ -24,6 +24,32 @@ INSERT INTO jobs (e, state, kind, price) VALUES (1, 1, 'a', 1) ON CONFLICT (e) W
 SELECT mail FROM jobs WHERE e = 1 AND state NOT BETWEEN 3 AND 5
 INSERT INTO jobs (mail) VALUES ('ANN') ON CONFLICT (lower(mail)) DO UPDATE SET price = 2 RETURNING mail
 INSERT INTO jobs (mail) VALUES ('ANN') ON CONFLICT (lower(mail::varchar(2))) DO NOTHING -- fails
+SELECT lower(mail) FROM jobs GROUP BY lower((mail)::text)
+CREATE TABLE tags (id int PRIMARY KEY, a int, b int, n int, tag varchar(9))
+CREATE UNIQUE INDEX ON tags (a) WHERE (((n < 5) OR (n > 3)) AND ((n < 3) OR (n > 5)))
+CREATE UNIQUE INDEX ON tags (b) WHERE (((tag COLLATE "C"))::text > 'a'::text)
+INSERT INTO tags VALUES (1, 1, 1, 1, 'b'), (2, 1, 1, 4, 'a')
+INSERT INTO tags VALUES (3, 1, 3, 1, 'b') ON CONFLICT (a) WHERE n NOT BETWEEN SYMMETRIC 5 AND 3 DO NOTHING
+INSERT INTO tags VALUES (3, 1, 3, 1, 'b') ON CONFLICT (a) WHERE n NOT BETWEEN SYMMETRIC 4 AND 3 DO NOTHING -- fails
+INSERT INTO tags VALUES (3, 3, 1, 1, 'b') ON CONFLICT (b) WHERE tag COLLATE "C" > 'a' DO NOTHING
+-- Only the declaration of a function makes a value of the session constant.
+CREATE FUNCTION labeled(bigint) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT current_database()::text || $1::text'
+CREATE UNIQUE INDEX ON tags (labeled(n))
+CREATE INDEX ON tags ((current_database()::text || tag)) -- fails
+ALTER TABLE tags ALTER n TYPE bigint
+SELECT id FROM tags WHERE labeled(n) = labeled(4)
+INSERT INTO tags (id, n) VALUES (3, 4) ON CONFLICT (labeled(n)) DO NOTHING
+-- These uses of system columns need no pages and no ids of transactions.
+SELECT id FROM tags ORDER BY id, xmin::text
+SELECT id FROM tags ORDER BY id, xmin::text::bigint
+SELECT max(xmin::text::bigint) IS NOT NULL FROM pg_namespace
+SELECT id FROM tags WHERE ctid::text ~ '(.*)' AND ctid::text ~ ANY ('{(.+)}')
+-- An aggregate of a function's argument belongs to the query that calls it.
+CREATE FUNCTION later(uuid, uuid) RETURNS uuid IMMUTABLE LANGUAGE sql AS 'SELECT greatest($1, $2)'
+CREATE AGGREGATE max(uuid) (SFUNC = later, STYPE = uuid)
+CREATE FUNCTION itself(int) RETURNS int LANGUAGE sql AS 'SELECT max($1)'
+CREATE FUNCTION for_all(each_tag int) RETURNS bigint STABLE LANGUAGE sql AS 'SELECT sum(each_tag) FROM tags'
+SELECT itself(7), itself(id), for_all(id) FROM tags
 -- A built-in function is no procedure, and no materialized view is temporary.
 CALL abs(1) -- fails
 CALL pg_catalog.now() -- fails
@@ -37,6 +63,7 @@ SET search_path = feature_other_spellings, pg_catalog
 CREATE VIEW own AS SELECT a, to_tsvector('english', 'cats') AS words FROM json_to_record('{"a": 1}') AS r (a int)
 SELECT to_tsvector('english', 'cats'), to_tsvector('pg_catalog.english', 'cats'), 'pg_catalog.english'::regconfig
 SELECT to_tsvector('english'::regconfig, 'dogs')
+SELECT to_tsvector(c, 'dogs') FROM unnest('{pg_catalog.english,feature_other_spellings.english}'::regconfig[]) c
 SELECT * FROM built_in, own
 SET search_path = feature_other_spellings
 SELECT * FROM built_in, own
