@@ -18,18 +18,16 @@ let strict: [SwiftSetting] =
   common + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
 /// Settings that shorten the optimized build, unless it is for a package.
-func lessOptimized(_ flags: String...) -> [SwiftSetting] {
-  isForPackage ? strict : strict + [.unsafeFlags(flags, .when(configuration: .release))]
+func lessOptimized(_ level: String) -> [SwiftSetting] {
+  isForPackage ? strict : strict + [.unsafeFlags([level], .when(configuration: .release))]
 }
 
 /// For modules that no read or write of rows waits for, and for tests whose time goes into what they test. They are built in a quarter of
 /// the time.
 let cold = lessOptimized("-Onone")
 
-/// For modules that mostly call others. Without specialized generics they are built in about half of the time.
-let unspecialized = lessOptimized("-Osize", "-Xllvm", "-sil-disable-pass=generic-specializer")
-
-/// For modules that need specialized generics, and that a prepared statement does not run. They inline less.
+/// For modules that loop over rows or plan queries, and that a statement with a kept plan does not run. They inline less. Turning
+/// the specializer off would gain more, but Swift 6.3.1 then crashes on some asynchronous functions.
 let compact = lessOptimized("-Osize")
 
 /// Settings of targets that hold raw pointers: each use of one must say `unsafe`, and exclusive access is always checked.
@@ -227,7 +225,7 @@ let modules: [Target] = [
     [
       "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Raft", "Runtime", "Schema",
       "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
-    ], settings: unspecialized),
+    ], settings: compact),
   module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
   module(
     "Cluster/BackupFiles",
@@ -238,14 +236,14 @@ let modules: [Target] = [
       "BackupFiles", "Catalog", "CatalogChanges", "Coding", "Keys", "MVCC", "Node", "Operations", "PlacementRules",
       "Runtime", "Schema", "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
       logging,
-    ], settings: unspecialized),
+    ], settings: compact),
   module(
     "Cluster/Standby",
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Coding", "KeyValueLayer", "Keys", "MVCC", "Mutants",
       "Node", "Operations", "PlacementRules", "Runtime", "Schema", "SessionState", "Tablet", "Transactions",
       "Transport", "Values", logging,
-    ], settings: unspecialized),
+    ], settings: compact),
   module(
     "Cluster/Changes",
     [
