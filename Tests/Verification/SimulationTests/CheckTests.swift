@@ -104,7 +104,9 @@ struct CheckTests {
       var write = TableMutation(
         table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
       write.isBlind = true
-      _ = try await core.gateway.mutate(write, deadline: nil)
+      let transaction = core.gateway.begin(TransactionOptions())
+      _ = try await transaction.mutateAlone(write, deadline: nil)
+      try await transaction.commit(deadline: nil)
     }
     #expect(
       try findings().filter { !$0.hasPrefix("index") } == [
