@@ -172,11 +172,8 @@ extension Definer {
     case .validateConstraint(let name): try await validateConstraint(name, of: table, changes)
     case .addColumn(let column, let ifNotExists):
       if ifNotExists, table.column(named: column.name) != nil {
-        try await notice(
-          SQLError(
-            .duplicateColumn, "column \"\(column.name)\" of relation \"\(table.name)\" already exists, skipping"),
-          .notice)
-        return
+        return try await skip(
+          existing: "column \"\(column.name)\" of relation \"\(table.name)\" already exists", .duplicateColumn)
       }
       try await add(column, to: table, changes)
     case .dropColumn(let name, let isMissingFine, let cascade):

@@ -26,7 +26,7 @@ extension Definer {
     if isRelation(new.name, in: table.schema) {
       let existing = "relation \"\(new.name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
-      try await notice(SQLError(.duplicateTable, "\(existing), skipping"), .notice)
+      try await skip(existing: existing, .duplicateTable)
       return
     }
     try await requireNoPendingChecks(of: [table.id], for: "CREATE INDEX", changes)

@@ -13,6 +13,13 @@ extension Definer {
     try await notice(SQLError(state, "\(message), skipping"), .notice)
   }
 
+  /// For `IF NOT EXISTS`. The statement that made the object may have ended with an unknown outcome, before all nodes had it.
+  /// An empty change of the catalog waits for them, so the client can use the object through any node.
+  func skip(existing message: String, _ state: SQLState) async throws(SQLError) {
+    _ = try await dataPlane.change(.dropObjects([], cascade: false), deadline: executor.deadline)
+    try await skip(message, state)
+  }
+
   // MARK: - Making
 
   package func createSchema(
@@ -31,7 +38,7 @@ extension Definer {
       let existing = "schema \"\(name)\" already exists"
       let state = SQLState(code: "42P06")
       guard ifNotExists else { throw SQLError(state, existing) }
-      return try await skip(existing, state)
+      return try await skip(existing: existing, state)
     }
     var schema = TableDescriptor(.schema, schema: "", name: name)
     schema.access = rights.of(owner).access(ofNew: .schema, in: nil)

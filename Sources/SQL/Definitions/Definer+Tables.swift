@@ -30,7 +30,8 @@ extension Definer {
     if context.catalog.relation(schema: table.name.schema, name: table.name.name) != nil {
       let existing = "relation \"\(table.name.name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
-      try await notice(SQLError(.duplicateTable, "\(existing), skipping"), .notice)
+      if context.isTemporary(new: syntax.relation) { return try await skip(existing, .duplicateTable) }
+      try await skip(existing: existing, .duplicateTable)
       return
     }
     let result = try await changes.change(.createTable(table, ifNotExists: syntax.ifNotExists))

@@ -21,6 +21,20 @@ struct CatalogLeaseTests {
     #expect(try outcome(of: "SELECT k FROM t", on: 3, cluster) == nil)
   }
 
+  @Test("does not deny a table that IF NOT EXISTS has found after an unanswered CREATE")
+  func skippedCreation() throws {
+    let cluster = try begin()
+    cluster.world.network.partition([[1, 2], [3]])
+    let create = "CREATE TABLE IF NOT EXISTS t (k int8 PRIMARY KEY)"
+    let core = try #require(cluster.registry.core(of: 1))
+    core.runtime.loops[0].spawn { _ = try? await core.run(create, timeout: "20s") }
+    let isMade = { core.catalog.current.relation(schema: "public", name: "t") != nil }
+    try #require(cluster.world.run(until: isMade, limitNanoseconds: 20_000_000_000) == true)
+    #expect(cluster.registry.core(of: 3)?.gateway.catalogIsCurrent == true)
+    _ = try cluster.run(on: 1) { try await $0.run(create, timeout: "20s") }
+    #expect(try outcome(of: "SELECT k FROM t", on: 3, cluster)?.state == .cannotConnectNow)
+  }
+
   @Test("does not read a table that was dropped, where another has its name now")
   func replacement() throws {
     let cluster = try begin()
