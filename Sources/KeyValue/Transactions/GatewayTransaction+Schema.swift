@@ -132,11 +132,12 @@ extension GatewayTransaction {
     // The view of an adoption may take long to make, so its caller makes that on another thread.
     let after = if case .adopt = change { gateway.catalog } else { catalog }
     guard keepsChanges(of: before, in: gateway.catalog) else { throw .transactionLost }
-    // Either the change had nothing to do, or it is lost already.
-    if !hasChanges(in: after), after.version > outcome.version,
-      case .done(.status(.aborted))? = await gateway.step(.status, of: id, in: .catalog)
-    {
-      throw .transactionLost
+    // Either the change had nothing to do, or it is lost already. Only the catalog's leader can tell.
+    if !hasChanges(in: after) {
+      guard case .done(.status(let status))? = await gateway.step(.status, of: id, in: .catalog) else {
+        throw .transactionLost
+      }
+      if case .aborted = status { throw .transactionLost }
     }
     try await fenceOwn(in: after, deadline: deadline)
     if case .inheritIDs(let ids) = change.unwrapped { inheritWrites(ids) }
