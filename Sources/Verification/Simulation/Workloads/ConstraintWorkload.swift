@@ -25,7 +25,9 @@ package final class ConstraintWorkload: Workload {
 
   package func run(_ client: SimulatedClient) async {
     let seed = client.random(below: .max)
-    for _ in 0..<1_000 where state.withLock({ $0.judge == nil && $0.setupFailure == nil }) {
+    // Faults last as long as clients run, and some seeds' faults end every long transaction. So the setup's attempts are few.
+    let attempts = client.number == 0 ? 20 : 1_000
+    for _ in 0..<attempts where state.withLock({ $0.judge == nil && $0.setupFailure == nil }) {
       if client.number == 0 { await setUp(ConstraintJudge(seed: seed, walletCount: 40), client) }
       await client.think(maxNanoseconds: 200_000_000)
     }

@@ -32,7 +32,9 @@ package final class VectorWorkload: Workload {
   package init(scale: Int) { operationsPerClient = 10 * scale }
 
   package func run(_ client: SimulatedClient) async {
-    for _ in 0..<200 where !state.withLock({ $0.isSetUp }) {
+    // Each attempt may take 20 s, and all of them have to fit into the time that a run gives its clients.
+    let attempts = client.number == 0 ? 40 : 200
+    for _ in 0..<attempts where !state.withLock({ $0.isSetUp }) {
       if client.number == 0 { await setUp(client) }
       await client.think(maxNanoseconds: 1_000_000_000)
     }
