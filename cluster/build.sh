@@ -2,11 +2,11 @@
 # shellcheck shell=bash disable=SC2154 # root and configuration come from the sourcing script
 
 # The minutes that a first build takes: its CPU seconds over the cores, but no less than its longest chain of modules. The seconds are
-# those of a 2 GHz Xeon.
+# those of an AMD EPYC.
 first_build_minutes() { # configuration
-  local work=1800 chain=900 seconds
-  [ "$1" = release ] || work=950 chain=180
-  seconds=$((work * 5 / 4 / $(core_count)))
+  local work=1500 chain=700 seconds
+  [ "$1" = release ] || work=700 chain=180
+  seconds=$((work * 6 / 5 / $(core_count)))
   echo $((((seconds > chain ? seconds : chain) + 59) / 60))
 }
 
