@@ -18,7 +18,7 @@ package enum RowLockStrength: UInt8, Hashable, Comparable, Sendable, CaseIterabl
   }
 }
 
-/// What a request does where somebody else holds a lock that it needs.
+/// What a request does where another transaction holds a lock that it needs.
 package enum LockWaitPolicy: UInt8, Hashable, Sendable {
   case wait = 1
   /// 55P03 at once.
@@ -61,7 +61,7 @@ package struct SavepointMark: Hashable, Comparable, Sendable {
 package enum IsolationLevel: UInt8, Hashable, Comparable, Sendable {
   /// Each statement sees what was committed before it began; a row that changed meanwhile is looked at again.
   case readCommitted = 1
-  /// All statements see one snapshot; a row that changed since is error 40001 for who wants to change or lock it.
+  /// All statements see one snapshot. A statement gets 40001 if it changes or locks a row that has changed since.
   case repeatableRead = 2
   /// As if one transaction ran after the other, also in real time.
   case serializable = 3

@@ -9,7 +9,7 @@ import Values
 /// share mode) until what was made of them is committed.
 ///
 /// For what must become true of rows that are there already while others write, such as the entries of a new index.
-/// Whoever writes knows of the new rule before the scan begins, so that a row is either seen by
+/// Every writer knows of the new rule before the scan begins, so that a row is either seen by
 /// the scan or written under the rule.
 struct LockedScan: Sendable {
   let dataPlane: any DataPlane
