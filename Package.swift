@@ -194,11 +194,17 @@ let modules: [Target] = [
       "SessionState", "Syntax", "Values",
     ], settings: compact),
   module(
+    "SQL/Optimizer", ["Expressions", "Keys", "Operations", "Plan", "Schema", "SessionState", "Syntax", "Values"],
+    settings: compact),
+  module(
     "SQL/Executor",
     [
       "Batches", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Operations", "Plan",
-      "Planner", "Runtime", "Schema", "SessionState", "Values",
+      "Runtime", "Schema", "SessionState", "Values",
     ]),
+  module(
+    "SQL/Explain", ["Executor", "Expressions", "Keys", "Operations", "Plan", "Planner", "Schema", "SessionState", "Values"],
+    settings: cold),
   module(
     "SQL/SystemCatalog",
     [
@@ -215,8 +221,8 @@ let modules: [Target] = [
   module(
     "SQL/SQL",
     [
-      "CatalogChanges", "Definitions", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Operations",
-      "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
+      "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "Keys", "MVCC", "Mutants",
+      "Operations", "Optimizer", "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
     ]),
 
   // Cluster: a node without its fronts, backups, and streams of changes.

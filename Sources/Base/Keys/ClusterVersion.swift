@@ -69,6 +69,8 @@ package enum ClusterVersion {
   package static let tableLocks: UInt32 = 13
   /// From here on stored SQL keeps its names for the columns of a function in FROM.
   package static let columnsOfFunctions: UInt32 = 13
+  /// From here on a read may have a limit for each of its ranges, and plans travel in the form of `QueryTree`.
+  package static let physicalPlans: UInt32 = 13
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

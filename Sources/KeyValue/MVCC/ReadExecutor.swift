@@ -42,7 +42,7 @@ package struct ReadExecutor: Sendable {
       }
     }
     let rest = read.isBackward ? KeyRange(lower: lower, upper: token.key) : KeyRange(lower: token.key, upper: upper)
-    if !read.isBackward, case .ranges(let ranges) = read.selection,
+    if !read.isBackward, read.rowsOfRangeMax == nil, case .ranges(let ranges) = read.selection,
       var run = try ColumnRun(self, read, at: time, from: token, limits: limits, context)
     {
       try run.visit(ranges: ranges.flatMap { bounds.intersection(rest.intersection($0)) })

@@ -15,6 +15,7 @@ struct ReadRun {
   /// Whether its output is merged with that of other tablets, and so with that of another batch.
   private let isMerged: Bool
   private let rowCountBefore: Int
+  private let rowsOfRangeMax: Int
   private var runner: PipelineRunner
   private var row: Row
   private var versionCount = 0
@@ -32,6 +33,7 @@ struct ReadRun {
     self.limits = limits
     isBackward = read.isBackward
     rowCountBefore = token.rowCount
+    rowsOfRangeMax = read.rowsOfRangeMax ?? .max
     let columnCount = reader.codec.columnCount
     columns = read.pipeline.columnsUsed
     guard columns.allSatisfy({ (0..<columnCount).contains($0) }) else {
@@ -102,7 +104,8 @@ struct ReadRun {
     for range in ranges.reversed() where !isDone {
       let before = versionCount
       var scan = try BackwardScan(reader, range, at: time)
-      while !isDone, let step = try scan.previous(columns: columns, into: &row) {
+      let readyBefore = runner.readyCount
+      while !isDone, runner.readyCount - readyBefore < rowsOfRangeMax, let step = try scan.previous(columns: columns, into: &row) {
         versionCount = before + scan.versionCount
         guard versionCount < limits.versionsInAllMax else { throw .tooManyVersions }
         if step.isRow { try push() }
@@ -123,7 +126,8 @@ struct ReadRun {
 
   /// - Returns: false where the batch ends before the scan does.
   private mutating func visit(_ scan: inout RowScan, countedBefore: Int) throws(MVCCError) -> Bool {
-    while true {
+    let readyBefore = runner.readyCount
+    while runner.readyCount - readyBefore < rowsOfRangeMax {
       let isRow = try scan.next()
       versionCount = countedBefore + scan.versionCount
       if !isRow { return true }
@@ -140,6 +144,7 @@ struct ReadRun {
       }
       try checkCancellation()
     }
+    return true
   }
 
   /// Hands the row that was read to the pipeline.

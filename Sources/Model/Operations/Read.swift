@@ -18,6 +18,9 @@ package struct TableRead: Sendable {
   package var usesColumnCache = false
   /// Whether an ordered read goes from the last key to the first. Not for reads that lock.
   package var isBackward = false
+  /// Set where only so many rows are wanted from the beginning of each range, in the read's direction. More of them may come, and then
+  /// without a gap.
+  package var rowsOfRangeMax: Int?
   /// Set where a read without locks must not see what its transaction has written after this mark.
   package var ownWritesThrough: SavepointMark?
   /// Set where the reader will probably stop after so many rows: the first batches are small then. It stays at the gateway.

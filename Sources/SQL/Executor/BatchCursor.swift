@@ -2,29 +2,27 @@ import Batches
 import Values
 
 /// The rows of one stage of a query, pulled batch by batch. Dropping it ends the stage and what is below it.
-package protocol BatchCursor: AnyObject {
+protocol BatchCursor: AnyObject {
   /// The next rows, at least one, or nil at the end.
   func next() async throws(SQLError) -> Batch?
 }
 
-/// Batches that are there already.
-package final class BatchList: BatchCursor {
-  private var batches: ArraySlice<Batch>
-  package init(_ batches: [Batch]) { self.batches = batches[...] }
-  package func next() -> Batch? { batches.popFirst() }
-}
+/// The rows of an operator, for a stage that works on columns.
+final class BatchDriver: BatchCursor {
+  private let root: any Operator
+  private let types: [TypeKind]
 
-/// Batches that are there already, and then those of a cursor.
-package final class ResumedCursor: BatchCursor {
-  private var first: ArraySlice<Batch>
-  private let rest: any BatchCursor
-  package init(_ first: [Batch], then rest: any BatchCursor) {
-    self.first = first[...]
-    self.rest = rest
+  init(_ root: any Operator, _ types: [TypeKind]) {
+    self.root = root
+    self.types = types
   }
-  package func next() async throws(SQLError) -> Batch? {
-    if let batch = first.popFirst() { return batch }
-    return try await rest.next()
+
+  func next() async throws(SQLError) -> Batch? {
+    switch try await root.nextResult() {
+    case .rows(let rows): Batch(rows, types: types)
+    case .columns(let batch): batch
+    default: nil
+    }
   }
 }
 

@@ -32,6 +32,13 @@ extension Executor {
     return row
   }
 
+  /// The rows of a function in FROM.
+  func rows(of call: RoutineCall, _ arguments: [Expression]) async throws(SQLError) -> any RowCursor {
+    guard let calls else { throw SQLError(.internalError, "a function of the session without one") }
+    let values = try arguments.map { argument throws(SQLError) in try argument.evaluate(row: [], evaluation) }
+    return try await calls.rows(of: call, values).cursor
+  }
+
   /// The value of a call that is the same for all rows; nil where each row has to ask for it.
   func result(ofCall subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
     guard !subquery.isOrderedCall, subquery.outer.allSatisfy({ $0.value.columnsUsed.isEmpty && !$0.value.isVolatile }),

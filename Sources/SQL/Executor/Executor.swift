@@ -3,7 +3,6 @@ import KeyValueLayer
 import Keys
 import Operations
 import Plan
-import Planner
 import Runtime
 import Schema
 import SessionState
@@ -86,10 +85,8 @@ package struct Executor: Sendable {
   package var roleOfStoredCalls: RoleID?
   /// Set for a statement that changes rows.
   package var writing: WritingStatement?
-  /// Which part of the plan it carries out, for the counters: `PlanDescriber` names the parts in the same way.
-  package private(set) var part = ""
-  /// What the part calls the scan that is being opened.
-  var scanStep = PlanStep.scan
+  /// The scan whose reads these are, for the counters.
+  private var countedScan: PlanNode?
   /// Rows of WITH that several places read.
   package var commonRows = CommonRows()
   /// Where a statement that writes began. Its queries do not see what the transaction has written since.
@@ -123,27 +120,26 @@ package struct Executor: Sendable {
 
   var threads: [any Loop] { settings.optimizes ? limits.threads : [] }
 
-  var estimator: RowEstimator { RowEstimator(catalog: catalog, context: evaluation, usesColumnCache: usesColumnCache) }
-
-  /// The same execution, for a query below this one.
-  package func within(_ part: String) -> Executor {
-    guard counters != nil else { return self }
+  /// The same execution, for the reads of one scan.
+  func counting(_ scan: PlanNode) -> Executor {
     var copy = self
-    (copy.part, copy.scanStep) = (copy.part + part + "/", PlanStep.scan)
+    copy.countedScan = scan
     return copy
   }
 
-  /// Counts the rows of a scan against the budget.
-  private func charged(_ cursor: any RowCursor) -> any RowCursor { budget?.charging(cursor) ?? cursor }
-
-  /// Counts the reads of this part's scan for EXPLAIN ANALYZE.
-  package var meter: ReadMeter? { counters?.meter(of: part + scanStep) }
+  /// Counts the reads for EXPLAIN ANALYZE.
+  package var meter: ReadMeter? { counters?.meter(of: countedScan) }
 
   /// The same execution with more parameters.
   package func with(parameters: [Datum]) -> Executor {
     var copy = self
     copy.evaluation = evaluation.with(parameters: parameters)
     return copy
+  }
+
+  /// With room for those that a plan sets.
+  func parameters(atLeast count: Int) -> [Datum] {
+    evaluation.parameters + repeatElement(.null, count: max(0, count - evaluation.parameters.count))
   }
 
   // MARK: - The cluster's rows
@@ -164,6 +160,11 @@ package struct Executor: Sendable {
   package func readAtOnce(_ read: TableRead) -> [Row]? {
     limits.spillSpace?.sources?.add(read.selection, in: catalog)
     return if let transaction { transaction.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
+  }
+
+  /// The rows of a read without locks.
+  func rows(of read: TableRead) async throws(SQLError) -> any RowCursor {
+    if let found = readAtOnce(read) { ListCursor(found) } else { TabletCursor(try await self.read(read)) }
   }
 
   /// A transaction of its own, where a statement needs one, has the level that the session asks for.
@@ -191,28 +192,17 @@ package struct Executor: Sendable {
 
   // MARK: - Queries
 
-  package func open(_ bound: SelectPlan) async throws(SQLError) -> any RowCursor {
-    if bound.isSingleRow { return ListCursor([try await singleRow(of: bound)]) }
-    if !bound.joinLocks.isEmpty { return try await openLocking(joined: try await withResults(bound)) }
-    if bound.readsInSteps { try await transaction?.takeSnapshot() }
-    let plan = plannedLate(try await resolved(bound).pruningSource).passingDemand(evaluation)
-    if let locking = plan.locking, let cursor = try await open(plan, locking: locking) { return cursor }
-    if let rows = try await nearestRows(of: plan) { return ListCursor(rows) }
-    if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
-    return try run(steps(of: plan))
-  }
-
-  /// With what each execution decides for itself.
-  func plannedLate(_ plan: SelectPlan) -> SelectPlan {
-    let late = plan.plannedLate(in: catalog, evaluation)
-    return settings.optimizes ? NearestRewrite.applied(to: late, in: catalog) : late
-  }
-
-  /// The rows of a tree.
-  func run(_ node: PlanNode, _ demand: Demand = .all, from progress: Progress = .none) throws(SQLError) -> any RowCursor
-  {
-    var compiler = PlanCompiler(folding: evaluation, isCounted: counters != nil)
-    return Driver(try compiler.compile(node, from: progress)(Run(self), evaluation, demand))
+  /// The rows of a planned query, at the gateway.
+  package func open(_ query: SelectPlan) async throws(SQLError) -> any RowCursor {
+    guard let tree = query.tree else { throw SQLError(.internalError, "a query without a plan") }
+    if tree.readsInSteps { try await transaction?.takeSnapshot() }
+    func compile() throws(SQLError) -> Opener {
+      var compiler = PlanCompiler(for: tree.root, isAtLeader: false, isCounted: counters != nil)
+      return try compiler.compile(tree.root)
+    }
+    let open = counters == nil ? try tree.program(compile) : try compile()
+    let own = evaluation.parameters.count < tree.parameterCount ? with(parameters: parameters(atLeast: tree.parameterCount)) : self
+    return Driver(try open(Run(own), own.evaluation, .all))
   }
 
   /// The read of a table's rows at these keys; nil where no row can match.
@@ -264,78 +254,18 @@ package struct Executor: Sendable {
     try Slice.count(expression, clause, evaluation)
   }
 
-  /// The rows of a scan from its tablets.
-  /// - Parameter rest: the keys that a node has left of it.
-  func open(_ scan: TableScan, _ demand: Demand, within rest: KeySelection? = nil) async throws(SQLError)
-    -> any RowCursor
-  {
-    let bound = demand.bound
-    let expected =
-      scan.direction == nil || scan.locking != nil || bound != nil ? nil : demand.expected.map { max($0, 8) }
-    func folded(_ expressions: [Expression]) -> [Expression] { expressions.map { $0.foldConstants(evaluation) } }
-    let output: RowPipeline.Output
-    switch scan.output {
-    case .rows(let projection): output = .rows(projection: folded(projection), limit: bound)
-    case .top(let projection, let keys):
-      let limit = bound.flatMap { $0 <= SortOperator.topRowsMax ? $0 : nil }
-      output =
-        limit.map { .top(projection: folded(projection), keys: keys, limit: $0) }
-        ?? .rows(projection: folded(projection), limit: nil)
-    case .groups(let keys, let aggregates):
-      output = .groups(by: folded(keys), aggregates: aggregates.map { $0.folded(evaluation) })
+  /// The rows of a system view.
+  /// - Parameter filter: the view may leave out the rows that fail it.
+  func rows(of view: VirtualTable, where filter: Expression?, as node: PlanNode, _ demand: Demand) async -> [Row] {
+    var conditions = filter?.foldConstants(evaluation).conjuncts ?? []
+    if conditions.contains(where: \.isNeverTrue) { return [] }
+    for (place, column) in node.columns.enumerated() {
+      if let test = demand.sieves[column.id]?.list(for: .column(place, column.type)) { conditions.append(test) }
     }
-    let pipeline = RowPipeline(filter: scan.filter?.foldConstants(evaluation), output: output)
-    if pipeline.filter?.isNeverTrue == true || rest == .points([]) { return ListCursor([]) }
-    func watched(_ rows: any RowCursor) -> any RowCursor {
-      scan.locking == nil ? rows : rowLockFlag?.watching(rows) ?? rows
-    }
-    switch scan.access {
-    case .index(let path):
-      let rows = try await open(
-        path, pipeline, direction: scan.direction, locking: scan.locking, expecting: expected, within: rest)
-      return charged(watched(rows ?? ListCursor([])))
-    case .indexOnly(let path): try requireReadable(path.index)
-    case .table: break
-    }
-    let (relation, keys) = scan.access.searches[0]
-    guard var read = try tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: scan.locking != nil)
-    else { return ListCursor([]) }
-    (read.selection, read.expectedRows) = (rest ?? read.selection, expected)
-    if scan.locking == nil, expected == nil, let found = readAtOnce(read) { return charged(ListCursor(found)) }
-    return charged(watched(TabletCursor(try await self.read(read, locking: scan.locking))))
-  }
-
-  /// Rows that are no table's.
-  /// - Parameter filter: a system view may leave out the rows that fail it.
-  func open(_ source: RowSource, where filter: Expression?) async throws(SQLError) -> any RowCursor {
-    if filter?.isNeverTrue == true { return ListCursor([]) }
-    switch source {
-    case .view(let view):
-      var input = VirtualTables.Input(
-        catalog: catalog, dataPlane: dataPlane, settings: settings, facts: facts, registry: registry,
-        views: session.virtualTables, filter: filter)
-      input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }
-      return ListCursor(await view.rows(input))
-    case .functions(let functions, let hasOrdinality):
-      return try CompiledFunctions(functions, hasOrdinality: hasOrdinality, folding: evaluation).cursor(
-        for: [], evaluation)
-    case .values(let rows):
-      var evaluated: [Row] = []
-      evaluated.reserveCapacity(rows.count)
-      let memory = MemoryShare(of: limits.memory)
-      var size = 0
-      for row in rows {
-        var values: Row = []
-        for value in row { values.append(try value.evaluate(row: [], evaluation)) }
-        evaluated.append(values)
-        size += values.sizeEstimate
-        guard memory.holds(size) else { throw .tooMuchMemory("VALUES", memory) }
-      }
-      return ListCursor(evaluated)
-    case .subquery(let plan): return charged(try await within(PlanStep.subquery).open(plan))
-    case .setOperation(let operation): return charged(try await open(operation))
-    case .common(let table): return try await within(PlanStep.common).open(table)
-    case .nothing, .table, .index, .indexOnly, .joined: throw SQLError(.internalError, "a source has its own operator")
-    }
+    var input = VirtualTables.Input(
+      catalog: catalog, dataPlane: dataPlane, settings: settings, facts: facts, registry: registry,
+      views: session.virtualTables, filter: .conjunction(conditions))
+    input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }
+    return await view.rows(input)
   }
 }

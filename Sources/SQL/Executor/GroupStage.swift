@@ -15,7 +15,7 @@ final class GroupStage: BatchCursor {
   private let memory: MemoryShare
   /// Rows that the groups before have left.
   private var rest: Batch?
-  private var groups: any BatchCursor = BatchList([])
+  private var groups: (any BatchCursor)?
 
   init(
     _ input: any BatchCursor, by keys: [Expression], aggregates: [AggregateCall], inRunsOf run: Expression? = nil,
@@ -31,7 +31,7 @@ final class GroupStage: BatchCursor {
 
   func next() async throws(SQLError) -> Batch? {
     while true {
-      if let batch = try await groups.next() { return batch }
+      if let batch = try await groups?.next() { return batch }
       if input.isOver { return nil }
       groups = try await gather()
     }
@@ -52,7 +52,7 @@ final class GroupStage: BatchCursor {
         let groups =
           if let shared { shared } else { try ThreadGroups(threadCount: input.threads.count, each: newGrouping) }
         shared = groups
-        try await input.share(batches) { number, share throws(SQLError) in try groups.add(share, onThread: number) }
+        try await SharedBatches.share(batches, among: input.threads) { number, share throws(SQLError) in try groups.add(share, onThread: number) }
       } else if spilled == nil, grouping.groupCount >= Self.completeGroupsMin, let start = try lastRun(of: batch) {
         try grouping.add(batch.taking(0..<start))
         rest = batch.taking(start..<batch.count)
@@ -68,12 +68,12 @@ final class GroupStage: BatchCursor {
     }
     if let spilled {
       try await spilled.add(try partialRows())
-      return RelationStage(spilled, at: Array(types.indices), types: types)
+      return BatchDriver(AwaitedRows(spilled), types)
     }
     if shared == nil { return BatchParts(try grouping.results()) }
     var merger = try GroupMerger(by: keys, aggregates: aggregates)
     for row in try partialRows() { try merger.merge(row) }
-    return RelationStage(ListCursor(try merger.finish()), at: Array(types.indices), types: types)
+    return BatchDriver(ListedRows(try merger.finish()), types)
   }
 
   private func newGrouping() throws(SQLError) -> HashGrouping {

@@ -3,12 +3,11 @@ import KeyValueLayer
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Values
 
-/// Finds the first rows of a query by a distance through an index (`NearestSearch`), at one snapshot.
+/// Finds the first rows of a query by a distance through an index (`NearestScan`), at one snapshot.
 ///
 /// Tablets score the entries of the most promising terms, and return the best. The query runs over the rows of these, until the next
 /// entry cannot beat the last row that is needed. Where the query drops rows, the search takes more entries and more terms.
@@ -27,7 +26,10 @@ struct NearestRows {
     func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
   }
 
-  private let search: NearestSearch
+  private let search: NearestScan
+  /// The query over the proposed rows.
+  private let restricted: Opener
+  private let execution: Run
   private let executor: Executor
   private let relation: TableDescriptor
   private let needed: Int
@@ -54,18 +56,38 @@ struct NearestRows {
   /// More terms are worth another round only from this factor on.
   private static let growthMin = 1.25
 
-  /// Nil where the query has to run without the index.
-  /// - Parameter plan: the one of the search.
-  init?(_ search: NearestSearch, of plan: SelectPlan, needed: Int, _ executor: Executor) async throws(SQLError) {
+  /// The first rows of a query, sorted; nil where it has to run without the index.
+  /// - Parameter search: its order names places in the rows of `restricted`, which have these types.
+  static func first(
+    _ needed: Int?, of search: NearestScan, _ types: [SQLType], through restricted: @escaping Opener, _ run: Run,
+    _ context: EvaluationContext
+  ) async throws(SQLError) -> [Row]? {
+    let executor = try run.executor(context)
+    if let needed, executor.transaction != nil, (try? executor.requireReadable(search.index)) != nil,
+      var rows = try await NearestRows(search, types, needed: needed, restricted, run, executor), let first = try await rows.run()
+    {
+      return first
+    }
+    // Vectors are long, so even a short scan of them is too much for the session's loop.
+    await executor.budget?.leaveLoop()
+    return nil
+  }
+
+  private init?(_ search: NearestScan, _ types: [SQLType], needed: Int, _ restricted: @escaping Opener, _ run: Run, _ executor: Executor)
+    async throws(SQLError)
+  {
     let (catalog, context) = (executor.catalog, executor.evaluation)
-    guard let relation = catalog.tables[search.index.relation], case .constant(let target, _) = search.target,
+    guard let relation = catalog.tables[search.index.relation], let method = search.index.nearest,
+      case .constant(let target, _) = search.target.foldConstants(context),
       let selection = try executor.selection(of: search.keys, in: search.table)
     else { return nil }
     (self.search, self.executor, self.relation, self.needed) = (search, executor, relation, needed)
+    self.restricted = restricted
+    execution = run
     valueBytes = target.heapSizeEstimate
-    sorter = RowSorter(keys: plan.sort, types: plan.shape.projection.map(\.type))
-    distanceColumn = plan.sort[0].column
-    bounds = search.distanceBounds(context)
+    sorter = RowSorter(keys: search.order, types: types)
+    distanceColumn = search.order[0].column
+    bounds = DistanceBounds(on: search.distance, of: search.operand, in: search.conditions, context)
     keys = search.keys.isWhole(of: search.table) ? nil : selection.asRanges
 
     let partitions = try search.partitions(context)
@@ -80,7 +102,7 @@ struct NearestRows {
     }
     for number in partitions {
       let model = try models.model(ofPartition: number)
-      guard let ranking = search.method.ranking(near: target, by: model, setting: { try? executor.settings.value($0) })
+      guard let ranking = method.ranking(near: target, by: model, setting: { try? executor.settings.value($0) })
       else { return nil }
       rankings.append((number, ranking))
       await executor.budget?.charge(1 + ranking.termCount / Self.termsPerRow)
@@ -90,7 +112,7 @@ struct NearestRows {
   }
 
   /// The first `needed` rows; nil where reading all rows is the better way, or the only one that finds rows without an entry.
-  mutating func run() async throws(SQLError) -> [Row]? {
+  private mutating func run() async throws(SQLError) -> [Row]? {
     let budget = min(Self.candidatesMax.upperBound, max(Self.candidatesMax.lowerBound, search.rowCount / 8))
     let perRow = rankings[0].ranking.candidatesPerRow.map(Double.init)
     // Among so many nearest rows of the table are those that the query needs.
@@ -221,12 +243,10 @@ struct NearestRows {
         if examined.insert(HashedKey(bytes: key)).inserted { next.append(key) }
       }
       if next.isEmpty { return true }
-      var query = search.restricted(to: next.filter { keys?.contains($0) ?? true }.sorted(by: KeyRange.isLess))
+      let own = execution.part { _ in }
+      own.proposedKeys = next.filter { keys?.contains($0) ?? true }.sorted(by: KeyRange.isLess)
       // Only all rows tell how many pass.
-      let limit = search.mayDropRows ? max(needed, next.count) : needed
-      (query.limit, query.offset) = (.constant(.int8(Int64(limit)), .int8), nil)
-      (query.visibleCount, query.keepsSkippedRows) = (query.shape.projection.count, false)
-      let cursor = try executor.run(executor.steps(of: query))
+      let cursor = Driver(try restricted(own, executor.evaluation, search.mayDropRows ? .all : .first(needed)))
       while let rows = try await cursor.next() {
         passedCount += rows.count
         best += rows
@@ -238,34 +258,12 @@ struct NearestRows {
   }
 }
 
-extension Executor {
-  /// Nil where no index serves the order of a query, or it is not to be used.
-  func nearestSearch(of plan: SelectPlan) -> (search: NearestSearch, slice: Slice)? {
-    guard plan.distanceOrder != nil, settings.optimizes, (try? settings.value("enable_indexscan")) != "off",
-      let slice = try? Slice(RowLimit(of: plan), evaluation), let needed = slice.needed, slice.limit != 0,
-      let search = NearestSearch(plan, needed: needed, estimator),
-      (try? requireReadable(search.index)) != nil
-    else { return nil }
-    return (search, slice)
-  }
-
-  /// - Returns: nil where the whole query has to run.
-  func nearestRows(of given: SelectPlan) async throws(SQLError) -> [Row]? {
-    guard given.distanceOrder != nil else { return nil }
-    if let rows = try await rowsThroughIndex(of: given) { return rows }
-    // Vectors are long, so even a short scan of them is too much for the session's loop.
-    await budget?.leaveLoop()
-    return nil
-  }
-
-  private func rowsThroughIndex(of given: SelectPlan) async throws(SQLError) -> [Row]? {
-    guard transaction != nil, !given.isVolatile else { return nil }
-    var plan = given
-    plan.shape = plan.shape.mapped { $0.foldConstants(evaluation) }
-    guard let (search, slice) = nearestSearch(of: plan), let needed = slice.needed,
-      var rows = try await NearestRows(search, of: plan, needed: needed, self), let first = try await rows.run()
-    else { return nil }
-    counters?.note(narrowed: search.restricted(to: []), as: part)
-    return first.dropFirst(slice.offset).map { Array($0.prefix(plan.visibleCount)) }
+extension NearestScan {
+  /// The numbers of the partitions to search, as `IndexModels` has them.
+  fileprivate func partitions(_ context: EvaluationContext) throws(SQLError) -> [Int16] {
+    let all = table.partitions(in: index)
+    guard table.partitioning != nil, case .values(let choices)? = keys.candidates.first else { return all }
+    let wanted = try choices.map { choice throws(SQLError) in try choice.evaluate(row: [], context) }
+    return all.filter { number in wanted.contains { $0.isIdentical(to: .int2(number)) } }
   }
 }

@@ -1,3 +1,4 @@
+import Plan
 import Runtime
 import Values
 
@@ -6,8 +7,8 @@ import Values
 package final class QueryThreadCursor: RowCursor {
   private let run: QueryRun
 
-  package init(_ start: QueryStart, _ executor: Executor, on loop: any Loop) {
-    run = QueryRun(start, executor, on: loop)
+  package init(_ query: SelectPlan, _ executor: Executor, on loop: any Loop) {
+    run = QueryRun(query, executor, on: loop)
   }
 
   package func next() async throws(SQLError) -> [Row]? { try await run.next() }
@@ -17,19 +18,19 @@ package final class QueryThreadCursor: RowCursor {
 private actor QueryRun {
   private nonisolated let loop: any Loop
   nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
-  private let start: QueryStart
+  private let query: SelectPlan
   private let executor: Executor
   private var cursor: (any RowCursor)?
 
-  init(_ start: QueryStart, _ executor: Executor, on loop: any Loop) {
-    self.start = start
+  init(_ query: SelectPlan, _ executor: Executor, on loop: any Loop) {
+    self.query = query
     self.executor = executor
     self.loop = loop
   }
 
   func next() async throws(SQLError) -> [Row]? {
     if let cursor { return try await cursor.next() }
-    let cursor = try await executor.open(start)
+    let cursor = try await executor.open(query)
     self.cursor = cursor
     return try await cursor.next()
   }

@@ -1,4 +1,3 @@
-import Batches
 import Operations
 import Plan
 import Runtime
@@ -15,10 +14,6 @@ final class RowBudget: TaskExecutor {
   private let thread: any Loop
 
   static let rowsMax = 600
-  /// What opening a relation counts as, in rows.
-  private static let scanCost = 10
-  /// A wider row counts as several.
-  fileprivate static let bytesPerRow = 4_096
 
   init(on loop: any Loop, then thread: any Loop) { (self.loop, self.thread) = (loop, thread) }
 
@@ -47,42 +42,10 @@ final class RowBudget: TaskExecutor {
 
   func leaveLoop() async { await charge(Self.rowsMax + 1) }
 
-  func charging(_ rows: any RowCursor) -> any RowCursor {
-    left.subtract(Self.scanCost, ordering: .relaxed)
-    return ChargedRows(rows, self)
-  }
-
-  func charging(_ batches: any BatchCursor) -> any BatchCursor { ChargedBatches(batches, self) }
-}
-
-private final class ChargedRows: RowCursor {
-  private let input: any RowCursor
-  private let budget: RowBudget
-
-  init(_ input: any RowCursor, _ budget: RowBudget) {
-    self.input = input
-    self.budget = budget
-  }
-
-  func next() async throws(SQLError) -> [Row]? {
-    let rows = try await input.next()
-    await budget.charge(rows?.reduce(0) { $0 + 1 + $1.sizeEstimate / RowBudget.bytesPerRow } ?? 0)
-    return rows
-  }
-}
-
-private final class ChargedBatches: BatchCursor {
-  private let input: any BatchCursor
-  private let budget: RowBudget
-
-  init(_ input: any BatchCursor, _ budget: RowBudget) {
-    self.input = input
-    self.budget = budget
-  }
-
-  func next() async throws(SQLError) -> Batch? {
-    let batch = try await input.next()
-    await budget.charge(batch?.count ?? 0)
-    return batch
+  /// Charges without moving. The next suspension does that.
+  /// - Returns: whether these rows have spent the budget.
+  func runsOut(with rows: Int) -> Bool {
+    let (old, new) = left.subtract(rows, ordering: .relaxed)
+    return old >= 0 && new < 0
   }
 }

@@ -9,16 +9,25 @@ final class SharedBatches {
   private(set) var rowCount = 0
   private(set) var isOver = false
 
-  /// An input with fewer rows is not worth other threads, and a limit above may need no more of it.
-  private static let rowsMin = 8 * Batch.usualCount
-  private static let rowsForThread = 4 * Batch.usualCount
-  private static let bytesForThread = 1 << 20
+  /// How much of an input one round takes.
+  struct Round {
+    private let threadCount: Int
+
+    /// An input with fewer rows is not worth other threads, and a limit above may need no more of it.
+    private static let rowsMin = 8 * Batch.usualCount
+    private static let rowsForThread = 4 * Batch.usualCount
+    private static let bytesForThread = 1 << 20
+
+    init(after rowCount: Int, among threads: [any Loop]) { threadCount = rowCount < Self.rowsMin || threads.count < 2 ? 0 : threads.count }
+
+    func hasRoom(rows: Int, bytes: Int) -> Bool { rows < threadCount * Self.rowsForThread && bytes < threadCount * Self.bytesForThread }
+  }
 
   init(_ input: any BatchCursor, among threads: [any Loop]) { (self.input, self.threads) = (input, threads) }
 
   /// Several batches where they are to be shared, and otherwise one; none at the end.
   func nextRound(mayShare: Bool = true) async throws(SQLError) -> [Batch] {
-    let threadCount = !mayShare || rowCount < Self.rowsMin || threads.count < 2 ? 0 : threads.count
+    let round = Round(after: rowCount, among: mayShare ? threads : [])
     var (batches, count, bytes): ([Batch], Int, Int) = ([], 0, 0)
     repeat {
       guard !isOver, let batch = try await input.next() else {
@@ -27,7 +36,7 @@ final class SharedBatches {
       }
       batches.append(batch)
       (count, bytes) = (count + batch.count, bytes + batch.sizeEstimate)
-    } while count < threadCount * Self.rowsForThread && bytes < threadCount * Self.bytesForThread
+    } while round.hasRoom(rows: count, bytes: bytes)
     rowCount += count
     return batches
   }
@@ -36,10 +45,9 @@ final class SharedBatches {
   /// - Returns: the results in the order of the batches.
   /// - Throws: the first error in that order.
   @discardableResult
-  func share<Output: Sendable>(
-    _ batches: [Batch], _ work: @escaping @Sendable (Int, ArraySlice<Batch>) throws(SQLError) -> Output
+  static func share<Output: Sendable>(
+    _ batches: [Batch], among threads: [any Loop], _ work: @escaping @Sendable (Int, ArraySlice<Batch>) throws(SQLError) -> Output
   ) async throws(SQLError) -> [Output] {
-    let threads = threads
     let results = await withTaskGroup(of: (Int, Result<Output, SQLError>).self) { group in
       let count = min(threads.count, batches.count)
       for number in 0..<count {

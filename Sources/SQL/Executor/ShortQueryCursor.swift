@@ -1,3 +1,4 @@
+import Plan
 import Runtime
 import Values
 
@@ -8,17 +9,17 @@ package final class ShortQueryCursor: RowCursor, @unchecked Sendable {
 
   private let budget: RowBudget
   private let executor: Executor
-  private let start: QueryStart
+  private let query: SelectPlan
   private var stages: (any RowCursor)?
   private var isOver = false
 
   package init(
-    _ start: QueryStart, _ executor: Executor, on loop: any Loop, then thread: any Loop
+    _ query: SelectPlan, _ executor: Executor, on loop: any Loop, then thread: any Loop
   ) {
     budget = RowBudget(on: loop, then: thread)
     var own = executor
     own.budget = budget
-    (self.start, self.executor) = (start, own)
+    (self.query, self.executor) = (query, own)
   }
 
   package var hasMoved: Bool { budget.isSpent }
@@ -30,7 +31,7 @@ package final class ShortQueryCursor: RowCursor, @unchecked Sendable {
 
   /// All rows of a short query at once.
   private func nextRows() async throws(SQLError) -> [Row]? {
-    if stages == nil { stages = try await executor.open(start) }
+    if stages == nil { stages = try await executor.open(query) }
     var all: [Row] = []
     while let rows = try await stages?.next() {
       all += rows

@@ -1,19 +1,16 @@
-import Batches
 import Coding
 import Expressions
 import Plan
-import Planner
 import Runtime
 import Values
 
-/// A query in an expression, as its values are asked for row by row. What depends on the same values of the outer row is
+/// A function of the session, or a query in an expression of a write, as its values are asked for row by row. What depends on the same values of the outer row is
 /// computed once.
 final class AppliedSubquery {
   /// The column that its value becomes.
   let place: Int
   private let plan: SubqueryPlan
-  let executor: Executor
-  private lazy var compiled = FunctionSubquery(plan, executor)
+  private let executor: Executor
   private let parameters: [CompiledExpression]
   private let premises: [CompiledExpression]
   private let isVolatile: Bool
@@ -33,18 +30,10 @@ final class AppliedSubquery {
     isVolatile = plan.isVolatile
     self.plan = plan
     self.place = place
-    self.executor = executor.running(plan)
+    self.executor = plan.isOfPolicy ? executor.inPresent : executor
     memory = executor.limits.share()
     parameters = plan.outer.map { CompiledExpression($0.value) }
-    let outer = Dictionary(plan.outer.map { ($0.parameter, $0.value) }) { first, _ in first }
-    premises =
-      plan.guards.map { CompiledExpression($0) }
-      + plan.premises.map { premise in
-        CompiledExpression(
-          premise.replacing { node in
-            if case .parameter(let number, _) = node { outer[number] } else { nil }
-          }.foldConstants(executor.evaluation))
-      }
+    premises = plan.guards.map { CompiledExpression($0) }
     guard case .call(.routine(let call, let arguments)) = plan.kind else { return }
     let numbers = arguments.map { if case .parameter(let number, _) = $0 { number } else { -1 } }
     if numbers.isEmpty || numbers == plan.outer.map(\.parameter), let calls = executor.calls?.repeated(call) {
@@ -52,43 +41,11 @@ final class AppliedSubquery {
     }
   }
 
-  var type: TypeKind { plan.type.kind }
-  var hasEffects: Bool { plan.hasEffects }
-  var isCall: Bool { plan.isCall }
-  var isInPlace: Bool { plan.isInPlace }
-  var isExistenceTest: Bool { if case .exists = plan.kind { !isVolatile } else { false } }
-
-  /// The query that answers for many rows at a time, if there is one.
-  /// - Parameter width: of the outer row, with all that is computed beside it.
-  func batch(behind width: Int) -> SubqueryBatch? { SubqueryBatch(plan, behind: width, executor.evaluation) }
-
-  /// `x = ANY (SELECT …)` of a query that is the same for all rows: what is compared, and with what of the query's rows.
-  var membership: Membership? {
-    guard !plan.isCorrelated, !plan.hasEffects, case .quantified(let comparison, isAll: false) = plan.kind,
-      case .call(let function, let operands, _) = comparison, Comparison(function) == .equal,
-      operands[0].type.kind == operands[1].type.kind,
-      operands[0].columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase }),
-      operands[1].columnsUsed.allSatisfy({ $0 >= SubqueryPlan.resultBase })
-    else { return nil }
-    return Membership(
-      query: plan.query, test: operands[0], value: operands[1].mapColumns { $0 - SubqueryPlan.resultBase })
-  }
-
-  /// The columns of the outer row that it reads.
-  var columnsUsed: Set<Int> {
-    Set(plan.inputs.flatMap(\.columnsUsed).filter { $0 < SubqueryPlan.valueBase })
-  }
-
   func value(for row: Row) async throws(SQLError) -> Datum {
     // One batch of outer rows can mean thousands of scans.
     try Pace.checkCancellation()
     for premise in premises {
       guard try premise.isTrue(row, executor.evaluation) else { return plan.skippedValue }
-    }
-    // Running it takes about as long as looking up an earlier result.
-    if let compiled {
-      let values = try parameters.map { parameter throws(SQLError) in try parameter.evaluate(row, executor.evaluation) }
-      return try await executor.run(plan, with: values, as: compiled).value(for: row, executor.evaluation)
     }
     var values: Row = []
     for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
@@ -210,14 +167,7 @@ extension Expression {
 
 extension Executor {
   /// Runs a subquery for one row of the query around it.
-  package func run(_ subquery: SubqueryPlan, with values: [Datum]) async throws(SQLError) -> SubqueryResult {
-    try await run(subquery, with: values, as: nil)
-  }
-
-  fileprivate func run(_ subquery: SubqueryPlan, with values: [Datum], as compiled: FunctionSubquery?)
-    async throws(SQLError)
-    -> SubqueryResult
-  {
+  fileprivate func run(_ subquery: SubqueryPlan, with values: [Datum]) async throws(SQLError) -> SubqueryResult {
     var copy = self
     if subquery.isCorrelated {
       var parameters = evaluation.parameters
@@ -233,8 +183,7 @@ extension Executor {
     if case .scalar = subquery.kind, query.isRowOfValues, query.subqueries.isEmpty {
       return .value(try query.shape.projection[0].evaluate(row: [], copy.evaluation))
     }
-    let cursor =
-      if let compiled { try compiled.open(copy.evaluation) } else { try await copy.open(subquery.neededQuery) }
+    let cursor = try await copy.open(query)
     switch subquery.kind {
     case .exists: return .value(.bool(try await cursor.next() != nil))
     case .scalar: return .value(try await cursor.onlyRow()?[0] ?? .null)
@@ -248,13 +197,6 @@ extension Executor {
       return .rows(try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation))
     case .call: throw SQLError(.internalError, "a function is no query")
     }
-  }
-
-  /// The row of a row subquery.
-  func singleRow(of plan: SelectPlan) async throws(SQLError) -> Row {
-    var query = plan
-    query.isSingleRow = false
-    return try await open(query).onlyRow() ?? Row(repeating: .null, count: plan.visibleCount)
   }
 
   /// All rows of a cursor, as far as memory goes.
@@ -279,53 +221,8 @@ extension RowCursor {
   }
 }
 
-// MARK: - Stages
-
-/// Computes subqueries for each row, as further columns.
-final class SubqueryStage: BatchCursor {
-  private let input: any BatchCursor
-  private let subqueries: [AppliedSubquery]
-  private let types: [TypeKind]
-
-  init(_ input: any BatchCursor, _ subqueries: [AppliedSubquery], _ types: [TypeKind]) {
-    self.input = input
-    self.subqueries = subqueries
-    self.types = types
-  }
-
-  func next() async throws(SQLError) -> Batch? {
-    guard var batch = try await input.next() else { return nil }
-    // Row by row, since functions of the session see what those before them have done.
-    var columns = subqueries.map { ColumnBuilder($0.type) }
-    let read = zip(types.indices, batch.columns).compactMap { place, column in column.map { (place, $0) } }
-    var row = Row(repeating: .null, count: types.count)
-    for number in 0..<batch.count {
-      for (place, column) in read { row[place] = column.datum(number, as: types[place]) }
-      for (index, subquery) in subqueries.enumerated() {
-        row[subquery.place] = try await subquery.value(for: row)
-        columns[index].append(row[subquery.place])
-      }
-    }
-    for (index, subquery) in subqueries.enumerated() { batch.columns[subquery.place] = columns[index].finish() }
-    return batch
-  }
-}
-
-/// The same over the rows of groups.
-final class RowSubqueryStage: RowCursor {
-  private let input: any RowCursor
-  private let subqueries: [AppliedSubquery]
-
-  init(_ input: any RowCursor, _ subqueries: [AppliedSubquery]) {
-    self.input = input
-    self.subqueries = subqueries
-  }
-
-  func next() async throws(SQLError) -> [Row]? {
-    guard var rows = try await input.next() else { return nil }
-    for index in rows.indices {
-      for subquery in subqueries { rows[index].append(try await subquery.value(for: rows[index])) }
-    }
-    return rows
+extension SQLError {
+  static var moreThanOneRow: SQLError {
+    SQLError(SQLState(code: "21000"), "more than one row returned by a subquery used as an expression")
   }
 }

@@ -42,12 +42,18 @@ final class TermList {
     guard limit > exceeded else { return nil }
     var read = read(entries, limit: limit + 1)
     read.wantsColumns = true
-    let stage = TabletStage(try await executor.read(read), at: Array(types.indices), types: types)
+    let blocks = try await executor.read(read)
     var (owners, count): ([Batch], Int) = ([], 0)
-    while let batch = try await stage.next() {
-      await executor.budget?.charge(batch.count / Self.entriesPerRow)
-      owners.append(batch)
-      count += batch.count
+    while let block = try await blocks.nextBlock() {
+      let batches =
+        switch block {
+        case .columns(let batches): batches
+        case .rows(let rows): [batch(of: rows)]
+        }
+      let more = batches.reduce(0) { $0 + $1.count }
+      await executor.budget?.charge(more / Self.entriesPerRow)
+      owners += batches
+      count += more
     }
     if count <= limit { return owners }
     exceeded = limit

@@ -4,19 +4,6 @@ import Plan
 import Runtime
 import Values
 
-/// Rows of a query's input, whole.
-final class WholeRows: RowCursor {
-  private let input: any BatchCursor
-  private let types: [TypeKind]
-
-  init(_ input: any BatchCursor, _ types: [TypeKind]) {
-    self.input = input
-    self.types = types
-  }
-
-  func next() async throws(SQLError) -> [Row]? { try await input.next()?.rows(types: types) }
-}
-
 /// Computes window functions, as further columns behind those of the rows. What memory does not hold goes to files.
 final class WindowStage: RowCursor {
   private let input: any RowCursor

@@ -28,31 +28,8 @@ package indirect enum JoinTree: Sendable {
     return isIn(join.left) ? join.left.isNullable(offset) : join.right.isNullable(offset)
   }
 
-  package var rowCount: Double {
-    switch self {
-    case .leaf(let leaf): leaf.rowCount
-    case .join(let join): join.rowCount
-    }
-  }
-
   /// The places of its columns in the wide row.
   package var places: Set<Int> { Set(leaves.flatMap(\.range)) }
-
-  /// Of the columns that its relations yield, in the order in which they are joined.
-  package var yieldedPlaces: [Int] { leaves.flatMap { leaf in leaf.yielded.map { $0 + leaf.offset } } }
-
-  /// Its first relation, and the joins that bring the others to it.
-  package var steps: (first: JoinLeaf, joins: [JoinNode]) {
-    var (tree, joins): (JoinTree, [JoinNode]) = (self, [])
-    while true {
-      switch tree {
-      case .leaf(let leaf): return (leaf, joins.reversed())
-      case .join(let join):
-        joins.append(join)
-        tree = join.left
-      }
-    }
-  }
 
   /// The same tree with other conditions between its relations.
   package func mapped(_ map: (Expression) -> Expression) -> JoinTree {
@@ -68,23 +45,6 @@ package indirect enum JoinTree: Sendable {
     return !read.isEmpty && !read.isDisjoint(with: other.places)
   }
 
-  /// The same tree for one row of another one that it reads.
-  package func reading(_ row: Row, of places: Set<Int>) -> JoinTree {
-    switch self {
-    case .leaf(var leaf):
-      for index in leaf.lateral.indices {
-        leaf.lateral[index].value = leaf.lateral[index].value.replacing { node in
-          guard case .column(let place, let type) = node, places.contains(place) else { return nil }
-          return .constant(row[place], type)
-        }
-      }
-      return .leaf(leaf)
-    case .join(var join):
-      (join.left, join.right) = (join.left.reading(row, of: places), join.right.reading(row, of: places))
-      return .join(join)
-    }
-  }
-
   /// Those of all its joins.
   package var conditions: [Expression] {
     guard case .join(let join) = self else { return [] }
@@ -98,40 +58,28 @@ package indirect enum JoinTree: Sendable {
   }
 }
 
-/// One relation, with what can be done to it alone.
+/// One relation of a join.
 package struct JoinLeaf: Sendable {
   /// The place of its first column.
   package var offset: Int
   /// Of all its columns.
   package var types: [SQLType]
-  /// What it and its columns are called in the query.
+  /// What it is called in the query.
   package var name: String
-  package var columnNames: [String]
-  /// Its rows: a source and a filter, whose expressions count from the relation's own first column. Which columns it
-  /// yields is decided when the whole query is known.
-  package var query: SelectPlan
-  /// The columns that it yields, by their positions in the relation.
-  package var yielded: [Int] = []
+  package var source: RowSource
   /// What it reads of relations before it, or of queries around its own (`LATERAL`).
-  package var lateral: [OuterValue] = []
-  /// Estimated, once the order of the joins is chosen.
-  package var rowCount = 0.0
+  package var lateral: [OuterValue]
 
-  package init(
-    offset: Int, types: [SQLType], name: String, columnNames: [String], query: SelectPlan, yielded: [Int] = [],
-    lateral: [OuterValue] = [], rowCount: Double = 0.0
-  ) {
+  package init(offset: Int, types: [SQLType], name: String, source: RowSource, lateral: [OuterValue] = []) {
     self.offset = offset
     self.types = types
     self.name = name
-    self.columnNames = columnNames
-    self.query = query
-    self.yielded = yielded
+    self.source = source
     self.lateral = lateral
-    self.rowCount = rowCount
   }
 
   package var range: Range<Int> { offset..<offset + types.count }
+
   /// The columns before it for whose values it has other rows.
   package var columnsRead: Set<Int> { lateral.reduce(into: []) { $0.formUnion($1.value.columnsUsed) } }
 }
@@ -142,15 +90,12 @@ package struct JoinNode: Sendable {
   package var right: JoinTree
   /// All of them hold for a pair.
   package var conditions: [Expression]
-  /// Estimated, once the order of the joins is chosen.
-  package var rowCount = 0.0
 
-  package init(kind: JoinKind, left: JoinTree, right: JoinTree, conditions: [Expression], rowCount: Double = 0.0) {
+  package init(kind: JoinKind, left: JoinTree, right: JoinTree, conditions: [Expression]) {
     self.kind = kind
     self.left = left
     self.right = right
     self.conditions = conditions
-    self.rowCount = rowCount
   }
 }
 
@@ -161,15 +106,4 @@ package enum JoinKind: Hashable, Sendable {
   case left
   /// Those of both sides.
   case full
-}
-
-/// What two sides of a join have to agree in: an expression over the left side's columns and one over the right's, of one
-/// type whose equality it is.
-package struct JoinKey: Sendable {
-  package var left: Expression
-  package var right: Expression
-  package init(left: Expression, right: Expression) {
-    self.left = left
-    self.right = right
-  }
 }

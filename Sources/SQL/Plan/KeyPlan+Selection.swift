@@ -12,7 +12,6 @@ extension KeyPlan {
     in table: TableDescriptor, _ context: EvaluationContext, isSearch: Bool = false
   ) throws(SQLError) -> KeySelection? {
     if isWhole, !skipsNulls { return table.allKeys }
-    if let proposed { return proposed.keys.isEmpty ? nil : .points(proposed.keys) }
     if !alternatives.isEmpty {
       var ranges: [KeyRange] = []
       for keys in alternatives {

@@ -23,21 +23,6 @@ package struct KeyPlan: Sendable {
   var skipsNulls = false
   /// One for each branch of an OR. If there are any, the keys are those that one of them has.
   package var alternatives: [KeyPlan] = []
-  /// Set at the gateway, in place of all the above.
-  package var proposed: Proposed?
-
-  /// The keys of the rows that an index has found near a value.
-  package struct Proposed: Sendable {
-    package var keys: [[UInt8]]
-    /// For EXPLAIN: its name, and the distance.
-    package var index: String
-    package var order: Expression
-
-    package init(keys: [[UInt8]], index: String, order: Expression) {
-      (self.keys, self.index, self.order) = (keys, index, order)
-    }
-  }
-
   /// `(a, b, c) > (x, y, z)` or its opposite, where `a` is the bounded column and the others follow it in the key.
   struct RowBound: Sendable {
     var values: [Expression]
@@ -63,7 +48,12 @@ package struct KeyPlan: Sendable {
 
   package static let whole = KeyPlan(candidates: [], lower: [], upper: [], isPoints: false)
   package var isWhole: Bool {
-    candidates.isEmpty && lower.isEmpty && upper.isEmpty && alternatives.isEmpty && proposed == nil
+    candidates.isEmpty && lower.isEmpty && upper.isEmpty && alternatives.isEmpty
+  }
+
+  /// Whether nothing is known of the rows of a table but their partitions.
+  package func isWhole(of table: TableDescriptor) -> Bool {
+    candidates.count <= table.leadingKeyCount && lower.isEmpty && upper.isEmpty && alternatives.isEmpty
   }
 
   package var hasNull: Bool { candidates.contains { $0.isNull } }

@@ -28,8 +28,14 @@ package struct KeyPlanner {
 
   /// The keys that a filter allows, and what remains to be tested for each row.
   package func plan(_ filter: Expression?) -> (keys: KeyPlan, filter: Expression?) {
-    guard let filter else { return (.whole, nil) }
-    let conjuncts = filter.conjuncts
+    let planned = plan(conjuncts: filter?.conjuncts ?? [])
+    return (planned.keys, planned.filter)
+  }
+
+  /// - Returns: with these, the places of the conjuncts that narrow the keys.
+  package func plan(conjuncts: [Expression]) -> (keys: KeyPlan, filter: Expression?, used: Set<Int>) {
+    let filter = Expression.conjunction(conjuncts)
+    var used: Set<Int> = []
     var byColumn: [Int: [Condition]] = [:]
     for (index, conjunct) in conjuncts.enumerated() {
       let found = keyCondition(conjunct, index).map { [$0] } ?? impliedConditions(conjunct, index)
@@ -46,12 +52,15 @@ package struct KeyPlanner {
       let conditions = byColumn[keyColumns[position].column] ?? []
       if let equality = conditions.first(where: { $0.comparison == .equal }) {
         plan.candidates.append(equality.isArray ? .elements(equality.values[0]) : .values(equality.values))
+        used.insert(equality.conjunct)
         if equality.isExact { covered.insert(equality.conjunct) }
       } else if position < table.primaryKey.hashColumnCount, let span = span(conditions) {
         plan.candidates.append(.span(span))
+        used.formUnion(conditions.map(\.conjunct))
       } else if position >= table.primaryKey.hashColumnCount, position + 1 < keyColumns.count,
-        conjuncts.contains(where: { isNullTest($0, of: keyColumns[position].column) })
+        let test = conjuncts.firstIndex(where: { isNullTest($0, of: keyColumns[position].column) })
       {
+        used.insert(test)
         plan.candidates.append(.null)
       } else {
         break
@@ -59,11 +68,12 @@ package struct KeyPlanner {
       position += 1
     }
     if plan.candidates.contains(where: \.isOpen) { covered = [] }
-    if position < table.primaryKey.hashColumnCount { return (.whole, filter) }
+    if position < table.primaryKey.hashColumnCount { return (.whole, filter, []) }
     if position == keyColumns.count {
       plan.isPoints = true
     } else {
       (plan.lower, plan.upper) = bounds(byColumn[keyColumns[position].column] ?? [])
+      used.formUnion((byColumn[keyColumns[position].column] ?? []).map(\.conjunct))
       plan.skipsNulls = conjuncts.contains { conjunct in
         if case .not(let test) = conjunct { isNullTest(test, of: keyColumns[position].column) } else { false }
       }
@@ -71,9 +81,9 @@ package struct KeyPlanner {
     }
     var count = 1
     for case .values(let values) in plan.candidates { count = KeyPlan.product(count, values.count) }
-    if count > KeyPlan.selectionCountMax { return (.whole, filter) }
+    if count > KeyPlan.selectionCountMax { return (.whole, filter, []) }
     let rest = conjuncts.indices.filter { !covered.contains($0) }.map { conjuncts[$0] }
-    return (plan, Expression.conjunction(rest))
+    return (plan, Expression.conjunction(rest), used)
   }
 
   private func bounds(_ conditions: [Condition]) -> (lower: [KeyPlan.Bound], upper: [KeyPlan.Bound]) {
@@ -274,7 +284,7 @@ package struct KeyPlanner {
 
   /// Whether key order is the order in which these two types compare.
   /// The value has the collation of the comparison.
-  static func areComparable(_ column: TypeKind, _ value: TypeKind, forEquality: Bool = false) -> Bool {
+  package static func areComparable(_ column: TypeKind, _ value: TypeKind, forEquality: Bool = false) -> Bool {
     // Equal rows may hold their fields in other types, and so have other keys.
     if column == .record { return false }
     guard column.hasSameOrder(as: value) || forEquality && !column.equatesOtherBytes && !value.equatesOtherBytes else {
@@ -335,7 +345,7 @@ package enum Comparison: String, Sendable, CaseIterable {
     self = comparison
   }
 
-  var isLowerBound: Bool { self == .greater || self == .greaterOrEqual }
+  package var isLowerBound: Bool { self == .greater || self == .greaterOrEqual }
 
   /// The one that holds with the operands swapped.
   package var commuted: Comparison {

@@ -2,12 +2,12 @@ import Expressions
 import Schema
 
 extension StatementPlan {
-  /// Whether the session's loop may compute what the gateway computes of it: it has one table, and cheap expressions.
+  /// Whether the session's loop may compute what the gateway computes of a planned statement: it has one table, and cheap expressions.
   package func isCheap(in catalog: CatalogSnapshot) -> Bool {
     guard changes.isEmpty, body.returning?.subqueries.isEmpty != false else { return false }
     var budget = CostBudget()
     switch body {
-    case .select(let plan): budget.charge(plan)
+    case .select(let plan): budget.charge(fewRowsOf: plan.tree)
     case .insert(let plan):
       guard plan.subqueries.isEmpty, case .values(let rows) = plan.source, rows.count <= Self.cheapRowsMax else {
         return false
@@ -32,11 +32,11 @@ extension StatementPlan {
       budget.charge(plan.returning?.expressions ?? [])
       budget.charge(plan.direct?.assignments ?? plan.assignments)
       budget.charge(changeOf: plan.table, isDelete: plan.command == .delete, in: catalog)
-      switch (plan.direct, plan.search.source) {
-      case (let direct?, _): budget.charge(direct.rows, direct.filter)
-      case (nil, .table(_, let keys)): budget.charge(.keys(keys), plan.search.filter)
-      case (nil, .index(let path)): budget.charge(.index(path), plan.search.filter)
-      case (nil, _): return false
+      if let direct = plan.direct {
+        budget.charge(direct.rows, direct.filter)
+      } else {
+        guard let scan = plan.search.tree?.root.scan else { return false }
+        budget.charge(scan.access.rows, scan.filter)
       }
       if plan.direct == nil, plan.command == .update { budget.charge(checksOf: plan.table) }
     case .explain, .routine, .utility: return false
@@ -45,23 +45,6 @@ extension StatementPlan {
   }
 
   private static let cheapRowsMax = 2_000
-}
-
-extension SelectPlan {
-  /// Whether it locks the first few rows in the order of a table or an index, as the worker of a queue does. The gateway then
-  /// gets few rows at a time.
-  package var locksFewRows: Bool {
-    var limit = limit
-    if case .cast(let written, _, _)? = limit { limit = written }
-    guard locking != nil, offset == nil, !isPlannedLate, sort.isEmpty || isSortedBySource, case .plain = shape,
-      case .constant(let count, _)? = limit, let count = count.integer, count <= 100
-    else { return false }
-    switch source {
-    case .table: return true
-    case .index(let path): return path.isOneRead
-    default: return false
-    }
-  }
 }
 
 extension CostBudget {
@@ -75,25 +58,27 @@ extension CostBudget {
     }
   }
 
-  fileprivate mutating func charge(_ plan: SelectPlan) {
-    guard plan.subqueries.isEmpty, plan.sets.isEmpty, plan.windows.isEmpty else { return exhaust() }
-    switch plan.source {
-    case .nothing: break
-    case .table(_, let keys): charge(keys.expressions)
-    case .indexOnly(let path, _): charge(path.keys.expressions)
-    case .index(let path) where plan.locksFewRows: charge(path.keys.expressions)
-    case .index, .view, .functions, .values, .subquery, .joined, .setOperation, .common: return exhaust()
+  /// A query is cheap if it reads or locks rows by their whole keys, or locks the first few in the order of a table or an index, as
+  /// the worker of a queue does.
+  fileprivate mutating func charge(fewRowsOf tree: QueryTree?) {
+    let locked = tree?.lockedScan
+    guard let scan = locked?.scan.scan ?? tree?.root.scan, case .rows = scan.output, locked?.scan.sort.isEmpty != false
+    else { return exhaust() }
+    var limit = locked?.limit?.offset == nil ? locked?.limit?.limit : nil
+    if case .cast(let written, _, _)? = limit { limit = written }
+    let isLimited = if case .constant(let count, _)? = limit { count.integer ?? .max <= 100 } else { false }
+    switch scan.access {
+    case .table(_, let keys) where isLimited || keys.isPoints && !keys.hasSpan: charge(scan.expressions)
+    case .index(let path) where isLimited && path.isOneRead: charge(scan.expressions)
+    default: exhaust()
     }
-    charge(plan.ownExpressions)
   }
 
   fileprivate mutating func charge(_ subqueries: [SubqueryPlan]) {
     for subquery in subqueries {
-      guard !subquery.isCorrelated, !subquery.isPruned, subquery.query.locksFewRows else {
-        return exhaust()
-      }
+      guard !subquery.isCorrelated, subquery.query.tree?.lockedScan != nil else { return exhaust() }
       charge(subquery.inputs)
-      charge(subquery.query)
+      charge(fewRowsOf: subquery.query.tree)
     }
   }
 

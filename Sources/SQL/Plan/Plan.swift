@@ -5,8 +5,9 @@ import SessionState
 import Syntax
 import Values
 
-/// A statement, bound and planned: plain data over typed expressions, the same for every execution of its text. What an
-/// execution adds is the parameters' values.
+/// A statement as plain data over typed expressions. What an execution adds is the parameters' values.
+///
+/// The binder makes it once for a text. The optimizer makes copies in which each query has its physical tree, and only these can run.
 package final class StatementPlan: Sendable {
   package indirect enum Body: Sendable {
     case select(SelectPlan)
@@ -21,7 +22,7 @@ package final class StatementPlan: Sendable {
   /// Of the user's parameters, then of the slots.
   package let parameterTypes: [SQLType]
   package let userParameterCount: Int
-  private let parameterDomains: [Int: TableID]
+  package let parameterDomains: [Int: TableID]
   package let slots: [SlotSource]
   /// Nil where the statement yields no rows.
   package let columns: [ResultColumn]?
@@ -91,12 +92,7 @@ package struct JoinLock: Sendable {
 package indirect enum RowSource: Sendable {
   /// One row without columns.
   case nothing
-  case table(TableDescriptor, KeyPlan)
-  /// The table's rows that an index leads to.
-  case index(IndexPath)
-  /// The entries themselves, which have all that the query reads: its expressions are over them. And the same query over
-  /// the rows, for who wants to lock those.
-  case indexOnly(IndexPath, instead: SelectPlan)
+  case table(TableDescriptor)
   case view(VirtualTable)
   /// The rows of functions, side by side, and their number where that is asked for.
   case functions([FunctionSource], hasOrdinality: Bool)
@@ -123,9 +119,7 @@ package struct SetOperationPlan: Sendable {
   }
 }
 
-/// In key order, or against it.
-package enum ScanDirection: Sendable { case forward, backward }
-
+/// A query as the binder has resolved it.
 package struct SelectPlan: Sendable {
   package var source: RowSource
   /// Over the source's row.
@@ -143,15 +137,10 @@ package struct SelectPlan: Sendable {
   /// How many of the output columns the client sees; the rest is there to sort by.
   package var visibleCount: Int
   package var columns: [ResultColumn]
-  /// The direction in which the source yields rows in the order asked for; nil where it does in neither.
-  package var direction: ScanDirection?
-  package var isSortedBySource: Bool { direction != nil }
   /// How the rows of the table that is its source are locked.
   package var locking: RowLocking?
   /// Where it has several relations, whose rows are locked.
   package var joinLocks: [JoinLock] = []
-  /// Set where the query around it may stop after this many of its rows. It locks each further row, and makes its calls, only when that is read.
-  package var rowsDemanded: Int?
   /// Queries inside of its expressions.
   package var subqueries: [SubqueryPlan] = []
   /// Window functions of its output, over the source's row or, where there are groups, over the group's.
@@ -162,23 +151,21 @@ package struct SelectPlan: Sendable {
   package var distinctOn: [Int] = []
   /// Where the keys of its groups are those of several groupings.
   package var groupingSets: GroupingSets?
-  /// Whether no way to its rows was chosen yet, as it may merge with the query around it.
-  package var isUnplanned = false
   /// Whether it hides rows that the conditions of a query around it must not see, unless they are leakproof.
   package var isBarrier = false
   /// Set where it only applies policies: it yields the columns of this table.
   package var securedTable: TableDescriptor?
-  /// Whether each execution chooses the way to its table's rows (`plannedLate`).
-  package var isPlannedLate = false
   /// Whether the rows that OFFSET skips come, too: the query around it skips them.
   package var keepsSkippedRows = false
+  /// Set by the optimizer for each query that the executor opens.
+  package var tree: QueryTree?
 
   package init(
     source: RowSource, filter: Expression? = nil, shape: Shape, sort: [SortKey], isDistinct: Bool,
     limit: Expression? = nil, offset: Expression? = nil, hasTies: Bool = false, isSingleRow: Bool = false,
-    visibleCount: Int, columns: [ResultColumn], direction: ScanDirection? = nil, locking: RowLocking? = nil,
+    visibleCount: Int, columns: [ResultColumn], locking: RowLocking? = nil,
     joinLocks: [JoinLock] = [], subqueries: [SubqueryPlan] = [], windows: [WindowCall] = [], sets: [SetCall] = [],
-    distinctOn: [Int] = [], groupingSets: GroupingSets? = nil, isUnplanned: Bool = false
+    distinctOn: [Int] = [], groupingSets: GroupingSets? = nil
   ) {
     self.source = source
     self.filter = filter
@@ -191,7 +178,6 @@ package struct SelectPlan: Sendable {
     self.isSingleRow = isSingleRow
     self.visibleCount = visibleCount
     self.columns = columns
-    self.direction = direction
     self.locking = locking
     self.joinLocks = joinLocks
     self.subqueries = subqueries
@@ -199,7 +185,6 @@ package struct SelectPlan: Sendable {
     self.sets = sets
     self.distinctOn = distinctOn
     self.groupingSets = groupingSets
-    self.isUnplanned = isUnplanned
   }
 
   package enum Shape: Sendable {
@@ -241,22 +226,16 @@ extension RowSource {
   /// The queries that its rows are made of.
   package var queries: [SelectPlan] {
     switch self {
-    case .nothing, .table, .index, .indexOnly, .view, .functions, .values: []
+    case .nothing, .table, .view, .functions, .values: []
     case .subquery(let inner): [inner]
-    case .joined(let tree): tree.leaves.map(\.query)
+    case .joined(let tree): tree.leaves.map { SelectPlan(allOf: $0.source, []) }
     case .setOperation(let operation): operation.branches
     case .common(let table): table.queries
     }
   }
 
-  /// The table whose rows it is, by whichever way.
-  package var table: TableID? {
-    switch self {
-    case .table(let table, _): table.id
-    case .index(let path), .indexOnly(let path, _): path.table.id
-    case .nothing, .view, .functions, .values, .subquery, .joined, .setOperation, .common: nil
-    }
-  }
+  package var table: TableID? { if case .table(let table) = self { table.id } else { nil } }
+
   package var isTable: Bool { table != nil }
 }
 
@@ -279,47 +258,11 @@ extension SelectPlan {
 
   package var readsTable: Bool { source.isTable || inner.contains(where: \.readsTable) }
 
-  /// The operator of an extension by whose result it takes its first rows. An index may serve that (`NearestSearch`).
-  package var distanceOrder: (function: FunctionID, operands: [Expression])? {
-    guard limit != nil, let first = sort.first, !first.descending, !first.nullsFirst, case .plain(let output) = shape,
-      case .call(let function, let operands, let type) = output[first.column], type.kind == .float8,
-      operands.count == 2,
-      Extension.owning(function.rawValue) != nil
-    else { return nil }
-    return (function, operands)
-  }
-
-  /// How many reads of tables it takes; where it is more than one, they are of one snapshot.
-  private var readCount: Int {
-    if distanceOrder != nil, readsTable { return 2 }
-    let own =
-      switch source {
-      case .index: 2
-      // An index may be chosen when it runs.
-      case .table(let table, _): isPlannedLate || !table.indexes.isEmpty && (needsBlock || isUnplanned) ? 2 : 1
-      default: source.isTable ? 1 : 0
-      }
-    let below = inner.reduce(0) { $0 + $1.readCount }
-    // A cursor may reach its only table long after its first row.
-    if case .setOperation(let operation) = source, operation.branches.count > 1, below > 0 { return 2 }
-    return own + min(2, repeatsQueries || isPlannedLate ? 2 * below : below)
-  }
-
-  /// Whether a query below it may run more than once: for each row, or for each step of a recursion.
-  private var repeatsQueries: Bool {
-    if !subqueries.isEmpty { return true }
-    switch source {
-    case .joined(let tree): return tree.leaves.contains { !$0.lateral.isEmpty }
-    case .common(let table): return if case .recursion = table.rows { true } else { false }
-    default: return false
-    }
-  }
-
   package var rowAccess: StatementPlan.RowAccess {
     innermostLocking != nil || readsInSteps ? .several : readsTable ? .single : .none
   }
 
-  package var readsInSteps: Bool { readCount > 1 }
+  package var readsInSteps: Bool { tree?.readsInSteps ?? readsTable }
 }
 
 extension [SubqueryPlan] {

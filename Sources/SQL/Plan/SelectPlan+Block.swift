@@ -6,9 +6,7 @@ extension RowSource {
   package var types: [SQLType] {
     switch self {
     case .nothing: []
-    case .table(let table, _): table.types
-    case .index(let path): path.table.types
-    case .indexOnly(let path, _): path.relation.types
+    case .table(let table): table.types
     case .view(let view): view.columns.map(\.type)
     case .functions(let functions, let hasOrdinality): functions.flatMap(\.types) + (hasOrdinality ? [.int8] : [])
     case .values(let rows): rows.first?.map(\.type) ?? []
@@ -21,12 +19,6 @@ extension RowSource {
 }
 
 extension SelectPlan {
-  /// Whether the gateway has to put its rows together.
-  package var needsBlock: Bool {
-    if case .joined = source { return true }
-    return groupingSets != nil || !windows.isEmpty || !sets.isEmpty || !subqueriesAsked.isEmpty
-  }
-
   /// The subqueries whose values its expressions still ask for, by their places in the list.
   package var subqueriesAsked: Set<Int> {
     if subqueries.isEmpty { return [] }
@@ -58,12 +50,6 @@ extension [SubqueryPlan] {
   /// What those of them read whose values the expressions need.
   package func inputs(of expressions: [Expression]) -> [Expression] {
     asked(by: Set(expressions.flatMap(\.columnsUsed))).sorted().flatMap { self[$0].inputs }
-  }
-
-  /// Whether one needs the value of a window function or of a set-returning function.
-  package func followsCalls(_ number: Int) -> Bool {
-    let own = self[number].inputs
-    return (own + inputs(of: own)).flatMap(\.columnsUsed).contains { $0 >= WindowCall.valueBase }
   }
 
   /// With what is known of them in the place of their values.

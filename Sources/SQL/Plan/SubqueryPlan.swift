@@ -25,8 +25,6 @@ package struct SubqueryPlan: Sendable {
 
   package var kind: Kind
   package var query: SelectPlan
-  /// The same before a way to its rows was chosen; nil where it is not correlated (see `SubqueryBatch`).
-  package var whole: SelectPlan?
   /// What it reads of the row around it, as parameters; where that is nothing, it runs once.
   package var outer: [OuterValue]
   package var type: SQLType
@@ -46,12 +44,11 @@ package struct SubqueryPlan: Sendable {
   package var isOfPolicy = false
 
   package init(
-    kind: Kind, query: SelectPlan, whole: SelectPlan? = nil, outer: [OuterValue], type: SQLType, isOverGroups: Bool,
+    kind: Kind, query: SelectPlan, outer: [OuterValue], type: SQLType, isOverGroups: Bool,
     writing: [UInt8] = [], runsFirst: Bool = false, guards: [Expression] = [], isPruned: Bool = false
   ) {
     self.kind = kind
     self.query = query
-    self.whole = whole
     self.outer = outer
     self.type = type
     self.isOverGroups = isOverGroups
@@ -74,19 +71,6 @@ package struct SubqueryPlan: Sendable {
 
   package var isCorrelated: Bool { !outer.isEmpty }
 
-  /// Conditions over the parameters alone: where one does not hold, there is no row, and so the query need not run.
-  package var premises: [Expression] {
-    guard isCorrelated, case .plain = query.shape else { return [] }
-    switch kind {
-    case .exists, .scalar: break
-    case .array, .quantified, .call: return []
-    }
-    let parameters = Set(outer.map(\.parameter))
-    return (query.filter?.conjuncts ?? []).filter { condition in
-      condition.columnsUsed.isEmpty && !condition.isVolatile
-        && condition.contains { if case .parameter(let number, _) = $0 { parameters.contains(number) } else { false } }
-    }
-  }
   package var isQuantified: Bool { if case .quantified = kind { true } else { false } }
 
   /// Whether the same row may give another value the next time.
@@ -186,5 +170,16 @@ package final class CommonTable: Sendable {
     case .recursion(let first, let next, _, _): [first, next]
     case .working, .change: []
     }
+  }
+}
+
+extension SelectPlan {
+  /// The same rows, computed where they are first read, and kept until the statement ends.
+  package var keptForStatement: SelectPlan {
+    let visible = Array(columns.prefix(visibleCount))
+    let table = CommonTable(
+      name: "subquery", columns: visible.map { ScopeColumn(name: $0.name, type: $0.type) }, rows: .query(self),
+      isMaterialized: true)
+    return SelectPlan(allOf: .common(table), visible)
   }
 }

@@ -85,6 +85,8 @@ package struct ChangePlan: Sendable {
     package var assignments: [Assignment]?
     /// Whether the assignments do the work of the table's triggers.
     package var inlinesTriggers = false
+    /// Estimated.
+    package var rowCount = 1.0
 
     package init(rows: RowChoice, filter: Expression?, assignments: [Assignment]?) {
       (self.rows, self.filter, self.assignments) = (rows, filter, assignments)
@@ -109,6 +111,9 @@ package struct ChangePlan: Sendable {
   /// The columns whose new values the search computes, as it can run their subqueries for many rows at a time.
   package var foundColumns: [Int] = []
   package var direct: Direct?
+  /// Set by the optimizer: subqueries of the conditions that run once, before the search, by their places in the list. The
+  /// expressions read their values from parameters.
+  package var fixedValues: [(subquery: Int, parameter: Int)] = []
 
   package init(table: TableDescriptor, command: Command, search: SelectPlan, width: Int, clauses: [Clause]) {
     (self.table, self.command, self.search, self.width, self.clauses) = (table, command, search, width, clauses)
@@ -175,9 +180,17 @@ extension StatementPlan.Body {
     let returned = returning?.subqueries ?? []
     switch self {
     case .insert(let plan): return plan.subqueries + plan.checks.flatMap(\.subqueries) + returned
-    case .change(let plan): return plan.subqueries + plan.clauses.flatMap(\.checks).flatMap(\.subqueries) + returned
+    case .change(let plan):
+      return plan.subqueries + plan.clauses.flatMap(\.checks).flatMap(\.subqueries) + returned
     case .select, .explain, .utility, .routine: return []
     }
+  }
+
+  /// All queries that the executor may open for it.
+  package var queries: [SelectPlan] {
+    var all = (source.map { [$0] } ?? []) + subqueries.map(\.query)
+    if case .routine(let plan) = self { all.append(plan.arguments) }
+    return all
   }
 
   /// The query that yields its rows.
@@ -197,6 +210,15 @@ extension StatementPlan {
 
   static func parts(of body: Body, behind changes: [CommonTable]) -> [Body] {
     changes.compactMap { if case .change(let part) = $0.rows { part } else { nil } } + [body]
+  }
+
+  /// The tables that its queries name.
+  package var tables: [TableDescriptor] {
+    if case .explain(let plan) = body { return plan.statement.tables }
+    func tables(of query: SelectPlan) -> [TableDescriptor] {
+      if case .table(let table) = query.source { [table] + query.inner.flatMap(tables) } else { query.inner.flatMap(tables) }
+    }
+    return parts.compactMap(\.changedTable) + parts.flatMap(\.queries).flatMap(tables)
   }
 
   /// Whether it is INSERT, UPDATE, DELETE or MERGE, or has one of these in WITH.
@@ -219,5 +241,30 @@ extension ConflictAction {
   package func mapped(_ map: (Expression) -> Expression) -> ConflictAction {
     guard case .update(let assignments, let filter) = self else { return self }
     return .update(assignments.map { Assignment(column: $0.column, value: map($0.value)) }, filter: filter.map(map))
+  }
+}
+
+// The values of some subqueries, written into the expressions that ask for them.
+
+extension [Assignment] {
+  package func putting(_ results: [Expression?]) -> Self {
+    map { Assignment(column: $0.column, value: $0.value.putting(results)) }
+  }
+}
+
+extension ChangePlan {
+  /// The search keeps its tree.
+  package mutating func put(_ results: [Expression?]) {
+    search = search.putting(results)
+    subqueries = subqueries.putting(results)
+    conditions = conditions.map { $0.putting(results) }
+    if var own = direct {
+      own.filter = own.filter?.putting(results)
+      own.assignments = own.assignments?.putting(results)
+      direct = own
+    }
+    for place in clauses.indices {
+      if case .update(let own) = clauses[place].action { clauses[place].action = .update(own.putting(results)) }
+    }
   }
 }

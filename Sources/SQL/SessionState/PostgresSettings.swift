@@ -24,7 +24,8 @@ enum PostgresSettings {
         all.append(
           SettingDefinition(
             name: parts[0], kind: kind, initial: parts[1], category: "Compatibility",
-            summary: "Tunes PostgreSQL, and has no effect in Apus."))
+            summary: PlanSettings.Method(rawValue: parts[0]) == nil
+              ? "Tunes PostgreSQL, and has no effect in Apus." : "Enables the optimizer's use of this kind of plan."))
       }
     }
     func add(_ bounds: ClosedRange<Int>, _ unit: SettingDefinition.Unit?, _ settings: String) {

@@ -82,6 +82,9 @@ enum SettingCatalog {
         "apus.home_region_only", .boolean, "off", client,
         "Restricts new transactions to tablets in this node's region, so that they wait for no other region."),
       setting(
+        "apus.disabled_rule", .choice(["none"] + PlanSettings.Rule.allCases.map(\.rawValue)), "none", client,
+        "Turns one of the optimizer's rules off, to find out whether it causes a fault."),
+      setting(
         "apus.optimize", .boolean, "on", client, "Enables the rules that make statements faster and change no result."),
       setting(
         "apus.read_staleness", milliseconds, "0", client,

@@ -45,6 +45,7 @@ package struct Settings: Sendable {
   package private(set) var isHomeRegionOnly = false
   /// `apus.optimize`.
   package private(set) var optimizes = true
+  package private(set) var planning = PlanSettings()
   /// Without it, a statement that policies would limit fails.
   package private(set) var appliesRowSecurity = true
   /// pg_dump sets it, so that it runs no query of a user's view.
@@ -497,7 +498,7 @@ package struct Settings: Sendable {
     bindings.take(
       Binding(
         roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
-        searchPath: searchPath, format: format))
+        searchPath: searchPath, format: format, planning: planning))
   }
 
   private static let traceKey = "apus.traceparent"
@@ -549,6 +550,7 @@ package struct Settings: Sendable {
     defaultCharacteristics.set(.deferrable, to: current("default_transaction_deferrable"))
     appliesRowSecurity = current("row_security") != "off"
     optimizes = current("apus.optimize") != "off"
+    planning = PlanSettings(reading: current)
     forbidsViews = current("restrict_nonsystem_relation_kind").hasPrefix("view")
   }
 
@@ -557,6 +559,7 @@ package struct Settings: Sendable {
     var flags: [Bool]
     var searchPath: SearchPath
     var format: FormatSettings
+    var planning: PlanSettings
   }
 }
 

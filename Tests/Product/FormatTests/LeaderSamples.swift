@@ -12,22 +12,17 @@ extension Sample {
     let table = Example.table([.int4, .int4])
     let catalog = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:])
     let keys = KeyPlanner(table: table).plan(.inList(Example.number, [.parameter(0, .int4), Example.one])).keys
-    let scan = PlanNode(
-      .scan(
-        TableScan(.table(table, keys), filter: Example.condition, output: .rows([Example.number]), direction: .backward)
-      ))
-    let outer = [OuterValue(parameter: 1, value: Example.number)]
-    let inner = InnerPlan(PlanNode(.append([scan, scan])), outer)
-    var root = PlanNode(.join(scan, JoinStep(.left, eachRow: inner, inBatches: nil)))
-    let exists = Subplan(InnerPlan(PlanNode(.result), []), .exists, where: Example.condition, inBatches: nil)
-    root = PlanNode(.subplan(root, exists))
-    root = PlanNode(.project(root, filter: nil, [Example.number]))
-    root = PlanNode(.group(root, by: [Example.number], []))
-    root = PlanNode(.unique(PlanNode(.sort(root, [SortKey(column: 0, descending: true, nullsFirst: false)])), [0]))
-    var query = SelectPlan(allOf: .nothing, [])
-    query.limit = .constant(.int8(5), .int8)
-    let first = InitPlan(scan, .array(of: .int4), parameter: 2, around: nil)
-    root = PlanNode(.initPlan(first, body: PlanNode(.limit(root, RowLimit(of: query)))))
+    let columns = [PlanColumn(0, .int4)]
+    func node(_ operation: PlanNode.Operation, _ inputs: PlanNode...) -> PlanNode { PlanNode(operation, inputs, columns: columns) }
+    let scan = node(.scan(TableScan(.table(table, keys), filter: Example.condition, output: .rows([Example.number]), direction: .backward)))
+    let order = [SortKey(column: 0, descending: true, nullsFirst: false)]
+    let loop = NestedLoop(.exists(PlanColumn(1, .boolean)), [OuterValue(parameter: 1, value: Example.number)], premise: Example.condition)
+    let join = HashJoin(.left, keys: [JoinKey(left: Example.number, right: Example.number)], condition: nil)
+    var root = node(.nestedLoop(loop), scan, node(.append(order: order), scan, scan))
+    root = node(.hashJoin(join), root, node(.values([[Example.one]])))
+    root = node(.group(Grouping(by: [Example.number], [])), node(.project(filter: nil, [Example.number]), root))
+    root = node(.unique([0]), node(.sort(order, presortedCount: 0), root))
+    root = node(.initPlan(parameters: [2]), scan, node(.limit(RowLimit(limit: .constant(.int8(5), .int8))), root))
 
     var request = RemoteLeaderRequest(
       tablet: TabletID(1_001), planID: RequestID(client: 7, sequence: 8), plan: [9],
@@ -43,8 +38,8 @@ extension Sample {
     (answer.rows, answer.time, answer.rowsRead) = ([[.int4(1)]], Example.time, 3)
     answer.keys = [(table.id, .ranges([Example.range]))]
     return [
-      Sample("leader plan", bytes: QueryTree(root: root, parameterCount: 3).encoded()) {
-        try QueryTree(decoding: $0, in: catalog).encoded()
+      Sample("physical plan", bytes: QueryTree(root, parameterCount: 3).encoded(isCounted: false)) {
+        try QueryTree.decoding($0, in: catalog).tree.encoded(isCounted: false)
       },
       Sample("leader read", bytes: request.encoded()) { try RemoteLeaderRequest(decoding: $0).encoded() },
       Sample("leader read of several tablets", bytes: wider.encoded()) {

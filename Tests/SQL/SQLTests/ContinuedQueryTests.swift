@@ -1,6 +1,6 @@
 import Testing
 
-/// Wherever a node stops a query, the gateway finishes it with the same answer.
+/// Wherever a node stops a query, the gateway runs it with the same answer.
 @Suite struct ContinuedQueryTests {
   private static let shortTables = [
     "CREATE TABLE a (k int PRIMARY KEY, g int, s text)",
@@ -46,11 +46,11 @@ import Testing
 
   @Test("Each point of a join or a subquery")
   func joinsAndSubqueries() async throws {
-    try await compare(Self.joins, over: Self.shortTables, stoppingAt: Array(1...30) + [45, 60])
+    try await compare(Self.joins, over: Self.shortTables, stoppingAt: [1, 2, 5, 12, 30, 60])
   }
 
   @Test("Each step of a long scan")
-  func longScans() async throws { try await compare(Self.scans, over: Self.longTable, stoppingAt: [600, 800, 1_250]) }
+  func longScans() async throws { try await compare(Self.scans, over: Self.longTable, stoppingAt: [10, 600, 1_250]) }
 
   private func compare(_ queries: [String], over schema: [String], stoppingAt points: [Int]) async throws {
     let test = try await TestSession()

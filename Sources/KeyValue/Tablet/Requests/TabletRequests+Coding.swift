@@ -103,7 +103,9 @@ extension ReadRequest {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.writeVarint(tablet.rawValue)
     writer.write(read)
-    writer.write(UInt8((read.wantsColumns ? 1 : 0) | (read.usesColumnCache ? 2 : 0)))
+    let limitFlag: UInt8 = read.rowsOfRangeMax == nil ? 0 : 4
+    writer.write(UInt8((read.wantsColumns ? 1 : 0) | (read.usesColumnCache ? 2 : 0)) | limitFlag)
+    if let count = read.rowsOfRangeMax { writer.writeVarint(UInt64(count)) }
     writer.write(read.isBackward)
     writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
     writer.writeOptional(resume) { $0.write($1) }
@@ -119,7 +121,8 @@ extension ReadRequest {
     tablet = TabletID(try reader.readVarint())
     read = try reader.readTableRead()
     let flags = try reader.readByte()
-    guard flags < 4 else { throw .malformed(what: "flags of a read") }
+    guard flags < 8 else { throw .malformed(what: "flags of a read") }
+    if flags & 4 != 0 { read.rowsOfRangeMax = Int(min(try reader.readVarint(), 1 << 30)) }
     (read.wantsColumns, read.usesColumnCache) = (flags & 1 != 0, flags & 2 != 0)
     read.isBackward = try reader.readBool()
     time = try reader.readOptional { reader throws(CodingError) in HybridTime(rawValue: try reader.readFixed()) }

@@ -9,12 +9,16 @@ struct JoinProber: Sendable {
   let keys: [BatchExpression]
   let condition: BatchExpression?
   let context: EvaluationContext
+  /// Whether it only matters that a row has a partner.
+  let wantsOnePartner: Bool
 
   /// Pairs for which the condition holds, and the rows of both sides that they are made of.
   struct Pairs: Sendable {
     var batch: Batch
     var probedRows: [Int32]
     var tableRows: [Int32]
+    /// With those for which it does not hold.
+    let testedCount: Int
 
     mutating func keep(_ rows: [Int32]) {
       if rows.count == batch.count { return }
@@ -48,11 +52,16 @@ struct JoinProber: Sendable {
 
   private func step(_ probed: inout Probed) throws(SQLError) -> Pairs? {
     if probed.probe.isOver { return nil }
+    if wantsOnePartner, condition == nil {
+      let (probedRows, tableRows) = table.firstPairs(&probed.probe)
+      return Pairs(batch: Batch(count: 0, columns: []), probedRows: probedRows, tableRows: tableRows, testedCount: probedRows.count)
+    }
     let (probedRows, tableRows) = table.pairs(&probed.probe)
     let isEachOnce = table.hasUniqueKeys && probedRows.count == probed.batch.count
     let both = (isEachOnce ? probed.batch : probed.batch.taking(probedRows)).merged(with: table.rows.taking(tableRows))
-    var pairs = Pairs(batch: both, probedRows: probedRows, tableRows: tableRows)
+    var pairs = Pairs(batch: both, probedRows: probedRows, tableRows: tableRows, testedCount: both.count)
     if let condition { pairs.keep(try condition.truths(both, context)) }
+    if wantsOnePartner, let last = pairs.probedRows.last { probed.probe.skipPartners(of: last) }
     return pairs
   }
 

@@ -6,6 +6,8 @@ import Values
 /// One side of a hash join, whole, with its rows by their keys.
 struct JoinTable: Sendable {
   let rows: Batch
+  /// Whether the first key of a row is NULL.
+  let hasNullKey: Bool
   private var index: KeyIndex
   /// The rows of key `k` are `byKey[starts[k]..<starts[k + 1]]`, in their order. Both are empty where row `k` alone has key `k`.
   private var starts: [Int32] = []
@@ -16,6 +18,7 @@ struct JoinTable: Sendable {
     index = KeyIndex(types: keys.map(\.type.kind), nulls: .matchesNothing)
     var columns: [Column] = []
     for key in keys { columns.append(try BatchExpression(key).evaluate(rows, context)) }
+    hasNullKey = columns.first.map { !$0.nulls.isEmpty && (0..<rows.count).contains(where: $0.isNull) } ?? false
     let numbers = index.insert(columns, rowCount: rows.count)
     if index.count == rows.count { return }
     var starts = [Int32](repeating: 0, count: index.count + 1)
@@ -41,12 +44,25 @@ struct JoinTable: Sendable {
     fileprivate var taken = 0
 
     var isOver: Bool { place == rows.count }
+
+    /// Goes on with the next row, if that one is in the middle of its partners.
+    mutating func skipPartners(of row: Int32) {
+      guard taken > 0, rows[place] == row else { return }
+      place += 1
+      taken = 0
+    }
   }
 
   func probe(_ keys: [Column], rowCount: Int) -> Probe {
     let numbers = index.numbers(of: keys, rowCount: rowCount)
     let rows = numbers.places { $0 >= 0 }
     return Probe(rows: rows, keys: rows.count == rowCount ? numbers : numbers.taking(rows))
+  }
+
+  /// Each row of the other side that has partners, with the first of them.
+  func firstPairs(_ probe: inout Probe) -> (others: [Int32], own: [Int32]) {
+    probe.place = probe.rows.count
+    return (probe.rows, hasUniqueKeys ? probe.keys : probe.keys.map { byKey[Int(starts[Int($0)])] })
   }
 
   /// The next pairs of rows with equal keys: those of the other side, and its own.

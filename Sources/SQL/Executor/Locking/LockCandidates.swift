@@ -15,12 +15,14 @@ extension Executor {
   ///   - mayIncludeOthers: whether candidates may fail the filter.
   /// - Returns: nil where no row can match.
   func lockCandidates(
-    of plan: SelectPlan, in table: TableDescriptor, _ pipeline: RowPipeline, mayIncludeOthers: Bool
+    of locked: LockedScan, _ pipeline: RowPipeline, mayIncludeOthers: Bool
   ) async throws(SQLError) -> LockCandidates? {
-    let isSorted = plan.sort.isEmpty || plan.isSortedBySource
+    let plan = locked.scan
+    let table = plan.access.table
+    let isSorted = locked.sort.isEmpty
     let direction = plan.direction ?? .forward
     var rows: any RowCursor
-    switch plan.source {
+    switch plan.access {
     case .index(let path) where isSorted && path.isOneRead:
       try requireReadable(path.index)
       guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
@@ -46,11 +48,11 @@ extension Executor {
         return pages(of: table, selection, pipeline.filter, direction, leadingTo: table, by: table.keyPositions)
       }
       rows = TabletCursor(try await read(tableRead(table, selection, pipeline, direction: plan.direction)))
-    default: return nil
+    case .indexOnly: throw SQLError(.internalError, "a scan of an index alone cannot lock rows")
     }
     if !isSorted, case .rows(let projection, _) = pipeline.output {
       // No LIMIT here: which of the first rows can be locked is not known yet.
-      rows = sorting(rows, by: RowSorter(keys: plan.sort, types: projection.map(\.type)))
+      rows = Driver(SortOperator(AwaitedRows(rows), RowSorter(keys: locked.sort, types: projection.map(\.type)), Run(self)))
     }
     let keyCount = table.keyPositions.count
     return { [rows] _ throws(SQLError) in

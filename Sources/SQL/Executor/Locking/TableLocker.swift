@@ -21,21 +21,21 @@ final class TableLocker: RowLocker {
   private var taken: Set<[UInt8]> = []
 
   /// Nil where no row can match.
-  init?(
-    _ plan: SelectPlan, of table: TableDescriptor, _ locking: RowLocking, _ executor: Executor
-  ) async throws(SQLError) {
-    let filter = plan.filter?.foldConstants(executor.evaluation)
+  init?(_ locked: LockedScan, _ executor: Executor) async throws(SQLError) {
+    let table = locked.scan.access.table
+    let locking = locked.locking
+    let filter = locked.scan.filter?.foldConstants(executor.evaluation)
     if filter?.isNeverTrue == true { return nil }
     // A lock must find the rows that the search has found, to notice one that was replaced since.
     if locking.policy != .skipLocked { try await executor.transaction?.takeSnapshot() }
     let output =
-      plan.shape.projection.map { $0.foldConstants(executor.evaluation) }
+      locked.scan.output.expressions.map { $0.foldConstants(executor.evaluation) }
       + table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
     let pipeline = RowPipeline(filter: filter, output: .rows(projection: output, limit: nil))
     let leaderChooses =
       locking.policy == .skipLocked && pipeline.isCheap
       && executor.catalog.clusterVersion >= ClusterVersion.orderedLocks
-    guard let keys = try await executor.lockCandidates(of: plan, in: table, pipeline, mayIncludeOthers: leaderChooses)
+    guard let keys = try await executor.lockCandidates(of: locked, pipeline, mayIncludeOthers: leaderChooses)
     else { return nil }
     self.executor = executor
     self.table = table
@@ -60,7 +60,7 @@ final class TableLocker: RowLocker {
     taken.formUnion(found.keys)
     // A leader that chooses stops at the limit.
     let last = found.count < limit ? nil : keys.lastIndex { found[$0] != nil }
-    return (keys.compactMap { found[$0] }, last.map { $0 + 1 } ?? keys.count)
+    return (keys.compactMap { found[$0]?.dropLast(table.keyPositions.count) }, last.map { $0 + 1 } ?? keys.count)
   }
 
   /// In READ COMMITTED the rows may be newer than the snapshot that found them. `SKIP LOCKED` looks for them anew, so that a queue's

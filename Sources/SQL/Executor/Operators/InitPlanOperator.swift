@@ -1,34 +1,46 @@
 import Expressions
 import Values
 
-/// Runs a subquery once at a node, and then the query around it, with the subquery's value as a parameter.
+/// Runs some subqueries once, and then the query around them, with their values as parameters.
 final class InitPlanOperator: Operator {
-  private let query: any Operator
-  private let kind: CompiledValue
-  private let context: EvaluationContext
-  private let open: (Datum) throws(SQLError) -> any Operator
-  private var rows: [Row] = []
-  private var value: Datum?
-  private var body: (any Operator)?
+  struct Value: Sendable {
+    let parameter: Int
+    /// Yields one row of one column.
+    let open: Opener
+    /// Whether expressions read it for each row. Other values only choose keys.
+    let isReadForEachRow: Bool
+  }
 
-  init(
-    _ query: any Operator, _ kind: CompiledValue, _ context: EvaluationContext,
-    then open: @escaping (Datum) throws(SQLError) -> any Operator
-  ) {
-    (self.query, self.kind, self.context, self.open) = (query, kind, context, open)
+  private var values: ArraySlice<Value>
+  private let openBody: (EvaluationContext) throws(SQLError) -> any Operator
+  private let run: Run
+  private var context: EvaluationContext
+  private var current: (any Operator)?
+
+  init(_ values: [Value], _ run: Run, _ context: EvaluationContext, then open: @escaping (EvaluationContext) throws(SQLError) -> any Operator) {
+    self.values = values[...]
+    self.run = run
+    self.context = context
+    openBody = open
   }
 
   func next() throws(SQLError) -> Step {
-    if let body { return try body.next() }
-    while rows.count < kind.rowsWanted ?? .max, let more = try query.nextWithoutWaiting() { rows += more }
-    let found = try kind.value(of: rows, beside: [], context)
-    value = found
-    body = try open(found)
-    return try next()
-  }
-
-  func progress() throws(SQLError) -> Progress {
-    guard let value else { return Progress(inputs: [try query.progress().behind(rows)]) }
-    return Progress(state: [[value]], inputs: [.over, try body?.progress() ?? .none])
+    while let value = values.first {
+      let query = if let current { current } else { try value.open(run, context, .all) }
+      current = query
+      var parameters = context.parameters
+      switch try query.next() {
+      case .rows(let rows): parameters[value.parameter] = rows[0].first ?? .null
+      case .end: parameters[value.parameter] = .null
+      case let other: return other
+      }
+      if value.isReadForEachRow { run.weigh(bytes: parameters[value.parameter].heapSizeEstimate) }
+      context = context.with(parameters: parameters)
+      values.removeFirst()
+      current = nil
+    }
+    let body = if let current { current } else { try openBody(context) }
+    current = body
+    return try body.next()
   }
 }

@@ -1,217 +1,362 @@
+import Batches
 import Expressions
 import Plan
-import Planner
-import Schema
+import Runtime
 import Values
 
 /// Compiles the expressions of a plan once, and yields what starts its operators for each execution.
+///
+/// A plan names columns by their ids. Here they become places in the rows of each operator's input.
 struct PlanCompiler {
-  /// At the gateway, the values of the only execution. Nil at the node that has the rows.
-  var folding: EvaluationContext?
-  var isCounted: Bool
-  /// The parameters that are read for each row. The others only choose keys.
+  private let isAtLeader: Bool
+  private let isCounted: Bool
+  /// At a leader: the parameters that are read for each row. The others only choose keys.
   var rowParameters: Set<Int> = []
-  /// At the node, in the order in which they begin to run.
+  /// At a leader, in the order in which they begin to run.
   private(set) var scans: [LeaderScan.Compiled] = []
+  /// Whether several operators have effects. Each row then passes all of them before the next one passes any.
+  private let hasSeveralEffects: Bool
+  /// The parameters that the loops around the current node set.
+  private var varying: Set<Int> = []
+  /// Whether one of these loops advances several runs at a time.
+  private var sharesReads = false
 
-  init(folding: EvaluationContext?, isCounted: Bool) { (self.folding, self.isCounted) = (folding, isCounted) }
-
-  /// - Parameter progress: at the gateway, what a node has done of it.
-  mutating func compile(_ node: PlanNode, from progress: Progress = .none) throws(SQLError) -> Opener {
-    if progress.isOver { return { _, _, _ in ListedRows(progress.rows) } }
-    guard progress.rows.isEmpty else {
-      var rest = progress
-      rest.rows = []
-      let (open, counted) = (try compile(node, from: rest), Self.isTop(node) ? 0 : progress.rows.count)
-      return { run, context, demand throws(SQLError) in
-        ContinuedRows(progress.rows, then: try open(run, context, demand.after(counted)))
-      }
-    }
-    if folding != nil, let open = try openerAtGateway(of: node, from: progress) { return open }
-    return counted(try opener(of: node, from: progress), as: node.step)
+  init(for root: PlanNode, isAtLeader: Bool, isCounted: Bool) {
+    self.isAtLeader = isAtLeader
+    self.isCounted = isCounted
+    hasSeveralEffects = !isAtLeader && root.nodes.count(where: \.hasEffects) > 1
   }
 
-  /// Whether it takes a demand to mean the first rows of the sort above it.
-  private static func isTop(_ node: PlanNode) -> Bool {
-    if case .scan(let scan) = node.operation, case .top = scan.output { true } else { false }
-  }
-
-  private func counted(_ open: @escaping Opener, as step: String?) -> Opener {
-    guard isCounted, let step else { return open }
+  mutating func compile(_ node: PlanNode) throws(SQLError) -> Opener {
+    let open = try opener(of: node)
+    guard isCounted else { return open }
     return { run, context, demand throws(SQLError) in
       let input = try open(run, context, demand)
-      return run.counters.map { CountingOperator(input, $0, (run.executor?.part ?? "") + step, context.clock) } ?? input
+      return run.counters.map { CountingOperator(input, $0, node, context.clock) } ?? input
     }
   }
 
-  private func folded(_ expression: Expression) -> Expression {
-    folding.map { expression.foldConstants($0) } ?? expression
-  }
-
-  /// Nil for a node whose operator is the same everywhere.
-  private func openerAtGateway(of node: PlanNode, from progress: Progress) throws(SQLError) -> Opener? {
-    let rows: Opener
+  private mutating func opener(of node: PlanNode) throws(SQLError) -> Opener {
     switch node.operation {
-    case .scan(let scan):
-      let step = node.step ?? PlanStep.scan
-      rows = Self.awaiting { around, demand throws(SQLError) in
-        var executor = around
-        executor.scanStep = step
-        return try await executor.open(scan, demand, within: progress.keys)
-      }
-      guard case .groups(let keys, let aggregates) = scan.output else { break }
-      let open = counted(rows, as: node.step)
-      let partial: Opener = { run, context, demand throws(SQLError) in
-        ContinuedRows(progress.state, then: try open(run, context, demand))
-      }
-      let merge = try grouping(partial, by: keys, aggregates, merges: true)
-      return counted(merge, as: PlanStep.merge(of: step))
-    case .source(let source, let filter):
-      let filter = filter.map(folded)
-      rows = Self.awaiting { executor, _ throws(SQLError) in try await executor.open(source, where: filter) }
-    case .block(let plan): rows = Self.awaiting { executor, _ throws(SQLError) in try await executor.openBlock(plan) }
-    case .initPlan(let first, let body):
-      rows = Self.awaiting { executor, demand throws(SQLError) in
-        try await executor.open(first, then: body, demand, from: progress)
-      }
-    case .relation, .join, .subplan:
-      // Their stages count themselves.
-      return Self.awaiting { executor, demand throws(SQLError) in
-        let types = node.types.map(\.kind)
-        let stages = StageBuilder(executor: executor)
-        return WholeRows(
-          try await stages.open(node, at: Array(types.indices), types: types, demand, from: progress), types)
-      }
-    case .result, .project, .group, .sort, .unique, .limit, .append: return nil
-    }
-    return counted(rows, as: node.step)
-  }
-
-  private func grouping(_ open: @escaping Opener, by keys: [Expression], _ aggregates: [AggregateCall], merges: Bool)
-    throws(SQLError) -> Opener
-  {
-    let calls = folding.map { context in aggregates.map { $0.folded(context) } } ?? aggregates
-    let grouping = try GroupOperator.Grouping(by: keys.map(folded), calls, merges: merges)
-    return { run, context, _ throws(SQLError) in GroupOperator(try open(run, context, .all), grouping, run, context) }
-  }
-
-  private mutating func opener(of node: PlanNode, from progress: Progress) throws(SQLError) -> Opener {
-    let below = progress[input: 0]
-    switch node.operation {
-    case .scan(let scan):
-      let compiled = try LeaderScan.Compiled(scan.atNode, step: node.step)
-      scans.append(compiled)
-      return { run, context, demand throws(SQLError) in try LeaderScan(compiled, run, context, demand) }
-    case .source(.functions(let sources, let hasOrdinality), _):
-      let functions = CompiledFunctions(sources, hasOrdinality: hasOrdinality, folding: nil)
-      return { _, context, _ in FunctionScan(functions, context) }
-    case .source, .relation, .block: throw Self.misplaced
-    case .result: return { _, _, _ in ListedRows([[]]) }
-    case .project(let input, let filter, let output):
-      let (open, projection) = (
-        try compile(input, from: below), Projection(output.map(folded), where: filter.map(folded))
-      )
+    case .scan(let scan): return try opener(of: scan, at: node)
+    case .values(let rows): return { run, context, _ throws(SQLError) in ListedRows(try run.evaluate(rows, context)) }
+    case .functions(let sources, let hasOrdinality):
+      let functions = CompiledFunctions(sources, hasOrdinality: hasOrdinality)
+      return { run, context, demand in FunctionScan(functions, run, context, demand) }
+    case .routine(let call, let arguments):
+      return Self.awaiting { executor, _ throws(SQLError) in try await executor.rows(of: call, arguments) }
+    case .systemView(let view, let filter):
+      return Self.awaiting { executor, demand in ListCursor(await executor.rows(of: view, where: filter, as: node, demand)) }
+    case .common(let table):
+      let open = Self.awaiting { executor, _ throws(SQLError) in try await executor.open(table) }
       return { run, context, demand throws(SQLError) in
-        let input = try open(run, context, projection.hasFilter ? demand.unbounded : demand)
-        return ProjectOperator(input, projection, run, context, bound: demand.bound)
+        if case .memory(let rows)? = run.executor?.commonRows[table] { return ListedRows(rows) }
+        return try open(run, context, demand)
       }
-    case .group(let input, let keys, let aggregates):
-      return try grouping(try compile(input, from: below), by: keys, aggregates, merges: false)
-    case .sort(let input, let keys):
-      let (open, sorter) = (try compile(input, from: below), RowSorter(keys: keys, types: input.types))
-      let isTop = folding != nil && Self.isTop(input)
-      return { run, context, demand throws(SQLError) in
-        SortOperator(try open(run, context, isTop ? demand : .all), sorter, run, bound: demand.bound)
-      }
-    case .unique(let input, let columns):
-      let keys = columns.map { SortKey(column: $0, descending: false, nullsFirst: false) }
-      let (open, sorter) = (try compile(input, from: below), RowSorter(keys: keys, types: input.types))
-      return { run, context, demand throws(SQLError) in
-        UniqueOperator(try open(run, context, demand.unbounded), sorter, from: progress)
-      }
-    case .limit(let input, let clause):
-      let (open, ties) = (try compile(input, from: below), clause.ties.map { RowSorter(keys: $0, types: input.types) })
-      return { run, context, _ throws(SQLError) in
-        let slice = try Slice(clause, context).rest(after: progress)
-        let input = try open(run, context, Demand(bound: slice.needed, expected: slice.needed ?? slice.limit))
-        return LimitOperator(input, slice, ties: ties, visibleCount: clause.visibleCount, from: progress)
-      }
-    case .append(let branches):
-      var openers: [Opener] = []
-      for branch in branches { openers.append(try compile(branch, from: progress[input: openers.count])) }
-      return { [openers] run, context, demand in AppendOperator(openers, run, context, demand) }
-    case .join(let left, let join):
-      guard let inner = join.eachRow else { throw Self.misplaced }
-      let padding = join.kind == .left ? Row(repeating: .null, count: inner.plan.types.count) : nil
-      return try loop(over: left, inner, .join(padding: padding))
-    case .subplan(let input, let subplan):
-      let condition = subplan.condition.map { CompiledExpression($0) }
-      return try loop(over: input, subplan.eachRow, .subplan(CompiledValue(subplan.value), guard: condition))
-    case .initPlan(let first, let body):
-      let (openQuery, openBody) = (try compile(first.query), try compile(body))
-      let (value, parameter) = (CompiledValue(first.value), first.parameter)
-      let isReadForEachRow = rowParameters.contains(parameter)
-      return { run, context, demand throws(SQLError) in
-        let query = try openQuery(run, context, value.rowsWanted.map(Demand.first) ?? .all)
-        return InitPlanOperator(query, value, context) { found throws(SQLError) in
-          var parameters = context.parameters
-          parameters[parameter] = found
-          if isReadForEachRow { run.weigh(bytes: found.heapSizeEstimate) }
-          return try openBody(run, context.with(parameters: parameters), demand)
+    case .hashJoin(let join): return try opener(of: join, at: node)
+    case .nestedLoop(let loop): return try opener(of: loop, at: node)
+    case .initPlan(let parameters): return try opener(of: node, setting: parameters)
+    case .append(let order): return try opener(ofAppend: node, order: order)
+    case .setOperation(let kind, let isAll):
+      let open = try compile(SetOperator.counting(node))
+      return { run, context, _ throws(SQLError) in SetOperator(try open(run, context, .all), kind, isAll: isAll, of: node) }
+    case .lock(let plan):
+      let lock = try CompiledLock(plan, at: node, inputs: compileInputs(of: node))
+      return Self.awaiting { executor, demand throws(SQLError) in try await lock.open(executor, demand) }
+    case .nearest(var search):
+      search.order = try Layout(node.columns).places(of: search.order)
+      let inputs = try compileInputs(of: node)
+      return { [search] run, context, demand in
+        LateOperator { () throws(SQLError) in
+          let found = try await NearestRows.first(demand.bound, of: search, node.types, through: inputs[0], run, context)
+          return if let found { ListedRows(found) } else { try inputs[1](run, context, demand) }
         }
       }
+    case .project, .call, .group, .window, .expand, .sort, .unique, .limit, .readAhead, .present:
+      return try opener(of: node, over: try compile(node.inputs[0]), Layout(node.inputs[0].columns))
     }
   }
 
-  private mutating func loop(over outer: PlanNode, _ inner: InnerPlan, _ kind: NestedLoopOperator.Loop.Kind)
-    throws(SQLError) -> Opener
-  {
-    let open = try compile(outer)
-    let loop = NestedLoopOperator.Loop(try compile(inner.plan), inner.parameters, kind)
+  /// Of an operator with one input.
+  private func opener(of node: PlanNode, over open: @escaping Opener, _ input: Layout) throws(SQLError) -> Opener {
+    try input.require(node.expressions)
+    let types = node.inputs[0].types
+    switch node.operation {
+    case .project(let filter, let output):
+      let projection = Projection(output.map(input.settled), where: filter.map(input.settled))
+      let passed = Self.passedColumns(node.columns, output)
+      let isLong = node.inputs[0].estimate.rows > Double(RowBudget.rowsMax) && !node.expressions.contains(where: \.isVolatile)
+      return { run, context, demand throws(SQLError) in
+        var below = Demand(bound: filter == nil ? demand.bound : nil, expected: demand.expected, sieves: demand.sieves(through: passed))
+        below.takesColumns = isLong && demand.expected == nil && demand.bound == nil
+        return ProjectOperator(try open(run, context, below), projection, run, context, demand)
+      }
+    case .call(let call):
+      let isRowByRow = hasSeveralEffects && node.hasEffects || call.isInPlace
+      let isOrdered = [call].containsCall(where: \.isOrdered)
+      return { run, context, demand throws(SQLError) in
+        let executor = try run.executor(context)
+        // A call has to see the rows that its statement has written before it.
+        let isSingle = isRowByRow || demand.expected != nil || isOrdered && executor.writing != nil
+        let applied = AppliedSubquery(call, at: types.count, executor, input.settled)
+        return CallOperator(try open(run, context, Demand(bound: demand.bound, expected: demand.expected)), applied, isRowByRow: isSingle)
+      }
+    case .group(let grouping): return try opener(of: grouping, at: node, over: open, input)
+    case .window(let calls):
+      let own = calls.map { $0.mapped(input.settled) }
+      return { run, context, _ throws(SQLError) in
+        AwaitedRows(WindowStage(Driver(try open(run, context, .all)), own, width: types.count, context, try run.executor(context).limits))
+      }
+    case .expand(let calls):
+      let own = calls.map { (call: CompiledSetCall(input.settled($0.call)), column: $0.column) }
+      return { run, context, demand throws(SQLError) in ExpandOperator(try open(run, context, demand.sieved), own, run, context, demand) }
+    case .sort(let keys, let presortedCount):
+      let places = try input.places(of: keys)
+      let sorter = RowSorter(keys: places, types: types)
+      guard presortedCount > 0 else {
+        let isTop = if case .top? = node.inputs[0].scan?.output { !isAtLeader } else { false }
+        return { run, context, demand throws(SQLError) in
+          SortOperator(try open(run, context, Demand(bound: isTop ? demand.bound : nil, sieves: demand.sieves)), sorter, run, bound: demand.bound)
+        }
+      }
+      let ties = TiesOperator.Keys(places.prefix(presortedCount).map { .column($0.column, types[$0.column]) })
+      return { run, context, demand throws(SQLError) in
+        var below = demand.sieved
+        // Only the next row ends a series.
+        below.expected = demand.expected.map { $0 + 1 }
+        return TiesOperator(try open(run, context, below), ties, context, demand) { SortOperator($0, sorter, run, bound: demand.bound) }
+      }
+    case .unique(let columns):
+      let sorter = RowSorter(equating: try input.places(of: columns), types: types)
+      return { run, context, demand throws(SQLError) in UniqueOperator(try open(run, context, demand.unbounded), sorter) }
+    case .limit(let clause):
+      let ties = try clause.ties.map { keys throws(SQLError) in RowSorter(keys: try input.places(of: keys), types: types) }
+      return { run, context, demand throws(SQLError) in
+        try LimitOperator(Slice(clause, context), ties: ties, demand) { below throws(SQLError) in try open(run, context, below) }
+      }
+    case .readAhead:
+      return { run, context, _ throws(SQLError) in
+        AwaitedRows(ReadAheadCursor(Driver(try open(run, context, .all)), try run.executor(context).limits))
+      }
+    default: return { run, context, demand throws(SQLError) in try open(run.part { $0 = $0.inPresent }, context, demand) }
+    }
+  }
+
+  private mutating func compileInputs(of node: PlanNode) throws(SQLError) -> [Opener] {
+    var openers: [Opener] = []
+    for input in node.inputs { openers.append(try compile(input)) }
+    return openers
+  }
+
+  private mutating func opener(of scan: TableScan, at node: PlanNode) throws(SQLError) -> Opener {
+    if isAtLeader {
+      let compiled = try LeaderScan.Compiled(scan.atNode, of: node)
+      scans.append(compiled)
+      return { run, context, demand throws(SQLError) in try LeaderScan(compiled, run, context, demand) }
+    }
+    let lookups = sharesReads ? try LookupScan(scan) { $0.reads(anyOf: varying) } : nil
+    var merge: GroupOperator.Compiled?
+    if case .groups(let keys, let aggregates) = scan.output { merge = try GroupOperator.Compiled(by: keys, aggregates, merges: true) }
+    let columns = node.columns.map(\.id)
+    return { [merge] run, context, demand throws(SQLError) in
+      let executor = try run.executor(context).counting(node)
+      if let rows = try lookups?.open(executor, run, demand) { return rows }
+      let own = merge == nil ? demand : Demand(sieves: demand.sieves)
+      let rows = TabletScan.open(scan, columns: columns, executor, own, proposed: run.proposedKeys)
+      return merge.map { GroupOperator(rows, $0, run, context) } ?? rows
+    }
+  }
+
+  private func opener(of grouping: Grouping, at node: PlanNode, over open: @escaping Opener, _ input: Layout) throws(SQLError) -> Opener {
+    let keys = grouping.keys.map(input.settled)
+    let aggregates = grouping.aggregates.map { $0.mapped(input.settled) }
+    let passed = grouping.sets == nil ? Self.passedColumns(node.columns, grouping.keys) : [:]
+    guard grouping.method == .columns else {
+      let compiled = try GroupOperator.Compiled(by: keys, aggregates)
+      let ties = grouping.presorted.isEmpty ? nil : TiesOperator.Keys(grouping.presorted.map { keys[$0] })
+      let rowsOfGroup = min(1e6, max(1, node.inputs[0].estimate.rows / max(1, node.estimate.rows)))
+      return { run, context, demand throws(SQLError) in
+        var below = Demand(sieves: demand.sieves(through: passed))
+        guard let ties else { return GroupOperator(try open(run, context, below), compiled, run, context) }
+        below.expected = demand.expected.map { min($0, 1 << 30) * Int(rowsOfGroup) + 1 }
+        return TiesOperator(try open(run, context, below), ties, context, demand) { GroupOperator($0, compiled, run, context) }
+      }
+    }
+    let types = node.inputs[0].types.map(\.kind)
     return { run, context, demand throws(SQLError) in
-      NestedLoopOperator(try open(run, context, demand.unbounded), loop, run, context, demand)
+      let executor = try run.executor(context)
+      let rows = BatchDriver(try open(run, context, Demand(takesColumns: true, sieves: demand.sieves(through: passed))), types)
+      let own = keys.map { $0.foldConstants(context) }
+      let calls = aggregates.map { $0.mapped { $0.foldConstants(context) } }
+      if let sets = grouping.sets { return AwaitedRows(try GroupingSetsStage(rows, sets, by: own, calls, context, executor.limits)) }
+      let groups = GroupStage(
+        rows, by: own, aggregates: calls, inRunsOf: grouping.presorted.first.map { own[$0] }, context, executor.limits, threads: executor.threads)
+      return AwaitedRows(fetch: { () throws(SQLError) in try await groups.next().map { demand.step($0, groups.types) } ?? .end })
     }
   }
 
-  private static var misplaced: SQLError { SQLError(.internalError, "an operator of the gateway at a node") }
+  private mutating func opener(of join: HashJoin, at node: PlanNode) throws(SQLError) -> Opener {
+    let inputs = try compileInputs(of: node)
+    let columns = node.inputs.flatMap(\.columns) + [join.type.value].compactMap { $0 }
+    let wide = Layout(columns)
+    try wide.require(node.expressions)
+    var own = join
+    own.condition = join.condition.map(wide.settled)
+    for place in own.keys.indices {
+      own.keys[place].left = wide.settled(join.keys[place].left)
+      own.keys[place].right = wide.settled(join.keys[place].right)
+    }
+    let plan = HashJoinOperator.Compiled(
+      join: own, types: columns.map(\.type.kind), leftWidth: node.inputs[0].columns.count, rightWidth: node.inputs[1].columns.count,
+      output: try wide.places(of: node.columns.map(\.id)),
+      sievedColumns: join.keys.map { if case .column(let id, _) = $0.right { id } else { nil } }, openRight: inputs[1])
+    let isFull = if case .full = join.type { true } else { false }
+    return { run, context, demand throws(SQLError) in
+      let below = Demand(expected: demand.expected, takesColumns: true, sieves: isFull ? [:] : demand.sieves)
+      return HashJoinOperator(try inputs[0](run, context, below), plan, run, context, demand)
+    }
+  }
+
+  private mutating func opener(of loop: NestedLoop, at node: PlanNode) throws(SQLError) -> Opener {
+    let (outer, inner) = (node.inputs[0], node.inputs[1])
+    let openOuter = try compile(outer)
+    let set = Set(loop.parameters.map(\.parameter))
+    let around = (varying, sharesReads)
+    varying.formUnion(set)
+    sharesReads = sharesReads || !set.isEmpty && (loop.repetition == .shared || loop.repetition == .each)
+    let open = try compile(inner)
+    (varying, sharesReads) = around
+    var openInner = open
+    if inner.readsCommonTable(withAnyOf: set) {
+      openInner = { run, context, demand throws(SQLError) in
+        try open(run.part { $0.commonRows = CommonRows(around: $0.commonRows) }, context, demand)
+      }
+    }
+    let pair = Layout(outer.columns + inner.columns)
+    try pair.require(node.expressions)
+    var own = loop
+    own.premise = loop.premise.map(pair.settled)
+    for place in own.parameters.indices { own.parameters[place].value = pair.settled(loop.parameters[place].value) }
+    let output = try (loop.type.value.map { Layout(outer.columns + [$0]) } ?? pair).places(of: node.columns.map(\.id))
+    let compiled = NestedLoopOperator.Compiled(
+      own, comparison: loop.type.comparison.map(pair.settled), inner: openInner, innerWidth: inner.columns.count, output: output)
+    let keepsCount = loop.type.value != nil || loop.type.partnersWanted == 2
+    return { run, context, demand throws(SQLError) in
+      var below = loop.repetition == .inTurn ? demand.unbounded : demand.sieved
+      if keepsCount { below.bound = demand.bound }
+      return NestedLoopOperator(try openOuter(run, context, below), compiled, run, context, demand)
+    }
+  }
+
+  private mutating func opener(of node: PlanNode, setting parameters: [Int]) throws(SQLError) -> Opener {
+    let around = varying
+    if !varying.isEmpty { varying.formUnion(parameters) }
+    let inputs = try compileInputs(of: node)
+    varying = around
+    let values = zip(parameters, inputs).map {
+      InitPlanOperator.Value(parameter: $0, open: $1, isReadForEachRow: rowParameters.contains($0))
+    }
+    return { run, context, demand in
+      InitPlanOperator(values, run, context) { own throws(SQLError) in try inputs[parameters.count](run, own, demand) }
+    }
+  }
+
+  private mutating func opener(ofAppend node: PlanNode, order: [SortKey]) throws(SQLError) -> Opener {
+    let inputs = try compileInputs(of: node)
+    let passed = node.inputs.map { Self.passedColumns(node.columns, $0.columns.map(\.value)) }
+    let sorter = order.isEmpty ? nil : RowSorter(keys: try Layout(node.columns).places(of: order), types: node.types)
+    return { run, context, demand throws(SQLError) in
+      func open(_ number: Int) throws(SQLError) -> any Operator {
+        var below = demand
+        below.sieves = demand.sieves(through: passed[number])
+        below.takesColumns = demand.takesColumns && sorter == nil
+        return try inputs[number](run, context, below)
+      }
+      guard let sorter else { return AppendOperator(count: inputs.count, open) }
+      return MergeOperator(try inputs.indices.map(open), sorter)
+    }
+  }
+
+  /// For each column that is one of the input: the id that it has there.
+  private static func passedColumns(_ columns: [PlanColumn], _ values: [Expression]) -> [Int: Int] {
+    var passed: [Int: Int] = [:]
+    for (column, value) in zip(columns, values) {
+      if case .column(let id, let type) = value, type.kind == column.type.kind { passed[column.id] = id }
+    }
+    return passed
+  }
 
   /// For rows that the gateway has to wait for.
-  private static func awaiting(
-    _ open: @escaping @Sendable (Executor, Demand) async throws(SQLError) -> any RowCursor
-  ) -> Opener {
-    { run, _, demand throws(SQLError) in
-      guard let executor = run.executor else { throw misplaced }
-      return AwaitedRows { () throws(SQLError) in try await open(executor, demand) }
+  private static func awaiting(_ open: @escaping @Sendable (Executor, Demand) async throws(SQLError) -> any RowCursor) -> Opener {
+    { run, context, demand throws(SQLError) in
+      let executor = try run.executor(context)
+      return AwaitedRows(opening: { () throws(SQLError) in try await open(executor, demand) })
     }
   }
 }
 
-extension AggregateCall {
-  func folded(_ context: EvaluationContext) -> AggregateCall { mapped { $0.foldConstants(context) } }
+/// The places of columns in a row, by their ids.
+struct Layout: Sendable {
+  private let places: [Int: Int]
+
+  init(_ columns: [PlanColumn]) { places = Dictionary(zip(columns.map(\.id), columns.indices)) { first, _ in first } }
+
+  func settled(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] ?? $0 } }
+
+  func require(_ expressions: [Expression]) throws(SQLError) { _ = try places(of: expressions.flatMap(\.columnsUsed)) }
+
+  func places(of ids: [Int]) throws(SQLError) -> [Int] {
+    let found = ids.compactMap { places[$0] }
+    guard found.count == ids.count else { throw SQLError(.internalError, "a plan reads a column that its input does not have") }
+    return found
+  }
+
+  func places(of keys: [SortKey]) throws(SQLError) -> [SortKey] {
+    zip(keys, try places(of: keys.map(\.column))).map { SortKey(column: $1, descending: $0.descending, nullsFirst: $0.nullsFirst) }
+  }
 }
 
-/// Single operators over the rows of a cursor, for the stages of a block.
-extension Executor {
-  func projecting(_ rows: any RowCursor, to output: [Expression], where filter: Expression? = nil) -> any RowCursor {
-    Driver(ProjectOperator(AwaitedRows(rows), Projection(output, where: filter), Run(self), evaluation))
+extension Expression {
+  fileprivate func reads(anyOf parameters: Set<Int>) -> Bool {
+    contains { if case .parameter(let number, _) = $0 { parameters.contains(number) } else { false } }
+  }
+}
+
+extension PlanNode {
+  fileprivate var hasEffects: Bool {
+    switch operation {
+    case .call(let call): call.hasEffects || call.isOrderedCall
+    case .nestedLoop(let loop): loop.repetition == .inTurn
+    default: false
+    }
   }
 
-  func grouping(_ rows: any RowCursor, by keys: [Expression], _ aggregates: [AggregateCall]) throws(SQLError)
-    -> any RowCursor
-  {
-    Driver(GroupOperator(AwaitedRows(rows), try GroupOperator.Grouping(by: keys, aggregates), Run(self), evaluation))
+  /// Whether it reads a table of WITH whose rows change with one of some parameters.
+  fileprivate func readsCommonTable(withAnyOf parameters: Set<Int>) -> Bool {
+    nodes.contains { node in
+      guard case .common(let table) = node.operation, table.isCorrelated else { return false }
+      return table.queries.compactMap(\.tree?.root).contains { root in
+        root.nodes.flatMap(\.expressions).contains { $0.reads(anyOf: parameters) } || root.readsCommonTable(withAnyOf: parameters)
+      }
+    }
   }
+}
 
-  /// Each different row once.
-  func distinct(_ rows: any RowCursor, _ types: [SQLType]) throws(SQLError) -> any RowCursor {
-    try grouping(rows, by: types.enumerated().map { .column($0.offset, $0.element) }, [])
-  }
-
-  func sorting(_ rows: any RowCursor, by sorter: RowSorter) -> any RowCursor {
-    Driver(SortOperator(AwaitedRows(rows), sorter, Run(self)))
-  }
-
-  func slicing(_ rows: any RowCursor, offset: Int, limit: Int?, visibleCount: Int) -> any RowCursor {
-    Driver(LimitOperator(AwaitedRows(rows), Slice(limit: limit, offset: offset), visibleCount: visibleCount))
+extension Run {
+  /// The rows of VALUES.
+  fileprivate func evaluate(_ rows: [[Expression]], _ context: EvaluationContext) throws(SQLError) -> [Row] {
+    var evaluated: [Row] = []
+    evaluated.reserveCapacity(rows.count)
+    let memory = rows.count > 1 ? executor.map { MemoryShare(of: $0.limits.memory) } : nil
+    var size = 0
+    for row in rows {
+      var values: Row = []
+      for value in row { values.append(try value.evaluate(row: [], context)) }
+      try charge(for: values)
+      evaluated.append(values)
+      size += values.sizeEstimate
+      if let memory, !memory.holds(size) { throw .tooMuchMemory("VALUES", memory) }
+    }
+    return evaluated
   }
 }

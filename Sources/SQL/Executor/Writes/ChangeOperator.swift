@@ -2,7 +2,6 @@ import Expressions
 import KeyValueLayer
 import Keys
 import Plan
-import Planner
 import Schema
 import Values
 
@@ -192,14 +191,22 @@ final class ChangeOperator: WriteOperator {
   private func begin() async throws(SQLError) -> Run? {
     var operations = try self.operations()
     for operation in operations { try await operation.begin() }
-    let results = plan.subqueries.isEmpty ? nil : try await fixedSubqueries()
-    if let results { plan.direct?.put(results) }
+    executor = try await executor.withFixedValues(of: plan)
+    if !plan.fixedValues.isEmpty { operations = try self.operations() }
+    let results = plan.subqueries.isEmpty ? nil : try await assignedSubqueries()
+    if let results {
+      let assignments = plan.direct?.assignments?.putting(results)
+      plan.direct?.assignments = assignments
+    }
     if !statement.hasParts, let first = operations.first, let change = try TabletChange(plan, first, executor),
       try await change.execute(isDeclined: isDeclined, output)
     {
       return nil
     }
-    if let results { plan.put(results) }
+    for place in plan.clauses.indices {
+      guard let results, case .update(let own) = plan.clauses[place].action else { continue }
+      plan.clauses[place].action = .update(own.putting(results))
+    }
     if executor.transaction == nil {
       executor = try await executor.inTransaction()
       operations = try self.operations()
@@ -259,16 +266,12 @@ final class ChangeOperator: WriteOperator {
     RowProgram(expressions, plan.subqueries, behind: plan.width, executor)
   }
 
-  /// Computes the subqueries that are the same for all rows once, for the search and for a row that is evaluated again.
-  private func fixedSubqueries() async throws(SQLError) -> [Expression?] {
-    let conditions = plan.direct.map { $0.filter.map { [$0] } ?? [] } ?? Array(plan.conditions.suffix(1))
-    let choosing = plan.subqueries.asked(by: Set(conditions.flatMap(\.columnsUsed)))
+  /// Computes the subqueries of the assignments that are the same for all rows, so that the tablets can make the change.
+  private func assignedSubqueries() async throws(SQLError) -> [Expression?] {
     let assigned = plan.subqueries.asked(by: Set((plan.direct?.assignments ?? []).flatMap(\.value.columnsUsed)))
     var wanted = plan.subqueries
-    for number in wanted.indices where !choosing.contains(number) && !assigned.contains(number) {
-      wanted[number].isPruned = true
-    }
-    return try await executor.results(of: wanted, rowsCanAsk: true, choosing: choosing)
+    for number in wanted.indices where !assigned.contains(number) { wanted[number].isPruned = true }
+    return try await executor.results(of: wanted)
   }
 }
 
@@ -279,31 +282,6 @@ extension ChangePlan.Action {
     case .insert: .insert
     case .update: .update
     case .delete: .delete
-    }
-  }
-}
-
-// The values of some subqueries, written into the expressions that ask for them.
-
-extension [Assignment] {
-  fileprivate func putting(_ results: [Expression?]) -> Self {
-    map { Assignment(column: $0.column, value: $0.value.putting(results)) }
-  }
-}
-
-extension ChangePlan.Direct {
-  fileprivate mutating func put(_ results: [Expression?]) {
-    (filter, assignments) = (filter?.putting(results), assignments?.putting(results))
-  }
-}
-
-extension ChangePlan {
-  fileprivate mutating func put(_ results: [Expression?]) {
-    (search, subqueries) = (search.putting(results), subqueries.putting(results))
-    search.pruneUnaskedSubqueries()
-    conditions = conditions.map { $0.putting(results) }
-    for place in clauses.indices {
-      if case .update(let own) = clauses[place].action { clauses[place].action = .update(own.putting(results)) }
     }
   }
 }

@@ -79,7 +79,7 @@ final class InsertOperator: WriteOperator {
   private func begin() async throws(SQLError) -> RowInserter {
     if !plan.subqueries.isEmpty, executor.settings.optimizes, !statement.hasParts {
       // The rule that computes early what is the same for all rows, so that a leader can take the statement.
-      let results = try await executor.results(of: plan.subqueries.waitingForTheirRows, rowsCanAsk: true)
+      let results = try await executor.results(of: plan.subqueries.waitingForTheirRows)
       if case .values(let rows) = plan.source { plan.source = .values(rows.map { $0.map { $0.putting(results) } }) }
       plan.onConflict = plan.onConflict.mapped { $0.putting(results) }
       plan.subqueries = plan.subqueries.putting(results)

@@ -2,7 +2,6 @@ import Expressions
 import Keys
 import MVCC
 import Plan
-import Planner
 import Schema
 import Values
 

@@ -106,7 +106,7 @@ extension ExpressionBinder {
   }
 
   /// Binds the body, as `bindQuery` does.
-  package mutating func query(of call: OwnCall) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
+  package mutating func query(of call: OwnCall) throws(SQLError) -> (SelectPlan, [OuterValue]) {
     var body = try FunctionBody(call.function).query
     if !call.function.returnsSet {
       // Of several rows the first counts.
@@ -124,7 +124,7 @@ extension ExpressionBinder {
         at: call.location)
     }
     let function = call.function
-    var (body, _, outer) = try query(of: context.isForDefinition ? call.withoutBody : call)
+    var (body, outer) = try query(of: context.isForDefinition ? call.withoutBody : call)
     // A subquery that reads nothing of the row runs once. A volatile function has to run for each row.
     if outer.isEmpty, rowsAreMany, body.isVolatile,
       case .parameter(let parameter, _) = parameters.addSlot(.outerColumn, type: .boolean)

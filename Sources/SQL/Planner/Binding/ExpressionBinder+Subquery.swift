@@ -22,8 +22,8 @@ extension ExpressionBinder {
     if tests.contains(where: \.readsSets) {
       throw SQLError(.datatypeMismatch, "row comparison operator must not return a set", at: syntax.location)
     }
-    var (query, whole, outer) = try bindQuery(syntax.query)
-    if case .exists = syntax.kind { (query, whole) = (query.withoutOutput, whole?.withoutOutput) }
+    var (query, outer) = try bindQuery(syntax.query)
+    if case .exists = syntax.kind { query = query.withoutOutput }
     // The query around it may run for each outer row. The body of a function has to run for each call.
     if outer.isEmpty, !scopes.outer.isEmpty, query.callsVolatile, context.enteredFunctions.isEmpty,
       !query.reads(varyingOf: context.commonTables)
@@ -67,7 +67,7 @@ extension ExpressionBinder {
     let number = subqueries?.count ?? 0
     subqueries?.append(
       SubqueryPlan(
-        kind: kind, query: query, whole: whole, outer: outer, type: type,
+        kind: kind, query: query, outer: outer, type: type,
         isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow,
         // With a guard of its own it gets those of AND and OR, too.
         guards: query.callsVolatile ? [.constant(.bool(true), .boolean)] : []))
@@ -107,19 +107,18 @@ extension ExpressionBinder {
   }
 
   /// Binds a query for which the columns in reach here are parameters.
-  /// - Returns: the query; the same before a way to its rows was chosen, if it is correlated; and what it reads here.
+  /// - Returns: the query, and what it reads here.
   /// - Parameter call: where the query is the body of a function. It can name the arguments alone then.
   mutating func bindQuery(
     _ syntax: SelectSyntax, in call: OwnCall? = nil
-  ) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
+  ) throws(SQLError) -> (SelectPlan, [OuterValue]) {
     let around = parameters.exchangeOuterReferences([])
     let arguments = call.map { (scope: FunctionBody.scope(of: $0.function), values: $0.arguments) }
     var context = call?.context ?? context
     context.position = position
     var binder = StatementBinder(context: context, parameters: parameters)
     binder.outer = arguments.map { [[$0.scope]] } ?? [scopes.list] + scopes.outer
-    binder.leavesUnplanned = true
-    var query = try binder.bindSelect(syntax)
+    let query = try binder.bindSelect(syntax)
     parameters = binder.parameters
     dependsOnTime = dependsOnTime || binder.dependsOnTime
     var outer: [OuterValue] = []
@@ -134,12 +133,7 @@ extension ExpressionBinder {
       }
       outer.append(OuterValue(parameter: reference.parameter, value: value))
     }
-    let whole = outer.isEmpty || !query.isUnplanned ? nil : query
-    if query.isUnplanned {
-      query.isUnplanned = false
-      if query.subqueries.isEmpty { SelectPlanner.improve(&query, in: context.catalog) }
-    }
-    return (query, whole, outer)
+    return (query, outer)
   }
 
   /// `(a, b) operator (x, y)`, where the right side is a row of the subquery.
@@ -192,12 +186,18 @@ extension SubqueryPlan {
 }
 
 extension SelectPlan {
-  /// The same rows, computed where they are first read, and kept until the statement ends.
-  fileprivate var keptForStatement: SelectPlan {
-    let visible = Array(columns.prefix(visibleCount))
-    let table = CommonTable(
-      name: "subquery", columns: visible.map { ScopeColumn(name: $0.name, type: $0.type) }, rows: .query(self),
-      isMaterialized: true)
-    return SelectPlan(allOf: .common(table), visible)
+  /// For `EXISTS`. As in PostgreSQL, a simple query there does not even call the volatile functions of its output.
+  fileprivate var withoutOutput: SelectPlan {
+    guard case .plain(var output) = shape, sets.isEmpty, windows.isEmpty, offset == nil, locking == nil, joinLocks.isEmpty
+    else { return self }
+    output = output.map { .constant(.null, $0.type) }
+    var plan = self
+    plan.shape = .plain(output)
+    plan.sort = []
+    plan.isDistinct = false
+    plan.distinctOn = []
+    plan.hasTies = false
+    for number in subqueriesAsked.subtracting(plan.subqueriesAsked) { plan.subqueries[number].isPruned = true }
+    return plan
   }
 }

@@ -106,13 +106,12 @@ extension StatementBinder {
       others.allSatisfy { other in keys.contains { $0.isEquivalent(to: other) } }
         && keys.allSatisfy { key in others.contains { $0.isEquivalent(to: key) } }
     }
-    let planner = AccessPlanner(table: table, catalog: context.catalog)
     func inferred() -> ConflictArbiter {
       ConflictArbiter(
         hasPrimaryKey: table.hasUserKey && isMeant(table.userKeyPositions.map { .column($0, table.columns[$0].type) }),
         indexes: indexes.filter {
           $0.isUnique && isMeant($0.userKeys(of: table).map(\.expression.withoutRecord))
-            && planner.impliesPredicate(of: $0, condition)
+            && table.index($0, hasRowsOf: condition?.conjuncts ?? [])
         },
         isNamed: true)
     }

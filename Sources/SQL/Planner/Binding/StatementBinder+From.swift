@@ -98,7 +98,6 @@ extension StatementBinder {
         try select.requireNoChanges()
         binder.lockedEntries.isNextLocked = binder.lockedEntries.contains(alias)
         defer { binder.lockedEntries.isNextLocked = false }
-        binder.leavesUnplanned = !isLateral && !binder.lockedEntries.isNextLocked && select.onlyFilters
         let plan = try binder.bindSelect(select)
         return (.subquery(plan), try Self.scope(named: alias, columnAliases, over: plan))
       }
@@ -139,7 +138,7 @@ extension StatementBinder {
       var scope = try Scope(table: context.withDomains(table), alias: relation.alias, at: nil)
       scope = isTarget ? context.authorized(target: scope) : context.authorized(reading: scope, of: table)
       scope = try context.entry(scope, for: relation, table.id)
-      return (try visibleRows(.table(table, .whole), of: table, named: relation, isTarget: isTarget), scope)
+      return (try visibleRows(.table(table), of: table, named: relation, isTarget: isTarget), scope)
     case .query(let view, let definition):
       lockedEntries.isNextLocked = lockedEntries.contains(relation.alias ?? view.name)
       defer { lockedEntries.isNextLocked = false }
@@ -191,7 +190,6 @@ extension StatementBinder {
     context.isInPartition = view.partition != nil
     defer { (context, outer) = around }
     do throws(SQLError) {
-      leavesUnplanned = true
       return try bindSelect(try StoredQuery.parse(definition.sql))
     } catch {
       // A place in its text is none in the user's.
@@ -381,10 +379,7 @@ extension ExpressionBinder {
 
 extension JoinLeaf {
   package init(_ source: RowSource, _ scope: Scope, lateral: [OuterValue] = []) {
-    self.init(
-      offset: scope.offset, types: scope.columns.map(\.type), name: scope.name,
-      columnNames: scope.columns.map { $0.isHidden ? $0.catalogName ?? $0.name : $0.name },
-      query: SelectPlan(allOf: source, []), lateral: lateral)
+    self.init(offset: scope.offset, types: scope.columns.map(\.type), name: scope.name, source: source, lateral: lateral)
   }
 }
 
@@ -417,11 +412,11 @@ extension RowSource {
   /// The tables among its relations whose rows a primary key tells apart, and where their columns begin.
   var keyedTables: [(offset: Int, TableDescriptor)] {
     switch self {
-    case .table(let table, _) where table.hasPrimaryKey: [(0, table)]
+    case .table(let table) where table.hasPrimaryKey: [(0, table)]
     case .subquery(let query) where query.securedTable != nil: query.source.keyedTables
     case .joined(let tree):
       tree.leaves.compactMap { leaf in
-        leaf.query.source.keyedTables.first.map { (leaf.offset, $0.1) }
+        leaf.source.keyedTables.first.map { (leaf.offset, $0.1) }
       }
     default: []
     }

@@ -96,7 +96,7 @@ extension ExpressionBinder {
     given.subqueries = subqueries ?? []
     var inner = context.isForDefinition ? call.withoutBody : call
     inner.arguments = call.arguments.enumerated().map { .column($0, $1.type) }
-    let (body, _, lateral) = try query(of: inner)
+    let (body, lateral) = try query(of: inner)
     var scope = try StatementBinder.scope(named: call.function.name, [], over: body)
     scope.offset = call.arguments.count
     let left = JoinLeaf(.subquery(given), try StatementBinder.scope(named: "arguments", [], over: given))

@@ -72,7 +72,7 @@ extension StatementBinder {
   ) throws(SQLError) {
     let names = clause.relations.map(\.name)
     for leaf in tree.leaves where names.isEmpty || names.contains(leaf.name) {
-      if let table = leaf.query.source.lockableTable {
+      if let table = leaf.source.lockableTable {
         try requireLockable(table)
         if tree.isNullable(leaf.offset) {
           throw SQLError(
@@ -81,7 +81,7 @@ extension StatementBinder {
         plan.lockAtGateway(table, at: leaf.range.upperBound - table.columns.count, locking)
         continue
       }
-      switch leaf.query.source {
+      switch leaf.source {
       case .subquery(let query) where !query.readsTable: continue
       case .view, .functions, .values, .nothing: continue
       // The clause does not reach into the tables of WITH.
@@ -96,11 +96,7 @@ extension StatementBinder {
 
   private func lock(_ plan: inout SelectPlan, _ locking: RowLocking) throws(SQLError) {
     switch plan.source {
-    case .indexOnly(_, let instead):
-      // Entries are not what others wait for: the rows are.
-      plan = instead
-      try lock(&plan, locking)
-    case .table, .index:
+    case .table:
       if let table = plan.source.table.flatMap({ context.catalog.tables[$0] }) { try requireLockable(table) }
       // A tablet cannot test a correlated subquery for the rows that it locks. And it tests each row twice.
       let tested = plan.subqueries.asked(by: plan.filter?.columnsUsed ?? [])
@@ -131,7 +127,6 @@ extension StatementBinder {
         plan.source = .subquery(wide)
         return plan.lockAtGateway(table, at: wide.visibleCount - table.columns.count, locking)
       }
-      plan.filter = .conjunction(inner.taking(plan.filter?.conjuncts ?? []))
       try lock(&inner, locking)
       plan.source = .subquery(inner)
     case .joined, .setOperation, .common:
@@ -158,7 +153,7 @@ extension RowSource {
   /// Of a relation in a join that locks rows: the table whose columns are its last ones.
   fileprivate var lockableTable: TableDescriptor? {
     switch self {
-    case .table(let table, _): return table
+    case .table(let table): return table
     case .subquery(let query):
       guard let table = query.securedTable ?? query.soleTable else { return nil }
       let last = query.shape.projection.prefix(query.visibleCount).suffix(table.columns.count)
@@ -174,8 +169,7 @@ extension SelectPlan {
   package var soleTable: TableDescriptor? {
     guard keepsRows else { return nil }
     return switch source {
-    case .table(let table, _): table
-    case .index(let path), .indexOnly(let path, _): path.table
+    case .table(let table): table
     case .subquery(let query): query.securedTable
     default: nil
     }
@@ -185,9 +179,6 @@ extension SelectPlan {
   var withTableRow: SelectPlan? {
     guard let table = soleTable else { return nil }
     var wide = self
-    if case .indexOnly(_, let instead) = source {
-      (wide.source, wide.shape, wide.filter) = (instead.source, instead.shape, instead.filter)
-    }
     wide.shape.projection += table.types.enumerated().map { .column($0, $1) }
     wide.showAllColumns()
     return wide

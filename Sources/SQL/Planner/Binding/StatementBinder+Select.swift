@@ -32,8 +32,6 @@ extension StatementBinder {
         clause, hint: "Run its parts as statements of their own, or put them together in the client.",
         at: syntax.unsupportedLocation)
     }
-    let isUnplanned = leavesUnplanned
-    leavesUnplanned = false
     let around = (context.commonTables, subqueries, locksRows)
     (subqueries, locksRows) = ([], !syntax.locking.isEmpty)
     defer { (context.commonTables, subqueries, locksRows) = around }
@@ -44,7 +42,6 @@ extension StatementBinder {
     if let operation = syntax.setOperation {
       var plan = try bindSetOperation(operation, syntax)
       plan.hasTies = syntax.hasTies
-      plan.narrowBranches(in: context.catalog)
       return plan
     }
     if !syntax.values.isEmpty {
@@ -154,14 +151,7 @@ extension StatementBinder {
       hasTies: syntax.hasTies, visibleCount: visibleCount, columns: columns)
     plan.subqueries = subqueries ?? []
     (plan.windows, plan.sets, plan.distinctOn, plan.groupingSets) = (windows, setCalls, distinctOn, sets)
-    correlateCostlyLists(of: &plan)
-    listFewMatches(of: &plan)
-    // A locking clause needs the views as they are written. So may one of the query around this one, unless a limit lies between.
-    if context.optimizes, !locksRows, !isUnplanned || plan.limit != nil { plan = plan.withViewsMerged }
-    if context.optimizes, !locksRows { plan = plan.withGroupsBelowWindows }
-    // With a subquery's value its conditions say more: see `Executor.resolved`.
-    plan.isUnplanned = isUnplanned
-    if plan.subqueries.isEmpty, !isUnplanned { SelectPlanner.improve(&plan, in: context.catalog) }
+    if locksRows { plan = plan.withPlainViewsMerged }
     try lock(&plan, syntax.locking, syntax, scopes)
     return plan
   }

@@ -56,18 +56,9 @@ extension StatementBinder {
     if context.optimizes { plan.foundColumns = plan.columnsWithBatchedSubqueries }
     plan.chooseOutput(of: source.types)
 
-    var choice: (rows: RowChoice, filter: Expression?)?
     if others.isEmpty, table.isStored, !all.contains(where: \.isCorrelated) {
-      choice = RowChoice.choice(of: table, Self.restricted(condition, by: layers, all), in: context.catalog)
-    }
-    if let choice, all.isEmpty {
-      (plan.search.source, plan.search.filter) = (RowSource(choice.rows, of: table), choice.filter)
-    } else {
-      if table.isStored { listFewMatches(of: &plan.search) }
-      if search.subqueries.isEmpty, others.isEmpty { SelectPlanner.improve(&plan.search, in: context.catalog) }
-    }
-    if let choice {
-      plan.direct = direct(ChangePlan.Direct(rows: choice.rows, filter: choice.filter, assignments: assignments), plan)
+      let filter = Self.restricted(condition, by: layers, all)
+      plan.direct = direct(ChangePlan.Direct(rows: .keys(.whole), filter: filter, assignments: assignments), plan)
     }
     return (.change(plan), returning?.columns)
   }
@@ -121,15 +112,6 @@ extension SelectPlan {
     let asked = subqueriesAsked
     for number in subqueries.indices where !asked.contains(number) && !subqueries[number].runsFirst {
       subqueries[number].isPruned = true
-    }
-  }
-}
-
-extension RowSource {
-  fileprivate init(_ rows: RowChoice, of table: TableDescriptor) {
-    switch rows {
-    case .keys(let keys): self = .table(table, keys)
-    case .index(let path): self = .index(path)
     }
   }
 }

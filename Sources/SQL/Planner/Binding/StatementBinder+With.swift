@@ -25,10 +25,7 @@ extension StatementBinder {
     guard let query = syntax.query else { return try bindChange(syntax) }
     if isRecursive, query.reads(syntax.name) { return try bindRecursion(syntax, query) }
     try query.requireNoChanges()
-    leavesUnplanned = query.onlyFilters
-    var plan = try bindSelect(query)
-    // The executor chooses its key or index, unless the planner has merged it with the query that reads it.
-    if plan.isUnplanned, plan.subqueries.isEmpty { plan.isPlannedLate = true }
+    let plan = try bindSelect(query)
     let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
     return CommonTable(
       name: syntax.name, columns: scope.columns, rows: .query(plan), isMaterialized: syntax.isMaterialized,
@@ -157,11 +154,6 @@ extension SelectPlan {
 extension SelectSyntax {
   /// Whether its WITH changes data.
   var changesData: Bool { with?.tables.contains { $0.change != nil } ?? false }
-
-  /// Whether it may merge with a query that reads it, by its clauses.
-  var onlyFilters: Bool {
-    !isDistinct && groupBy.isEmpty && orderBy.isEmpty && limit == nil && offset == nil && locking.isEmpty
-  }
 
   /// For a query that is no statement of its own.
   package func requireNoChanges() throws(SQLError) { if changesData { throw .nestedChange(at: with?.location) } }

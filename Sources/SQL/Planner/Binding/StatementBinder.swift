@@ -19,8 +19,6 @@ package struct StatementBinder {
   /// The tables of WITH that change data, in their order.
   package var changes: [CommonTable] = []
   /// The binder chooses no key or index for the next query, which is in a view, in FROM, in WITH or in an expression. The planner
-  /// does that later, when it knows the conditions of the query around it.
-  var leavesUnplanned = false
   /// Whether the query that is being bound has `FOR UPDATE` or its like.
   var locksRows = false
   var lockedEntries = LockedEntries()
@@ -36,7 +34,7 @@ package struct StatementBinder {
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
     subqueries: [SubqueryPlan]? = nil, changes: [CommonTable] = [],
-    leavesUnplanned: Bool = false, locksRows: Bool = false, updatedPartition: TableDescriptor? = nil
+    locksRows: Bool = false, updatedPartition: TableDescriptor? = nil
   ) {
     self.context = context
     self.parameters = parameters
@@ -44,7 +42,6 @@ package struct StatementBinder {
     self.outer = outer
     self.subqueries = subqueries
     self.changes = changes
-    self.leavesUnplanned = leavesUnplanned
     self.locksRows = locksRows
     self.updatedPartition = updatedPartition
   }

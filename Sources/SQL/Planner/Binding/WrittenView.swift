@@ -181,12 +181,11 @@ extension StatementBinder {
   /// That view as an entry of FROM.
   mutating func entryOfWrittenView(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope)? {
     guard let scope = scopeOfWrittenView(relation), let table = tableBelowViews else { return nil }
-    let rows = try writtenRows(.table(table, .whole), of: table)
+    let rows = try writtenRows(.table(table), of: table)
     var plan = SelectPlan(allOf: rows, scope.columns.map { ResultColumn(name: $0.name, type: $0.type) })
     for place in table.columns.count..<scope.columns.count {
       plan.shape.projection[place] = .constant(.null, scope.columns[place].type)
     }
-    plan.isUnplanned = true
     return (.subquery(plan), scope)
   }
 }

@@ -118,19 +118,6 @@ extension BindingContext {
 }
 
 extension TableDescriptor {
-  /// The row triggers of `DELETE` and `INSERT`, where an update of these columns may take a row to another partition.
-  package func triggers(ofMovesBy assigned: [Int], isReplica: Bool) -> [TriggerDescriptor] {
-    guard let position = partitionPosition, assigned.contains(position) else { return [] }
-    let inserting = triggers(for: .insert, isReplica: isReplica)
-    let deleting = triggers(for: .delete, isReplica: isReplica)
-    return triggers.filter { trigger in
-      trigger.isForEachRow
-        && (inserting + deleting).contains {
-          $0.name == trigger.name && $0.owner?.partition == trigger.owner?.partition
-        }
-    }
-  }
-
   /// The table for a statement that names one of its partitions: with that one's defaults, and without statement triggers.
   package func written(as partition: TableDescriptor?) -> TableDescriptor {
     var table = withDefaults(of: partition)
@@ -148,10 +135,6 @@ extension CatalogSnapshot {
   package func needsSession(_ table: TableDescriptor) -> Bool {
     !table.triggers.isEmpty || table.hasRoutineChecks || table.hasRoutineDefaults || hasPartitionTriggers(table)
   }
-}
-
-extension ReferentialAction {
-  package var changesRows: Bool { self != .noAction && self != .restrict }
 }
 
 extension FunctionContext {

@@ -52,12 +52,15 @@ extension SQLSession {
     query.plan = StatementPlan(
       body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false)
     if !slots.isEmpty { query.executor.beginning = writtenSoFar }
-    var executor = try await filled(query, sink: sink)
+    query.executor = try await filled(query, sink: sink)
+    try await optimize(&query)
+    guard case .select(let planned) = query.plan.body else { throw SQLError(.internalError, "COPY without a query") }
+    var executor = query.executor
     // Slots may hold the arguments of functions that the session runs.
     executor.transaction = try dataTransaction(
-      for: slots.isEmpty ? plan.rowAccess : .several, writes: false, query: plan)
+      for: slots.isEmpty ? planned.rowAccess : .several, writes: false, query: plan)
     executor.transaction?.beginStatement()
-    let cursor = QueryThreadCursor(QueryStart(plan), executor, on: queryLoop)
+    let cursor = QueryThreadCursor(planned, executor, on: queryLoop)
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
     var header: [UInt8] = []
     if options.header != .none || options.format == .binary { try writer.writeHeader(into: &header) }

@@ -26,7 +26,7 @@ extension SQLSession {
       if !routines.keepsSnapshot { data.beginStatement() }
       executor.transaction = data
       arguments =
-        try await executor.all(of: QueryThreadCursor(QueryStart(plan.arguments), executor, on: queryLoop), "A call")
+        try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call")
         .first ?? []
     }
     let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
@@ -147,7 +147,7 @@ extension SQLSession {
   func renewSnapshot(of frame: RoutineFrame, for execution: Execution) {
     let catalog = catalog
     guard let then = frame.catalogOfSnapshot, then !== catalog, let data = transaction?.data,
-      ReadScope(of: execution.plan, in: catalog, execution.executor.evaluation).tables
+      execution.plan.tables
         .contains(where: { then.tables[$0.id]?.version != $0.version })
     else { return }
     if frame.snapshot == .ofCaller { frame.entry?.resumeCaller = data.suspendStatement() }

@@ -1,5 +1,6 @@
-import Executor
+import Expressions
 import Keys
+import Optimizer
 import Plan
 import Planner
 import Runtime
@@ -20,16 +21,11 @@ final class CachedStatement {
   private(set) var lifted: LiftedPlan?
   private(set) lazy var normalized = NormalizedStatement(statement.text)
   private(set) var plan: StatementPlan?
-  /// How long it took to make the plan.
-  private(set) var planningNanoseconds: UInt64 = 0
-  /// Whether the session's loop may carry the plan out.
-  private(set) var isCheap = false
-  private(set) var writePlan: WritePlan?
-  private(set) var query: PreparedQuery?
-  private var mayBeShort = false
-  private var scope: PlanScope?
-  /// Executions that go to a query thread at once, as an earlier one was long.
-  private var longRunsLeft = 0
+  /// How long it took to bind it.
+  private(set) var bindingNanoseconds: UInt64 = 0
+  private var plans = PlanCache<PlannedStatement>()
+  /// Whether the rows of one of its plans come of several reads.
+  private(set) var readsInSteps = false
   /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
   var stored: [ViewDefinition.Dependency]?
   /// Set where it fills the table of `CREATE TABLE AS`.
@@ -137,33 +133,22 @@ final class CachedStatement {
     nanoseconds: UInt64
   ) {
     plan = made
-    planningNanoseconds = nanoseconds
-    isCheap = made.isCheap(in: catalog)
-    mayBeShort = if case .select(let query) = made.body { made.changes.isEmpty && query.mayBeShort } else { false }
-    writePlan = statement.readTime == nil ? WritePlan.of(made, isCheap: isCheap) : nil
-    query = statement.readTime == nil ? PreparedQuery(made) : nil
+    bindingNanoseconds = nanoseconds
+    plans = PlanCache()
     catalogVersion = catalog.version
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
   }
 
-  /// - Parameter plan: an execution's. The statement may have got a newer one since.
-  func scope(of plan: StatementPlan) -> PlanScope {
-    if let scope, scope.plan === plan { return scope }
-    let made = PlanScope(of: plan)
-    scope = made
-    return made
+  /// - Parameter bound: an execution's. The statement may have been bound anew since.
+  func planned(_ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext) -> PlannedStatement? {
+    bound === plan ? plans.entry(for: bound, evaluation, in: context) : nil
   }
 
-  /// Whether this execution of the query begins on the session's loop.
-  /// - Parameter settled: the query with this execution's values, where these decide.
-  func beginsShort(as settled: SelectPlan?) -> Bool {
-    if longRunsLeft == 0 { return settled?.mayBeShort ?? mayBeShort }
-    longRunsLeft -= 1
-    return false
+  func keep(_ planned: PlannedStatement, for made: NewPlan, of bound: StatementPlan) {
+    readsInSteps = readsInSteps || planned.plan.readsInSteps
+    if bound === plan { plans.keep(planned, for: made) }
   }
-
-  func wasLong() { longRunsLeft = 20 }
 
   private func isOf(_ catalogVersion: UInt64, _ settingsGeneration: Int) -> Bool {
     self.catalogVersion == catalogVersion && self.settingsGeneration == settingsGeneration

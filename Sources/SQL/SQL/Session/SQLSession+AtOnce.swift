@@ -1,4 +1,6 @@
 import Executor
+import Expressions
+import Plan
 import Schema
 import SessionState
 import Values
@@ -117,7 +119,7 @@ extension SQLSession {
 
   /// Whether the statement has a plan that may run at once, and the session may use it now.
   func isReady(_ statement: CachedStatement) -> Bool {
-    guard statement.writePlan != nil || statement.query?.isComplete == true, readsThePresent,
+    guard statement.plan?.mayRunAtOnce == true, statement.statement.readTime == nil, readsThePresent,
       !settings.isHomeRegionOnly, settings.optimizes, transaction?.lockedNames.isEmpty != false
     else { return false }
     let data = transaction?.data
@@ -128,15 +130,15 @@ extension SQLSession {
     _ statement: CachedStatement, _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard let query = statement.query, statement.lifted == nil, isReady(statement), let plan = statement.plan
-    else { return nil }
+    guard statement.lifted == nil, let plan = statement.plan, !plan.writes, isReady(statement) else { return nil }
     try requireNotFailed(statement)
     messageCame(prepared[commentOf: name]?.sent ?? statement.text)
     let format = formatSettings
     let values = try plan.values(
       of: parameters, parameterFormats, named: name, format, settings.clientEncoding, now: statementTime)
     let columns = try plan.columns?.formatted(resultFormats)
-    guard let attempt = query.attempt(evaluation(parameters: values), in: catalog),
+    let context = evaluation(parameters: values)
+    guard let query = quickPlan(plan, of: statement, context)?.leaderQuery, let attempt = query.attempt(context, in: catalog),
       let rows = rows(of: attempt, of: query)
     else {
       declinedStatement = statement
@@ -167,8 +169,10 @@ extension SQLSession {
   private func answer(_ portal: Portal) -> ImmediateResult? {
     do throws(SQLError) {
       messageCame(portal.clientText)
-      if let write = portal.statement.writePlan { return try attempt(write, portal) }
-      guard let found = try rows(of: portal) else { return nil }
+      let context = evaluation(parameters: portal.parameters)
+      guard let bound = portal.statement.plan, let planned = quickPlan(bound, of: portal.statement, context) else { return nil }
+      if let write = planned.writePlan { return try attempt(write, portal, context) }
+      guard let query = planned.leaderQuery, let found = try rows(of: query, context) else { return nil }
       if transaction != nil {
         transaction?.statementCount += 1
         // Another Execute of it has nothing left to yield.
@@ -184,11 +188,11 @@ extension SQLSession {
     }
   }
 
-  private func attempt(_ plan: WritePlan, _ portal: Portal) throws(SQLError) -> ImmediateResult? {
+  private func attempt(_ plan: WritePlan, _ portal: Portal, _ context: EvaluationContext) throws(SQLError) -> ImmediateResult? {
     guard let transaction, !settings.isReadOnly, portal.begunWrite == nil else { return nil }
     try requireNotFailed(portal.statement)
     guard try beginStatement(), let data = transaction.data, plan.fits(data) else { return nil }
-    let step = step(of: plan, evaluation(parameters: portal.parameters))
+    let step = step(of: plan, context)
     guard case .success(.send(let write)) = step, let result = write.request(in: catalog).flatMap(data.attempt) else {
       portal.begunWrite = (plan, step)
       return nil
@@ -211,24 +215,18 @@ extension SQLSession {
       tag: plan.tag.tag(count: result.affectedCount))
   }
 
-  private func rows(of portal: Portal) throws(SQLError) -> [Row]? {
-    guard let query = portal.statement.query,
-      let attempt = query.attempt(evaluation(parameters: portal.parameters), in: catalog),
+  private func rows(of query: LeaderQuery, _ context: EvaluationContext) throws(SQLError) -> [Row]? {
+    guard let attempt = query.attempt(context, in: catalog),
       // What reads no table does not begin the transaction of a block.
       transaction == nil || attempt.tablet != nil, try beginStatement()
     else { return nil }
     return rows(of: attempt, of: query)
   }
 
-  private func rows(of attempt: PreparedQuery.Attempt, of query: PreparedQuery) -> [Row]? {
-    switch query.runAtOnce(attempt, by: dataPlane, in: transaction?.data) {
-    case .rows(let rows):
-      count(attempt)
-      return rows
-    case .stopped(let stopped): stoppedQuery = stopped
-    case nil: break
-    }
-    return nil
+  private func rows(of attempt: LeaderQuery.Attempt, of query: LeaderQuery) -> [Row]? {
+    guard let rows = query.runAtOnce(attempt, by: dataPlane, in: transaction?.data) else { return nil }
+    for scan in query.program.scans { count(scan) }
+    return rows
   }
 
   /// Begins a statement of the block's transaction, if there is a block.
@@ -247,5 +245,16 @@ extension SQLSession {
     else { return false }
     data.beginStatement()
     return true
+  }
+}
+
+extension StatementPlan {
+  /// Whether it is a query or a write that needs no value from its session.
+  fileprivate var mayRunAtOnce: Bool {
+    switch body {
+    case .select: !hasSessionSlots && changes.isEmpty
+    case .insert, .change: slots.isEmpty && changes.isEmpty && !runsRoutines
+    case .explain, .routine, .utility: false
+    }
   }
 }

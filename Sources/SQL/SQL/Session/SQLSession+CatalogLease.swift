@@ -55,7 +55,7 @@ extension SelectPlan {
   fileprivate var readsCatalog: Bool {
     let isOwn =
       switch source {
-      case .table, .index, .indexOnly: true
+      case .table: true
       // What a node knows of the cluster is wanted just when something is wrong.
       case .view(let view): view.schema != "sys"
       case .nothing, .functions, .values, .subquery, .joined, .setOperation, .common: false

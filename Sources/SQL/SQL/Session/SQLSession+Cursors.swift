@@ -46,7 +46,7 @@ extension SQLSession {
       statement: begun.statement, parameters: parameters,
       columns: columns.map { Array($0.dropLast(current?.count ?? 0)) })
     (portal.current, portal.isBinary) = (current, cursor.isBinary)
-    portal.readsInSteps = begun.plan.readsInSteps
+    portal.readsInSteps = begun.statement.readsInSteps
     let portalRows = PortalRows(
       cursor: rows, tagName: .select, count: nil, memory: limits.execution.memory, in: transaction?.data)
     portal.rows = portalRows

@@ -1,4 +1,5 @@
 import Executor
+import Explain
 import Plan
 import Schema
 import Synchronization
@@ -11,19 +12,22 @@ extension SQLSession {
     let mayUseLeader =
       settings.optimizes && readTime == nil && settings.stalenessMilliseconds == 0
       && transaction?.data?.seesOwnCatalog != true
-    let query = mayUseLeader ? PreparedQuery(plan.statement, isCounted: plan.isAnalyze) : nil
-    func describe(_ executor: Executor, _ attempt: PreparedQuery.Attempt?) async throws(SQLError) -> ExplainNode {
-      try await queryLoop.compute {
-        let describer = PlanDescriber(executor: executor, isVerbose: plan.isVerbose)
-        if plan.isGeneric { return describer.describeGeneric(plan.statement, query) }
-        return attempt.map(describer.describe)
-          ?? describer.describeAtGateway(plan.statement, query?.atGateway(executor))
+    let place = execution.planned?.place
+    var query: LeaderQuery?
+    if mayUseLeader, let place, let tree = plan.statement.body.queries.first?.tree {
+      query = LeaderQuery(tree, place, in: executor.catalog, isCounted: true)
+    }
+    func describe(_ executor: Executor, _ attempt: LeaderQuery.Attempt?) async throws(SQLError) -> ExplainNode {
+      let runsAt: PlanDescriber.Place = plan.isGeneric && query != nil ? .anyLeader : attempt.map { .leader($0.tablet) } ?? .gateway
+      return try await queryLoop.compute {
+        PlanDescriber(executor: executor, isVerbose: plan.isVerbose, isGeneric: plan.isGeneric).describe(plan.statement, at: runsAt, among: place)
       }
     }
     var attempt = plan.isGeneric ? nil : query?.attempt(executor.evaluation, in: executor.catalog)
+    let planning = execution.statement.bindingNanoseconds + (execution.planned?.planningNanoseconds ?? 0)
     var root: ExplainNode
     var summary: [ExplainNode.Detail] = [
-      .init(name: "Planning Time", value: .milliseconds(Double(execution.statement.planningNanoseconds) / 1e6))
+      .init(name: "Planning Time", value: .milliseconds(Double(planning) / 1e6))
     ]
     if plan.isAnalyze {
       var counted = executor
@@ -32,21 +36,19 @@ extension SQLSession {
       counted.limits.spillSpace?.meter = counters.spills
       let start = clock.monotonicNanoseconds()
       let rows = try await counters.roundTrips.counting { () throws(SQLError) -> Int in
-        if let attempt,
-          case .rows(let figures)? = try await query?.run(
-            attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
+        if let attempt, let query,
+          let figures = try await query.run(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
         {
-          let rows = Int(figures.first?.first?.integer ?? 0)
-          counters.add(figures.dropFirst(), returning: rows)
-          return rows
+          counters.add(figures, for: query.program.tree.root)
+          return counters[query.program.tree.root]?.rows ?? 0
         }
         attempt = nil
-        return try await count(plan.statement, query, counted, sink: sink)
+        return try await count(plan.statement, within: execution.planned, counted, sink: sink)
       }
       let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
       root = try await describe(counted, attempt)
       root.fill(from: counters)
-      root.actual = ExecutionCounters.Step(
+      root.actual = ExecutionCounters.Count(
         rows: rows, runs: 1, first: root.actual?.first ?? 0, total: UInt64(max(0, elapsed * 1_000)))
       if plan.showsBuffers { root.details += counters.spills.buffers(isText: plan.format == .text) }
       let commit = plan.statement.changesRows ? try await commitIfAlone(counters) : []
@@ -79,17 +81,17 @@ extension SQLSession {
     ]
   }
 
-  private func count(_ plan: StatementPlan, _ query: PreparedQuery?, _ executor: Executor, sink: any ResultSink)
+  private func count(_ plan: StatementPlan, within planned: PlannedStatement?, _ executor: Executor, sink: any ResultSink)
     async throws(SQLError) -> Int
   {
     let cursor: any RowCursor
     if plan.changesRows {
       try requireWritable(plan.body.command)
-      let outcome = try await execute(PlanScope(of: plan), executor, isCheap: false, sink: sink)
+      let outcome = try await execute(plan, executor, isCheap: false, within: planned, sink: sink)
       transaction?.noteWrite(of: outcome.affectedCount, inWith: outcome.countInWith, by: plan)
       cursor = outcome.cursor
     } else if case .select(let select) = plan.body {
-      cursor = QueryThreadCursor(QueryStart(select, preparedAs: query), executor, on: queryLoop)
+      cursor = QueryThreadCursor(select, executor, on: queryLoop)
     } else {
       return 0
     }

@@ -262,7 +262,7 @@ extension SQLSession {
     case .rows(let cursor, let columns, let tagName, let count):
       portal.rows = PortalRows(
         cursor: cursor, tagName: tagName, count: count, memory: limits.execution.memory, in: transaction?.data)
-      portal.readsInSteps = execution.plan.readsInSteps
+      portal.readsInSteps = execution.statement.readsInSteps
       if portal.columns == nil { portal.columns = columns }
       return nil
     }

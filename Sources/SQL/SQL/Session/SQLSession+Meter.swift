@@ -88,7 +88,6 @@ extension SQLSession {
 
   /// Answers a statement without waiting, and counts it. Where `answer` declines, the general path counts it.
   func measured(_ started: StatementRun, _ answer: () -> ImmediateResult?) -> ImmediateResult? {
-    stoppedQuery = nil
     func counted() -> ImmediateResult? {
       if let meter = started.roundTrips {
         RoundTripMeter.$current.withValue(meter, operation: answer)
@@ -161,7 +160,7 @@ extension SQLSession {
 
   /// An error goes to the client: it is counted, and fails the transaction.
   func fail(with error: SQLError) async {
-    (declinedBind, stoppedQuery) = (nil, nil)
+    declinedBind = nil
     meter.count(error)
     if error.state == .deadlockDetected { counts.deadlocks += 1 }
     trace?.failed(error.state)

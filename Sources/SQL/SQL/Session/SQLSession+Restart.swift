@@ -28,19 +28,18 @@ extension SQLSession {
   {
     var execution = begun
     var restarts = 0
+    var planned = try await optimize(&execution)
     try await keepOpenRows(from: execution.plan)
-    if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(&execution) {
+    if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(execution) {
       return .rows(ListCursor(rows), columns: execution.plan.columns, .select, count: nil)
     }
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
-      // The rest of a query needs a snapshot, also where all of it would be one read.
-      let access = execution.stopped == nil ? execution.plan.rowAccess : .several
-      let data = try dataTransaction(for: access, writes: execution.plan.writes, query: query)
+      let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes, query: query)
       // Also by a statement that finds no reason to look at a row.
       try await data?.fixSnapshot()
       let mark = data?.mark()
-      if let data, !hasSnapshot || restarts > 0 { try await chooseSnapshot(for: execution, in: data) }
+      if let data, !hasSnapshot || restarts > 0 { try await chooseSnapshot(for: execution, planned, in: data) }
       execution.executor.transaction = data
       if execution.plan.writes { execution.executor.beginning = mark }
       let catalogVersion = catalog.version
@@ -72,7 +71,6 @@ extension SQLSession {
         settings.restore(effects.2)
       }
       transaction?.deferred?.events.rollBack(to: deferred)
-      execution.stopped = nil
       restarts += 1
       registry.countRestart()
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())
@@ -81,6 +79,7 @@ extension SQLSession {
       let wasLifted = execution.statement.lifted != nil && runningPortal?.sentText != nil
       execution = try replanned(execution, of: runningPortal)
       if wasLifted, !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
+      planned = try await optimize(&execution)
     }
   }
 
@@ -92,7 +91,7 @@ extension SQLSession {
       && error.message.hasPrefix("could not serialize access due to")
   }
 
-  private func chooseSnapshot(for execution: Execution, in data: any Transaction) async throws(SQLError) {
+  private func chooseSnapshot(for execution: Execution, _ planned: PlannedStatement, in data: any Transaction) async throws(SQLError) {
     if routines.keepsSnapshot {
       routines.sharedReadCount &+= 1
       try await data.takeSnapshot()
@@ -101,8 +100,7 @@ extension SQLSession {
       data.beginStatement()
       try await data.takeSnapshot()
     } else {
-      let scope = execution.statement.scope(of: execution.plan)
-      data.beginStatement { [catalog, context = execution.executor.evaluation] in scope.keys(in: catalog, context) }
+      data.beginStatement { [catalog, context = execution.executor.evaluation] in planned.keys(in: catalog, context) }
     }
   }
 

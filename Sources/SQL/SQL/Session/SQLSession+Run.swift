@@ -15,8 +15,8 @@ struct Execution {
   var plan: StatementPlan
   var statement: CachedStatement
   var executor: Executor
-  /// What a node has done of its query.
-  var stopped: PreparedQuery.Stopped?
+  /// Set once the optimizer has run. `plan` is its plan then.
+  var planned: PlannedStatement?
 }
 
 /// What a statement gives when it has begun.
@@ -163,9 +163,6 @@ extension SQLSession {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
     var execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
-    if let stopped = stoppedQuery.take(), stopped.belongs(to: statement.query, with: parameters) {
-      execution.stopped = stopped
-    }
     if let frame = routines.frames.last {
       renewSnapshot(of: frame, for: execution)
       execution.executor.beginning = frame.beginning
@@ -245,6 +242,7 @@ extension SQLSession {
       return result
     }
     transaction?.hasQueried = true
+    if case .routine(let plan) = execution.plan.body, !plan.arguments.isRowOfValues { try await optimize(&execution) }
     if case .routine(let plan) = execution.plan.body {
       let isAlone = isAlone
       let result = try await run(plan, execution, sink: sink)
@@ -252,6 +250,15 @@ extension SQLSession {
       return result
     }
     return try await startRestarting(execution, hasSnapshot: hasSnapshot, sink: sink)
+  }
+
+  /// Gives an execution the plan for its values.
+  @discardableResult
+  func optimize(_ execution: inout Execution) async throws(SQLError) -> PlannedStatement {
+    let planned = try await planned(execution.plan, of: execution.statement, execution.executor.evaluation)
+    execution.plan = planned.plan
+    execution.planned = planned
+    return planned
   }
 
   /// What has a plan, once.
@@ -288,40 +295,27 @@ extension SQLSession {
       && settings.stalenessMilliseconds == 0 && !settings.isHomeRegionOnly
   }
 
-  /// The rows of a query from its tablet's leader; nil where the gateway has to run it, or the rest of it.
-  func rowsAtLeader(_ execution: inout Execution) async throws(SQLError) -> [Row]? {
+  /// The rows of a query from its tablet's leader; nil where the gateway has to run it.
+  func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
     let executor = execution.executor
-    guard settings.optimizes, execution.stopped == nil, let query = execution.statement.query,
-      let attempt = query.attempt(executor.evaluation, in: executor.catalog),
-      executor.seesAllWrites(to: attempt.program.relations)
+    guard let query = execution.planned?.leaderQuery, execution.statement.statement.readTime == nil,
+      let attempt = query.attempt(executor.evaluation, in: executor.catalog), executor.seesAllWrites(to: query.program.relations),
+      let rows = try await query.run(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
     else { return nil }
-    switch try await query.run(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline) {
-    case .rows(let rows):
-      count(attempt)
-      return rows
-    case .stopped(let stopped): execution.stopped = stopped
-    case nil: break
-    }
-    return nil
+    for scan in query.program.scans { count(scan) }
+    return rows
   }
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
-  private func open(_ plan: SelectPlan, of begun: Execution) async throws(SQLError) -> any RowCursor {
-    var execution = begun
-    if !runsAlone, let rows = try await rowsAtLeader(&execution) { return ListCursor(rows) }
-    if execution.stopped == nil, execution.statement.isCheap, plan.isLookup || plan.locksFewRows {
-      return try await execution.executor.open(plan)
+  private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
+    if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListCursor(rows) }
+    if execution.planned?.isLookup == true { return try await execution.executor.open(plan) }
+    guard let planned = execution.planned, planned.beginsShort(execution.executor.evaluation) else {
+      return QueryThreadCursor(plan, execution.executor, on: queryLoop)
     }
-    let search = execution.plan.changes.isEmpty ? plan.withSearchValues(execution.executor.evaluation) : nil
-    let query = settings.optimizes ? execution.statement.query : nil
-    guard execution.statement.beginsShort(as: search) else {
-      return QueryThreadCursor(
-        QueryStart(plan, preparedAs: query, after: execution.stopped), execution.executor, on: queryLoop)
-    }
-    let start = QueryStart(search ?? plan, preparedAs: query, after: execution.stopped)
-    let cursor = ShortQueryCursor(start, execution.executor, on: loop, then: queryLoop)
+    let cursor = ShortQueryCursor(plan, execution.executor, on: loop, then: queryLoop)
     let first = try await cursor.next()
-    if cursor.hasMoved { execution.statement.wasLong() }
+    if cursor.hasMoved { planned.wasLong() }
     return FetchedCursor(first, then: cursor)
   }
 
@@ -348,15 +342,5 @@ extension SQLSession {
   func notice(_ notice: SQLError, _ severity: NoticeSeverity, _ sink: any ResultSink) async throws(SQLError) {
     guard severity.rank >= settings.clientMinMessages.rank || severity == .info else { return }
     try await sink.notice(notice, severity: severity)
-  }
-}
-
-extension SelectPlan {
-  /// Whether it reads or locks rows by their whole keys and computes next to nothing here: a switch of threads would cost more.
-  fileprivate var isLookup: Bool {
-    guard case .table(_, let keys) = source, keys.isPoints, !keys.hasSpan, subqueries.isEmpty, sort.isEmpty else {
-      return false
-    }
-    if case .plain = shape { return true } else { return false }
   }
 }

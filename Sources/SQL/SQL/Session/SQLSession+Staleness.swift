@@ -49,8 +49,7 @@ extension SelectPlan {
   fileprivate var tableIDs: [TableID] {
     let own: [TableID] =
       switch source {
-      case .table(let table, _): [table.id]
-      case .index(let path), .indexOnly(let path, _): [path.table.id]
+      case .table(let table): [table.id]
       case .nothing, .view, .functions, .values, .subquery, .joined, .setOperation, .common: []
       }
     return own + inner.flatMap(\.tableIDs)

@@ -27,8 +27,7 @@ extension SQLSession {
         executor.loadPermission = loadPermission
       }
       let outcome = try await execute(
-        execution.statement.scope(of: plan), executor, declined: declined, isCheap: execution.statement.isCheap,
-        sink: sink)
+        plan, executor, declined: declined, isCheap: execution.planned?.isCheap ?? false, within: execution.planned, sink: sink)
       (count, countInWith, rows) = (outcome.affectedCount, outcome.countInWith, outcome.cursor)
     }
     transaction?.noteWrite(of: count, inWith: countInWith, by: plan)
@@ -39,17 +38,19 @@ extension SQLSession {
     return .rows(rows, columns: columns, tag, count: count)
   }
 
-  /// - Parameter isCheap: whether it stays on the session's loop.
+  /// - Parameters:
+  ///   - isCheap: whether it stays on the session's loop.
+  ///   - planned: knows the keys that it reads.
   func execute(
-    _ scope: PlanScope, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool, sink: any ResultSink
+    _ plan: StatementPlan, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool, within planned: PlannedStatement?, sink: any ResultSink
   )
     async throws(SQLError) -> WriteOutcome
   {
     var watched = given
     transaction?.watchLocks(of: &watched)
-    let executor = writing(watched, sink: sink) { [catalog] in scope.keys(in: catalog, given.evaluation) }
+    let executor = writing(watched, sink: sink) { [catalog] in planned?.keys(in: catalog, given.evaluation) ?? [.everything] }
     return try await queryLoop.compute(unless: isCheap) { () throws(SQLError) in
-      try await executor.execute(scope.plan, declined: declined)
+      try await executor.execute(plan, declined: declined)
     }
   }
 
@@ -122,7 +123,7 @@ extension SQLSession {
 
   /// Carries out an execution by its statement's `WritePlan`.
   func send(_ execution: Execution) async throws(SQLError) -> Sent {
-    guard settings.optimizes, let plan = execution.statement.writePlan, execution.statement.plan === execution.plan,
+    guard let plan = execution.planned?.writePlan, execution.statement.statement.readTime == nil,
       plan.fits(execution.executor.transaction)
     else { return .declined(nil) }
     let begun = runningPortal?.begunWrite.take().flatMap { $0.plan === plan ? $0.step : nil }

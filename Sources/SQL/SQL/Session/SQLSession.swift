@@ -37,8 +37,6 @@ package actor SQLSession: Session {
   var declinedBind: (portal: Portal, parameters: [ArraySlice<UInt8>?])?
   /// The same of `queryAtOnce`, for `simpleQuery`.
   var declinedQuery: (sql: String, statements: [Portal])?
-  /// What this node has done of the query of such an attempt, for the execution that follows.
-  var stoppedQuery: PreparedQuery.Stopped?
   /// See `requireRoom`.
   let keptMemory: MemoryShare
   var nextPortalNumber: UInt64 = 1

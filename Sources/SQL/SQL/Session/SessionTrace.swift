@@ -184,8 +184,7 @@ extension StatementPlan.Body {
   fileprivate var mainTable: TableDescriptor? {
     guard case .select(let query) = self else { return changedTable }
     switch query.source {
-    case .table(let table, _): return table
-    case .index(let path), .indexOnly(let path, _): return path.table
+    case .table(let table): return table
     default: return nil
     }
   }

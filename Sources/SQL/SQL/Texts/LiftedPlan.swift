@@ -35,7 +35,7 @@ final class LiftedPlan: Sendable {
       let plan = lifter.literals.isEmpty
         ? plain : try? CachedStatement.bind(statement, given: lifter.types, context: context()),
       plan.isShareable, let assignments = plan.body.assignments,
-      plan.yieldsSameColumns(as: plain), plan.readsAsWell(as: plain)
+      plan.yieldsSameColumns(as: plain)
     else { return .isWorse }
     return .made(
       LiftedPlan(statement, plan, lifter.literals, assignments, isShareable: !plainContext.sessionUse.isNoted))

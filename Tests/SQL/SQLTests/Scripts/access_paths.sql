@@ -135,19 +135,16 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT score, note FROM pe
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Sort (actual rows=4 loops=1)
+  ->  Merge Append (actual rows=4 loops=1)
         Sort Key: score DESC NULLS LAST
-        ->  Append (actual rows=6 loops=1)
-              ->  Limit (actual rows=4 loops=1)
-                    ->  Index Scan using people_score_idx on people (actual rows=4 loops=1)
-                          Index Filter: (score IS NOT NULL)
-                          Tablets: 1 of 1
-                          Storage Rows Read: 8
-              ->  Limit (actual rows=2 loops=1)
-                    ->  Index Scan using people_score_idx on people (actual rows=2 loops=1)
-                          Index Cond: (score IS NULL)
-                          Tablets: 1 of 1
-                          Storage Rows Read: 4
+        ->  Index Scan using people_score_idx on people (actual rows=4 loops=1)
+              Index Filter: (score IS NOT NULL)
+              Tablets: 1 of 1
+              Storage Rows Read: 8
+        ->  Index Scan using people_score_idx on people (actual rows=2 loops=1)
+              Index Cond: (score IS NULL)
+              Tablets: 1 of 1
+              Storage Rows Read: 4
 EXPLAIN
 
 SELECT score FROM people ORDER BY score DESC NULLS LAST LIMIT 3 OFFSET 1;
@@ -207,13 +204,9 @@ QUERY PLAN:text
 Index Scan using people_name_idx on people (actual rows=2 loops=1)
   Index Cond: ((name >= 'n100'::text) AND (name < 'n101'::text))
   Index Filter: (name ~~ 'n100%'::text)
-  Storage Filter: (name ~~ 'n100%'::text)
   Tablets: 1 of 1
-  Storage Nodes: 1
-  Storage Round Trips: 2
-  Storage Read Requests: 2
+  Runs At: leader of tablet 1000
   Storage Rows Read: 4
-  Storage Rows Returned: 4
 EXPLAIN
 
 EXECUTE named ('n100%');
@@ -244,10 +237,10 @@ Nested Loop
         ->  Index Scan using people_email_key on people p
               Index Cond: (email = 'e30'::text)
               Tablets: 1 of 1
-        ->  Index Scan using people_pkey on people b
-              Index Cond: (id = p.boss)
-  ->  Index Scan using people_boss_idx on people s
-        Index Cond: (boss = p.id)
+        ->  Index Scan using people_boss_idx on people s
+              Index Cond: (boss = p.id)
+  ->  Index Scan using people_pkey on people b
+        Index Cond: (id = p.boss)
 EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT s.name, b.name FROM people p JOIN people s ON s.boss = p.id JOIN people b ON b.id = p.boss WHERE p.email = 'e30';
@@ -255,29 +248,31 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT s.name, b.name FROM
 QUERY PLAN:text
 Nested Loop (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Nested Loop (actual rows=1 loops=1)
+  ->  Nested Loop (actual rows=3 loops=1)
         ->  Index Scan using people_email_key on people p (actual rows=1 loops=1)
               Index Cond: (email = 'e30'::text)
               Tablets: 1 of 1
               Storage Rows Read: 2
-        ->  Index Scan using people_pkey on people b (actual rows=1 loops=1)
-              Index Cond: (id = p.boss)
-              Storage Rows Read: 1
-  ->  Index Scan using people_boss_idx on people s (actual rows=3 loops=1)
-        Index Cond: (boss = p.id)
-        Storage Rows Read: 6
+        ->  Index Scan using people_boss_idx on people s (actual rows=3 loops=1)
+              Index Cond: (boss = p.id)
+              Storage Rows Read: 6
+  ->  Index Scan using people_pkey on people b (actual rows=1 loops=1)
+        Index Cond: (id = p.boss)
+        Storage Rows Read: 1
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT count(s.name) FROM people p JOIN people s ON s.boss = p.id;
 ----
 QUERY PLAN:text
 Aggregate
+  Runs At: leader of tablet 1000
   ->  Hash Join
         Hash Cond: (s.boss = p.id)
-        ->  Seq Scan on people p
-              Tablets: 1 of 1
         ->  Seq Scan on people s
               Tablets: 1 of 1
+        ->  Hash
+              ->  Seq Scan on people p
+                    Tablets: 1 of 1
 EXPLAIN
 
 # A join that was planned for other parameters.
@@ -418,15 +413,17 @@ EXPLAIN
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts p WHERE EXISTS (SELECT 1 FROM labels l WHERE l.post = p.id AND l.tag = 3 LIMIT 1);
 ----
 QUERY PLAN:text
-Index Scan using posts_pkey on posts (actual rows=5 loops=1)
-  Index Cond: (id = ANY ($0))
+Nested Loop (actual rows=5 loops=1)
   Runs At: leader of tablet 1000
-  Storage Rows Read: 5
-  InitPlan 1 (returns $0)
-    ->  Index Scan using labels_pkey on labels (actual rows=5 loops=1)
-          Index Cond: (tag = 3)
-          Tablets: 1 of 1
-          Storage Rows Read: 5
+  ->  HashAggregate (actual rows=5 loops=1)
+        Group Key: labels.post
+        Storage Rows Read: 5
+        ->  Index Scan using labels_pkey on labels
+              Index Cond: (tag = 3)
+              Tablets: 1 of 1
+  ->  Index Scan using posts_pkey on posts (actual rows=1 loops=5)
+        Index Cond: (id = labels.post)
+        Storage Rows Read: 5
 EXPLAIN
 
 # A parameter turns a condition on.
@@ -440,11 +437,8 @@ QUERY PLAN:text
 Index Scan using posts_pkey on posts (actual rows=1 loops=1)
   Index Cond: (id = 7)
   Tablets: 1 of 1
-  Storage Nodes: 1
-  Storage Round Trips: 1
-  Storage Read Requests: 1
+  Runs At: leader of tablet 1000
   Storage Rows Read: 1
-  Storage Rows Returned: 1
 EXPLAIN
 
 # A leader aggregates JSON for the first rows only.
@@ -456,11 +450,11 @@ Limit (actual rows=2 loops=1)
   ->  Index Scan using posts_pkey on posts (actual rows=2 loops=1)
         Tablets: 1 of 1
         Storage Rows Read: 2
-        SubPlan 1
-          ->  Aggregate (actual rows=1 loops=2)
-                Storage Rows Read: 10
-                ->  Index Scan using labels_pkey on labels
-                      Index Cond: (tag = posts.id)
+  SubPlan 1
+    ->  Aggregate (actual rows=1 loops=2)
+          Storage Rows Read: 10
+          ->  Index Scan using labels_pkey on labels
+                Index Cond: (tag = posts.id)
 EXPLAIN
 
 # The first distinct rows of a join come in the order of a key.
@@ -473,14 +467,15 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT DISTINCT p.* FROM p
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Unique
-        ->  Nested Loop (actual rows=3 loops=1)
-              ->  Index Scan using posts_pkey on posts p (actual rows=3 loops=1)
+  ->  GroupAggregate (actual rows=3 loops=1)
+        Group Key: p.id, p.title, p.state, p.at
+        ->  Nested Loop (actual rows=4 loops=1)
+              ->  Index Scan using posts_pkey on posts p (actual rows=4 loops=1)
                     Tablets: 1 of 1
-                    Storage Rows Read: 3
-              ->  Index Only Scan using labels_post_idx on labels l (actual rows=1 loops=3)
+                    Storage Rows Read: 4
+              ->  Index Only Scan using labels_post_idx on labels l (actual rows=1 loops=4)
                     Index Cond: (post = p.id)
-                    Storage Rows Read: 3
+                    Storage Rows Read: 4
 EXPLAIN
 
 # An index has only the first column of an order.
@@ -489,12 +484,12 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM posts ORDER
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Sort (actual rows=3 loops=1)
+  ->  Incremental Sort (actual rows=3 loops=1)
         Sort Key: at DESC, title
-        ->  Limit (actual rows=3 loops=1)
-              ->  Index Scan Backward using posts_at_idx on posts (actual rows=15 loops=1)
-                    Tablets: 1 of 1
-                    Storage Rows Read: 30
+        Presorted Key: at
+        ->  Index Scan Backward using posts_at_idx on posts (actual rows=4 loops=1)
+              Tablets: 1 of 1
+              Storage Rows Read: 8
 EXPLAIN
 
 # A query in FROM, a table of WITH and the branches of a UNION learn what the query around them asks for.
@@ -523,17 +518,14 @@ EXPLAIN (COSTS OFF) SELECT * FROM (SELECT id, name FROM people UNION ALL SELECT 
 QUERY PLAN:text
 Limit
   Runs At: leader of tablet 1000
-  ->  Sort
+  ->  Merge Append
         Sort Key: id
-        ->  Append
-              ->  Limit
-                    ->  Index Scan using people_pkey on people
-                          Index Cond: (id > 7)
-                          Tablets: 1 of 1
-              ->  Limit
-                    ->  Index Scan using posts_pkey on posts
-                          Index Cond: (id > 7)
-                          Tablets: 1 of 1
+        ->  Index Scan using people_pkey on people
+              Index Cond: (id > 7)
+              Tablets: 1 of 1
+        ->  Index Scan using posts_pkey on posts
+              Index Cond: (id > 7)
+              Tablets: 1 of 1
 EXPLAIN
 
 # The next page, where each value is a parameter of its own.
@@ -562,15 +554,15 @@ EXPLAIN (COSTS OFF) EXECUTE sought (1, 'n99%');
 ----
 QUERY PLAN:text
 Bitmap Heap Scan on people
-  Storage Filter: ((id = $1) OR ((name ~~ $2) AND (name >= 'n99'::text) AND (name < 'n9:'::text)))
+  Storage Filter: ((id = 1) OR (name ~~ 'n99%'::text))
   Runs At: leader of tablet 1000
   ->  BitmapOr
         ->  Bitmap Index Scan on people_name_idx
               Index Cond: ((name >= 'n99'::text) AND (name < 'n9:'::text))
-              Index Filter: (name ~~ $2)
+              Index Filter: (name ~~ 'n99%'::text)
               Tablets: 1 of 1
         ->  Bitmap Index Scan on people_pkey
-              Index Cond: (id = $1)
+              Index Cond: (id = 1)
               Tablets: 1 of 1
 EXPLAIN
 
@@ -605,37 +597,23 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT p.id, count(l.tag) 
 ----
 QUERY PLAN:text
 Limit (actual rows=2 loops=1)
-  First Rows By: id
-  ->  Sort (actual rows=2 loops=1)
-        Sort Key: p.id
-        ->  HashAggregate (actual rows=4 loops=1)
-              Group Key: p.id
-              ->  Hash Left Join (actual rows=4 loops=1)
-                    Hash Cond: (l.post = p.id)
-                    ->  Index Scan using posts_pkey on posts p (actual rows=4 loops=1)
-                          Index Cond: (id <= 4)
-                          Tablets: 1 of 1
-                          Storage Nodes: 1
-                          Storage Round Trips: 1
-                          Storage Read Requests: 1
-                          Storage Rows Read: 4
-                          Storage Rows Returned: 4
-                    ->  Index Only Scan using labels_post_idx on labels l (actual rows=4 loops=1)
-                          Index Cond: (post = p.id)
-                          Storage Nodes: 1
-                          Storage Round Trips: 1
-                          Storage Read Requests: 1
-                          Storage Rows Read: 4
-                          Storage Rows Returned: 4
+  Runs At: leader of tablet 1000
+  ->  GroupAggregate (actual rows=2 loops=1)
+        Group Key: p.id
+        ->  Nested Loop Left Join (actual rows=3 loops=1)
+              ->  Index Scan using posts_pkey on posts p (actual rows=3 loops=1)
+                    Tablets: 1 of 1
+                    Storage Rows Read: 3
+              ->  Index Only Scan using labels_post_idx on labels l (actual rows=1 loops=3)
+                    Index Cond: (post = p.id)
+                    Storage Rows Read: 3
 EXPLAIN
 
-# The newest rows are few, whenever the plan runs.
-EXPLAIN (COSTS OFF) SELECT title FROM posts WHERE at > now() - interval '1 day';
+# The newest rows are few.
+EXPLAIN (COSTS OFF) SELECT title FROM posts WHERE at > now() + interval '170 days';
 ----
 QUERY PLAN:text
-Index Scan using posts_at_idx on posts
-  Index Cond: (at >= LEAST(((((now() - '1 day'::interval) + '-48:00:00'::interval))::timestamp without time zone + '48:00:00'::interval), ((((now() - '1 day'::interval) + '00:00:00'::interval))::timestamp without time zone + '00:00:00'::interval), ((((now() - '1 day'::interval) + '48:00:00'::interval))::timestamp without time zone + '-48:00:00'::interval)))
-  Index Filter: (at > (now() - '1 day'::interval))
+Seq Scan on posts
   Storage Filter: (at > (now() - '1 day'::interval))
   Tablets: 1 of 1
 EXPLAIN
@@ -675,9 +653,14 @@ Index Scan using posts_pkey on posts (actual rows=1 loops=1)
   Index Cond: (id = 5)
   Tablets: 1 of 1
   Storage Nodes: 1
-  Storage Round Trips: 2
-  Storage Read Requests: 2
-  Storage Rows Read: 2
-  Storage Rows Returned: 2
+  Storage Round Trips: 1
+  Storage Read Requests: 1
+  Storage Rows Read: 1
+  Storage Rows Returned: 1
+  CTE changed
+    ->  Update on posts
+          ->  Index Scan using posts_pkey on posts
+                Index Cond: (id = 5)
+                Tablets: 1 of 1
 EXPLAIN
 

@@ -162,7 +162,6 @@ a
 b
 SELECT 2
 
-
 # Another statement has given the row's key to another row.
 BEGIN;
 ----
@@ -194,3 +193,4 @@ DELETE 1
 ROLLBACK;
 ----
 ROLLBACK
+

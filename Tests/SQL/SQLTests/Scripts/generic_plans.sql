@@ -28,8 +28,7 @@ EXPLAIN (GENERIC_PLAN, COSTS OFF) SELECT row_number() OVER () FROM a JOIN b ON a
 ----
 QUERY PLAN:text
 WindowAgg
-  ->  Hash Join
-        Hash Cond: (a.b_id = b.id)
+  ->  Nested Loop
         ->  Index Scan using a_pkey on a
               Index Cond: (id = $1)
         ->  Index Scan using b_pkey on b

@@ -179,9 +179,9 @@ EXPLAIN
 EXPLAIN (COSTS OFF) SELECT * FROM t WHERE c = 'a' AND k = 10;
 ----
 QUERY PLAN:text
-Index Scan using t_k_idx on t
-  Index Cond: (k = 10)
-  Storage Filter: (c = 'a'::text)
+Index Scan using t_some on t
+  Index Cond: (c = 'a'::text)
+  Storage Filter: (k = 10)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
 EXPLAIN

@@ -60,3 +60,4 @@ SELECT uuidv7(), random(1, 2), any_value(n) AS own, any_value(doc) AS doc, uuid_
 uuidv7:text|random:numeric|own:integer|doc:json|named:smallint|stored:smallint
 own|-1.0|45150|{}|7|7
 SELECT 1
+

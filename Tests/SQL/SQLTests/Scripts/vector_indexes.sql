@@ -49,8 +49,6 @@ Limit
         ->  Index Scan using items_v on items
               Order By: (v <-> '[0,0,0,1]'::vector)
               Storage Filter: (shelf > 1)
-              Storage Sort Key: (v <-> '[0,0,0,1]'::vector)
-              Storage Limit: 5
 EXPLAIN
 
 select same($$select id, rank() over (order by v <-> '[0,0,0,1]') from items where shelf > 1 order by v <-> '[0,0,0,1]' limit 5 offset 2$$)
@@ -413,8 +411,6 @@ Limit
         Sort Key: (v <-> '[0,0,0,1]'::vector)
         ->  Seq Scan on items
               Tablets: 1 of 1
-              Storage Sort Key: (v <-> '[0,0,0,1]'::vector)
-              Storage Limit: 5
 EXPLAIN
 
 reset apus.optimize;
@@ -644,3 +640,4 @@ select same($$select v from grown where 1 - (v <=> place(4)) > 0.99999 order by 
 same:text
 scan, 2 rows, same
 SELECT 1
+

@@ -912,3 +912,4 @@ DROP TABLE
 drop extension vector;
 ----
 DROP EXTENSION
+

@@ -76,6 +76,10 @@ EXPLAIN (COSTS OFF) WITH gone AS (DELETE FROM s RETURNING *) SELECT * FROM gone;
 ----
 QUERY PLAN:text
 CTE Scan on gone
+  CTE gone
+    ->  Delete on s
+          ->  Seq Scan on s
+                Tablets: 1 of 1
 EXPLAIN
 (in a block)
 

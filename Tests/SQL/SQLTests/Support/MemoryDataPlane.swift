@@ -68,9 +68,14 @@ final class MemoryDataPlane: DataPlane {
       if matching.isEmpty { continue }
       var runner = try PipelineRunner(read.pipeline, context())
       var rowsRead = 0
+      var yielded: [Int: Int] = [:]
       for row in read.isBackward ? matching.reversed() : matching {
+        let range = read.rowsOfRangeMax == nil ? 0 : read.selection.asRanges.count(endingBy: row.key)
+        guard yielded[range, default: 0] < read.rowsOfRangeMax ?? .max else { continue }
+        let before = runner.readyCount
         rowsRead += 1
         if try !runner.push(row.value) { break }
+        yielded[range, default: 0] += runner.readyCount - before
       }
       let output = runner.finish()
       read.meter?.countAnswer(of: NodeID(1), rowsRead: rowsRead, rowsReturned: output.count)

@@ -31,14 +31,9 @@ extension MemoryDataPlane {
 
   func run(_ read: LeaderRead, over view: MemoryDataPlane) -> LeaderOutcome {
     let tablet = MemoryTablet(view, read.tablet, rowsMax: state.withLock { $0.leaderRowsMax })
-    let rows: [Row]
-    switch try? read.plan.run(over: tablet, read.context) {
-    case .rows(let all): rows = all
-    case .stopped(_, let progress):
-      guard tablet.rowsRead > 0, let bytes = try? progress() else { return .failed }
-      note("stop at the leader")
-      return .stopped(StoppedRun(progress: bytes, time: .zero, keys: []))
-    case nil: return .failed
+    guard case .rows(let rows)? = try? read.plan.run(over: tablet, read.context) else {
+      if tablet.rowsRead > 0 { note("stop at the leader") }
+      return .failed
     }
     note("run at the leader")
     read.meter?.countRoundTrip()

@@ -1,7 +1,6 @@
 import KeyValueLayer
 import Keys
 import Operations
-import Planner
 import Schema
 import Values
 

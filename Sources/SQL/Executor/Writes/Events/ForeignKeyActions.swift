@@ -3,7 +3,6 @@ import KeyValueLayer
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import Values
 

@@ -3,7 +3,6 @@ import KeyValueLayer
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import Values
 
@@ -28,15 +27,12 @@ final class TabletChange: @unchecked Sendable {
 
   /// - Returns: nil where the operator has to run.
   init?(_ change: ChangePlan, _ operation: RowOperation, _ executor: Executor) throws(SQLError) {
-    guard var direct = change.direct else { return nil }
+    guard let direct = change.direct else { return nil }
     let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
     guard expressions.allSatisfy({ $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase } }) else { return nil }
     // The tablets would see what a trigger or a function of the statement has written.
     if let mark = executor.beginning, executor.transaction?.hasWritten(to: change.table.id, since: mark) == true {
       return nil
-    }
-    if !change.subqueries.isEmpty, case .keys(let keys) = direct.rows, keys.isWhole {
-      (direct.rows, direct.filter) = RowChoice.choice(of: change.table, direct.filter, in: executor.catalog)
     }
     (table, self.operation, self.executor) = (change.table, operation, executor)
     assigned = direct.assignments?.map(\.column)

@@ -84,24 +84,13 @@ package final class WritePlan: Sendable {
   }
 
   private static func locking(_ query: SelectPlan) -> WritePlan? {
-    guard let locking = query.locking, case .plain(let output) = query.shape, !query.needsBlock, !query.isPlannedLate,
-      query.joinLocks.isEmpty, query.subqueries.isEmpty, !query.isDistinct, query.distinctOn.isEmpty,
-      query.offset == nil
-    else { return nil }
+    guard let (locked, limit, visibleCount) = query.tree?.lockedScan, limit?.offset == nil, limit?.ties == nil else { return nil }
     var budget = CostBudget()
-    budget.charge(query.ownExpressions)
-    let (table, rows): (TableDescriptor, RowChoice)
-    switch query.source {
-    case .table(let source, let keys):
-      (table, rows) = (source, .keys(keys))
-      budget.charge(keys.expressions)
-    case .index(let path): (table, rows) = (path.table, .index(path))
-    default: return nil
-    }
+    budget.charge(locked.scan.expressions + [limit?.limit].compactMap { $0 })
     guard budget.holds else { return nil }
     return WritePlan(
-      table, .select, .lock(locking, limit: query.limit, isOrdered: !query.sort.isEmpty), rows: rows,
-      filter: query.filter, returning: Array(output.prefix(query.visibleCount)))
+      locked.scan.access.table, .select, .lock(locked.locking, limit: limit?.limit, isOrdered: !query.sort.isEmpty),
+      rows: locked.scan.access.rows, filter: locked.scan.filter, returning: Array(locked.scan.output.expressions.prefix(visibleCount)))
   }
 
   /// Whether a leader can run it in a transaction. Above `READ COMMITTED` the snapshot has to have all entries of the index and know all

@@ -135,7 +135,8 @@ extension StatementBinder {
     for rule in rules { conditions += try bind(rule).conjuncts }
     var plan = SelectPlan(allOf: source, table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
     (plan.filter, plan.subqueries) = (Expression.conjunction(conditions), subqueries ?? [])
-    (plan.isUnplanned, plan.isBarrier, plan.securedTable) = (true, true, table.partition == nil ? table : nil)
+    plan.isBarrier = true
+    plan.securedTable = table.partition == nil ? table : nil
     return .subquery(plan)
   }
 
@@ -178,7 +179,7 @@ extension SubqueryPlan {
   /// What it computes, if it reads no rows.
   fileprivate var plainValue: Expression? {
     guard case .scalar = kind, !isCorrelated, case .nothing = query.source, case .plain(let output) = query.shape,
-      query.filter == nil, query.limit == nil, query.offset == nil, !query.needsBlock, !query.isVolatile
+      query.filter == nil, query.limit == nil, query.offset == nil, query.subqueries.isEmpty, query.windows.isEmpty, query.sets.isEmpty, !query.isVolatile
     else { return nil }
     return output.first
   }

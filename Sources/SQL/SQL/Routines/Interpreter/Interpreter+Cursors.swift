@@ -52,7 +52,7 @@ extension Interpreter {
       throw SQLError("42P11", "cannot open a statement without rows as cursor")
     }
     let portal = Portal(statement: prepared.statement, parameters: [], columns: columns)
-    portal.readsInSteps = prepared.statement.plan?.readsInSteps ?? true
+    portal.readsInSteps = prepared.statement.readsInSteps
     portal.rows = PortalRows(
       cursor: rows, tagName: .select, count: nil, memory: session.limits.execution.memory, in: session.transaction?.data
     )

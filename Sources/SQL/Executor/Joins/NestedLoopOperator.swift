@@ -1,0 +1,227 @@
+import Batches
+import Expressions
+import Plan
+import Runtime
+import Values
+
+/// Runs an inner plan for each outer row: a join by look-ups, a lateral join, or a subquery. The outer rows keep their order.
+///
+/// When the run of the first row waits for a `Lookup`, the loop advances the runs of the rows behind it. Their keys share that read, so
+/// the round trips grow with the depth of the inner plan, and not with the rows.
+final class NestedLoopOperator: Operator {
+  final class Compiled: Sendable {
+    fileprivate let plan: NestedLoop
+    fileprivate let inner: Opener
+    fileprivate let parameters: [CompiledExpression]
+    fileprivate let premise: CompiledExpression?
+    /// Over the outer row, and behind it a partner.
+    fileprivate let comparison: CompiledExpression?
+    /// Places in the outer row, and behind them those in the partner or the value.
+    fileprivate let output: [Int]
+    fileprivate let padding: Row
+
+    /// - Parameter plan: its expressions read places, as `comparison` does.
+    init(_ plan: NestedLoop, comparison: Expression?, inner: @escaping Opener, innerWidth: Int, output: [Int]) {
+      self.plan = plan
+      self.inner = inner
+      self.output = output
+      self.comparison = comparison.map { CompiledExpression($0) }
+      parameters = plan.parameters.map { CompiledExpression($0.value) }
+      premise = plan.premise.map { CompiledExpression($0) }
+      padding = Row(repeating: .null, count: innerWidth)
+    }
+  }
+
+  /// An outer row, and how far it has come.
+  private struct Turn {
+    let row: Row
+    /// Nil where the premise fails.
+    var partners: InnerRun?
+    var position = 0
+    /// Of a quantified loop: the result so far. Of an array: the elements.
+    var values: Row = []
+  }
+
+  private let outer: any Operator
+  private let loop: Compiled
+  private let run: Run
+  private let context: EvaluationContext
+  private var stepRows: Int
+  private var waiting: ArraySlice<Row> = []
+  private var turns: ArraySlice<Turn> = []
+  /// How many turns go together, and how many of them have begun. The next ones begin when these are over.
+  private var width: Int
+  private var startedCount = 0
+  private var known: KnownRuns
+  private var made: [Row] = []
+  private var madeBytes = 0
+  /// What comes behind the rows of the latest step.
+  private var held: Result<Step, SQLError>?
+
+  private static let widthMax = 1_024
+  /// A run that is not the first one stops with so many rows.
+  private static let rowsAheadMax = 256
+  private static let stepBytesMax = 1 << 20
+
+  init(_ outer: any Operator, _ loop: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) {
+    self.outer = outer
+    self.loop = loop
+    self.run = run
+    self.context = context
+    stepRows = min(max(1, demand.expected ?? .max), Batch.usualCount)
+    width = min(stepRows, Self.widthMax)
+    known = KnownRuns(loop.plan.repetition, memory: run.executor?.limits.share())
+  }
+
+  func next() throws(SQLError) -> Step {
+    if let step = try held.take()?.get() { return step }
+    let result = Result { () throws(SQLError) in try advance() }
+    switch result {
+    case .failure(let error) where !error.isOfValues: throw error
+    case .success(nil), .success(.lookup?), .success(.end?): break
+    case .success(let step?): held = .success(step)
+    case .failure(let error): held = .failure(error)
+    }
+    guard !made.isEmpty else {
+      held = nil
+      return try result.get() ?? .end
+    }
+    if made.count >= stepRows { stepRows = min(2 * stepRows, Batch.usualCount) }
+    madeBytes = 0
+    return .rows(exchange(&made, with: []))
+  }
+
+  /// Makes the rows of one step.
+  /// - Returns: nil where these are enough, and otherwise why there are no more.
+  private func advance() throws(SQLError) -> Step? {
+    let isInTurn = loop.plan.repetition == .inTurn || loop.plan.repetition == .sharedInTurn
+    while made.count < stepRows, madeBytes < Self.stepBytesMax {
+      if run.takesPause() { return .pause }
+      if turns.isEmpty {
+        if !made.isEmpty, waiting.isEmpty || isInTurn { return nil }
+        if waiting.isEmpty {
+          let step = try outer.next()
+          guard case .rows(let rows) = step else { return step }
+          waiting = rows[...]
+        }
+        if startedCount == width { width = min(4 * width, Self.widthMax) }
+        startedCount = 1
+        turns = [try turn(of: waiting.removeFirst())]
+      }
+      if try advance(&turns[turns.startIndex]) {
+        if let partners = turns.removeFirst().partners { try known.note(partners, taken: partners.droppedCount) }
+        continue
+      }
+      guard let partners = turns.first?.partners, turns.first?.position == partners.count else { continue }
+      if isInTurn, !made.isEmpty { return nil }
+      let taken = partners.count
+      guard let step = try partners.advance() else {
+        try known.note(partners, taken: loop.plan.type.partnersWanted == nil ? taken : 0)
+        continue
+      }
+      guard case .lookup = step, made.isEmpty, !isInTurn else { return step }
+      return try lookAhead() ?? step
+    }
+    return nil
+  }
+
+  /// Advances the runs of the next rows until they wait, too.
+  /// - Returns: a pause, or nil.
+  private func lookAhead() throws(SQLError) -> Step? {
+    var bytes = 0
+    var place = turns.startIndex + 1
+    while bytes < known.bytesMax / 4, !run.lookups.areFull {
+      if place == turns.endIndex {
+        guard startedCount < width, let row = waiting.first else { break }
+        // The row's own turn meets an error of its parameters again.
+        guard let own = try? turn(of: row) else { break }
+        turns.append(own)
+        startedCount += 1
+        waiting.removeFirst()
+      }
+      defer { place += 1 }
+      guard let partners = turns[place].partners else { continue }
+      try partners.runAhead(rowsMax: Self.rowsAheadMax)
+      bytes += partners.bytes
+      if run.takesPause() { return .pause }
+    }
+    return nil
+  }
+
+  private func turn(of row: Row) throws(SQLError) -> Turn {
+    guard try loop.premise?.isTrue(row, context) ?? true else { return Turn(row: row) }
+    var values: Row = []
+    values.reserveCapacity(loop.parameters.count)
+    for parameter in loop.parameters { values.append(try parameter.evaluate(row, context)) }
+    if let partners = known[values] { return Turn(row: row, partners: partners) }
+    var parameters = context.parameters
+    for (outer, value) in zip(loop.plan.parameters, values) {
+      parameters[outer.parameter] = value
+      run.weigh(bytes: value.heapSizeEstimate)
+    }
+    try run.charge(1)
+    let partners = InnerRun(wanted: loop.plan.type.partnersWanted) { [loop, run, own = context.with(parameters: parameters)] demand throws(SQLError) in
+      try loop.inner(run, own, demand)
+    }
+    known.add(partners, for: values)
+    return Turn(row: row, partners: partners)
+  }
+
+  /// Takes the partners that are there, as far as the step has room.
+  /// - Returns: whether the turn is over.
+  private func advance(_ turn: inout Turn) throws(SQLError) -> Bool {
+    if let partners = turn.partners, turn.position < partners.droppedCount { turn.partners = partners.again() }
+    let rows = turn.partners?.rows(from: turn.position) ?? []
+    let isOver = turn.partners?.isOver ?? true
+    switch loop.plan.type {
+    case .inner, .left, .full:
+      for partner in rows {
+        guard made.count < stepRows, madeBytes < Self.stepBytesMax else { return false }
+        try append(turn.row, partner)
+        turn.position += 1
+      }
+      if isOver, turn.position == 0, !loop.plan.type.isInner { try append(turn.row, loop.padding) }
+    case .semi: if !rows.isEmpty { try append(turn.row, []) }
+    case .anti: if isOver, rows.isEmpty { try append(turn.row, []) }
+    case .exists: if isOver { try append(turn.row, [.bool(!rows.isEmpty)]) }
+    case .single:
+      turn.position += rows.count
+      guard turn.position < 2 else { throw .moreThanOneRow }
+      if isOver { try append(turn.row, turn.partners?.rows(from: 0).first ?? loop.padding) }
+    case .array(let column):
+      turn.position += rows.count
+      for partner in rows { turn.values.append(partner.first ?? .null) }
+      if let partners = turn.partners, partners.droppedCount > 0 { throw .tooMuchMemory("A subquery", known.bytesMax) }
+      if isOver { try append(turn.row, [turn.partners == nil ? .null : try array(of: turn.values, column.type)]) }
+    case .quantified(_, _, let isAll):
+      turn.position += rows.count
+      try run.charge(rows.count / 8)
+      // Kleene's OR over all rows, or AND.
+      for partner in rows {
+        switch try loop.comparison?.evaluate(turn.row + partner, context) {
+        case .bool(let value)? where value != isAll:
+          try append(turn.row, [.bool(value)])
+          return true
+        case .null?: turn.values = [.null]
+        default: break
+        }
+      }
+      if isOver { try append(turn.row, turn.partners == nil || !turn.values.isEmpty ? [.null] : [.bool(isAll)]) }
+    }
+    return isOver
+  }
+
+  private func array(of values: Row, _ type: SQLType) throws(SQLError) -> Datum {
+    guard values.contains(where: { if case .array = $0 { true } else { false } }) else {
+      return .array(ArrayValue(values, of: type.kind.element ?? .text))
+    }
+    return try Expression.call(.array, values.map { .constant($0, type) }, type).evaluate(row: [], context)
+  }
+
+  private func append(_ row: Row, _ partner: Row) throws(SQLError) {
+    let pair = loop.output.map { $0 < row.count ? row[$0] : partner[$0 - row.count] }
+    try run.charge(for: pair)
+    madeBytes += pair.sizeEstimate
+    made.append(pair)
+  }
+}

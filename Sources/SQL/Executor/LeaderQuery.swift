@@ -1,0 +1,118 @@
+import Expressions
+import Keys
+import Operations
+import Plan
+import Schema
+import Synchronization
+import Values
+
+/// Offers the executions of a query of few rows to the node that leads their tablets.
+///
+/// After each execution in a row that a node has not finished, twice as many begin at the gateway.
+package final class LeaderQuery: Sendable {
+  package let program: LeaderProgram
+  private let place: TreePlace
+  private let backoff = Mutex((failureCount: 0, skipsLeft: 0))
+
+  /// Nil for a tree that no leader may run.
+  /// - Parameter isCounted: for EXPLAIN ANALYZE (`LeaderProgram.isCounted`).
+  package init?(_ tree: QueryTree, _ place: TreePlace, in catalog: CatalogSnapshot, isCounted: Bool = false) {
+    let mayTravel = catalog.clusterVersion >= ClusterVersion.physicalPlans
+    guard place.suitsLeader, let program = try? LeaderProgram(tree, isCounted: isCounted, mayTravel: mayTravel),
+      place.readsSeveralTablets || !place.tablets.isEmpty || program.relations.isEmpty
+    else { return nil }
+    self.program = program
+    self.place = place
+  }
+
+  /// One execution of the tree.
+  package struct Attempt: Sendable {
+    package let context: EvaluationContext
+    /// Nil where it reads no table.
+    package let tablet: TabletID?
+  }
+
+  /// - Parameter catalog: the one that the statement was planned for.
+  /// - Returns: nil where the gateway has to run this execution.
+  package func attempt(_ given: EvaluationContext, in catalog: CatalogSnapshot) -> Attempt? {
+    let isSkipped = backoff.withLock { backoff in
+      backoff.skipsLeft = max(-1, backoff.skipsLeft - 1)
+      return backoff.skipsLeft >= 0
+    }
+    guard !isSkipped, given.hasSmallParameters, place.boundedValues.allSatisfy({ $0.holds(given) }) else { return nil }
+    let missing = program.tree.parameterCount - given.parameters.count
+    let context = missing == 0 ? given : given.with(parameters: given.parameters + repeatElement(.null, count: max(0, missing)))
+    let tablet = tablet(in: catalog, context)
+    return tablet != nil || program.relations.isEmpty ? Attempt(context: context, tablet: tablet) : nil
+  }
+
+  /// The tablet whose leader gets an execution: that of its first key. Nil where no node is likely to lead all its keys.
+  private func tablet(in catalog: CatalogSnapshot, _ context: EvaluationContext) -> TabletID? {
+    guard place.choosesTablet else { return place.tablets.first }
+    guard let search = program.firstScan?.searches[0] else { return nil }
+    guard let selection = try? search.keys.selection(in: search.relation, context) else {
+      return place.readsSeveralTablets ? search.relation.allKeys.firstKey.flatMap(catalog.map.tablet) : nil
+    }
+    guard let part = selection.firstKey.flatMap(catalog.map.part) else { return nil }
+    // Hashing is there to spread tablets over the nodes.
+    if place.readsSeveralTablets, search.relation.primaryKey.hashColumnCount == 0 { return part.tablet }
+    let isLed = place.readsSeveralTablets || program.relations.count == 1 || place.tablets.contains(part.tablet)
+    return isLed && selection.isWithin([part.range]) ? part.tablet : nil
+  }
+
+  /// - Returns: nil where the leader is elsewhere or has to wait, and where the gateway has to run the query.
+  package func runAtOnce(_ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?) -> [Row]? {
+    guard let tablet = attempt.tablet else {
+      guard case .rows(let own)? = try? program.run(over: NoRows(), attempt.context) else { return rows(of: .failed) }
+      return rows(of: .rows(own))
+    }
+    let read = read(attempt, in: tablet)
+    guard let transaction else { return rows(of: plane.runAtOnce(read)) }
+    return program.isTooNew(for: transaction) ? nil : rows(of: transaction.runAtOnce(read))
+  }
+
+  /// - Returns: nil where the gateway has to run the query.
+  package func run(
+    _ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?, deadline: Deadline?,
+    meter: ReadMeter? = nil
+  ) async throws(SQLError) -> [Row]? {
+    guard let tablet = attempt.tablet else { return runAtOnce(attempt, by: plane, in: transaction) }
+    var read = read(attempt, in: tablet)
+    read.meter = meter
+    guard let transaction else { return rows(of: try await plane.run(read, deadline: deadline)) }
+    return program.isTooNew(for: transaction) ? nil : rows(of: try await transaction.run(read, deadline: deadline))
+  }
+
+  private func read(_ attempt: Attempt, in tablet: TabletID) -> LeaderRead {
+    var read = LeaderRead(program, attempt.context, in: tablet)
+    read.readsOtherTablets = place.readsSeveralTablets
+    return read
+  }
+
+  private func rows(of outcome: LeaderOutcome) -> [Row]? {
+    switch outcome {
+    case .rows(let rows):
+      backoff.withLock { $0.failureCount = 0 }
+      return rows
+    case .stopped, .failed:
+      backoff.withLock { backoff in
+        backoff.failureCount += 1
+        backoff.skipsLeft = (1 << min(backoff.failureCount, 9)) - 1
+      }
+    case .waits, .declined: break
+    }
+    return nil
+  }
+}
+
+extension EvaluationContext {
+  /// Whether its parameters leave cheap expressions cheap.
+  package var hasSmallParameters: Bool {
+    var bytes = 0
+    for value in parameters {
+      bytes += value.heapSizeEstimate
+      if case .numeric = value, !Expression.constant(value, .numeric).isCheap { return false }
+    }
+    return bytes <= 128 << 10
+  }
+}

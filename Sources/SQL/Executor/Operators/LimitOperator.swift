@@ -1,0 +1,84 @@
+import Expressions
+import Plan
+import Values
+
+/// What LIMIT and OFFSET leave of a query's rows in one execution.
+struct Slice {
+  private(set) var limit: Int?
+  let offset: Int
+  /// How many rows it reads from the front of the order, without those that tie with the last one.
+  private(set) var needed: Int?
+
+  init(_ clause: RowLimit, _ context: EvaluationContext) throws(SQLError) {
+    let written = try Self.count(clause.limit, "LIMIT", context)
+    let skipped = try Self.count(clause.offset, "OFFSET", context) ?? 0
+    offset = clause.keepsSkippedRows ? 0 : skipped
+    guard let written else { return }
+    if written == 0, clause.extraCount == 0 {
+      limit = 0
+      needed = 0
+      return
+    }
+    limit = written
+    guard written < .max / 4, skipped < .max / 4 else {
+      if clause.keepsSkippedRows || clause.extraCount > 0 { limit = nil }
+      return
+    }
+    needed = written + skipped + clause.extraCount
+    limit = written + skipped - offset + clause.extraCount
+  }
+
+  static func count(_ expression: Expression?, _ clause: String, _ context: EvaluationContext) throws(SQLError) -> Int? {
+    guard let expression, case .int8(let value) = try expression.evaluate(row: [], context) else { return nil }
+    guard value >= 0 else {
+      throw SQLError(SQLState(code: clause == "LIMIT" ? "2201W" : "2201X"), "\(clause) must not be negative")
+    }
+    return Int(value)
+  }
+}
+
+/// OFFSET and LIMIT.
+final class LimitOperator: Operator {
+  /// Nil once no more rows are wanted, which ends the reads below.
+  private var input: (any Operator)?
+  private var toSkip: Int
+  private var remaining: Int
+  /// The order in which rows beside the last one count as it does; nil where they do not.
+  private let ties: RowSorter?
+  private var last: Row?
+
+  /// - Parameter open: starts the input.
+  init(_ slice: Slice, ties: RowSorter?, _ demand: Demand, _ open: (Demand) throws(SQLError) -> any Operator) throws(SQLError) {
+    self.ties = ties
+    toSkip = slice.offset
+    remaining = slice.limit ?? .max
+    func least(_ own: Int?, _ callers: Int?) -> Int? {
+      guard let callers, slice.offset < .max / 4, callers < .max / 4 else { return own }
+      return min(own ?? .max, slice.offset + callers)
+    }
+    let below = Demand(bound: ties == nil ? least(slice.needed, demand.bound) : nil, expected: least(slice.needed, demand.expected))
+    if remaining > 0 { input = try open(below) }
+  }
+
+  func next() throws(SQLError) -> Step {
+    while let step = try input?.next() {
+      guard case .rows(var rows) = step else { return step }
+      if toSkip > 0 {
+        let skipped = min(toSkip, rows.count)
+        rows.removeFirst(skipped)
+        toSkip -= skipped
+      }
+      var count = min(rows.count, remaining)
+      remaining -= count
+      if let ties, remaining == 0 {
+        if count > 0 { last = rows[count - 1] }
+        while let last, count < rows.count, ties.compare(last, rows[count]) == 0 { count += 1 }
+        if count < rows.count { last = nil }
+      }
+      if remaining == 0, last == nil { input = nil }
+      if rows.count > count { rows.removeLast(rows.count - count) }
+      if !rows.isEmpty { return .rows(rows) }
+    }
+    return .end
+  }
+}

@@ -1,0 +1,96 @@
+import Expressions
+import Operations
+import Values
+
+/// What the operators of one execution share, and what keeps them from holding up their thread.
+final class Run {
+  /// Set at a leader, where no operator waits.
+  let tablet: (any LeaderRows)?
+  /// Set at the gateway.
+  let executor: Executor?
+  let counters: ExecutionCounters?
+  private(set) lazy var lookups = Lookups()
+  /// The document keys that a `nearest` operator proposes to the scan below it.
+  var proposedKeys: [[UInt8]] = []
+  /// In rows: what is left of a leader's budget, or at the gateway until the next pause.
+  private(set) var workLeft: Int
+  /// What one row costs: more than 1 where expressions read long values beside it.
+  private var rowCost = 1
+  private let context: EvaluationContext
+  /// The `workLeft` at which a leader reads the clock again, and its first reading.
+  private var nextCheck = 0
+  private var start: Int64?
+
+  /// A leader's event loop also drives consensus. This much takes a few milliseconds.
+  private static let leaderWorkMax = 6_000
+  private static let workBetweenPauses = 2_000
+  private static let bytesPerRow = 512
+
+  /// Rows that come from the disk take much longer. A leader reads the clock after this much work, and limits the run in microseconds.
+  private static let workBetweenChecks = 128
+  private static let leaderMicrosecondsMax: Int64 = 50_000
+
+  /// - Parameter context: has the clock.
+  init(at tablet: any LeaderRows, _ context: EvaluationContext, counters: ExecutionCounters?) {
+    self.tablet = tablet
+    self.context = context
+    self.counters = counters
+    executor = nil
+    workLeft = Self.leaderWorkMax
+    nextCheck = workLeft - Self.workBetweenChecks
+  }
+
+  init(_ executor: Executor) {
+    self.executor = executor
+    tablet = nil
+    context = executor.evaluation
+    counters = executor.counters
+    workLeft = Self.workBetweenPauses
+  }
+
+  /// For a part of the tree that reads with another executor.
+  func part(_ change: (inout Executor) -> Void) -> Run {
+    guard var own = executor else { return self }
+    change(&own)
+    let part = Run(own)
+    part.lookups = lookups
+    part.proposedKeys = proposedKeys
+    return part
+  }
+
+  /// The gateway's executor, with the parameters of an operator.
+  func executor(_ context: EvaluationContext) throws(SQLError) -> Executor {
+    guard var own = executor else { throw SQLError(.internalError, "an operator of the gateway at a leader") }
+    own.evaluation = context
+    return own
+  }
+
+  /// - Throws: 54000 beyond a leader's budget. No client sees it: the gateway runs the query then.
+  func charge(_ work: Int) throws(SQLError) {
+    workLeft -= work
+    guard tablet != nil else {
+      // The pause moves the query from the session's loop to a query thread.
+      if executor?.budget?.runsOut(with: work) == true { workLeft = -1 }
+      return
+    }
+    guard workLeft < nextCheck else { return }
+    let now = context.clock()
+    guard workLeft >= 0, now &- (start ?? now) < Self.leaderMicrosecondsMax else {
+      throw SQLError(.programLimitExceeded, "the query is too long for its leader")
+    }
+    start = start ?? now
+    nextCheck = max(0, workLeft - Self.workBetweenChecks)
+  }
+
+  func charge(for row: Row) throws(SQLError) { try charge(rowCost + row.sizeEstimate / Self.bytesPerRow) }
+
+  /// Whether the operator has to yield `Step.pause` now.
+  func takesPause() -> Bool {
+    guard tablet == nil, workLeft < 0 else { return false }
+    workLeft = Self.workBetweenPauses
+    return true
+  }
+
+  /// Expressions may work through all of this value for each later row.
+  func weigh(bytes: Int) { if tablet != nil { rowCost += bytes / Self.bytesPerRow } }
+}

@@ -1,0 +1,218 @@
+import Expressions
+import Keys
+import Operations
+import Plan
+import Schema
+import Values
+
+/// A `TableScan` over the store of a leader. An index entry leads to its row within the same step.
+final class LeaderScan: Operator {
+  /// A search by keys in a table or an index.
+  final class Search: Sendable {
+    let relation: TableDescriptor
+    let keys: KeyPlan
+    let use: RelationUse
+    /// Where the rows are index entries or keys of other rows: their test, and the primary key that they lead to.
+    let toRow: Projection?
+    /// Set for an inverted index.
+    let terms: RareTerms?
+
+    init(_ relation: TableDescriptor, _ keys: KeyPlan, _ use: RelationUse, toRow: Projection?, terms: RareTerms? = nil)
+    {
+      (self.relation, self.keys, self.use, self.toRow, self.terms) = (relation, keys, use, toRow, terms)
+    }
+  }
+
+  final class Compiled: Sendable {
+    /// Several for an OR.
+    let searches: [Search]
+    /// The relation whose rows the expressions read.
+    let relation: TableDescriptor
+    let use: RelationUse
+    fileprivate let projection: Projection
+    fileprivate let grouping: GroupOperator.Compiled?
+    fileprivate let isBackward: Bool
+    fileprivate let node: PlanNode
+
+    init(_ scan: TableScan, of node: PlanNode) throws(SQLError) {
+      let table = scan.access.table
+      func use(_ relation: TableDescriptor, by expressions: [Expression?]) throws(SQLError) -> RelationUse {
+        let columns = Set(expressions.flatMap { $0?.columnsUsed ?? [] }).sorted()
+        guard columns.allSatisfy(relation.columns.indices.contains) else {
+          throw SQLError(.internalError, "a scan names a column that its relation does not have")
+        }
+        return RelationUse(relation, columns: columns, of: table)
+      }
+      func search(_ way: RowChoice) throws(SQLError) -> Search {
+        var (relation, keys, positions, filter): (TableDescriptor, KeyPlan, [Int], Expression?)
+        var terms: RareTerms?
+        switch way {
+        case .keys(let own): (relation, keys, positions, filter) = (table, own, table.keyPositions, nil)
+        case .index(let path):
+          (relation, keys, filter) = (path.relation, path.keys, path.entryFilter)
+          positions = Array(path.index.layout(of: table).primaryKeyPositions)
+          terms = RareTerms(path)
+        }
+        let key = positions.map { Expression.column($0, relation.columns[$0].type) }
+        return Search(
+          relation, keys, try use(relation, by: key + [filter]), toRow: Projection(key, where: filter), terms: terms)
+      }
+      relation = if case .indexOnly(let path) = scan.access { path.relation } else { table }
+      self.use = try use(relation, by: scan.output.expressions + [scan.filter])
+      if case .index(let path) = scan.access {
+        searches = try ([.index(path)] + path.others).map(search)
+      } else {
+        searches = [Search(relation, scan.access.searches[0].keys, self.use, toRow: nil)]
+      }
+      if case .groups(let keys, let aggregates) = scan.output {
+        (projection, grouping) = (Projection([], where: scan.filter), try GroupOperator.Compiled(by: keys, aggregates))
+      } else {
+        (projection, grouping) = (Projection(scan.output.expressions, where: scan.filter), nil)
+      }
+      isBackward = scan.direction == .backward
+      self.node = node
+    }
+  }
+
+  private let scan: Compiled
+  private let run: Run
+  private let tablet: any LeaderRows
+  private let context: EvaluationContext
+  /// The keys that are not read yet; nil at the end.
+  private var selection: KeySelection?
+  private var remaining: Int
+  private var batchRows: Int
+  private var rows: [Row] = []
+  private var groups: GroupTable?
+  /// The row that an entry leads to.
+  private var row: Row = []
+  /// In this step.
+  private var rowsRead = 0
+  /// Whether `selection` has keys of rows that were gathered from entries.
+  private var isGathered = false
+
+  /// So many steps over stored keys cost as much as one row.
+  private static let stepsPerRow = 4
+
+  init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
+    guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
+    (self.scan, self.run, self.tablet, self.context) = (scan, run, tablet, context)
+    groups = scan.grouping?.empty
+    remaining = groups == nil ? demand.bound ?? .max : .max
+    batchRows = groups == nil ? max(1, min(remaining, demand.expected ?? .max)) : .max
+    let search = scan.searches[0]
+    if search.toRow != nil { row = Row(repeating: .null, count: scan.relation.columns.count) }
+    isGathered = scan.searches.count > 1 || search.terms != nil
+    selection = isGathered ? try gatheredKeys() : try search.keys.selection(in: search.relation, context)
+  }
+
+  func next() throws(SQLError) -> Step {
+    while rows.isEmpty, remaining > 0, let keys = selection { try step(through: keys) }
+    if var all = groups {
+      rows = try all.takeResults()
+      groups = nil
+    }
+    return rows.isEmpty ? .end : .rows(exchange(&rows, with: []))
+  }
+
+  private func step(through keys: KeySelection) throws(SQLError) {
+    selection = try visit(keys, of: isGathered ? nil : scan.searches[0], take)
+    if scan.projection.computes { try run.charge(rows.reduce(0) { $0 + $1.sizeEstimate } >> 10) }
+    batchRows = min(remaining, batchRows < 1 << 20 ? batchRows * 4 : .max)
+    run.counters?.count(rowsRead: rowsRead, in: scan.node)
+    rowsRead = 0
+  }
+
+  /// Takes one of the rows that the keys select.
+  /// - Returns: whether the batch has room for more.
+  private func take(_ found: Row, by search: Search?) throws(SQLError) -> Bool {
+    guard let toRow = search?.toRow else { return try push(found) }
+    guard try toRow.admits(found, context) else { return true }
+    let key = try scan.relation.documentKey(keyValues: toRow.output(of: found, context))
+    guard try tablet.read(scan.use, at: key, into: &row) else { return true }
+    rowsRead += 1
+    try run.charge(for: row)
+    return try push(row)
+  }
+
+  private func push(_ row: Row) throws(SQLError) -> Bool {
+    guard try scan.projection.admits(row, context) else { return true }
+    if try groups?.add(row, context) != nil { return true }
+    rows.append(try scan.projection.output(of: row, context))
+    remaining -= 1
+    return rows.count < batchRows
+  }
+
+  /// The keys of the rows that any term, or any branch of an OR, leads to, each once.
+  private func gatheredKeys() throws(SQLError) -> KeySelection? {
+    var keys: [[UInt8]] = []
+    for search in scan.searches {
+      guard let toRow = search.toRow else { continue }
+      for selection in try entries(of: search) {
+        _ = try visit(selection, of: search) { entry, _ throws(SQLError) in
+          if try toRow.admits(entry, context) {
+            keys.append(try scan.relation.documentKey(keyValues: toRow.output(of: entry, context)))
+          }
+          return true
+        }
+      }
+    }
+    keys.sort(by: KeyRange.isLess)
+    return .points(keys.indices.compactMap { $0 > 0 && keys[$0] == keys[$0 - 1] ? nil : keys[$0] })
+  }
+
+  private func entries(of search: Search) throws(SQLError) -> [KeySelection] {
+    guard let terms = search.terms else {
+      return try search.keys.selection(in: search.relation, context).map { [$0] } ?? []
+    }
+    let lists = RareTerms.Lists { [self] entries, limit throws(SQLError) in
+      var count = 0
+      _ = try visit(entries, of: search) { _, _ in
+        count += 1
+        return count < limit
+      }
+      return count
+    } intersect: { [self] ranges throws(SQLError) in
+      let found = try tablet.intersect(search.use, ranges, stepsMax: run.workLeft * Self.stepsPerRow)
+      try run.charge((found?.stepCount ?? 0) / Self.stepsPerRow)
+      return found?.keys
+    }
+    return try terms.entries(context, in: lists)
+  }
+
+  /// Hands the rows of some keys to `take`, until that returns false.
+  /// - Parameter search: nil for keys of the scan's own relation.
+  /// - Returns: the keys that are left.
+  private func visit(
+    _ selection: KeySelection, of search: Search?, _ take: (Row, Search?) throws(SQLError) -> Bool
+  ) throws(SQLError) -> KeySelection? {
+    let use = search?.use ?? scan.use
+    var found = Row(repeating: .null, count: search?.relation.columns.count ?? scan.relation.columns.count)
+    switch selection {
+    case .points(let keys):
+      for number in keys.indices {
+        let place = scan.isBackward ? keys.count - 1 - number : number
+        guard try tablet.read(use, at: keys[place], into: &found) else {
+          try run.charge(1)
+          continue
+        }
+        rowsRead += 1
+        try run.charge(for: found)
+        if try take(found, search) || number == keys.count - 1 { continue }
+        return .points(Array(scan.isBackward ? keys[..<place] : keys[(place + 1)...]))
+      }
+      return nil
+    case .ranges(let ranges):
+      try run.charge(2 * ranges.count)
+      let end = try tablet.scan(use, ranges, isBackward: scan.isBackward, versionsMax: run.workLeft, into: &found) {
+        row throws(SQLError) in
+        rowsRead += 1
+        try run.charge(for: row)
+        return try take(row, search)
+      }
+      try run.charge(end.versionCount / 2)
+      let rest = remaining > 0 ? end.rest(of: ranges, isBackward: scan.isBackward) : []
+      return rest.isEmpty ? nil : .ranges(rest)
+    }
+  }
+}

@@ -1,0 +1,120 @@
+import Expressions
+import Keys
+import Operations
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// A `TableScan` inside of a loop at the gateway, whose runs share their reads (`Lookups`).
+struct LookupScan: Sendable {
+  private let scan: TableScan
+  /// Set where an index leads to the rows.
+  private let entries: LookupSite?
+  private let rows: LookupSite
+  private let grouping: GroupOperator.Compiled?
+
+  /// A run that looks at more rows is better off with a scan of its own, in which the tablets do all the work.
+  private static let rowsMax = 1_000.0
+
+  /// Nil for a scan whose keys are not one selection.
+  /// - Parameter varies: whether an expression reads a parameter that differs between the runs.
+  init?(_ scan: TableScan, varies: (Expression) -> Bool) throws(SQLError) {
+    guard !scan.isProposed else { return nil }
+    var entries: LookupSite?
+    if case .index(let path) = scan.access {
+      guard path.isOneRead else { return nil }
+      let key = path.index.layout(of: path.table).primaryKeyPositions.map { Expression.column($0, path.relation.columns[$0].type) }
+      entries = LookupSite(path.relation, key, where: path.entryFilter, direction: scan.direction, varies: varies)
+    }
+    let relation = scan.access.relation
+    var output = scan.output.expressions
+    if case .groups(let keys, let aggregates) = scan.output {
+      let read = Set(output.flatMap(\.columnsUsed)).sorted()
+      func settled(_ expression: Expression) -> Expression { expression.mapColumns { read.firstIndex(of: $0) ?? $0 } }
+      output = read.map { .column($0, relation.columns[$0].type) }
+      grouping = try GroupOperator.Compiled(by: keys.map(settled), aggregates.map { $0.mapped(settled) })
+    } else {
+      grouping = nil
+    }
+    self.scan = scan
+    self.entries = entries
+    rows = LookupSite(relation, output, where: scan.filter, direction: scan.direction, varies: varies)
+  }
+
+  /// - Returns: nil where the run has to scan for itself.
+  func open(_ executor: Executor, _ run: Run, _ given: Demand) throws(SQLError) -> (any Operator)? {
+    var demand = Demand.all
+    if case .rows = scan.output { demand = Demand(bound: given.bound, expected: given.expected) }
+    let share = demand.expected.map { min(1, Double($0) / max(1, scan.rowsPassing)) } ?? 1
+    guard executor.transaction != nil, scan.rowsLookedAt * share <= Self.rowsMax else { return nil }
+    let (relation, keys) = scan.access.searches[0]
+    try executor.requireReadable(scan.access)
+    let context = executor.evaluation
+    var found: any Operator = ListedRows([])
+    if let selection = try keys.selection(in: relation, context) {
+      executor.count(Scan(relation, keys, isOrdered: scan.direction != nil))
+      found = KeyedRows(selection, at: entries ?? rows, expecting: demand.expected, executor, run)
+      if let entries {
+        let keys = ProjectOperator(found, entries.projection, run, context, demand.unbounded)
+        found = KeyedRows(behind: keys, at: rows, executor, run)
+      }
+      found = ProjectOperator(found, rows.projection, run, context, demand)
+    }
+    return grouping.map { GroupOperator(found, $0, run, context) } ?? found
+  }
+}
+
+/// The rows of some keys, through one `Lookup` after the other.
+private final class KeyedRows: Operator {
+  private let site: LookupSite
+  private let executor: Executor
+  private let run: Run
+  private var lookup: Lookup?
+  /// The keys that no lookup has asked for yet.
+  private var points: ArraySlice<[UInt8]> = []
+  private var ranges: [KeyRange] = []
+  /// Yields the primary keys of further rows.
+  private var entries: (any Operator)?
+  /// Nil for all.
+  private var pageRows: Int?
+
+  private static let pointsMax = 1_024
+
+  init(_ selection: KeySelection, at site: LookupSite, expecting expected: Int?, _ executor: Executor, _ run: Run) {
+    self.site = site
+    self.executor = executor
+    self.run = run
+    pageRows = expected.map { max(1, $0) }
+    switch selection {
+    case .points(let keys): points = site.direction == .backward ? ArraySlice(keys.reversed()) : keys[...]
+    case .ranges(let own): ranges = own.filter { !$0.isEmpty }
+    }
+  }
+
+  convenience init(behind entries: any Operator, at site: LookupSite, _ executor: Executor, _ run: Run) {
+    self.init(.points([]), at: site, expecting: nil, executor, run)
+    self.entries = entries
+  }
+
+  func next() throws(SQLError) -> Step {
+    while true {
+      if let lookup {
+        guard lookup.isServed else { return .lookup(lookup) }
+        self.lookup = nil
+        ranges = lookup.rest
+        if !lookup.rows.isEmpty { return .rows(lookup.rows) }
+      } else if !ranges.isEmpty {
+        lookup = Lookup(.ranges(ranges, rowsMax: pageRows), at: site, executor, among: run.lookups)
+        pageRows = pageRows.map { min($0, 1 << 20) * 8 }
+      } else if !points.isEmpty {
+        lookup = Lookup(.points(Array(points.prefix(Self.pointsMax))), at: site, executor, among: run.lookups)
+        points = points.dropFirst(Self.pointsMax)
+      } else {
+        let step = try entries?.next() ?? .end
+        guard case .rows(let keys) = step else { return step }
+        points = try site.relation.documentKeys(keys)[...]
+      }
+    }
+  }
+}

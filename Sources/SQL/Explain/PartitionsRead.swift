@@ -1,0 +1,45 @@
+import Executor
+import Expressions
+import Plan
+import Planner
+import Schema
+import Values
+
+/// The partitions that a scan reads, as EXPLAIN names them.
+struct PartitionsRead {
+  private let table: TableDescriptor
+  private let catalog: CatalogSnapshot
+  /// Nil for a table without partitions, and where they depend on the row of another relation.
+  private var partitions: [TableDescriptor]?
+  /// Whether it reads all of their rows.
+  private(set) var isWhole = false
+
+  init(of table: TableDescriptor, by keys: KeyPlan, _ executor: Executor) {
+    (self.table, catalog) = (table, executor.catalog)
+    guard table.partitioning != nil, keys.alternatives.isEmpty, case .values(let choices)? = keys.candidates.first,
+      let values = try? choices.map({ try $0.evaluate(row: [], executor.evaluation) })
+    else { return }
+    let numbers = values.compactMap { if case .int2(let number) = $0 { number } else { nil } }
+    partitions = catalog.partitions(of: table).filter { $0.partition.map { numbers.contains($0.number) } ?? false }
+    isWhole = keys.isWhole(of: table)
+  }
+
+  /// The partition if it is one, or else the table.
+  var relation: TableDescriptor { partitions?.count == 1 ? partitions?.first ?? table : table }
+
+  func name(ofIndex index: String) -> String {
+    let parts = catalog.parts(ofPartition: relation).map(\.part)
+    return parts.first { $0.role.isIndex && $0.source == index && $0.state != .missing }?.name ?? index
+  }
+
+  /// - Parameter areOfKey: whether the conditions are on the columns of a key, of which the partition's number is the first.
+  func details(conditions: [String], areOfKey: Bool = true, shown: ([String]) -> String) -> [ExplainNode.Detail] {
+    var details: [ExplainNode.Detail] = []
+    if let partitions, partitions.count != 1 {
+      let names = partitions.map { Deparser.quoted($0.name) }
+      details.append(.init(name: "Partitions", value: names.isEmpty ? .text("none") : .list(names)))
+    }
+    let own = partitions == nil || !areOfKey ? conditions : Array(conditions.dropFirst())
+    return own.isEmpty ? details : details + [.init(name: "Index Cond", value: .text(shown(own)))]
+  }
+}

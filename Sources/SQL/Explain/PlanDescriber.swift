@@ -1,0 +1,84 @@
+import Executor
+import Keys
+import Operations
+import Plan
+import Planner
+import Schema
+import SessionState
+import Values
+
+/// Turns a planned statement into the nodes that EXPLAIN shows.
+package struct PlanDescriber {
+  /// Where a query runs.
+  package enum Place: Sendable {
+    case gateway
+    /// Nil where it reads no table.
+    case leader(TabletID?)
+    /// Where the parameters have no values.
+    case anyLeader
+  }
+
+  private let executor: Executor
+  private let isVerbose: Bool
+  private let isGeneric: Bool
+
+  /// - Parameter isGeneric: whether the parameters have no values.
+  package init(executor: Executor, isVerbose: Bool, isGeneric: Bool) {
+    self.executor = executor
+    self.isVerbose = isVerbose
+    self.isGeneric = isGeneric
+  }
+
+  /// - Parameter tablets: of a query that a leader may run.
+  package func describe(_ plan: StatementPlan, at place: Place, among tablets: TreePlace?) -> ExplainNode {
+    let isAtGateway = if case .gateway = place { true } else { false }
+    let scans = ScanDescriber(executor: executor, isVerbose: isVerbose, isGeneric: isGeneric)
+    let trees = TreeDescriber(scans, isAtGateway: isAtGateway)
+    var root = trees.describe(plan.body)
+    root.children += plan.changes.flatMap(trees.definition)
+    let regions = Regions(executor: executor)
+    let relations = Set(plan.body.queries.flatMap { $0.tree?.root.nodes ?? [] }.compactMap(\.scan).flatMap { scan in
+      scan.access.searches.map(\.relation.id) + [scan.access.relation.id]
+    })
+    let others = tablets?.readsSeveralTablets == true && relations.count > 1 ? ", if its node leads the others" : ""
+    var roundTrips: Int
+    switch place {
+    case .leader(nil): return root
+    case .leader(let tablet?):
+      root.details.append(.init(name: "Runs At", value: .text("leader of tablet \(tablet.rawValue)\(others)")))
+      roundTrips = regions.isRemote(tablet) ? 1 : 0
+    case .anyLeader:
+      guard let tablet = tablets?.choosesTablet == true ? "its first key's tablet" : tablets?.tablets.first.map({ "tablet \($0.rawValue)" })
+      else { return root }
+      root.details.append(.init(name: "Runs At", value: .text("leader of \(tablet)\(others)")))
+      return root
+    case .gateway:
+      guard case .select = plan.body, !isGeneric else { return root }
+      roundTrips = root.allRemoteReads
+      // Several reads ask their leaders for a snapshot first.
+      if roundTrips > 0, plan.readsInSteps { roundTrips += 1 }
+    }
+    if regions.areSeveral { root.details.append(.init(name: "Cross-Region Round Trips", value: .number(roundTrips))) }
+    return root
+  }
+}
+
+/// Tells what lies in another region than the gateway. A tablet's leader is expected at its preferred replica.
+struct Regions {
+  let executor: Executor
+
+  var areSeveral: Bool { executor.catalog.nodes.keys.contains(where: isRemote) }
+
+  func isRemote(_ selection: KeySelection) -> Bool {
+    let map = executor.catalog.map
+    return selection.asRanges.contains { map.parts(of: $0).contains { isRemote($0.tablet) } }
+  }
+
+  func isRemote(_ tablet: TabletID) -> Bool { executor.catalog.tablets[tablet]?.members.first.map(isRemote) ?? false }
+
+  private func isRemote(_ node: NodeID) -> Bool {
+    let nodes = executor.catalog.nodes
+    guard let own = nodes[ProcessID.node(of: executor.facts.processID)], let other = nodes[node] else { return false }
+    return own.region != other.region || own.cloud != other.cloud
+  }
+}

@@ -1,0 +1,206 @@
+import Executor
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// Describes how a scan reaches its rows, with all that its tablets do.
+struct ScanDescriber {
+  let executor: Executor
+  let isVerbose: Bool
+  /// Whether the statement's parameters have no values.
+  let isGeneric: Bool
+  /// The texts of the parameters that the plan sets.
+  var parameterNames: [Int: String] = [:]
+
+  func deparser(_ columns: [String]) -> Deparser { deparser(verbatim: columns.map(Deparser.quoted)) }
+
+  func deparser(verbatim texts: [String]) -> Deparser {
+    var deparser = Deparser(verbatim: texts)
+    deparser.parameters = parameterNames
+    return deparser
+  }
+
+  func shownName(_ table: TableDescriptor) -> String {
+    let name = Deparser.quoted(table.name)
+    return isVerbose || table.schema != "public" ? "\(Deparser.quoted(table.schema)).\(name)" : name
+  }
+
+  /// - Parameter search: the one that proposes its rows.
+  func describe(_ access: TableScan.Access, filter: Expression?, isOrdered: Bool, proposedBy search: NearestScan? = nil) -> ExplainNode {
+    if let search {
+      let deparser = deparser(search.table.columns.map(\.name))
+      var node = indexScan("Index Scan", using: search.index.name, on: search.table, of: search.table)
+      node.add("Order By", deparser.text(search.distance))
+      node.addFilter("Storage Filter", filter, besides: [], deparser)
+      return node
+    }
+    switch access {
+    case .table(let table, let keys): return scan(table, keys, filter: filter, isOrdered: isOrdered)
+    case .index(let path): return scan(path, filter: filter, isIndexOnly: false)
+    case .indexOnly(let path): return scan(path, filter: filter, isIndexOnly: true)
+    }
+  }
+
+  /// - Parameter relation: the table, or its only partition that is read.
+  private func indexScan(_ type: String, using index: String, on relation: TableDescriptor, of table: TableDescriptor) -> ExplainNode {
+    var node = ExplainNode(type)
+    node.title += " using \(Deparser.quoted(index)) on \(shownName(relation))"
+    node.members += [("Scan Direction", "Forward"), ("Index Name", index), ("Relation Name", relation.name), ("Alias", table.name)]
+    return node
+  }
+
+  /// The branches of an OR, each by its own key, and the rows that they lead to.
+  private func scan(_ table: TableDescriptor, anyOf ways: [RowChoice], filter: Expression?) -> ExplainNode {
+    var union = ExplainNode("BitmapOr")
+    union.children = ways.map { way in
+      var (name, found) =
+        switch way {
+        case .keys(let keys): (table.primaryKey.constraintName, scan(table, keys, filter: nil))
+        case .index(let path): (path.index.name, scan(alone: path, filter: nil, isIndexOnly: false))
+        }
+      found.title = "Bitmap Index Scan on \(Deparser.quoted(name))"
+      found.members = [("Node Type", "Bitmap Index Scan"), ("Index Name", name)]
+      return found
+    }
+    var rows = ExplainNode("Bitmap Heap Scan", on: shownName(table))
+    rows.members += [("Relation Name", table.name), ("Alias", table.name)]
+    rows.addFilter("Storage Filter", filter, besides: [], deparser(table.columns.map(\.name)))
+    rows.children = ways.count == 1 ? union.children : [union]
+    return rows
+  }
+
+  /// A read of entries, and of the rows that they lead to.
+  private func scan(_ path: IndexPath, filter: Expression?, isIndexOnly: Bool) -> ExplainNode {
+    if path.isOneRead { return scan(alone: path, filter: filter, isIndexOnly: isIndexOnly) }
+    return scan(path.table, anyOf: [.index(path)] + path.others, filter: filter)
+  }
+
+  private func scan(alone path: IndexPath, filter: Expression?, isIndexOnly: Bool) -> ExplainNode {
+    let type = isIndexOnly ? "Index Only Scan" : "Index Scan"
+    let entries = deparser(verbatim: path.relation.columns.map { shownColumn($0.name, of: path) })
+    let read = PartitionsRead(of: path.table, by: path.keys, executor)
+    let index = read.name(ofIndex: path.index.name)
+    var node = indexScan(type, using: index, on: read.relation, of: path.table)
+    let terms = path.termCondition?.conjuncts.map { deparser(path.table.columns.map(\.name)).text($0) }
+    let conditions = terms ?? (path.keys.isWhole ? [] : conditions(of: path.keys, path.relation, entries))
+    node.details += read.details(conditions: conditions, areOfKey: terms == nil) { $0.shown }
+    if isIndexOnly {
+      node.addFilter("Storage Filter", filter, besides: conditions, entries)
+    } else {
+      node.addFilter("Index Filter", path.entryFilter, besides: conditions, entries)
+      let deparser = self.deparser(path.table.columns.map(\.name))
+      node.addFilter("Storage Filter", filter, besides: conditions, deparser)
+    }
+    addReach(of: path.keys, path.relation, to: &node)
+    // The rows lie where their entries do.
+    if !isIndexOnly { node.remoteReads *= 2 }
+    return node
+  }
+
+  /// An expression's column is named by the expression already.
+  private func shownColumn(_ name: String, of path: IndexPath) -> String {
+    path.index.keys.contains { $0.column == nil && $0.sql == name } ? name : Deparser.quoted(name)
+  }
+
+  private func selection(of keys: KeyPlan, _ table: TableDescriptor) -> KeySelection? {
+    isVarying(keys) ? nil : (try? keys.selection(in: table, executor.evaluation)).flatMap { $0 }
+  }
+
+  /// Whether the keys are known only while the statement runs.
+  private func isVarying(_ keys: KeyPlan) -> Bool {
+    keys.expressions.contains { value in
+      value.contains { if case .parameter(let number, _) = $0 { isGeneric || parameterNames[number] != nil } else { false } }
+    }
+  }
+
+  private func tabletCount(of table: TableDescriptor) -> Int { executor.dataPlane.catalog.parts(of: table).count }
+
+  /// How many of the table's tablets are asked; in a subquery that may depend on the row around it.
+  private func addReach(of keys: KeyPlan, _ table: TableDescriptor, to node: inout ExplainNode) {
+    let regions = Regions(executor: executor)
+    guard !isVarying(keys) else {
+      node.remoteReads += regions.isRemote(table.allKeys) ? 1 : 0
+      return
+    }
+    let selection = selection(of: keys, table)
+    let reached = selection.map { executor.dataPlane.tabletCount(of: $0, in: table) } ?? 0
+    if let selection { node.remoteReads += regions.isRemote(selection) ? 1 : 0 }
+    node.details.append(.init(name: "Tablets", value: .text("\(reached) of \(tabletCount(of: table))")))
+  }
+
+  /// A read of a table's rows, with all that its tablets do.
+  private func scan(_ table: TableDescriptor, _ keys: KeyPlan, filter: Expression?, isOrdered: Bool = false)
+    -> ExplainNode
+  {
+    let read = PartitionsRead(of: table, by: keys, executor)
+    let (name, index) = (shownName(read.relation), read.name(ofIndex: table.primaryKey.constraintName))
+    let selection = selection(of: keys, table)
+    let deparser = self.deparser(table.columns.map(\.name))
+    var node: ExplainNode
+    var conditions: [String] = []
+    if !isOrdered, keys.isWhole || read.isWhole || selection == table.allKeys {
+      if read.isWhole { conditions = self.conditions(of: keys, table, deparser) }
+      node = ExplainNode("Seq Scan", on: name)
+      node.members += [("Relation Name", read.relation.name), ("Alias", table.name)]
+    } else {
+      conditions = self.conditions(of: keys, table, deparser)
+      node = indexScan("Index Scan", using: index, on: read.relation, of: table)
+    }
+    node.details += read.details(conditions: conditions) { $0.shown }
+    node.addFilter("Storage Filter", filter, besides: conditions, deparser)
+    addReach(of: keys, table, to: &node)
+    return node
+  }
+
+  private func conditions(of keys: KeyPlan, _ table: TableDescriptor, _ deparser: Deparser) -> [String] {
+    if !keys.alternatives.isEmpty {
+      return ["(\(keys.alternatives.map { conditions(of: $0, table, deparser).shown }.joined(separator: " OR ")))"]
+    }
+    var parts: [String] = []
+    func column(_ index: Int) -> (Expression, isShown: Bool) {
+      let position = table.primaryKey.columns[index].column
+      // The tie of a unique index is nobody's column.
+      return (.column(position, table.columns[position].type), !table.isIndex || table.columns[position].name != "tie")
+    }
+    func add(_ lower: [KeyPlan.Bound], _ upper: [KeyPlan.Bound], on expression: Expression) {
+      let name = deparser.text(expression)
+      for bound in lower { parts.append("(\(name) \(bound.isInclusive ? ">=" : ">") \(deparser.text(bound.value)))") }
+      for bound in upper { parts.append("(\(name) \(bound.isInclusive ? "<=" : "<") \(deparser.text(bound.value)))") }
+    }
+    for (index, candidate) in keys.candidates.enumerated() {
+      let (expression, isShown) = column(index)
+      guard isShown else { continue }
+      switch candidate {
+      case .values(let values) where values.count == 1:
+        parts.append("(\(deparser.text(expression)) = \(deparser.text(values[0])))")
+      case .values(let values): parts.append(deparser.text(.inList(expression, values)))
+      case .elements(let array):
+        parts.append("(\(deparser.text(expression)) = ANY (\(deparser.text(array))))")
+      case .null: parts.append(deparser.text(.isNull(expression)))
+      case .span(let span): add(span.lower, span.upper, on: expression)
+      }
+    }
+    if keys.candidates.count < table.primaryKey.columns.count {
+      add(keys.lower, keys.upper, on: column(keys.candidates.count).0)
+    }
+    return parts
+  }
+}
+
+extension [String] {
+  /// Conditions that must all hold.
+  var shown: String { count == 1 ? self[0] : "(\(joined(separator: " AND ")))" }
+}
+
+extension ExplainNode {
+  /// What is tested of each row; not what the keys that are read say already.
+  fileprivate mutating func addFilter(
+    _ name: String, _ filter: Expression?, besides conditions: [String], _ deparser: Deparser
+  ) {
+    let tested = (filter?.conjuncts ?? []).map(deparser.text).filter { !conditions.contains($0) }
+    if !tested.isEmpty { details.append(.init(name: name, value: .text(tested.shown))) }
+  }
+}

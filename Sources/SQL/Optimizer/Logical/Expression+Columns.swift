@@ -1,0 +1,104 @@
+import Expressions
+import Plan
+import Values
+
+extension [Expression] {
+  var columnsUsed: Set<Int> { reduce(into: []) { $0.formUnion($1.columnsUsed) } }
+
+  var parametersUsed: Set<Int> {
+    var found: Set<Int> = []
+    for expression in self {
+      _ = expression.contains { node in
+        if case .parameter(let number, _) = node { found.insert(number) }
+        return false
+      }
+    }
+    return found
+  }
+
+  /// Those that pass a test, and the others.
+  func divided(by test: (Expression) -> Bool) -> (passing: [Expression], rest: [Expression]) {
+    var parts: (passing: [Expression], rest: [Expression]) = ([], [])
+    for expression in self { if test(expression) { parts.passing.append(expression) } else { parts.rest.append(expression) } }
+    return parts
+  }
+}
+
+extension Expression {
+  func reads(only ids: Set<Int>) -> Bool {
+    !contains { if case .column(let id, _) = $0 { !ids.contains(id) } else { false } }
+  }
+
+  func putting(columns values: [Int: Expression]) -> Expression {
+    values.isEmpty ? self : replacing { if case .column(let id, _) = $0 { values[id] } else { nil } }
+  }
+
+  func putting(parameters values: [OuterValue]) -> Expression {
+    replacing { node in
+      guard case .parameter(let number, _) = node else { return nil }
+      return values.first { $0.parameter == number }?.value
+    }
+  }
+
+  /// Of `column = value`, where the value is the same for all rows and only values that sort alike pass: the column.
+  var fixedColumn: Int? {
+    guard case .call(let function, let operands, _) = self, operands.count == 2, Comparison(function) == .equal,
+      let fixed = operands.firstIndex(where: { !$0.readsColumns }), !operands[fixed].isVolatile
+    else { return nil }
+    var tested = operands[1 - fixed]
+    if case .cast(let inner, .text, _) = tested, inner.type.kind == .varchar { tested = inner }
+    guard case .column(let id, let type) = tested,
+      KeyPlanner.areComparable(type.kind, operands[fixed].type.kind, forEquality: true)
+    else { return nil }
+    return id
+  }
+
+  /// Of an equality of two columns of one type, from which others may follow.
+  var equalColumns: (Int, Int)? {
+    guard case .call(let function, let operands, _) = self, operands.count == 2, Comparison(function) == .equal,
+      case .column(let a, let first) = operands[0], case .column(let b, let second) = operands[1], a != b,
+      first.kind == second.kind, KeyPlanner.hasExactKeys(first.kind), first.kind.hasSameOrder(as: second.kind),
+      !first.kind.equatesOtherBytes
+    else { return nil }
+    return (a, b)
+  }
+
+  /// Whether it is surely not true where all of these columns are NULL.
+  func rejectsNulls(of columns: Set<Int>) -> Bool {
+    switch self {
+    case .and(let operands): operands.contains { $0.rejectsNulls(of: columns) }
+    case .or(let operands): operands.allSatisfy { $0.rejectsNulls(of: columns) }
+    case .not(.isNull(let operand)): operand.isNull(with: columns)
+    case .isBool(let operand, _): operand.isNull(with: columns)
+    case .inList(let operand, _): operand.isNull(with: columns)
+    case .quantified(let function, let operand, _, isAll: false):
+      Comparison(function) != nil && operand.isNull(with: columns)
+    case .column, .call, .not, .cast: isNull(with: columns)
+    default: false
+    }
+  }
+
+  /// Whether it is surely NULL where all of these columns are.
+  private func isNull(with columns: Set<Int>) -> Bool {
+    switch self {
+    case .column(let place, _): columns.contains(place)
+    case .call(let id, let arguments, _):
+      (FunctionCatalog.function(id)?.isStrict ?? false) && arguments.contains { $0.isNull(with: columns) }
+    case .cast(let operand, _, _), .not(let operand): operand.isNull(with: columns)
+    default: false
+    }
+  }
+
+  /// A `varchar` column in place of its cast to `text`, which has the same order.
+  var withoutRelabelling: Expression {
+    guard case .cast(let inner, let type, _) = self, inner.type.kind == .varchar, type.kind == .text,
+      inner.type.kind.hasSameOrder(as: type.kind)
+    else { return self }
+    return inner
+  }
+}
+
+extension [Relation.Computed] {
+  /// By the ids of the columns.
+  var values: [Int: Expression] { Dictionary(map { ($0.column.id, $0.value) }) { first, _ in first } }
+}

@@ -1,0 +1,126 @@
+import Expressions
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// The queries that a locking query is made of: a search without locks, and the same query over one row of its source.
+///
+/// The second one is PostgreSQL's `EvalPlanQual`: each relation yields only the row that it had in the join, a locked table its newest
+/// version. Subqueries keep the statement's snapshot.
+struct RowRecheck {
+  /// The query without its locks, its order and its limit. All its output columns are visible.
+  private let query: SelectPlan
+  private let locks: [JoinLock]
+  /// The source's columns that it needs, in their order.
+  let columnsRead: [Int]
+
+  init(_ plan: SelectPlan, locks: [JoinLock]) {
+    var query = plan.unordered
+    query.showColumns()
+    query.pruneFirstSubqueries()
+    var expressions = query.ownExpressions + query.subqueriesAsked.flatMap { query.subqueries[$0].inputs }
+    if case .joined(let tree) = query.source {
+      expressions += tree.conditions + tree.leaves.flatMap(\.lateral).map(\.value)
+    }
+    let read = expressions.columnsUsed.union(locks.flatMap(\.columns))
+    self.query = query
+    self.locks = locks
+    columnsRead = query.source.types.indices.filter(read.contains)
+  }
+
+  var outputCount: Int { query.visibleCount }
+
+  /// The query that finds the rows. Behind its output it yields the `columnsRead`.
+  func search(sortedBy sort: [SortKey], leavingOut leftOut: LockPlan.LeftOut) -> SelectPlan {
+    var plan = query
+    plan.sort = sort
+    if leftOut == .outputAndConditionsWithEffects { plan.filter = .conjunction(plainConditions) }
+    for place in 0..<outputCount where leftOut != .nothing && !sort.contains(where: { $0.column == place }) {
+      plan.shape.projection[place] = .constant(.null, query.shape.projection[place].type)
+    }
+    let types = query.source.types
+    plan.shape.projection += columnsRead.map { .column($0, types[$0]) }
+    plan.showColumns()
+    return plan
+  }
+
+  var hasConditionWithEffects: Bool { plainConditions.count < query.filter?.conjuncts.count ?? 0 }
+
+  private var plainConditions: [Expression] {
+    (query.filter?.conjuncts ?? []).filter { condition in
+      !condition.isVolatile
+        && query.subqueries.asked(by: condition.columnsUsed).allSatisfy { number in
+          let subquery = query.subqueries[number]
+          return !subquery.isOrderedCall && !subquery.query.isVolatile && subquery.query.innermostLocking == nil
+        }
+    }
+  }
+
+  /// The query over one row of its source. A view or a policy over a locked table is evaluated again, too.
+  /// - Parameter parameters: those that have the `columnsRead`.
+  func query(over parameters: [Int], isTested: Bool) -> SelectPlan {
+    var row = query.source.types.map { Expression.constant(.null, $0) }
+    for (place, parameter) in zip(columnsRead, parameters) { row[place] = .parameter(parameter, row[place].type) }
+    var plan = query
+    if isTested { plan.filter = nil }
+    if case .joined(let tree) = query.source {
+      plan.source = .joined(reading(row, in: tree))
+    } else {
+      plan.source = query.source.withTable(replacedBy: row[locks[0].offset...])
+    }
+    return plan
+  }
+
+  /// A relation that an outer join has left out yields a row of NULLs. Whether that passes or not, its columns stay NULL.
+  private func reading(_ row: [Expression], in tree: JoinTree) -> JoinTree {
+    switch tree {
+    case .join(var join):
+      join.left = reading(row, in: join.left)
+      join.right = reading(row, in: join.right)
+      return .join(join)
+    case .leaf(var leaf):
+      if let lock = locks.first(where: { leaf.range.contains($0.offset) }) {
+        leaf.source = leaf.source.withTable(replacedBy: row[lock.offset..<leaf.range.upperBound])
+      } else {
+        leaf.source = .values([Array(row[leaf.range])])
+        leaf.lateral = []
+      }
+      return .leaf(leaf)
+    }
+  }
+}
+
+extension RowSource {
+  /// Of a table, or of views and policies over one: the same source if that table had only this row.
+  fileprivate func withTable(replacedBy row: ArraySlice<Expression>) -> RowSource {
+    guard case .subquery(let inner) = self else { return .values([Array(row)]) }
+    var query = inner.unordered
+    query.source = query.source.withTable(replacedBy: row)
+    return .subquery(query)
+  }
+}
+
+extension SelectPlan {
+  /// The same query without locks, order and limit.
+  fileprivate var unordered: SelectPlan {
+    var plan = self
+    plan.sort = []
+    plan.locking = nil
+    plan.joinLocks = []
+    plan.limit = nil
+    plan.offset = nil
+    plan.hasTies = false
+    return plan
+  }
+
+  fileprivate mutating func showColumns() {
+    columns = shape.projection.map { ResultColumn(name: "?column?", type: $0.type) }
+    visibleCount = columns.count
+  }
+
+  /// The locking query itself has run these.
+  fileprivate mutating func pruneFirstSubqueries() {
+    for number in subqueries.indices where subqueries[number].runsFirst { subqueries[number].isPruned = true }
+  }
+}

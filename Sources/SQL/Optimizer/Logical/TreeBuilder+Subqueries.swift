@@ -1,0 +1,197 @@
+import Expressions
+import Plan
+import Values
+
+/// A subquery becomes a join with the rows that ask for its value, or else a parameter.
+extension TreeBuilder {
+  /// Tests conditions: first those without subqueries, and then each of the others as soon as its subqueries have run.
+  func filter(_ block: inout Block, by conditions: [Expression]) {
+    fixSubqueries(of: conditions, in: &block)
+    var untested = conditions
+    func testKnown(_ block: inout Block) {
+      let (ready, rest) = untested.divided(by: block.knows)
+      block.relation = block.relation.filtered(by: ready.flatMap { translated($0, in: block).conjuncts })
+      untested = rest
+    }
+    testKnown(&block)
+    while let number = block.missingSubqueries(of: untested).first {
+      if !addSemiJoin(number, taking: &untested, to: &block) { addSubquery(number, isOfCondition: true, to: &block) }
+      testKnown(&block)
+    }
+  }
+
+  // MARK: Parameters
+
+  /// Those that stand where there is no row run before their query.
+  func addFirstValues(of numbers: some Sequence<Int>, to block: inout Block) {
+    let subqueries = block.query.subqueries
+    let first = numbers.filter { subqueries[$0].runsFirst && !subqueries[$0].isPruned }
+    let values = first.map { Expression.column(SubqueryPlan.valueBase + $0, subqueries[$0].type) }
+    for number in block.missingSubqueries(of: values) { addInitValue(subqueries[number], as: number, to: &block) }
+  }
+
+  /// Makes parameters of the subqueries that are the same for all rows, so that their values can choose keys.
+  ///
+  /// PostgreSQL runs one when a row first asks for it. So one in a branch of CASE, which might fail, is left to the rows.
+  func fixSubqueries(of expressions: [Expression], in block: inout Block) {
+    for number in block.missingSubqueries(of: expressions) {
+      var subquery = block.query.subqueries[number]
+      guard subquery.inputs.allSatisfy(block.knows), !subquery.isVolatile else { continue }
+      if subquery.isCall {
+        guard planning.context.optimizes, subquery.routineCall != nil || subquery.isReadingCall else { continue }
+      }
+      func isFixed(_ input: Expression) -> Bool {
+        let value = translated(input, in: block)
+        return !value.isVolatile && value.columnsUsed.allSatisfy(SubqueryPlan.results.contains)
+      }
+      if subquery.hasEffects { subquery.guards = subquery.guards.filter(isFixed) }
+      if subquery.inputs.allSatisfy(isFixed) { addInitValue(subquery, as: number, to: &block) }
+    }
+  }
+
+  private func addInitValue(_ subquery: SubqueryPlan, as number: Int, to block: inout Block) {
+    let rows = joining(subquery, to: .oneRow, in: block, isOfCondition: false)
+    let parameter = planning.newParameter()
+    initValues.append(InitValue(parameter: parameter, rows: rows))
+    block.values[SubqueryPlan.valueBase + number] = .parameter(parameter, subquery.type)
+  }
+
+  /// Puts some of the latest subqueries that run once above a relation, with all that read their values. The others wait for a place
+  /// further up, where they run less often and stand in the way of no join.
+  func placingInitValues(from mark: Int, over rows: Rows, where stays: (Relation) -> Bool) -> Rows {
+    var placed: [InitValue] = []
+    for value in exchange(&initValues, with: Array(initValues[..<mark]))[mark...] {
+      let relation = value.rows.relation
+      let read = relation.parameters.union(value.rows.output.parametersUsed)
+      if stays(relation) || placed.contains(where: { read.contains($0.parameter) }) {
+        placed.append(value)
+      } else {
+        initValues.append(value)
+      }
+    }
+    if placed.isEmpty { return rows }
+    let body = materialized(rows)
+    let values = placed.map { OuterValue(parameter: $0.parameter, value: $0.rows.output[0]) }
+    return Rows(relation: Relation(.initPlan(values), placed.map(\.rows.relation) + [body.relation]), output: body.output)
+  }
+
+  // MARK: Joins
+
+  func addSubquery(_ number: Int, isOfCondition: Bool, to block: inout Block) {
+    let subquery = block.query.subqueries[number]
+    // A volatile function may write to the tables that its query reads.
+    if subquery.hasEffects, subquery.routineCall != nil || !subquery.isOrderedCall, !block.isReadAhead,
+      block.relation.readsStoredRows
+    {
+      block.relation = Relation(.readAhead, [block.relation])
+      block.isReadAhead = true
+    }
+    let rows = joining(subquery, to: block.relation, in: block, isOfCondition: isOfCondition)
+    block.relation = rows.relation
+    block.values[SubqueryPlan.valueBase + number] = rows.output[0]
+  }
+
+  /// A relation with the value of a subquery for each of its rows.
+  private func joining(_ subquery: SubqueryPlan, to left: Relation, in block: Block, isOfCondition: Bool) -> Rows {
+    if subquery.isCall {
+      let column = planning.newColumn(subquery.type)
+      let call = subquery.mappingInputs { translated($0, in: block) }
+      return Rows(relation: Relation(.call(call, column), [left]), output: [column.value])
+    }
+    var (right, join) = inner(subquery, in: block)
+    join.isMovable = isOfCondition && !right.relation.isVolatile
+    // AND would go on behind a NULL.
+    join.premise = subquery.guards.map { translated($0, in: block) }.filter { !$0.isSame(as: .constant(.bool(true), .boolean)) }
+      .reduce(nil) { before, own in before.map { own.guarded(by: $0) } ?? own }
+    var value = right.output.first ?? .constant(.null, subquery.type)
+    switch subquery.kind {
+    case .scalar, .call: join.type = .single
+    case .exists: join.type = .exists(planning.newColumn(.boolean))
+    case .array:
+      join.type = .array(planning.newColumn(subquery.type))
+      join.element = value
+    case .quantified(let comparison, let isAll):
+      let test = translated(comparison, in: block, results: right.output)
+      let column = planning.newColumn(.boolean)
+      // `<> ALL` is `NOT (= ANY)`, which a hash table can answer.
+      if isAll, let equality = test.asEquality {
+        join.type = .quantified(column, equality, isAll: false)
+        return Rows(relation: Relation(.join(join), [left, right.relation]), output: [.not(column.value)])
+      }
+      join.type = .quantified(column, test, isAll: isAll)
+    }
+    value = join.type.value?.value ?? value
+    return Rows(relation: Relation(.join(join), [left, right.relation]), output: [value])
+  }
+
+  /// Takes a condition that is `EXISTS`, `NOT EXISTS` or `ANY` off a list, and tests it by a join.
+  /// - Returns: false where this subquery is no such condition.
+  private func addSemiJoin(_ number: Int, taking conditions: inout [Expression], to block: inout Block) -> Bool {
+    let subquery = block.query.subqueries[number]
+    let value = Expression.column(SubqueryPlan.valueBase + number, .boolean)
+    guard !subquery.isVolatile, subquery.guards.isEmpty || subquery.hasEffects && !subquery.isCorrelated,
+      !subquery.inputs.contains(where: \.isVolatile),
+      let place = conditions.firstIndex(where: { $0.isSame(as: value) || $0.isSame(as: .not(value)) })
+    else { return false }
+    let isNegated = !conditions[place].isSame(as: value)
+    switch subquery.kind {
+    case .exists: break
+    case .quantified(_, isAll: false) where !isNegated: break
+    default: return false
+    }
+    var (right, join) = inner(subquery, in: block)
+    join.type = isNegated ? .anti : .semi
+    join.conditions = subquery.comparison.map { translated($0, in: block, results: right.output).conjuncts } ?? []
+    block.relation = Relation(.join(join), [block.relation, right.relation])
+    conditions.remove(at: place)
+    return true
+  }
+
+  /// The rows of a subquery, and a join that gives them their parameters.
+  private func inner(_ subquery: SubqueryPlan, in block: Block) -> (Rows, Relation.Join) {
+    let readsPresent = subquery.isOfPolicy && planning.context.readsPast
+    let outer = subquery.outer.map { OuterValue(parameter: $0.parameter, value: translated($0.value, in: block)) }
+    let mark = initValues.count
+    let parameters = bind(outer, of: [subquery.query])
+    var rows = rows(of: subquery.query)
+    if case .exists = subquery.kind { rows.output = rows.output.filter(\.isVolatile) }
+    let isGuarded = !subquery.guards.isEmpty || subquery.isVolatile
+    rows = placingInitValues(from: mark, over: materialized(rows)) { relation in
+      isGuarded || readsPresent || parameters.contains { relation.parameters.contains($0.parameter) }
+    }
+    if readsPresent { rows.relation = Relation(.present, [rows.relation]) }
+    var join = Relation.Join(type: .inner, parameters: parameters)
+    join.runsForEachRow = subquery.isVolatile
+    return (rows, join)
+  }
+
+  /// Notes the values that stand for their parameters in some queries.
+  /// - Returns: the others, which a join has to set.
+  func bind(_ outer: [OuterValue], of queries: [SelectPlan]) -> [OuterValue] {
+    // A table of WITH has a plan of its own, which reads the parameters themselves.
+    let keepsAll = !outer.isEmpty && queries.contains(where: \.readsVaryingTable)
+    return outer.filter { own in
+      let isSet = keepsAll || own.value.readsColumns || own.value.isVolatile
+      substitutes[own.parameter] = isSet ? nil : own.value
+      return isSet
+    }
+  }
+}
+
+extension SelectPlan {
+  fileprivate var readsVaryingTable: Bool {
+    if case .common(let table) = source, table.varies, table.inlined == nil { return true }
+    return inner.contains(where: \.readsVaryingTable)
+  }
+}
+
+extension Expression {
+  /// `a = b` for `a <> b`; nil for any other expression.
+  fileprivate var asEquality: Expression? {
+    guard case .call(let function, let operands, _) = self, operands.count == 2, Comparison(function) == .notEqual,
+      operands[0].type.kind == operands[1].type.kind, KeyPlanner.hasExactKeys(operands[0].type.kind),
+      let equals = FunctionCatalog.comparison("=", of: operands[0].type.kind)
+    else { return nil }
+    return .call(equals, operands, .boolean)
+  }
+}

@@ -1,0 +1,224 @@
+import Expressions
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// A statement in which each query that the executor opens has its physical tree.
+package struct OptimizedStatement: Sendable {
+  package let plan: StatementPlan
+  /// Set for a query that an event loop may begin.
+  package let place: TreePlace?
+}
+
+/// Plans the queries of one statement: builds a logical tree for each, applies the rules, and searches the cheapest physical tree.
+final class Optimizer {
+  let planning: Planning
+  /// The tables of WITH, by the addresses of the bound ones, which stay alive with them.
+  private var tables: [ObjectIdentifier: (bound: CommonTable, planned: CommonTable)] = [:]
+  /// The scans of all trees, after the rules.
+  private var scans: [Relation.Scan] = []
+  /// Whether the order of a join or a limit depends on how many rows these yield.
+  private var comparesPlans = false
+
+  init(_ planning: Planning) { self.planning = planning }
+
+  func optimized(_ statement: StatementPlan) -> OptimizedStatement {
+    let plan = planned(statement)
+    addProbes()
+    let run = if case .explain(let explained) = plan.body { explained.statement } else { plan }
+    guard case .select(let query) = run.body, let root = query.tree?.root, !run.writes else {
+      return OptimizedStatement(plan: plan, place: nil)
+    }
+    return OptimizedStatement(plan: plan, place: Placement(planning: planning).place(of: root))
+  }
+
+  private func planned(_ statement: StatementPlan) -> StatementPlan {
+    let changes = statement.changes.map(planned)
+    return StatementPlan(
+      body: planned(statement.body), parameterTypes: statement.parameterTypes,
+      userParameterCount: statement.userParameterCount, slots: statement.slots, columns: statement.columns,
+      isReusable: statement.isReusable, changes: changes, runsRoutines: statement.runsRoutines,
+      parameterDomains: statement.parameterDomains)
+  }
+
+  private func planned(_ body: StatementPlan.Body) -> StatementPlan.Body {
+    switch body {
+    case .select(let query): return .select(planned(query))
+    case .insert(var plan):
+      if case .query(let query, let sources) = plan.source { plan.source = .query(planned(query), sources) }
+      plan.subqueries = planned(plan.subqueries)
+      plan.checks = planned(plan.checks)
+      plan.returning = planned(plan.returning)
+      return .insert(plan)
+    case .change(let given):
+      var plan = given.withFixedValues(planning)
+      plan.search = planned(plan.search)
+      plan.subqueries = planned(plan.subqueries)
+      for place in plan.clauses.indices { plan.clauses[place].checks = planned(plan.clauses[place].checks) }
+      plan.returning = planned(plan.returning)
+      plan.direct = plan.direct.flatMap { planned($0, of: plan.table) }
+      for (number, _) in plan.fixedValues { plan.subqueries[number].isPruned = true }
+      return .change(plan)
+    case .routine(var plan):
+      if !plan.arguments.isRowOfValues { plan.arguments = planned(plan.arguments) }
+      return .routine(plan)
+    case .explain(var plan):
+      plan.statement = planned(plan.statement)
+      return .explain(plan)
+    case .utility: return body
+    }
+  }
+
+  private func planned(_ checks: [RowCheck]) -> [RowCheck] {
+    checks.map { RowCheck($0.subject, condition: $0.condition, subqueries: planned($0.subqueries), error: $0.error) }
+  }
+
+  private func planned(_ returning: Returning?) -> Returning? {
+    returning.map { Returning($0.expressions, subqueries: planned($0.subqueries)) }
+  }
+
+  /// The subqueries of a write's own expressions, which run for one row after the other.
+  private func planned(_ subqueries: [SubqueryPlan]) -> [SubqueryPlan] {
+    subqueries.map { given in
+      guard !given.isCall else { return given }
+      var subquery = given
+      if case .exists = given.kind, given.query.limit == nil { subquery.query.limit = .constant(.int8(1), .int8) }
+      subquery.query = planned(subquery.query)
+      return subquery
+    }
+  }
+
+  private func planned(_ table: CommonTable) -> CommonTable {
+    if let known = tables[ObjectIdentifier(table)] { return known.planned }
+    let rows: CommonTable.Rows
+    switch table.rows {
+    case .working: return table
+    case .query(let query): rows = .query(planned(query))
+    case .change(let body): rows = .change(planned(body))
+    case .recursion(let first, let next, let working, let isAll):
+      rows = .recursion(first: planned(first), next: planned(next), working: working, isAll: isAll)
+    }
+    let own = CommonTable(name: table.name, columns: table.columns, rows: rows, isMaterialized: true, isCorrelated: table.isCorrelated)
+    tables[ObjectIdentifier(table)] = (table, own)
+    return own
+  }
+
+  private func planned(_ query: SelectPlan) -> SelectPlan {
+    let rows = TreeBuilder(planning, planningTables: planned).build(query)
+    let relation = Rules.apply(to: rows.relation, needing: rows.output.columnsUsed, planning)
+    note(relation)
+    let root = Search(planning).plan(relation, yielding: rows.output, Goal(columns: []))
+    var own = query
+    own.tree = planning.hasFailed ? nil : QueryTree(root, parameterCount: planning.parameterCount)
+    return own
+  }
+
+  /// Chooses the way to the rows that the tablets change themselves.
+  /// - Returns: nil where the condition has a subquery that they cannot run.
+  private func planned(_ given: ChangePlan.Direct, of table: TableDescriptor) -> ChangePlan.Direct? {
+    guard given.filter?.columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase }) ?? true else { return nil }
+    var scan = Relation.Scan(table: table, facts: TableFacts(table, in: planning.catalog), alias: nil, firstID: 0)
+    scan.conditions = given.filter?.conjuncts ?? []
+    scan.isLocked = true
+    let relation = KnownValuesAsConstants(planning).apply(to: Relation(.scan(scan)), needing: [])
+    let conditions = relation.expressions
+    let access = TableAccess(scan, where: conditions, rows: RowEstimator(planning: planning).rows(of: relation), planning)
+    guard let way = access.best(for: Goal(columns: [])) else { return nil }
+    var direct = given
+    direct.rows = way.access.rows
+    direct.filter = way.filter
+    direct.rowCount = way.estimate.rows
+    return direct
+  }
+
+  // MARK: What the plans depend on
+
+  private func note(_ relation: Relation) {
+    switch relation.operation {
+    case .scan(let scan): scans.append(scan)
+    case .join, .limit: comparesPlans = true
+    default: break
+    }
+    for input in relation.inputs { note(input) }
+  }
+
+  /// Notes the conditions whose values may decide on a plan.
+  private func addProbes() {
+    for scan in scans where scan.facts.isAnalyzed && !scan.findsOneRow(in: planning.catalog) {
+      let facts = scan.facts
+      let keyed = Set(scan.table.indexes.flatMap { $0.columnsUsed(of: scan.table) })
+      var byColumns: [[Int]: [Expression]] = [:]
+      for condition in scan.conditionsOnTable where comparesPlans || !keyed.isDisjoint(with: condition.columnsUsed) {
+        byColumns[condition.columnsUsed.sorted(), default: []].append(condition)
+      }
+      for (columns, conditions) in byColumns.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) })
+      where conditions.contains(where: planning.values.affects) {
+        // All values of a column without common ones are alike.
+        let isEven = conditions.allSatisfy { $0.fixedColumn != nil } && columns.allSatisfy { facts.columns[$0].statistics?.common.isEmpty ?? true }
+        // A search goes by its inverted index unless an order or a join offers another way.
+        let isSearch = conditions.allSatisfy { !$0.isLeakproof && $0.fixedColumn == nil && !$0.isCheap }
+        if isEven || isSearch && !comparesPlans { continue }
+        planning.add(ValueProbe { facts.rowCount * Selectivity(columns: facts.columns, values: $0).fraction(of: conditions) })
+      }
+      if comparesPlans, facts.rowCount > 5_000, let known = planning.catalog.statistics(of: scan.table)?.local {
+        planning.add(ValueProbe { _ in known.isInColumnCache.load(ordering: .relaxed) ? 1 : 1_000 })
+      }
+    }
+  }
+}
+
+extension ChangePlan {
+  /// The same change, in which the search, the tablets and each recheck of a row share one run of the subqueries of its conditions.
+  /// Those with one value, and short lists, become parameters. So they can choose keys.
+  fileprivate func withFixedValues(_ planning: Planning) -> ChangePlan {
+    guard !subqueries.isEmpty else { return self }
+    var plan = self
+    var results = [Expression?](repeating: nil, count: subqueries.count)
+    let tested = conditions.suffix(1) + [direct?.filter].compactMap { $0 }
+    for number in subqueries.asked(by: Array(tested).columnsUsed).sorted() {
+      var subquery = subqueries[number].mappingInputs { $0.putting(results) }
+      if subquery.hasEffects || !subquery.isCall && subquery.isOfPolicy { subquery.guards.removeAll(where: \.readsColumns) }
+      if subquery.isCall, subquery.routineCall == nil && !subquery.isReadingCall { continue }
+      guard !subquery.isVolatile, !(subquery.guards + subquery.outer.map(\.value)).contains(where: { $0.readsColumns || $0.isVolatile })
+      else { continue }
+      var use: (Expression) -> Expression = { $0 }
+      if subquery.comparison?.columnsUsed.allSatisfy(SubqueryPlan.results.contains) == false {
+        guard let list = subquery.asArray else { continue }
+        subquery = list.subquery
+        use = list.use
+      }
+      let parameter = planning.newParameter()
+      plan.fixedValues.append((number, parameter))
+      plan.subqueries[number] = subquery
+      results[number] = use(.parameter(parameter, subquery.type))
+    }
+    plan.put(results)
+    for number in plan.subqueries.indices where results[number] == nil {
+      let query = plan.subqueries[number].query
+      plan.subqueries[number].keepRowsIfVolatile()
+      // The search has the first subqueries, too.
+      guard plan.search.subqueries.indices.contains(number), query.isVolatile || query.innermostLocking != nil else { continue }
+      plan.search.subqueries[number].query = plan.subqueries[number].query
+    }
+    return plan
+  }
+}
+
+extension SubqueryPlan {
+  /// `x = ANY (SELECT …)` as a subquery that yields an array, and the comparison with that array. Nil where the array may be long.
+  fileprivate var asArray: (subquery: SubqueryPlan, use: (Expression) -> Expression)? {
+    guard case .quantified(.call(let function, let operands, _), let isAll) = kind, operands.count == 2, Comparison(function) != nil,
+      query.limit != nil || !query.readsTable, !query.isSingleRow, !operands[0].isVolatile,
+      !operands[0].columnsUsed.contains(where: { $0 >= Self.valueBase }),
+      operands[1].columnsUsed.allSatisfy(Self.results.contains), operands[1].type.kind.element == nil,
+      let array = operands[1].type.kind.array
+    else { return nil }
+    var list = self
+    list.kind = .array
+    list.type = SQLType(array)
+    list.query = SelectPlan(allOf: .subquery(query), [ResultColumn(name: "?column?", type: operands[1].type)])
+    list.query.shape = .plain([operands[1].mapColumns { $0 - Self.resultBase }])
+    return (list, { .quantified(function, operands[0], $0, isAll: isAll) })
+  }
+}

@@ -1,0 +1,96 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// What plans depend on beside their statement and its values.
+package struct PlanningContext: Sendable {
+  package var catalog: CatalogSnapshot
+  package var settings: PlanSettings
+  /// False leaves whole scans, and joins in the order of the text.
+  package var optimizes: Bool
+  /// Whether the statement may read as of an earlier time.
+  package var readsPast: Bool
+
+  package init(catalog: CatalogSnapshot, settings: PlanSettings, optimizes: Bool, readsPast: Bool) {
+    self.catalog = catalog
+    self.settings = settings
+    self.optimizes = optimizes
+    self.readsPast = readsPast
+  }
+}
+
+/// What all trees of one statement share while they are planned: the numbers of columns and parameters, and what is known of them.
+final class Planning {
+  let context: PlanningContext
+  let values: KnownValues
+  private(set) var parameterCount: Int
+  /// By the ids of the columns.
+  private(set) var facts: [ColumnFacts] = []
+  private var types: [SQLType] = []
+  /// Estimates that other values of the parameters would change.
+  private(set) var probes: [ValueProbe] = []
+  /// Set once a plan holds a value of this execution.
+  var isForOneExecution = false
+  private(set) var hasFailed = false
+  /// Bounds the search. Once it is used up, the optimizer compares no more alternatives.
+  private var effortLeft = 5_000
+
+  var catalog: CatalogSnapshot { context.catalog }
+
+  init(_ context: PlanningContext, _ values: KnownValues, parameterCount: Int) {
+    self.context = context
+    self.values = values
+    self.parameterCount = parameterCount
+  }
+
+  var usesColumnCache: Bool { context.optimizes && catalog.clusterVersion >= ClusterVersion.columnCache }
+
+  /// Takes effort for one alternative.
+  func mayCompare() -> Bool {
+    effortLeft -= 1
+    return context.optimizes && effortLeft > 0 && !Task.isCancelled
+  }
+
+  /// What a method costs beside its work.
+  func penalty(_ method: PlanSettings.Method) -> Double {
+    context.settings.disabledMethods.contains(method) ? Cost.disabled : 0
+  }
+
+  func newColumn(_ type: SQLType, _ known: ColumnFacts = ColumnFacts()) -> PlanColumn {
+    facts.append(known)
+    types.append(type)
+    return PlanColumn(types.count - 1, type)
+  }
+
+  /// A column for the values of an expression.
+  func newColumn(for value: Expression) -> PlanColumn {
+    guard case .column(let id, _) = value else { return newColumn(value.type) }
+    return newColumn(value.type, facts[id])
+  }
+
+  /// The column that an expression is, if it sorts and compares as that column does.
+  func column(_ value: Expression) -> PlanColumn? {
+    guard case .column(let id, let type) = value, types[id].kind == type.kind, types[id].kind.hasSameOrder(as: type.kind)
+    else { return nil }
+    return PlanColumn(id, types[id])
+  }
+
+  func newParameter() -> Int {
+    parameterCount += 1
+    return parameterCount - 1
+  }
+
+  /// Notes a broken invariant. It ends the statement with an error, and a debug build at once.
+  func fail(_ what: String) {
+    assertionFailure(what)
+    hasFailed = true
+  }
+
+  func add(_ probe: ValueProbe) { probes.append(probe) }
+
+  /// Over the ids of columns.
+  var selectivity: Selectivity { Selectivity(columns: facts, values: values) }
+}

@@ -1,0 +1,138 @@
+import Expressions
+import Plan
+import SessionState
+import Values
+
+/// Turns an apply join into a plain one, where only conditions of its right side read the left row. The search can then choose the
+/// order and the method of the join, of which look-ups for each row are one.
+struct Decorrelation: RewriteRule {
+  static let name = PlanSettings.Rule.decorrelation
+  private let planning: Planning
+
+  init(_ planning: Planning) { self.planning = planning }
+
+  func apply(to root: Relation, needing: Set<Int>) -> Relation {
+    let relation = root.over(root.inputs.map { apply(to: $0, needing: []) })
+    guard case .join(var join) = relation.operation else { return relation }
+    var right = relation.inputs[1]
+    switch join.type {
+    case .semi, .anti: if join.conditions.isEmpty { right = Self.forExistence(right) }
+    case .inner, .left: break
+    case .full, .single, .exists, .array, .quantified: return relation
+    }
+    guard !join.parameters.isEmpty, let plain = Self.pulling(join, outOf: right) else { return relation }
+    join.conditions += plain.conditions
+    join.parameters = []
+    return Relation(.join(join), [relation.inputs[0], plain.relation])
+  }
+
+  /// A relation that has a row if this one has.
+  private static func forExistence(_ relation: Relation) -> Relation {
+    switch relation.operation {
+    case .sort: return forExistence(relation.input)
+    case .limit(let limit):
+      guard limit.offset == nil, case .constant(let count, _)? = limit.limit?.withLiteralsFolded, count.integer ?? 0 > 0
+      else { return relation }
+      return forExistence(relation.input)
+    default: return relation
+    }
+  }
+
+  /// The right side of a join without the conditions that read its parameters, and these conditions over the columns of both sides.
+  /// - Returns: nil where anything else reads a parameter.
+  private static func pulling(_ join: Relation.Join, outOf right: Relation) -> (relation: Relation, conditions: [Expression])? {
+    guard !join.runsForEachRow, join.premise == nil, !right.isVolatile, !right.readsVaryingTable,
+      !join.parameters.contains(where: \.value.isVolatile)
+    else { return nil }
+    let numbers = Set(join.parameters.map(\.parameter))
+    var pulled: [Expression] = []
+    func staying(_ conditions: [Expression]) -> [Expression] {
+      let (own, others) = conditions.divided { [$0].parametersUsed.isDisjoint(with: numbers) }
+      pulled += others
+      return own
+    }
+    func pull(_ relation: Relation) -> Relation {
+      if relation.parameters.isDisjoint(with: numbers) { return relation }
+      switch relation.operation {
+      case .scan(var scan):
+        scan.conditions = staying(scan.conditions)
+        return Relation(.scan(scan))
+      case .filter(let conditions): return pull(relation.input).filtered(by: staying(conditions))
+      case .compute, .barrier: return relation.over(pull(relation.input))
+      case .join(var inner):
+        if case .full = inner.type { return relation }
+        let left = pull(relation.inputs[0])
+        guard inner.type.isInner, inner.parameters.isEmpty else { return relation.over([left, relation.inputs[1]]) }
+        let right = pull(relation.inputs[1])
+        inner.conditions = staying(inner.conditions)
+        return Relation(.join(inner), [left, right])
+      default: return relation
+      }
+    }
+    let plain = pull(right)
+    guard plain.parameters.isDisjoint(with: numbers) else { return nil }
+    return (plain, pulled.map { $0.putting(parameters: join.parameters) })
+  }
+
+  /// An apply join as a hash join and some values over its rows. It pays for many left rows, so the search compares both.
+  struct Unnested {
+    var type: JoinType
+    var right: Relation
+    var conditions: [Expression]
+    /// Each list over the rows of the one before it.
+    var computed: [[Relation.Computed]] = []
+  }
+
+  /// Nil where the join has no such form.
+  func unnested(_ join: Relation.Join, _ right: Relation) -> Unnested? {
+    guard planning.context.settings.disabledRule != Self.name, join.conditions.allSatisfy({ !$0.readsColumns }) else { return nil }
+    switch join.type {
+    case .exists:
+      return Self.pulling(join, outOf: Self.forExistence(right)).map {
+        Unnested(type: join.type, right: $0.relation, conditions: $0.conditions)
+      }
+    case .single, .left, .inner:
+      if join.conditions.isEmpty, let groups = grouped(join, right) { return groups }
+      guard case .single = join.type else { return nil }
+      return Self.pulling(join, outOf: right).map { Unnested(type: .single, right: $0.relation, conditions: $0.conditions) }
+    case .full, .semi, .anti, .array, .quantified: return nil
+    }
+  }
+
+  /// `(SELECT sum(a) FROM i WHERE i.k = o.x)` as a left join with `SELECT k, sum(a) FROM i GROUP BY k`.
+  private func grouped(_ join: Relation.Join, _ right: Relation) -> Unnested? {
+    var computed: [[Relation.Computed]] = []
+    var top = right
+    while case .compute(let own) = top.operation {
+      computed.insert(own.map { .init(column: $0.column, value: $0.value.putting(parameters: join.parameters)) }, at: 0)
+      top = top.input
+    }
+    guard case .group(var group) = top.operation, group.keys.isEmpty, group.sets == nil, !right.isVolatile,
+      top.expressions.parametersUsed.isDisjoint(with: join.parameters.map(\.parameter)),
+      let plain = Self.pulling(join, outOf: top.input), !plain.conditions.isEmpty,
+      var nothing = try? GroupMerger(by: [], aggregates: group.aggregates.map(\.call)),
+      let missing = try? nothing.finish().first
+    else { return nil }
+    var conditions: [Expression] = []
+    for condition in plain.conditions {
+      guard let key = JoinKey(condition, isOfRight: plain.relation.ids.contains), case .call(let equals, let sides, _) = condition,
+        sides.contains(where: key.right.isSame)
+      else { return nil }
+      let own = planning.column(key.right).flatMap { column in group.keys.contains { $0.column.id == column.id } ? nil : column }
+      let column = own ?? planning.newColumn(for: key.right)
+      group.keys.append(.init(column: column, value: key.right))
+      conditions.append(.call(equals, sides.map { $0.isSame(as: key.right) ? column.value : $0 }, .boolean))
+    }
+    // Over no rows, `count` is 0.
+    var defaults: [Relation.Computed] = []
+    for (place, value) in missing.enumerated() where !value.isNull {
+      let column = group.aggregates[place].column
+      let found = planning.newColumn(column.type)
+      group.aggregates[place].column = found
+      let absent = WhenClause(condition: .isNull(group.keys[0].column.value), result: .constant(value, column.type))
+      defaults.append(.init(column: column, value: .when([absent], otherwise: found.value, column.type)))
+    }
+    return Unnested(
+      type: .left, right: Relation(.group(group), [plain.relation]), conditions: conditions, computed: [defaults] + computed)
+  }
+}

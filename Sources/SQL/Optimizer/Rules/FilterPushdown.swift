@@ -1,0 +1,152 @@
+import Expressions
+import Plan
+import SessionState
+import Values
+
+/// Brings each condition as near to the rows as its meaning allows.
+///
+/// On the way an outer join becomes an inner one where a condition rejects its rows of NULLs, and `a = b AND a = 1` gives the other
+/// side of a join `b = 1`.
+struct FilterPushdown: RewriteRule {
+  static let name = PlanSettings.Rule.filterPushdown
+  private let planning: Planning
+
+  init(_ planning: Planning) { self.planning = planning }
+
+  func apply(to root: Relation, needing: Set<Int>) -> Relation { push([], into: root, everywhere: true) }
+
+  /// The rows of a relation that pass some conditions, of which none is volatile.
+  /// - Parameter everywhere: whether to move the conditions that the relation has already, too.
+  func push(_ conditions: [Expression], into relation: Relation, everywhere: Bool) -> Relation {
+    if conditions.isEmpty, !everywhere { return relation }
+    /// Passes those on to the relation's input that have a form there.
+    func passing(_ form: (Expression) -> Expression?) -> Relation {
+      var below: [Expression] = []
+      var above: [Expression] = []
+      for condition in conditions {
+        if let own = form(condition), !own.hasOutgrown(condition) { below.append(own) } else { above.append(condition) }
+      }
+      let others = relation.inputs.dropLast().map { push([], into: $0, everywhere: everywhere) }
+      return relation.over(others + [push(below, into: relation.input, everywhere: everywhere)]).filtered(by: above)
+    }
+    switch relation.operation {
+    case .scan(var scan):
+      guard planning.context.optimizes, !conditions.isEmpty else { return relation.filtered(by: conditions) }
+      scan.conditions += conditions.filter { own in !scan.conditions.contains { $0.isSame(as: own) && !own.isVolatile } }
+      return Relation(.scan(scan))
+    case .source: return relation.filtered(by: conditions)
+    case .filter(let own):
+      if case .scan = relation.input.operation { return push(own + conditions, into: relation.input, everywhere: everywhere) }
+      let (volatile, plain) = own.divided(by: \.isVolatile)
+      return push(plain + conditions, into: relation.input, everywhere: everywhere).filtered(by: volatile)
+    case .compute(let computed):
+      let values = computed.values
+      return passing { condition in
+        let own = condition.putting(columns: values)
+        return own.isVolatile ? nil : own
+      }
+    case .call, .expand: return passing { $0.reads(only: relation.input.ids) ? $0 : nil }
+    case .initPlan, .sort, .readAhead, .present: return passing { $0 }
+    case .limit: return passing { _ in nil }
+    case .unique(let columns): return passing { $0.reads(only: Set(columns)) ? $0 : nil }
+    case .window(let calls):
+      let partitions = calls.map { Set($0.call.partition.compactMap { planning.column($0)?.id }) }
+      return passing { condition in partitions.allSatisfy(condition.reads(only:)) ? condition : nil }
+    case .group(let group):
+      let keys = group.keys.filter { !$0.value.isVolatile }.values
+      let ids = Set(keys.keys)
+      // An earlier condition on the aggregates may be what keeps a later one from failing.
+      var isBehindOther = false
+      return passing { condition in
+        let passes = group.sets == nil && !keys.isEmpty && condition.reads(only: ids)
+        defer { isBehindOther = isBehindOther || !passes }
+        return passes && (!isBehindOther || condition.isLeakproof) ? condition.putting(columns: keys) : nil
+      }
+    case .setOperation(let operation):
+      let passes = operation.kind == .union && !operation.branches.joined().contains(where: \.isVolatile)
+      let inputs = zip(relation.inputs, operation.branches).map { input, branch in
+        let values = Dictionary(uniqueKeysWithValues: zip(operation.columns.map(\.id), branch))
+        return push(passes ? conditions.map { $0.putting(columns: values) } : [], into: input, everywhere: everywhere)
+      }
+      return relation.over(inputs).filtered(by: passes ? [] : conditions)
+    case .lock(let plan, _):
+      // As in PostgreSQL, a subquery locks only the rows that pass these conditions. A row may have changed by then.
+      var inputs = relation.inputs.map { push([], into: $0, everywhere: everywhere) }
+      if plan.leftOut == .nothing { inputs[0] = push(conditions, into: inputs[0], everywhere: false) }
+      return relation.over(inputs).filtered(by: conditions)
+    case .barrier: return push(conditions, throughBarrier: relation, everywhere: everywhere)
+    case .join(let join): return push(conditions, into: join, of: relation, everywhere: everywhere)
+    }
+  }
+
+  private func push(_ conditions: [Expression], throughBarrier barrier: Relation, everywhere: Bool) -> Relation {
+    let (safe, others) = conditions.divided(by: \.isLeakproof)
+    let input = push(safe, into: barrier.input, everywhere: everywhere)
+    guard case .scan(let scan) = input.operation, !input.isVolatile, let test = Expression.conjunction(others),
+      let hiding = Expression.conjunction(scan.conditions)
+    else { return barrier.over(input).filtered(by: others) }
+    return barrier.over(push([test.guarded(by: hiding)], into: input, everywhere: false))
+  }
+
+  private func push(_ conditions: [Expression], into given: Relation.Join, of relation: Relation, everywhere: Bool)
+    -> Relation
+  {
+    var join = given
+    let leftIDs = relation.inputs[0].ids
+    let rightIDs = relation.inputs[1].ids
+    func rejectsNulls(of ids: Set<Int>) -> Bool { conditions.contains { $0.rejectsNulls(of: ids) } }
+    if case .full = join.type, rejectsNulls(of: leftIDs) { join.type = .left }
+    if case .full = join.type, rejectsNulls(of: rightIDs) {
+      join.type = .left
+      let turned = Relation(.join(join), relation.inputs.reversed())
+      return push(conditions, into: turned, everywhere: everywhere)
+    }
+    if case .left = join.type, rejectsNulls(of: rightIDs) { join.type = .inner }
+    var above: [Expression] = []
+    var toLeft: [Expression] = []
+    var toRight: [Expression] = []
+    func take(_ ids: Set<Int>) -> [Expression] {
+      let (own, rest) = join.conditions.divided { $0.reads(only: ids) && !$0.isVolatile }
+      join.conditions = rest
+      return own
+    }
+    switch join.type {
+    case .inner:
+      join.conditions = (join.conditions + conditions).strengthened(for: [leftIDs, rightIDs])
+      toLeft = take(leftIDs)
+      toRight = take(rightIDs)
+    case .full: above = conditions
+    case .left, .anti, .semi, .single, .exists, .array, .quantified:
+      (toLeft, above) = conditions.divided { $0.reads(only: leftIDs) }
+      // A condition of the join decides about partners, not about the left side's rows.
+      toRight = take(rightIDs)
+      if case .semi = join.type { toLeft += take(leftIDs) }
+    }
+    var left = push(toLeft, into: relation.inputs[0], everywhere: everywhere)
+    var right = push(toRight, into: relation.inputs[1], everywhere: everywhere)
+    if case .full = join.type { return Relation(.join(join), [left, right]).filtered(by: above) }
+    if planning.context.optimizes {
+      right = push(implied(by: left, for: right, join.conditions), into: right, everywhere: false)
+      if join.type.isInner, join.parameters.isEmpty {
+        left = push(implied(by: right, for: left, join.conditions), into: left, everywhere: false)
+      }
+    }
+    return Relation(.join(join), [left, right]).filtered(by: above)
+  }
+
+  /// The equalities with fixed values that the conditions of a join carry from one side to the other.
+  private func implied(by source: Relation, for target: Relation, _ conditions: [Expression]) -> [Expression] {
+    conditions.compactMap(\.equalColumns).flatMap { [($0, $1), ($1, $0)] }.compactMap { from, to in
+      guard target.ids.contains(to), target.fixedColumns[to] == nil else { return nil }
+      return source.fixedColumns[from]?.mapColumns { _ in to }
+    }
+  }
+}
+
+extension Expression {
+  /// Whether putting values into an expression has made too much of it. Over many queries depths add up and sizes multiply.
+  fileprivate func hasOutgrown(_ before: Expression) -> Bool {
+    isLarger(than: 10_000) && !before.isLarger(than: 1_000) || isLarger(than: 200_000) && !before.isLarger(than: 200_000)
+      || isDeeper(than: Self.depthMax / 2) && !before.isDeeper(than: Self.depthMax / 2)
+  }
+}

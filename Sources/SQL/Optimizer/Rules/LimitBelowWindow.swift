@@ -1,0 +1,107 @@
+import Expressions
+import Plan
+import SessionState
+import Values
+
+/// Gives a window only the first rows of its order, where a limit above it wants no others and no later row changes their values.
+struct LimitBelowWindow: RewriteRule {
+  static let name = PlanSettings.Rule.limitBelowWindow
+  private let planning: Planning
+
+  init(_ planning: Planning) { self.planning = planning }
+
+  func apply(to root: Relation, needing: Set<Int>) -> Relation {
+    let relation = root.over(root.inputs.map { apply(to: $0, needing: []) })
+    guard case .limit(let limit) = relation.operation, limit.limit != nil, !relation.isVolatile else { return relation }
+    return limiting(relation.input, to: limit, sortedBy: nil).map(relation.over) ?? relation
+  }
+
+  /// - Parameter order: that of the limit; nil above its sort.
+  private func limiting(_ relation: Relation, to limit: RowLimit, sortedBy order: [OrderKey]?) -> Relation? {
+    switch relation.operation {
+    case .sort(let keys) where order == nil:
+      return limiting(relation.input, to: limit, sortedBy: keys.map { OrderKey($0, in: relation) }).map(relation.over)
+    case .compute(let computed):
+      let below = order?.map { $0.putting(columns: computed.values) }
+      return limiting(relation.input, to: limit, sortedBy: below).map(relation.over)
+    case .window(let calls): return firstRows(of: relation.input, for: calls, limit, order ?? []).map(relation.over)
+    default: return nil
+    }
+  }
+
+  private func firstRows(
+    of input: Relation, for calls: [(column: PlanColumn, call: WindowCall)], _ given: RowLimit, _ wanted: [OrderKey]
+  ) -> Relation? {
+    let first = calls[0].call
+    let reaches = calls.compactMap { Reach($0.call) }
+    guard reaches.count == calls.count, calls.allSatisfy({ $0.call.hasWindow(of: first) }) else { return nil }
+    // Partitions may come in any order, so they take that of the query.
+    let partition = first.partition.enumerated().map { place, value in
+      place < wanted.count && wanted[place].value.isSame(as: value) ? wanted[place] : OrderKey(value)
+    }
+    var own = partition + first.order.map { OrderKey($0.value, descending: $0.isDescending, nullsFirst: $0.nullsFirst) }
+    var order = wanted
+    if partition.isEmpty, let key = wanted.first, !key.descending,
+      calls.contains(where: { $0.call.ranks && $0.column.value.isSame(as: key.value) })
+    {
+      order = own + (wanted.count > 1 ? [key] : [])
+    }
+    let readsPartition = reaches.contains(.partition)
+    if readsPartition { own = partition }
+    guard zip(own, order).allSatisfy({ $0.isSame(as: $1) }) else { return nil }
+    var limit = given
+    limit.keepsSkippedRows = true
+    limit.extraCount += reaches.map(\.rowsAhead).max() ?? 0
+    let needsTies = readsPartition || reaches.contains(.peers) || order.count > own.count || given.ties != nil
+    if needsTies, own.isEmpty || limit.extraCount > 0 { return nil }
+    // The window leaves its rows in its own order, and the sort above keeps that among equal rows.
+    if limit.extraCount > 0, !partition.isEmpty { return nil }
+    if own.isEmpty { return Relation(.limit(limit), [input]) }
+    let keys = own.map { Relation.Computed(column: planning.newColumn(for: $0.value), value: $0.value) }
+    let sort = zip(keys, own).map { SortKey(column: $0.column.id, descending: $1.descending, nullsFirst: $1.nullsFirst) }
+    limit.ties = needsTies ? sort : nil
+    return Relation(.limit(limit), [Relation(.sort(sort), [input.computing(keys)])])
+  }
+
+  /// How far behind a row a window function looks.
+  private enum Reach: Equatable {
+    case rows(Int)
+    case peers
+    case partition
+
+    var rowsAhead: Int { if case .rows(let count) = self { count } else { 0 } }
+
+    init?(_ call: WindowCall) {
+      func count(_ value: Expression?) -> Int? {
+        guard let value else { return 1 }
+        guard case .constant(let datum, _) = value.withLiteralsFolded, let count = datum.integer, (0...10_000).contains(count)
+        else { return nil }
+        return Int(count)
+      }
+      switch call.function {
+      case .rowNumber, .rank, .denseRank: self = .rows(0)
+      case .percentRank, .cumulativeDistribution, .tile: self = .partition
+      case .lag, .lead:
+        guard let offset = count(call.arguments.dropFirst().first) else { return nil }
+        self = .rows(call.function == .lead ? offset : 0)
+      case .firstValue, .lastValue, .nthValue, .aggregate:
+        switch call.end {
+        case .currentRow, .offset(_, isPreceding: true): self = call.countsRows ? .rows(0) : .peers
+        case .offset(let value, _) where call.countsRows: self = count(value).map(Reach.rows) ?? .partition
+        case .offset, .distance, .unbounded: self = .partition
+        }
+      }
+    }
+  }
+}
+
+extension WindowCall {
+  fileprivate var ranks: Bool { [.rowNumber, .rank, .denseRank].contains(function) }
+
+  fileprivate func hasWindow(of other: WindowCall) -> Bool {
+    partition.elementsEqual(other.partition) { $0.isSame(as: $1) }
+      && order.elementsEqual(other.order) {
+        $0.value.isSame(as: $1.value) && $0.isDescending == $1.isDescending && $0.nullsFirst == $1.nullsFirst
+      }
+  }
+}

@@ -1,0 +1,258 @@
+import Expressions
+import Plan
+import Values
+
+/// Finds the order of the joins of a graph, and the method of each.
+///
+/// For each set of units the cheapest way to it is kept, from the smallest sets to all (Selinger et al. 1979). With more than
+/// `exhaustiveMax` units, the next one is always the cheapest step. Only a nested loop keeps the order of its rows.
+final class JoinSearch {
+  private enum Method {
+    case first(Path)
+    case hash(PlanNode, HashJoin, then: [[Relation.Computed]])
+    case loop(PlanNode, NestedLoop)
+  }
+
+  /// A set of units, joined.
+  private final class Way {
+    let before: Way?
+    let step: JoinGraph.Step
+    let method: Method
+    let set: JoinGraph.Units
+    /// Of the join, and the rows behind the step's filter.
+    let estimate: Estimate
+    let rows: Double
+
+    init(_ before: Way?, _ step: JoinGraph.Step, _ method: Method, _ estimate: Estimate, rows: Double) {
+      self.before = before
+      self.step = step
+      self.method = method
+      self.estimate = estimate
+      self.rows = rows
+      set = (before?.set ?? 0) | 1 << step.unit
+    }
+  }
+
+  private struct LoopKey: Hashable {
+    var relation: ObjectIdentifier
+    var tested: [Int]
+  }
+
+  private let graph: JoinGraph
+  private let goal: Goal
+  private let search: Search
+  /// The columns that the joins read themselves, or their reader.
+  private let joinColumns: Set<Int>
+  private var loops: [LoopKey: (inner: PlanNode, loop: NestedLoop)] = [:]
+  private var unnested: [Int: Decorrelation.Unnested?] = [:]
+
+  private static let exhaustiveMax = 8
+  /// Under a limit, a hash join gathers no more left rows before it opens its right side.
+  private static let firstRowsMax = 4_096.0
+
+  init(_ graph: JoinGraph, _ goal: Goal, _ search: Search) {
+    self.graph = graph
+    self.goal = goal
+    self.search = search
+    joinColumns = goal.columns.union(graph.units.flatMap { $0.join.parameters.map(\.value) + [$0.join.premise].compactMap { $0 } }.columnsUsed)
+  }
+
+  private var planning: Planning { search.planning }
+
+  func best() -> Path? {
+    let all = graph.units.indices
+    var level = (graph.isFixed ? [0] : Array(all)).compactMap(first)
+    for _ in all.dropFirst() {
+      if graph.units.count > Self.exhaustiveMax { level = level.min { rank($0) < rank($1) }.map { [$0] } ?? [] }
+      var next: [JoinGraph.Units: Way] = [:]
+      for way in level {
+        let steps = all.filter { way.set & 1 << $0 == 0 }.compactMap { graph.step(adding: $0, to: way.set) }
+        let connected = steps.filter(\.isConnected)
+        for found in (connected.isEmpty ? steps : connected).flatMap({ ways(from: way, by: $0) })
+        where next[found.set].map({ cost(found) < cost($0) }) ?? true {
+          next[found.set] = found
+        }
+      }
+      level = next.sorted { $0.key < $1.key }.map(\.value)
+    }
+    return level.first.map { path(of: $0, needing: goal.columns) }
+  }
+
+  private func cost(_ way: Way) -> Double { way.estimate.cost(of: goal.share) }
+
+  /// What comes out has to be joined with all that follows.
+  private func rank(_ way: Way) -> Double { cost(way) + way.rows * goal.share * Cost.fetch }
+
+  /// What a unit has to yield.
+  /// - Parameter tested: the conditions that the unit's own plan tests.
+  private func columns(of number: Int, besides tested: [Int] = [], keepsOwn: Bool = true) -> Set<Int> {
+    var read = joinColumns
+    for (place, condition) in graph.conditions.enumerated() where condition.units & 1 << number != 0 && !tested.contains(place) {
+      read.formUnion(condition.columns)
+    }
+    for (other, unit) in graph.units.enumerated() {
+      if other != number || keepsOwn { read.formUnion(unit.join.conditions.columnsUsed) }
+      read.formUnion([unit.join.type.comparison].compactMap { $0 }.columnsUsed)
+    }
+    return read
+  }
+
+  private func first(_ number: Int) -> Way? {
+    guard let step = graph.step(adding: number, to: 0), var own = goal.ordered(within: step.relation.ids) else { return nil }
+    own.columns = columns(of: number)
+    guard let path = search.any(step.relation, own) else { return nil }
+    return Way(nil, step, .first(path), path.node.estimate, rows: graph.rows(after: step, of: 1).passing)
+  }
+
+  private func ways(from way: Way, by step: JoinGraph.Step) -> [Way] {
+    let rows = graph.rows(after: step, of: way.rows)
+    var found: [(method: Method, estimate: Estimate)] = []
+    if goal.order.isEmpty, let hash = hashJoin(from: way, by: step, rows: rows.joined) { found.append(hash) }
+    if let loop = nestedLoop(from: way, by: step, rows: rows.joined, isOptional: !found.isEmpty) { found.append(loop) }
+    return found.map { Way(way, step, $0.method, $0.estimate, rows: rows.passing) }
+  }
+
+  // MARK: Hash joins
+
+  private func hashJoin(from way: Way, by step: JoinGraph.Step, rows: Double) -> (method: Method, estimate: Estimate)? {
+    var form = Decorrelation.Unnested(type: step.join.type, right: step.relation, conditions: step.join.conditions)
+    if !step.join.parameters.isEmpty {
+      guard planning.context.optimizes else { return nil }
+      if unnested[step.unit] == nil { unnested[step.unit] = Decorrelation(planning).unnested(graph.units[step.unit].join, step.relation) }
+      guard let own = unnested[step.unit] ?? nil, step.join.conditions.isEmpty else { return nil }
+      form = own
+    } else {
+      guard step.join.premise == nil, !step.join.runsForEachRow else { return nil }
+      switch step.join.type {
+      // The loop runs such a subquery once, and only when a row asks for it.
+      case .array, .exists, .single: return nil
+      case .quantified(_, let comparison, let isAll):
+        guard !isAll, JoinKey(comparison, isOfRight: step.relation.ids.contains) != nil else { return nil }
+        form.conditions = [comparison]
+      case .inner, .left, .full, .semi, .anti: break
+      }
+    }
+    var join = HashJoin(form.type, keys: [], condition: nil)
+    var others: [Expression] = []
+    for condition in form.conditions {
+      if let key = JoinKey(condition, isOfRight: form.right.ids.contains) { join.keys.append(key) } else { others.append(condition) }
+    }
+    join.condition = .conjunction(others)
+    let read = columns(of: step.unit).union((form.conditions + form.computed.joined().map(\.value)).columnsUsed)
+    let right = search.plan(form.right, goal.all(read))
+    let count = right.estimate.rows
+    let gathers = way.rows < (goal.share < 1 ? Self.firstRowsMax : Double(HashJoin.gatheredRowsMax))
+    let kept = addSieves(to: &join, over: form.right, leftRows: gathers ? way.rows : .infinity)
+    let spared = min(0.6 * right.estimate.total, count * (1 - kept) * Cost.row)
+    let build = right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable + planning.penalty(.hashJoin)
+    let pairs = join.keys.isEmpty ? way.rows * count : rows
+    let probe = way.rows * Cost.hashed + pairs * (Cost.passed + Cost.of(others)) + rows * Cost.passed
+    let startup = (gathers ? way.estimate.total : way.estimate.startup) + build
+    return (.hash(right, join, then: form.computed), Estimate(rows: rows, startup: startup, total: way.estimate.total + build + probe))
+  }
+
+  /// - Returns: the share of the right side's rows that its scan is expected to send.
+  private func addSieves(to join: inout HashJoin, over right: Relation, leftRows: Double) -> Double {
+    switch join.type {
+    case .full, .quantified: return 1
+    default: break
+    }
+    var kept = 1.0
+    for (place, key) in join.keys.enumerated() where planning.context.optimizes {
+      guard let column = planning.column(key.right) else { continue }
+      let known = planning.facts[column.id]
+      let count = known.distinctCount ?? RowEstimator.unknownDistinct
+      join.keys[place].sieveValuesMax = known.statistics == nil ? 1_000 : Int(min(1e9, 0.7 * count))
+      let values = min(leftRows, graph.distinctCount(of: key.left))
+      if leftRows.isFinite, values <= Double(join.keys[place].sieveValuesMax), right.readsTable { kept = min(kept, values / count) }
+    }
+    return kept
+  }
+
+  // MARK: Nested loops
+
+  /// - Parameter isOptional: whether the step has another method.
+  private func nestedLoop(from way: Way, by step: JoinGraph.Step, rows: Double, isOptional: Bool)
+    -> (method: Method, estimate: Estimate)?
+  {
+    if case .full = step.join.type { return nil }
+    let isCorrelated = !step.join.parameters.isEmpty
+    // A second run would show.
+    if step.relation.isVolatile, !isCorrelated, !step.join.conditions.isEmpty { return nil }
+    if step.relation.isVolatile, !isCorrelated, isOptional || !goal.order.isEmpty && step.join.type.partnersWanted == nil { return nil }
+    let key = LoopKey(relation: ObjectIdentifier(step.relation), tested: step.tested)
+    if loops[key] == nil {
+      guard !isOptional || planning.mayCompare() else { return nil }
+      loops[key] = loop(for: step)
+    }
+    guard let (inner, loop) = loops[key] else { return nil }
+    var runs = way.rows
+    if loop.repetition == .shared || loop.repetition == .sharedInTurn {
+      runs = min(runs, loop.parameters.reduce(1) { $0 * graph.distinctCount(of: $1.value) })
+    }
+    let run = inner.estimate.cost(of: loop.type.partnersWanted.map { Double($0) / inner.estimate.rows } ?? 1) + Cost.run
+    var perRow = Cost.looped
+    if loop.type.comparison != nil { perRow += inner.estimate.rows * Cost.passed }
+    // The runs of a batch of rows wait for their reads together.
+    let wait = (goal.isRepeated || !step.relation.readsTable ? 0 : Cost.read) + planning.penalty(.nestedLoop)
+    let total = way.estimate.total + wait + runs * run + way.rows * perRow + rows * Cost.looped
+    return (.loop(inner, loop), Estimate(rows: rows, startup: min(total, way.estimate.startup + wait + run), total: total))
+  }
+
+  /// The right side with the join's conditions, in which the left row's columns are parameters.
+  private func loop(for step: JoinGraph.Step) -> (inner: PlanNode, loop: NestedLoop) {
+    var loop = NestedLoop(step.join.type, step.join.parameters, premise: step.join.premise)
+    let conditions = step.join.conditions.map { condition in
+      condition.replacing { node in
+        guard case .column(let id, let type) = node, !step.relation.ids.contains(id) else { return nil }
+        if let known = loop.parameters.first(where: { $0.value.isSame(as: node) }) { return .parameter(known.parameter, type) }
+        loop.parameters.append(OuterValue(parameter: planning.newParameter(), value: node))
+        return .parameter(loop.parameters[loop.parameters.count - 1].parameter, type)
+      }
+    }
+    let (volatile, plain) = conditions.divided(by: \.isVolatile)
+    let relation = FilterPushdown(planning).push(plain, into: step.relation, everywhere: false).filtered(by: volatile)
+    let filtered = step.filter.isEmpty ? step.tested : []
+    var own = Goal(columns: columns(of: step.unit, besides: filtered, keepsOwn: false))
+    own.isRepeated = goal.isRepeated || !loop.parameters.isEmpty
+    if let wanted = loop.type.partnersWanted {
+      own.share = min(0.99, Search.orderRisk * Double(wanted) / search.estimator.rows(of: relation))
+    }
+    let inner = step.join.element.map { search.plan(relation, yielding: [$0], own) } ?? search.plan(relation, own)
+    if step.join.runsForEachRow || !volatile.isEmpty {
+      loop.repetition = .inTurn
+    } else if relation.callsSession || relation.isVolatile {
+      loop.repetition = .sharedInTurn
+    } else if !loop.parameters.isEmpty, !relation.readsTable || planning.penalty(.memoize) > 0 {
+      loop.repetition = .each
+    }
+    return (inner, loop)
+  }
+
+  // MARK: The tree
+
+  /// - Parameter needed: the columns that later steps and the reader need.
+  private func path(of way: Way, needing needed: Set<Int>) -> Path {
+    let tested = needed.union(way.step.filter.columnsUsed)
+    var path: Path
+    func joined(_ operation: PlanNode.Operation, _ right: PlanNode, _ type: JoinType, reading read: [Expression], for wanted: Set<Int>) -> Path {
+      guard let before = way.before else { preconditionFailure("a join has no left side") }
+      let left = self.path(of: before, needing: wanted.union(read.columnsUsed))
+      let all = left.node.columns + (type.yieldsPartners ? right.columns : [type.value].compactMap { $0 })
+      let node = PlanNode(operation, [left.node, right], columns: all.filter { wanted.contains($0.id) }, way.estimate)
+      return Path(node: node, sortedCount: left.sortedCount)
+    }
+    switch way.method {
+    case .first(let own): path = own
+    case .loop(let inner, let loop):
+      path = joined(.nestedLoop(loop), inner, loop.type, reading: PlanNode(.nestedLoop(loop), columns: []).expressions, for: tested)
+    case .hash(let right, let join, let computed):
+      let wanted = tested.union(computed.joined().map(\.value).columnsUsed)
+      path = joined(.hashJoin(join), right, join.type, reading: PlanNode(.hashJoin(join), columns: []).expressions, for: wanted)
+      for own in computed where !own.isEmpty { path.node = path.node.yielding(path.node.kept(wanted) + own) }
+    }
+    guard let filter = Expression.conjunction(way.step.filter) else { return path }
+    path.node = path.node.yielding(path.node.kept(needed), where: filter, rows: way.rows)
+    return path
+  }
+}

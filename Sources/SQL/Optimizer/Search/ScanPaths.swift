@@ -1,0 +1,105 @@
+import Expressions
+import Plan
+import Schema
+import Values
+
+/// The paths to the rows of one table: one read by a `TableAccess`, or several in one order that are merged.
+struct ScanPaths {
+  private let scan: Relation.Scan
+  private let rows: Double
+  private let planning: Planning
+  private let conditions: [Expression]
+
+  /// Each part of a merge is a read of its own.
+  private static let partsMax = 100
+
+  init(_ scan: Relation.Scan, rows: Double, _ planning: Planning) {
+    self.scan = scan
+    self.rows = rows
+    self.planning = planning
+    conditions = scan.conditionsOnTable
+  }
+
+  func best(for goal: Goal) -> Path? {
+    let whole = path(where: conditions, rows: rows, goal)
+    guard !goal.order.isEmpty, goal.share < 1, !scan.isLocked, whole?.sortedCount ?? 0 < goal.order.count else { return whole }
+    let keys = goal.order.map(\.sortKey).prefix { $0 != nil }.compactMap { $0 }
+    let merged = keys.isEmpty ? [] : divisions(by: scan.onTable(goal.order[0].value)).compactMap { path(merging: $0, keys, goal) }
+    return ([whole].compactMap { $0 } + merged).cheapest(for: goal)
+  }
+
+  private func path(where conditions: [Expression], rows: Double, _ goal: Goal) -> Path? {
+    let positions = scan.table.columns.indices.filter { goal.columns.contains(scan.firstID + $0) }
+    var request = goal
+    request.columns = Set(positions)
+    request.order = goal.order.map { OrderKey(scan.onTable($0.value), descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    let access = TableAccess(scan, where: conditions, rows: rows, planning)
+    guard let way = scan.proposedCount == nil ? access.best(for: request) : access.proposed(for: request) else { return nil }
+    let types = scan.table.types
+    var output = positions.map { Expression.column($0, types[$0]) }
+    if case .indexOnly(let path) = way.access { output = IndexTranslation(path.index, of: scan.table)(all: output) ?? output }
+    var read = TableScan(way.access, filter: way.filter, output: .rows(output), direction: way.direction)
+    read.alias = scan.alias
+    read.isProposed = scan.proposedCount != nil
+    read.rowsLookedAt = way.rowsLookedAt
+    read.rowsPassing = rows
+    let columns = positions.map { PlanColumn(scan.firstID + $0, types[$0]) }
+    return Path(node: PlanNode(.scan(read), columns: columns, way.estimate), sortedCount: way.sortedCount)
+  }
+
+  /// The conditions of each part, for each way to divide the rows so that a key may give every part an order which it does not give
+  /// the whole.
+  /// - Parameter first: the first value of that order.
+  private func divisions(by first: Expression) -> [[[Expression]]] {
+    let table = scan.table
+    var all: [[[Expression]]] = []
+    // Keys have NULL behind all values, and an order may want it before them.
+    if !table.isNeverNull(first, where: conditions) {
+      all.append([conditions + [.not(.isNull(first))], conditions + [.isNull(first)]])
+    }
+    if table.partitioning != nil,
+      let pruned = PartitionPruning(table: table, catalog: planning.catalog)(.conjunction(conditions))?.conjuncts,
+      let listed = pruned.first(where: { table.partitions(leftBy: $0) != nil })
+    {
+      let others = pruned.filter { !$0.isSame(as: listed) }
+      all.append(table.eachPartition(leftBy: listed).map { others + [$0] })
+    }
+    for (place, condition) in conditions.enumerated() {
+      guard case .inList(let operand, let values) = condition, values.count <= Self.partsMax, !condition.isVolatile,
+        !values.contains(where: \.readsColumns), !operand.isSame(as: first), !operand.columnsUsed.contains(table.partitionPosition ?? -1)
+      else { continue }
+      let others = Array(conditions[..<place] + conditions[(place + 1)...])
+      all.append(
+        values.indices.map { number in
+          // A value that the list has twice gives its rows once.
+          let isNew = Expression.not(.isBool(.inList(values[number], Array(values[..<number])), expected: true))
+          return others + [.inList(operand, [values[number]])] + (number == 0 ? [] : [isNew])
+        })
+    }
+    return all.filter { (1...Self.partsMax).contains($0.count) }
+  }
+
+  private func path(merging parts: [[Expression]], _ keys: [SortKey], _ goal: Goal) -> Path? {
+    var own = goal.adding(Set(keys.map(\.column)))
+    own.order = Array(goal.order.prefix(keys.count))
+    let selectivity = Selectivity(columns: scan.facts.columns, values: planning.values)
+    var paths: [Path] = []
+    for part in parts {
+      let count = min(rows, max(1, scan.facts.rowCount * selectivity.fraction(of: part)))
+      guard planning.mayCompare(), let path = path(where: part, rows: count, own) else { return nil }
+      paths.append(path)
+    }
+    let sortedCount = paths.map(\.sortedCount).min() ?? 0
+    let order = Array(keys.prefix(sortedCount))
+    return Path(node: .append(paths.map(\.node), columns: paths[0].node.columns, order: order), sortedCount: sortedCount)
+  }
+}
+
+extension TableDescriptor {
+  /// Whether the place of NULLs in the order of a value does not matter.
+  func isNeverNull(_ value: Expression, where conditions: [Expression]) -> Bool {
+    if conditions.contains(where: { $0.isSame(as: .not(.isNull(value))) }) { return true }
+    guard case .column(let place, _) = value else { return false }
+    return columns[place].isNotNull || conditions.contains { $0.rejectsNulls(of: [place]) }
+  }
+}

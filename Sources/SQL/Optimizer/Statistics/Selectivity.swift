@@ -1,0 +1,260 @@
+import Expressions
+import Plan
+import Schema
+import Values
+
+/// What is known of a column's values.
+struct ColumnFacts: Sendable {
+  var statistics: ColumnStatistics?
+  /// Nil where nothing is known.
+  var distinctCount: Double?
+}
+
+/// Estimates which part of a relation's rows a condition lets through, by the statistics of its columns.
+///
+/// Equalities and ranges have rules of their own. Any other condition on one column is tried on the column's common values and on
+/// the bounds of its histogram.
+struct Selectivity {
+  /// By the numbers that the conditions give the columns.
+  let columns: [ColumnFacts]
+  let values: KnownValues
+
+  /// PostgreSQL's guesses where nothing is known (`selfuncs.h`).
+  static let equality = 0.005
+  static let inequality = 1.0 / 3
+  /// Of a pattern or a search that no sampled value meets.
+  private static let rare = 0.002
+  /// Longer lists are not looked at value by value.
+  private static let listedMax = 64
+
+  func fraction(of conditions: [Expression]) -> Double {
+    // Conditions on one column, as the two ends of a range, depend on one another.
+    var fraction = 1.0
+    var byColumn: [Int: [Expression]] = [:]
+    for condition in conditions {
+      let used = condition.columnsUsed
+      if used.count == 1, let place = used.first {
+        byColumn[place, default: []].append(condition)
+      } else {
+        fraction *= part(condition)
+      }
+    }
+    for (_, own) in byColumn.sorted(by: { $0.key < $1.key }) { fraction *= part(onOneColumn: own) }
+    return min(1, max(fraction, 1e-9))
+  }
+
+  /// Nil where nothing is known.
+  func distinctCount(of value: Expression) -> Double? {
+    let used = value.columnsUsed
+    if value.type.kind == .boolean { return 2 }
+    guard used.count == 1, let place = used.first else { return used.isEmpty ? 1 : nil }
+    return columns[place].distinctCount
+  }
+
+  private func part(onOneColumn conditions: [Expression]) -> Double {
+    let bounds = conditions.compactMap(Bound.init)
+    let others = conditions.filter { Bound($0) == nil }.map(part)
+    // Two equalities on one column mostly name the same value.
+    return (bounds.isEmpty ? 1 : part(within: bounds)) * (others.min() ?? 1)
+  }
+
+  private func part(_ condition: Expression) -> Double {
+    if !condition.readsColumns {
+      guard let value = values.value(of: condition) else { return 1 }
+      return if case .bool(true) = value { 1 } else { 0 }
+    }
+    switch condition {
+    case .and(let operands): return fraction(of: operands)
+    case .or(let operands):
+      let parts = operands.map(part)
+      return condition.columnsUsed.count == 1 ? min(1, parts.reduce(0, +)) : 1 - parts.reduce(1) { $0 * (1 - $1) }
+    // A condition behind a barrier.
+    case .when(let clauses, .constant(.bool(false), _)?, _) where clauses.count == 1: return part(clauses[0].result)
+    case .inSession(_, let inner): return part(inner)
+    case .inList(let operand, let elements):
+      if elements.count > Self.listedMax { return listed(operand, count: elements.count) }
+      return min(1, elements.reduce(0) { $0 + equality(operand, values.value(of: $1)) })
+    case .quantified(let function, let operand, let array, isAll: false)
+    where Comparison(function) == .equal && !array.readsColumns:
+      guard case .array(let list)? = values.value(of: array) else { return listed(operand, count: 10) }
+      if list.elements.count > Self.listedMax { return listed(operand, count: list.elements.count) }
+      return min(1, list.elements.reduce(0) { $0 + equality(operand, $1) })
+    case .call(let function, let operands, _) where operands.count == 2:
+      guard let comparison = Comparison(function), let fixed = operands.firstIndex(where: { !$0.readsColumns }) else {
+        break
+      }
+      if let bound = Bound(condition) { return part(within: [bound]) }
+      let isPlain = operands[1 - fixed].plainColumn != nil
+      if comparison == .equal, !isPlain, let tried = tried(condition) {
+        return tried.isRare ? equality(operands[1 - fixed], nil) : tried.fraction
+      }
+      if comparison == .equal { return equality(operands[1 - fixed], values.value(of: operands[fixed])) }
+      if comparison == .notEqual { return 1 - equality(operands[1 - fixed], values.value(of: operands[fixed])) }
+    case .isNull(let operand):
+      if let known = operand.plainColumn.flatMap({ columns[$0].statistics }) { return known.nullFraction }
+    case .not(let operand): return tried(condition)?.fraction ?? 1 - part(operand)
+    default: break
+    }
+    guard let tried = tried(condition) else { return guess(condition) }
+    return tried.isRare ? min(tried.fraction, Self.rare) : tried.fraction
+  }
+
+  private func listed(_ operand: Expression, count: Int) -> Double { min(1, Double(count) * equality(operand, nil)) }
+
+  /// `operand = value`, where the value is the same for all rows.
+  /// - Parameter value: nil where it is not known.
+  private func equality(_ operand: Expression, _ value: Datum?) -> Double {
+    if value?.isNull == true { return 0 }
+    let mean = distinctCount(of: operand).map { 1 / max(1, $0) } ?? Self.equality
+    guard let column = operand.plainColumn.flatMap({ columns[$0].statistics }) else { return mean }
+    guard let value, !column.withholdsValues, operand.type.kind == column.type || operand.isWidening else {
+      return (1 - column.nullFraction) * mean
+    }
+    if let common = column.common.first(where: { column.order($0.value, value) == 0 }) { return common.fraction }
+    let others = max(1, column.distinctCount - Double(column.common.count))
+    // Values may have come since the sample.
+    return max(column.uncommonFraction / others, 1e-7)
+  }
+
+  /// `operand < value` and its kin.
+  private struct Bound {
+    var operand: Expression
+    var comparison: Comparison
+    var value: Expression
+    var condition: Expression
+
+    init?(_ condition: Expression) {
+      guard case .call(let function, let operands, _) = condition, operands.count == 2,
+        let comparison = Comparison(function), comparison != .equal, comparison != .notEqual,
+        let fixed = operands.firstIndex(where: { !$0.readsColumns }), operands[1 - fixed].readsColumns
+      else { return nil }
+      operand = operands[1 - fixed]
+      value = operands[fixed]
+      self.comparison = fixed == 1 ? comparison : comparison.commuted
+      self.condition = condition
+    }
+  }
+
+  private func part(within bounds: [Bound]) -> Double {
+    let hasBothEnds = Set(bounds.map(\.comparison.isLowerBound)).count == 2
+    let guess = hasBothEnds ? Self.equality : Self.inequality
+    guard let column = bounds[0].operand.plainColumn.flatMap({ columns[$0].statistics }),
+      bounds.allSatisfy({ $0.operand.plainColumn != nil })
+    else { return Expression.conjunction(bounds.map(\.condition)).flatMap(tried)?.fraction ?? guess }
+    if column.withholdsValues { return guess }
+    var lower = 0.0
+    var upper = 1 - column.nullFraction
+    var unknown = 1.0
+    for bound in bounds {
+      guard let value = values.value(of: bound.value) else {
+        unknown = bounds.count > 1 && unknown < 1 ? guess : Self.inequality
+        continue
+      }
+      if value.isNull { return 0 }
+      let includesValue = bound.comparison == .lessOrEqual || bound.comparison == .greater
+      guard let below = column.fraction(below: value, isInclusive: includesValue) else { return guess }
+      if bound.comparison.isLowerBound { lower = max(lower, below) } else { upper = min(upper, below) }
+    }
+    return max(upper - lower, 1e-7) * unknown
+  }
+
+  /// The condition's part of the values that the statistics list, if it reads one column alone.
+  /// - Returns: with it, whether none of these values passes.
+  private func tried(_ condition: Expression) -> (fraction: Double, isRare: Bool)? {
+    let used = condition.columnsUsed
+    guard used.count == 1, let place = used.first, let column = columns[place].statistics, !column.withholdsValues,
+      let holds = values.test(of: condition)
+    else { return nil }
+    var part = 0.0
+    for (value, fraction) in [(Datum.null, column.nullFraction)] + column.common.map({ ($0.value, $0.fraction) })
+    where fraction > 0 {
+      guard let passes = holds(value) else { return nil }
+      if passes { part += fraction }
+    }
+    if column.bounds.isEmpty { return column.uncommonFraction < 0.01 ? (part, part == 0) : nil }
+    var count = 0.0
+    for bound in column.bounds {
+      guard let passes = holds(bound) else { return nil }
+      if passes { count += 1 }
+    }
+    // Between two bounds there may be some that pass.
+    return (part + column.uncommonFraction * max(count, 0.3) / Double(column.bounds.count), part == 0 && count == 0)
+  }
+
+  private func guess(_ condition: Expression) -> Double {
+    switch condition {
+    case .call(let function, let operands, _):
+      switch Comparison(function) {
+      case .equal?: return 1 / max(1, operands.compactMap(distinctCount).max() ?? 1 / Self.equality)
+      case .notEqual?: return 1 - Self.equality
+      case .some: return Self.inequality
+      case nil: return FunctionCatalog.operatorName(of: function) == nil ? Self.inequality : Self.equality
+      }
+    case .isNull: return Self.equality
+    case .quantified(_, let operand, _, isAll: false): return listed(operand, count: 10)
+    default: return 0.5
+    }
+  }
+}
+
+extension ColumnStatistics {
+  fileprivate var uncommonFraction: Double { max(0, 1 - nullFraction - common.reduce(0) { $0 + $1.fraction }) }
+
+  /// How one of its values compares with another, which may be of a neighbouring type; nil where that cannot be told.
+  fileprivate func order(_ own: Datum, _ other: Datum) -> Int? {
+    if let a = own.integer, let b = other.integer { return a < b ? -1 : a == b ? 0 : 1 }
+    if let a = own.position, let b = other.position { return a < b ? -1 : a == b ? 0 : 1 }
+    return own.position == nil && other.position == nil ? Datum.compare(own, other, as: SQLType(type)) : nil
+  }
+
+  /// The part of the rows that have a smaller value.
+  fileprivate func fraction(below value: Datum, isInclusive: Bool) -> Double? {
+    var part = 0.0
+    for entry in common {
+      guard let order = order(entry.value, value) else { return nil }
+      if order < 0 || order == 0 && isInclusive { part += entry.fraction }
+    }
+    guard bounds.count > 1 else { return part + uncommonFraction / 2 }
+    var range = 0..<bounds.count
+    while !range.isEmpty {
+      let middle = (range.lowerBound + range.upperBound) / 2
+      guard let order = order(bounds[middle], value) else { return nil }
+      range = order < 0 ? middle + 1..<range.upperBound : range.lowerBound..<middle
+    }
+    let next = range.lowerBound
+    if next == 0 || next == bounds.count { return part + (next == 0 ? 0 : uncommonFraction) }
+    var within = 0.5
+    if let low = bounds[next - 1].position, let high = bounds[next].position, let own = value.position,
+      case let share = (own - low) / (high - low), share.isFinite
+    {
+      within = min(1, max(0, share))
+    }
+    return part + uncommonFraction * (Double(next - 1) + within) / Double(bounds.count - 1)
+  }
+}
+
+extension Expression {
+  /// The column that it is, also behind a conversion that keeps the order.
+  fileprivate var plainColumn: Int? {
+    if case .column(let place, _) = self { return place }
+    if case .cast(.column(let place, _), _, _) = self, isWidening { return place }
+    return nil
+  }
+
+  fileprivate var isWidening: Bool { if case .cast = self { isLeakproof } else { false } }
+}
+
+extension Datum {
+  /// Where a number or a time lies on its axis.
+  fileprivate var position: Double? {
+    switch self {
+    case .int2, .int4, .int8: integer.map { Double($0) }
+    case .float4(let value): Double(value)
+    case .float8(let value): value
+    case .numeric(let value): value.toDouble
+    case .date(let days): Double(days) * 86_400e6
+    case .time(let time), .timestamp(let time), .timestampTZ(let time): Double(time)
+    default: nil
+    }
+  }
+}

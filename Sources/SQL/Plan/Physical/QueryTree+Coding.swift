@@ -1,0 +1,388 @@
+import Coding
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// The binary form of a tree that a leader can run. It names relations by id and version, and leaves out estimates.
+extension QueryTree {
+  /// No plan of cluster version 12 begins so: it would have more parameters than that release accepts.
+  private static let mark: UInt64 = 1 << 18
+
+  /// - Parameter isCounted: whether the leader is to yield what the operators have counted, in place of the rows.
+  package func encoded(isCounted: Bool) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 256)
+    writer.writeVarint(Self.mark)
+    writer.writeCount(parameterCount)
+    writer.write(isCounted)
+    writer.write(root)
+    return writer.bytes
+  }
+
+  /// - Throws: `malformed` also where the catalog has another version of a relation.
+  package static func decoding(_ bytes: [UInt8], in catalog: CatalogSnapshot) throws(CodingError) -> (
+    tree: QueryTree, isCounted: Bool
+  ) {
+    var decoder = PlanDecoder(reader: ByteReader(bytes), catalog: catalog)
+    guard try decoder.reader.readVarint() == mark else { throw .malformed(what: "form of a plan") }
+    decoder.parameterCount = try decoder.number(below: 1 << 17)
+    let isCounted = try decoder.reader.readBool()
+    let root = try decoder.node()
+    guard decoder.reader.isAtEnd else { throw .malformed(what: "end of a plan") }
+    return (QueryTree(root, parameterCount: decoder.parameterCount), isCounted)
+  }
+}
+
+extension ByteWriter {
+  fileprivate mutating func write(_ node: PlanNode) {
+    writeArray(node.columns) { $0.write($1) }
+    writeArray(node.inputs) { $0.write($1) }
+    switch node.operation {
+    case .functions, .routine, .systemView, .common, .call, .window, .expand, .setOperation, .lock, .nearest,
+      .readAhead, .present:
+      write(UInt8(0))
+    case .scan(let scan):
+      write(UInt8(1))
+      write(scan)
+    case .values(let rows):
+      write(UInt8(2))
+      writeArray(rows) { $0.write($1) }
+    case .project(let filter, let projection):
+      write(UInt8(3))
+      write(optional: filter)
+      write(projection)
+    case .group(let grouping):
+      write(UInt8(4))
+      write(grouping.keys)
+      writeArray(grouping.aggregates) { $0.write($1) }
+      write(numbers: grouping.presorted)
+    case .sort(let keys, let presortedCount):
+      write(UInt8(5))
+      writeArray(keys) { $0.write($1) }
+      writeVarint(UInt64(presortedCount))
+    case .unique(let columns):
+      write(UInt8(6))
+      write(numbers: columns)
+    case .limit(let limit):
+      write(UInt8(7))
+      write(optional: limit.limit)
+      write(optional: limit.offset)
+      writeOptional(limit.ties) { writer, keys in writer.writeArray(keys) { $0.write($1) } }
+      write(limit.keepsSkippedRows)
+      writeVarint(UInt64(limit.extraCount))
+    case .append(let order):
+      write(UInt8(8))
+      writeArray(order) { $0.write($1) }
+    case .nestedLoop(let loop):
+      write(UInt8(9))
+      write(loop.type)
+      write(loop.parameters)
+      write(optional: loop.premise)
+      write(loop.repetition.rawValue)
+    case .initPlan(let parameters):
+      write(UInt8(10))
+      write(numbers: parameters)
+    case .hashJoin(let join):
+      write(UInt8(11))
+      write(join.type)
+      writeArray(join.keys) { writer, key in
+        writer.write(key.left)
+        writer.write(key.right)
+      }
+      write(optional: join.condition)
+    }
+  }
+
+  private mutating func write(numbers: [Int]) { writeArray(numbers) { $0.writeVarint(UInt64($1)) } }
+
+  private mutating func write(_ column: PlanColumn) {
+    writeVarint(UInt64(column.id))
+    write(column.type)
+  }
+
+  private mutating func write(optional expression: Expression?) { writeOptional(expression) { $0.write($1) } }
+
+  private mutating func write(_ parameters: [OuterValue]) {
+    writeArray(parameters) { writer, outer in
+      writer.writeCount(outer.parameter)
+      writer.write(outer.value)
+    }
+  }
+
+  private mutating func write(_ type: JoinType) {
+    let number: UInt8 =
+      switch type {
+      case .inner: 0
+      case .left: 1
+      case .full: 2
+      case .semi: 3
+      case .anti: 4
+      case .single: 5
+      case .exists: 6
+      case .array: 7
+      case .quantified: 8
+      }
+    write(number)
+    if let column = type.value { write(column) }
+    guard case .quantified(_, let comparison, let isAll) = type else { return }
+    write(comparison)
+    write(isAll)
+  }
+
+  private mutating func write(_ scan: TableScan) {
+    write(relation: scan.access.table)
+    switch scan.access {
+    case .table(_, let keys):
+      write(UInt8(0))
+      write(keys)
+    case .index(let path):
+      write(UInt8(1))
+      write(path)
+    case .indexOnly(let path):
+      write(UInt8(2))
+      write(path)
+    }
+    write(optional: scan.filter)
+    switch scan.output {
+    case .rows(let projection), .top(let projection, _):
+      write(false)
+      write(projection)
+    case .groups(let keys, let aggregates):
+      write(true)
+      write(keys)
+      writeArray(aggregates) { $0.write($1) }
+    }
+    write(scan.direction == .backward)
+  }
+
+  private mutating func write(relation: TableDescriptor) {
+    writeVarint(UInt64(relation.id.rawValue))
+    writeVarint(UInt64(relation.version))
+  }
+
+  private mutating func write(_ path: IndexPath) {
+    write(relation: path.relation)
+    write(path.keys)
+    write(optional: path.entryFilter)
+    write(optional: path.termCondition)
+    writeArray(path.others) { writer, way in
+      switch way {
+      case .keys(let keys):
+        writer.write(false)
+        writer.write(keys)
+      case .index(let other):
+        writer.write(true)
+        writer.write(other)
+      }
+    }
+  }
+
+  private mutating func write(_ keys: KeyPlan) {
+    writeArray(keys.candidates) { writer, candidate in
+      switch candidate {
+      case .values(let values):
+        writer.write(UInt8(0))
+        writer.write(values)
+      case .elements(let array):
+        writer.write(UInt8(1))
+        writer.write(array)
+      case .span(let span):
+        writer.write(UInt8(2))
+        writer.write(span.lower)
+        writer.write(span.upper)
+      case .null: writer.write(UInt8(3))
+      }
+    }
+    write(keys.lower)
+    write(keys.upper)
+    write(keys.isPoints)
+    writeArray(keys.rowBounds) { writer, bound in
+      writer.write(bound.values)
+      writer.write(bound.isLower)
+    }
+    write(keys.skipsNulls)
+    writeArray(keys.alternatives) { $0.write($1) }
+  }
+
+  private mutating func write(_ bounds: [KeyPlan.Bound]) {
+    writeArray(bounds) { writer, bound in
+      writer.write(bound.value)
+      writer.write(bound.isInclusive)
+    }
+  }
+}
+
+private struct PlanDecoder {
+  var reader: ByteReader
+  let catalog: CatalogSnapshot
+  var parameterCount = 0
+  var depth = 0
+
+  mutating func node() throws(CodingError) -> PlanNode {
+    let columns = try list { decoder throws(CodingError) in try decoder.column() }
+    let inputs = try list { decoder throws(CodingError) in try decoder.node() }
+    return PlanNode(try operation(inputCount: inputs.count), inputs, columns: columns)
+  }
+
+  private mutating func operation(inputCount: Int) throws(CodingError) -> PlanNode.Operation {
+    switch (try reader.readByte(), inputCount) {
+    case (1, 0): return .scan(try scan())
+    case (2, 0): return .values(try list { decoder throws(CodingError) in try decoder.reader.readExpressions() })
+    case (3, 1): return .project(filter: try optional(), try reader.readExpressions())
+    case (4, 1):
+      var grouping = Grouping(by: try reader.readExpressions(), try aggregates())
+      grouping.presorted = try numbers(below: grouping.keys.count)
+      return .group(grouping)
+    case (5, 1):
+      let keys = try sortKeys()
+      return .sort(keys, presortedCount: try number(below: keys.count + 1))
+    case (6, 1): return .unique(try numbers(below: 1 << 30))
+    case (7, 1):
+      var limit = RowLimit(limit: try optional(), offset: try optional())
+      limit.ties = try reader.readBool() ? try sortKeys() : nil
+      limit.keepsSkippedRows = try reader.readBool()
+      limit.extraCount = try number()
+      return .limit(limit)
+    case (8, _): return .append(order: try sortKeys())
+    case (9, 2): return .nestedLoop(try loop())
+    case (10, _):
+      let parameters = try numbers(below: parameterCount)
+      guard parameters.count + 1 == inputCount else { throw .malformed(what: "inputs of a plan") }
+      return .initPlan(parameters: parameters)
+    case (11, 2):
+      let type = try joinType()
+      let keys = try list { decoder throws(CodingError) in
+        JoinKey(left: try decoder.reader.readExpression(), right: try decoder.reader.readExpression())
+      }
+      return .hashJoin(HashJoin(type, keys: keys, condition: try optional()))
+    default: throw .malformed(what: "operator of a plan")
+    }
+  }
+
+  private mutating func loop() throws(CodingError) -> NestedLoop {
+    let type = try joinType()
+    let parameters = try list { decoder throws(CodingError) in
+      OuterValue(parameter: try decoder.number(below: decoder.parameterCount), value: try decoder.reader.readExpression())
+    }
+    var loop = NestedLoop(type, parameters, premise: try optional())
+    guard let repetition = NestedLoop.Repetition(rawValue: try reader.readByte()) else {
+      throw .malformed(what: "repetition of a loop")
+    }
+    loop.repetition = repetition
+    return loop
+  }
+
+  private mutating func joinType() throws(CodingError) -> JoinType {
+    switch try number(below: 9) {
+    case 0: .inner
+    case 1: .left
+    case 2: .full
+    case 3: .semi
+    case 4: .anti
+    case 5: .single
+    case 6: .exists(try column())
+    case 7: .array(try column())
+    default: .quantified(try column(), try reader.readExpression(), isAll: try reader.readBool())
+    }
+  }
+
+  private mutating func column() throws(CodingError) -> PlanColumn {
+    PlanColumn(try number(below: 1 << 30), try reader.readSQLType())
+  }
+
+  private mutating func numbers(below limit: Int) throws(CodingError) -> [Int] {
+    try list { decoder throws(CodingError) in try decoder.number(below: limit) }
+  }
+
+  private mutating func scan() throws(CodingError) -> TableScan {
+    let table = try relation()
+    let access: TableScan.Access =
+      switch try number(below: 3) {
+      case 0: .table(table, try keys(of: table))
+      case 1: .index(try path(in: table))
+      default: .indexOnly(try path(in: table))
+      }
+    let filter = try optional()
+    let output: TableScan.Output =
+      try reader.readBool()
+      ? .groups(by: try reader.readExpressions(), try aggregates()) : .rows(try reader.readExpressions())
+    return TableScan(access, filter: filter, output: output, direction: try reader.readBool() ? .backward : .forward)
+  }
+
+  private mutating func relation() throws(CodingError) -> TableDescriptor {
+    let (id, version): (TableID, UInt32) = (try reader.readTableID(), try reader.readNarrow())
+    guard let relation = catalog.tables[id], relation.version == version else { throw .malformed(what: "relation") }
+    return relation
+  }
+
+  private mutating func path(in table: TableDescriptor) throws(CodingError) -> IndexPath {
+    let relation = try relation()
+    guard let index = table.indexes.first(where: { $0.relation == relation.id }) else {
+      throw .malformed(what: "index")
+    }
+    var path = IndexPath(
+      table: table, index: index, relation: relation, keys: try keys(of: relation), entryFilter: try optional(),
+      isWholeCondition: false)
+    path.termCondition = try optional()
+    guard index.isInverted == (path.termCondition != nil) else { throw .malformed(what: "kind of an index") }
+    path.others = try list { decoder throws(CodingError) in
+      try decoder.reader.readBool() ? .index(try decoder.path(in: table)) : .keys(try decoder.keys(of: table))
+    }
+    return path
+  }
+
+  private mutating func keys(of relation: TableDescriptor) throws(CodingError) -> KeyPlan {
+    let candidates = try list { decoder throws(CodingError) -> KeyPlan.Candidates in
+      switch try decoder.number(below: 4) {
+      case 0: .values(try decoder.reader.readExpressions())
+      case 1: .elements(try decoder.reader.readExpression())
+      case 2: .span(IntegerSpan(lower: try decoder.bounds(), upper: try decoder.bounds()))
+      default: .null
+      }
+    }
+    var keys = KeyPlan(
+      candidates: candidates, lower: try bounds(), upper: try bounds(), isPoints: try reader.readBool())
+    keys.rowBounds = try list { decoder throws(CodingError) in
+      KeyPlan.RowBound(values: try decoder.reader.readExpressions(), isLower: try decoder.reader.readBool())
+    }
+    keys.skipsNulls = try reader.readBool()
+    keys.alternatives = try list { decoder throws(CodingError) in try decoder.keys(of: relation) }
+    guard candidates.count + (keys.rowBounds.map(\.values.count).max() ?? 0) <= relation.primaryKey.columns.count else {
+      throw .malformed(what: "keys of a plan")
+    }
+    return keys
+  }
+
+  private mutating func bounds() throws(CodingError) -> [KeyPlan.Bound] {
+    try reader.readArray { reader throws(CodingError) in
+      KeyPlan.Bound(value: try reader.readExpression(), isInclusive: try reader.readBool())
+    }
+  }
+
+  private mutating func sortKeys() throws(CodingError) -> [SortKey] {
+    try reader.readArray { reader throws(CodingError) in try reader.readSortKey() }
+  }
+
+  private mutating func aggregates() throws(CodingError) -> [AggregateCall] {
+    try reader.readArray { reader throws(CodingError) in try reader.readAggregateCall() }
+  }
+
+  private mutating func optional() throws(CodingError) -> Expression? {
+    try reader.readOptional { reader throws(CodingError) in try reader.readExpression() }
+  }
+
+  mutating func number(below limit: Int = 1 << 20) throws(CodingError) -> Int {
+    let value = try reader.readVarint()
+    guard value < limit else { throw .malformed(what: "number of a plan") }
+    return Int(value)
+  }
+
+  private mutating func list<T>(_ element: (inout PlanDecoder) throws(CodingError) -> T) throws(CodingError) -> [T] {
+    depth += 1
+    defer { depth -= 1 }
+    guard depth < 200 else { throw .malformed(what: "depth of a plan") }
+    var all: [T] = []
+    for _ in 0..<(try reader.readCount()) { all.append(try element(&self)) }
+    return all
+  }
+}

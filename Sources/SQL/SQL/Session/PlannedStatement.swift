@@ -1,0 +1,65 @@
+import Executor
+import Expressions
+import Keys
+import Optimizer
+import Plan
+import Schema
+import Synchronization
+import Values
+
+/// One plan of a statement, with all that its executions share.
+final class PlannedStatement: Sendable {
+  let plan: StatementPlan
+  /// Set for a query that may begin on the session's loop.
+  let place: TreePlace?
+  /// Whether the session's loop may carry the plan out.
+  let isCheap: Bool
+  let writePlan: WritePlan?
+  let leaderQuery: LeaderQuery?
+  let planningNanoseconds: UInt64
+  private let knownKeys = Mutex<(catalogVersion: UInt64, keys: [KeyRange])?>(nil)
+  /// Executions that go to a query thread at once, as an earlier one was long.
+  private let longRunsLeft = Atomic(0)
+
+  init(_ statement: OptimizedStatement, in context: PlanningContext, nanoseconds: UInt64) {
+    plan = statement.plan
+    place = statement.place
+    planningNanoseconds = nanoseconds
+    isCheap = plan.isCheap(in: context.catalog)
+    writePlan = context.optimizes ? WritePlan.of(plan, isCheap: isCheap) : nil
+    guard case .select(let query) = plan.body, let tree = query.tree, let place else {
+      leaderQuery = nil
+      return
+    }
+    leaderQuery = LeaderQuery(tree, place, in: context.catalog)
+  }
+
+  /// The keys that an execution can read (`ReadScope`). Unless the plan reads partitions, they are the same for all.
+  func keys(in catalog: CatalogSnapshot, _ context: EvaluationContext) -> [KeyRange] {
+    if let last = knownKeys.withLock({ $0 }), last.catalogVersion == catalog.version { return last.keys }
+    let scope = ReadScope(of: plan, in: catalog, context)
+    let keys = scope.keys
+    if scope.tables.allSatisfy({ $0.partitioning == nil }) { knownKeys.withLock { $0 = (catalog.version, keys) } }
+    return keys
+  }
+
+  /// Whether an execution of the query begins on the session's loop.
+  func beginsShort(_ context: EvaluationContext) -> Bool {
+    guard longRunsLeft.load(ordering: .relaxed) <= 0 else {
+      longRunsLeft.subtract(1, ordering: .relaxed)
+      return false
+    }
+    return place?.boundedValues.allSatisfy { $0.holds(context) } == true && context.hasSmallParameters
+  }
+
+  func wasLong() { longRunsLeft.store(20, ordering: .relaxed) }
+
+  /// Whether it is a query that reads or locks few rows and computes next to nothing here: a switch of threads would cost more.
+  var isLookup: Bool {
+    guard isCheap, case .select(let query) = plan.body, let tree = query.tree else { return false }
+    let locked = tree.lockedScan
+    guard let scan = locked?.scan.scan ?? tree.root.scan, locked?.scan.sort.isEmpty ?? true, case .rows = scan.output else { return false }
+    if case .table(_, let keys) = scan.access, keys.isPoints, !keys.hasSpan { return true }
+    return locked?.limit != nil && tree.root.estimate.rows <= 100
+  }
+}

@@ -1,0 +1,45 @@
+import Executor
+import Expressions
+import Optimizer
+import Plan
+import Runtime
+import Schema
+import Values
+
+/// Finds or makes the plan of a bound statement for the values of one execution.
+extension SQLSession {
+  private var planningContext: PlanningContext {
+    let readsPast = readTime != nil || settings.stalenessMilliseconds > 0 || transaction?.data?.options.readTime != nil
+    return PlanningContext(catalog: catalog, settings: settings.planning, optimizes: settings.optimizes, readsPast: readsPast)
+  }
+
+  /// A long statement is planned on a query thread.
+  func planned(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext) async throws(SQLError)
+    -> PlannedStatement
+  {
+    if let quick = quickPlan(bound, of: statement, evaluation) { return quick }
+    let (made, planned) = try await queryLoop.compute { [context = planningContext, clock] in
+      Self.plan(bound, evaluation, in: context, clock)
+    }
+    statement.keep(planned, for: made, of: bound)
+    return planned
+  }
+
+  /// Nil where the statement has no plan for these values, and is too long to get one on the session's loop.
+  func quickPlan(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext) -> PlannedStatement? {
+    let context = planningContext
+    if let known = statement.planned(bound, evaluation, in: context) { return known }
+    guard bound.isQuickToPlan, evaluation.hasSmallParameters else { return nil }
+    let (made, planned) = Self.plan(bound, evaluation, in: context, clock)
+    statement.keep(planned, for: made, of: bound)
+    return planned
+  }
+
+  private static func plan(_ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext, _ clock: any Clock)
+    -> (NewPlan, PlannedStatement)
+  {
+    let start = clock.monotonicNanoseconds()
+    let made = NewPlan(of: bound, evaluation, in: context, isGeneric: bound.explainsGenericPlan)
+    return (made, PlannedStatement(made.statement, in: context, nanoseconds: clock.monotonicNanoseconds() &- start))
+  }
+}
