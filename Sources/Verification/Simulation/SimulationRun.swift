@@ -115,7 +115,7 @@ package struct SimulationRun {
 
   private static func run(on cluster: SimulatedCluster, settings: Settings, faults: FaultPlan) throws -> Report {
     let watch = ClusterWatch(cluster)
-    let workload = settings.workload.make(scale: settings.scale)
+    let workload = settings.workload.make(scale: settings.scale, seed: cluster.seed)
     try cluster.startAll()
     try watch.settle()
     var random = SeededRandom(seed: cluster.seed ^ 0x7461_626c_6574)
@@ -129,6 +129,7 @@ package struct SimulationRun {
 
     let changes = settings.readsChanges ? try ChangeWatch(cluster) : nil
     let standby = settings.hasStandby ? try StandbyWatch(cluster) : nil
+    try setUp(workload, in: cluster)
     let done = DoneCount()
     for number in 0..<workload.clientCount {
       let client = SimulatedClient(number, of: cluster)
@@ -178,6 +179,20 @@ package struct SimulationRun {
     report.eventHash = cluster.world.eventHash
     report.probes = Dictionary(uniqueKeysWithValues: cluster.world.faults.probeCounts.map { ($0.name, $0.count) })
     return report
+  }
+
+  /// Some seeds' faults end every long transaction. Under them the workload would never get its tables, and judge nothing.
+  private static func setUp(_ workload: any Workload, in cluster: SimulatedCluster) throws {
+    cluster.world.faults.isPaused = true
+    defer { cluster.world.faults.isPaused = false }
+    for script in workload.setup {
+      do {
+        // Leaders may still move, and a transaction then loses its locks.
+        _ = try patiently(cluster) { try cluster.run(on: 1) { try await $0.run(script, timeout: "100s") } }
+      } catch let error as SQLError {
+        throw cluster.failed("the setup failed with \(error): \(script)")
+      }
+    }
   }
 
   private static func check(_ cluster: SimulatedCluster, _ watch: ClusterWatch, _ workload: any Workload) throws {

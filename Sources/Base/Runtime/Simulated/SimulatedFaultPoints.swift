@@ -8,6 +8,8 @@ package final class SimulatedFaultPoints: FaultPoints, @unchecked Sendable {
   private var thresholds: [String: UInt64] = [:]
   private var counts: [String: UInt64] = [:]
   package var isOn = false
+  /// While it is set, no point disturbs anything.
+  package var isPaused = false
 
   init(seed: UInt64) {
     self.seed = seed
@@ -15,7 +17,7 @@ package final class SimulatedFaultPoints: FaultPoints, @unchecked Sendable {
   }
 
   package func perturb(_ name: StaticString) -> Bool {
-    guard isOn || !thresholds.isEmpty else { return false }
+    guard !isPaused, isOn || !thresholds.isEmpty else { return false }
     let name = name.description
     let threshold = thresholds[name] ?? (isOn ? drawnThreshold(name) : 0)
     thresholds[name] = threshold

@@ -9,55 +9,34 @@ import Values
 /// W-CONSTRAINTS: clients run the scripts of a `ConstraintJudge`, each in a session of its own.
 package final class ConstraintWorkload: Workload {
   package let tables: [NewTable] = []
+  /// One transaction makes all tables.
+  package var setup: [String] { [judge.setup.joined(separator: "; ")] }
   package let clientCount = ConstraintJudge.clientCount
   private let scriptsPerClient: Int
+  private let judge: ConstraintJudge
 
   private struct State {
-    /// Nil until its tables are there.
-    var judge: ConstraintJudge?
-    var setupFailure: String?
     var operations = 0
     var unknown = 0
   }
   private let state = Mutex(State())
 
-  package init(scale: Int) { scriptsPerClient = 8 * scale }
+  package init(scale: Int, seed: UInt64) {
+    scriptsPerClient = 8 * scale
+    judge = ConstraintJudge(seed: seed, walletCount: 40)
+  }
 
   package func run(_ client: SimulatedClient) async {
-    let seed = client.random(below: .max)
-    // Faults last as long as clients run, and some seeds' faults end every long transaction. So the setup's attempts are few.
-    let attempts = client.number == 0 ? 20 : 1_000
-    for _ in 0..<attempts where state.withLock({ $0.judge == nil && $0.setupFailure == nil }) {
-      if client.number == 0 { await setUp(ConstraintJudge(seed: seed, walletCount: 40), client) }
-      await client.think(maxNanoseconds: 200_000_000)
-    }
-    guard let judge = state.withLock({ $0.judge }) else { return }
-    var random = SeededGenerator(seed: seed)
+    var random = SeededGenerator(seed: client.random(below: .max))
     for _ in 0..<scriptsPerClient {
       await client.think(maxNanoseconds: client.oneIn(8) ? 1_500_000_000 : 20_000_000)
       let script = judge.script(for: client.number, &random)
-      let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+      let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { [judge] core throws(SQLError) in
         try await Self.run(script, at: core, before: judge)
       }
       state.withLock { state in
         state.operations += 1
         if case .unknown = reply { state.unknown += 1 }
-      }
-    }
-  }
-
-  /// One transaction makes all tables.
-  private func setUp(_ judge: ConstraintJudge, _ client: SimulatedClient) async {
-    let reply = await client.ask(patienceNanoseconds: 30_000_000_000) { core throws(SQLError) in
-      try await core.run(judge.setup.joined(separator: "; "), timeout: "15s")
-    }
-    state.withLock { state in
-      switch reply {
-      case .answer: state.judge = judge
-      case .refused(let error) where error.state == .duplicateTable: state.judge = judge
-      case .refused(let error) where ["0A", "42", "XX"].contains(error.state.code.prefix(2)):
-        state.setupFailure = "the schema is refused with \(error.state.code): \(error.message)"
-      case .refused, .unknown, .notSent: break
       }
     }
   }
@@ -81,15 +60,11 @@ package final class ConstraintWorkload: Workload {
   }
 
   package func readAtEnd(of cluster: SimulatedCluster) throws {
-    guard let judge = state.withLock({ $0.judge }) else { return }
-    try cluster.run(on: cluster.members[0]) { try await Self.run(judge.lastScript, at: $0, before: judge) }
+    try cluster.run(on: cluster.members[0]) { [judge] in try await Self.run(judge.lastScript, at: $0, before: judge) }
   }
 
   package func verdict(read: (String) throws -> [Row]?) throws -> String? {
-    state.withLock { state in
-      guard let judge = state.judge else { return state.setupFailure }
-      return judge.tally.problems.first.map { "\($0)\nin the schema: \(judge.setup.joined(separator: ";\n"))" }
-    }
+    judge.tally.problems.first.map { "\($0)\nin the schema: \(judge.setup.joined(separator: ";\n"))" }
   }
 
   package var tally: (operations: Int, unknown: Int) { state.withLock { ($0.operations, $0.unknown) } }

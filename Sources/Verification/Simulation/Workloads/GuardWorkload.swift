@@ -32,41 +32,19 @@ package final class GuardWorkload: Workload {
 
   package init(scale: Int) { operationsPerClient = 24 * scale }
 
+  package var setup: [String] {
+    ["CREATE UNIQUE INDEX turns_v ON turns (v)", "CREATE INDEX kept_v ON kept (v)"]
+      + (0..<Self.counters).map { counter in
+        "INSERT INTO guards VALUES (\(counter), 0); INSERT INTO kept VALUES (\(counter), \(counter * Self.span))"
+      }
+  }
+
   package func run(_ client: SimulatedClient) async {
-    if client.number == 0 { await setUp(client) }
     for step in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 30_000_000)
       let counter = Int64(client.random(below: UInt64(Self.counters)))
       let turn = Int64(client.number) * 1_000 + Int64(step)
       await increase(counter, lock: Self.lock(of: counter, turn, client), Self.read(of: counter, client), client)
-    }
-  }
-
-  /// A counter is there only when its index and its guard are.
-  private func setUp(_ client: SimulatedClient) async {
-    // An index whose creation was not answered may be there, unfinished: it guards nothing, so it is made again.
-    var steps = [
-      ["DROP INDEX IF EXISTS turns_v", "CREATE UNIQUE INDEX turns_v ON turns (v)"],
-      ["DROP INDEX IF EXISTS kept_v", "CREATE INDEX kept_v ON kept (v)"],
-    ]
-    steps += (0..<Self.counters).flatMap { counter in
-      [
-        ["INSERT INTO guards VALUES (\(counter), 0) ON CONFLICT DO NOTHING"],
-        ["INSERT INTO kept VALUES (\(counter), \(counter * Self.span)) ON CONFLICT DO NOTHING"],
-      ]
-    }
-    for statements in steps {
-      var isDone = false
-      for _ in 0..<20 {
-        let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
-          for statement in statements { _ = try await core.run(statement, timeout: "15s") }
-        }
-        if case .answer = reply {
-          isDone = true
-          break
-        }
-      }
-      guard isDone else { return }
     }
   }
 
@@ -129,11 +107,6 @@ package final class GuardWorkload: Workload {
         return sink.rows
       }
       do throws(SQLError) {
-        // A lock from before the counter was there may have been one on nothing.
-        if try await run("SELECT 1 FROM kept WHERE k = \(counter)").isEmpty {
-          await session.terminate()
-          return nil
-        }
         _ = try await run("BEGIN")
         let locked = try await run(lock.sql)
         await loop.sleep(nanoseconds: pause)

@@ -10,13 +10,13 @@ import Values
 /// snapshot, a report has the same answer with the cache and without.
 package final class ReportWorkload: Workload {
   package let tables: [NewTable] = []
+  package var setup: [String] { [Self.schema] }
   package let clientCount = 5
   private let operationsPerClient: Int
 
   private struct State {
     var operations = 0
     var unknown = 0
-    var isSetUp = false
     var problem: String?
   }
   private let state = Mutex(State())
@@ -41,22 +41,10 @@ package final class ReportWorkload: Workload {
   package init(scale: Int) { operationsPerClient = 12 * scale }
 
   package func run(_ client: SimulatedClient) async {
-    for _ in 0..<200 where !state.withLock({ $0.isSetUp }) {
-      if client.number == 0 { await setUp(client) }
-      await client.think(maxNanoseconds: 1_000_000_000)
-    }
-    for _ in 0..<operationsPerClient where state.withLock({ $0.isSetUp }) {
+    for _ in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 400_000_000)
       if client.number < 2 { _ = await run(change(client), client) } else { await compare(client) }
       state.withLock { $0.operations += 1 }
-    }
-  }
-
-  private func setUp(_ client: SimulatedClient) async {
-    switch await run(Self.schema, client) {
-    case .answer: state.withLock { $0.isSetUp = true }
-    case .refused(let error) where error.state == .duplicateTable: state.withLock { $0.isSetUp = true }
-    case .refused, .unknown, .notSent: break
     }
   }
 

@@ -10,6 +10,7 @@ import Values
 /// booking is there once, and a refused one not at all.
 package final class TenantWorkload: Workload {
   package let tables: [NewTable] = []
+  package var setup: [String] { [Self.schema] }
   package let clientCount = 5
   private let operationsPerClient: Int
 
@@ -18,7 +19,6 @@ package final class TenantWorkload: Workload {
     var outcomes: [Int64: Bool] = [:]
     var operations = 0
     var unknown = 0
-    var isSetUp = false
     var problem: String?
   }
   private let state = Mutex(State())
@@ -36,11 +36,7 @@ package final class TenantWorkload: Workload {
   package init(scale: Int) { operationsPerClient = 14 * scale }
 
   package func run(_ client: SimulatedClient) async {
-    for _ in 0..<200 where !state.withLock({ $0.isSetUp }) {
-      if client.number == 0 { await setUp(client) }
-      await client.think(maxNanoseconds: 1_000_000_000)
-    }
-    for step in 0..<operationsPerClient where state.withLock({ $0.isSetUp }) {
+    for step in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 400_000_000)
       if client.number == 0, client.oneIn(3) {
         await reshape(client)
@@ -51,15 +47,6 @@ package final class TenantWorkload: Workload {
         await book(Int64(client.number * 1_000_000 + step), client)
       }
       state.withLock { $0.operations += 1 }
-    }
-  }
-
-  /// One transaction makes all of it.
-  private func setUp(_ client: SimulatedClient) async {
-    switch await run(Self.schema, client) {
-    case .answer: state.withLock { $0.isSetUp = true }
-    case .refused(let error) where error.state == .duplicateTable: state.withLock { $0.isSetUp = true }
-    case .refused, .unknown, .notSent: break
     }
   }
 
@@ -135,7 +122,6 @@ package final class TenantWorkload: Workload {
   }
 
   package func readAtEnd(of cluster: SimulatedCluster) throws {
-    guard state.withLock({ $0.isSetUp }) else { return }
     func rows(_ sql: String) throws -> [Row] {
       try cluster.run(on: cluster.members[0]) { try await $0.run(sql, timeout: "20s") }
     }

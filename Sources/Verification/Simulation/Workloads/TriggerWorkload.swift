@@ -11,6 +11,7 @@ import Values
 package final class TriggerWorkload: Workload {
   /// `counts` has the number of items for each remainder of their keys.
   package let tables = [Pairs.table("counts", tablets: 2)]
+  package var setup: [String] { [Self.schema] }
   package let clientCount = 5
   private let operationsPerClient: Int
 
@@ -19,7 +20,6 @@ package final class TriggerWorkload: Workload {
     var changed: [Int64: [Int64]] = [:]
     var unknown: Set<Int64> = []
     var operations = 0
-    var isSetUp = false
     var problem: String?
   }
   private let state = Mutex(State())
@@ -69,11 +69,7 @@ package final class TriggerWorkload: Workload {
   package init(scale: Int) { operationsPerClient = 14 * scale }
 
   package func run(_ client: SimulatedClient) async {
-    for _ in 0..<200 where !state.withLock({ $0.isSetUp }) {
-      if client.number == 0 { await setUp(client) }
-      await client.think(maxNanoseconds: 1_000_000_000)
-    }
-    for step in 0..<operationsPerClient where state.withLock({ $0.isSetUp }) {
+    for step in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 400_000_000)
       if client.number == 0, client.oneIn(3) {
         for sql in ["DROP INDEX IF EXISTS items_facts", "CREATE INDEX items_facts ON items USING gin (facts)"] {
@@ -84,15 +80,6 @@ package final class TriggerWorkload: Workload {
       } else {
         await write(Int64(client.number * 1_000_000 + step), client)
       }
-    }
-  }
-
-  /// One transaction makes all of it, so the table is there only with its triggers.
-  private func setUp(_ client: SimulatedClient) async {
-    switch await run(Self.schema, client) {
-    case .answer: state.withLock { $0.isSetUp = true }
-    case .refused(let error) where error.state == .duplicateTable: state.withLock { $0.isSetUp = true }
-    case .refused, .unknown, .notSent: break
     }
   }
 
@@ -176,7 +163,6 @@ package final class TriggerWorkload: Workload {
   private static func integers(_ row: Row) -> [Int64] { row.map { PairTable.integer($0) ?? -1 } }
 
   package func readAtEnd(of cluster: SimulatedCluster) throws {
-    guard state.withLock({ $0.isSetUp }) else { return }
     func rows(_ sql: String) throws -> [Row] {
       try cluster.run(on: cluster.members[0]) { try await $0.run(sql, timeout: "20s") }
     }

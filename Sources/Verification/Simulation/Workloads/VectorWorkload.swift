@@ -9,13 +9,13 @@ import Values
 /// rows by the index with those of a scan, in one statement. With the greatest `hnsw.ef_search` the two are the same.
 package final class VectorWorkload: Workload {
   package let tables: [NewTable] = []
+  package var setup: [String] { [Self.schema] }
   package let clientCount = 4
   private let operationsPerClient: Int
 
   private struct State {
     var operations = 0
     var unknown = 0
-    var isSetUp = false
     var problem: String?
   }
   private let state = Mutex(State())
@@ -32,13 +32,7 @@ package final class VectorWorkload: Workload {
   package init(scale: Int) { operationsPerClient = 10 * scale }
 
   package func run(_ client: SimulatedClient) async {
-    // Each attempt may take 20 s, and all of them have to fit into the time that a run gives its clients.
-    let attempts = client.number == 0 ? 40 : 200
-    for _ in 0..<attempts where !state.withLock({ $0.isSetUp }) {
-      if client.number == 0 { await setUp(client) }
-      await client.think(maxNanoseconds: 1_000_000_000)
-    }
-    for _ in 0..<operationsPerClient where state.withLock({ $0.isSetUp }) {
+    for _ in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 500_000_000)
       if client.number == 0, client.oneIn(4) {
         _ = await run(client.oneIn(3) ? "BEGIN; REINDEX TABLE places; COMMIT" : "REINDEX INDEX places_v", client)
@@ -48,14 +42,6 @@ package final class VectorWorkload: Workload {
       } else {
         await write(client)
       }
-    }
-  }
-
-  private func setUp(_ client: SimulatedClient) async {
-    switch await run(Self.schema, client) {
-    case .answer: state.withLock { $0.isSetUp = true }
-    case .refused(let error) where error.state == .duplicateTable: state.withLock { $0.isSetUp = true }
-    case .refused, .unknown, .notSent: break
     }
   }
 
@@ -116,7 +102,6 @@ package final class VectorWorkload: Workload {
   }
 
   package func readAtEnd(of cluster: SimulatedCluster) throws {
-    guard state.withLock({ $0.isSetUp }) else { return }
     let sql = Self.comparison(near: "'[2, 3, 5]'", keeping: 1)
     judge(try cluster.run(on: cluster.members[0]) { try await $0.run(sql, timeout: "20s") }, of: sql)
   }

@@ -13,6 +13,8 @@ import Values
 package protocol Workload: AnyObject, Sendable {
   /// Tables that are there before the first fault.
   var tables: [NewTable] { get }
+  /// The scripts that make its other objects before the first fault, each in a session of its own.
+  var setup: [String] { get }
   var clientCount: Int { get }
   /// One client's life; returns when it has done its share.
   func run(_ client: SimulatedClient) async
@@ -27,6 +29,7 @@ package protocol Workload: AnyObject, Sendable {
 }
 
 extension Workload {
+  package var setup: [String] { [] }
   package func readAtEnd(of cluster: SimulatedCluster) throws {}
 }
 
@@ -76,7 +79,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   }
 
   /// - Parameter scale: how much there is to do; 1 takes a fraction of a second of real time.
-  package func make(scale: Int) -> any Workload {
+  package func make(scale: Int, seed: UInt64) -> any Workload {
     switch self {
     case .register: RegisterWorkload(scale: scale)
     case .set: SetWorkload(scale: scale)
@@ -105,7 +108,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .trigger: TriggerWorkload(scale: scale)
     case .tenant: TenantWorkload(scale: scale)
     case .report: ReportWorkload(scale: scale)
-    case .constraints: ConstraintWorkload(scale: scale)
+    case .constraints: ConstraintWorkload(scale: scale, seed: seed)
     }
   }
 }
