@@ -149,7 +149,12 @@ final class BackupWatch: Sendable {
   }
 
   private static func tables(of database: DatabaseName?, in catalog: CatalogSnapshot) -> [TableDescriptor] {
-    ["public", "kv0"].flatMap { catalog.objects(in: database?.outer($0) ?? $0) }.filter(\.isTable)
+    func outer(_ name: String) -> String { database?.outer(name) ?? name }
+    let aside = catalog.tables.values.filter {
+      $0.isSchema && $0.name.utf8.starts(with: outer(Alterations.sidePrefix).utf8)
+    }
+    return ([outer("public"), outer("kv0")] + aside.map(\.name).sorted()).flatMap(catalog.objects(in:)).filter(
+      \.isTable)
   }
 
   /// - Returns: nil where an object has changed meanwhile, so that the tables may not be those of that time.

@@ -104,11 +104,16 @@ final class ChangeWatch: Sendable {
     }
   }
 
+  /// A table may move between these schemas. No change tells of the rows that it brings along, so the watch has to read both.
+  private static func isWatched(schema: String) -> Bool {
+    schema == "public" || schema.hasPrefix(Alterations.sidePrefix)
+  }
+
   private static func events(after start: HybridTime, through limits: [HybridTime], at core: NodeCore)
     async throws(SQLError) -> [StreamEvent]
   {
     let order = ChangeStream.Order(
-      database: nil, selection: .tables(.all) { $0.schema == "public" },
+      database: nil, selection: .tables(.all) { isWatched(schema: $0.schema) },
       facts: SessionFacts(user: "apus", database: "apus", processID: 0))
     // No rule forbids a node that the catalog does not have. The rules of a seed may leave no other one for all tables.
     let stream = ChangeStream(order, from: StreamPosition(after: start), through: core.gateway, on: NodeID(0))
@@ -154,8 +159,9 @@ final class ChangeWatch: Sendable {
         last = transaction.end
       }
     }
+    let watched = after.catalog.tables.values.filter { Self.isWatched(schema: $0.schema) }
     // No change tells of a column that comes, goes or gets another type, and the samples do not tell partitions apart.
-    tables: for table in after.catalog.objects(in: "public")
+    tables: for table in watched.sorted(by: { $0.id < $1.id })
     where table.isPublishable && table.isTable && table.partitioning == nil {
       let (former, own) = (before.catalog.tables[table.id], changes.filter { $0.table.id == table.id })
       let columns = table.columns.enumerated().filter { !$1.isHidden }.map { "\($0) \($1.type)" }

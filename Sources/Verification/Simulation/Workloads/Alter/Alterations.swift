@@ -19,8 +19,10 @@ struct Alterations {
   /// For new names and values; no other change has it.
   let number: Int
 
+  /// The name of the second schema begins so, also after it is renamed.
+  static let sidePrefix = "side"
   static let setup = [
-    "CREATE TABLESPACE s0 WITH (survive = 'zone')", "CREATE SCHEMA side0", "CREATE DOMAIN amount AS int",
+    "CREATE TABLESPACE s0 WITH (survive = 'zone')", "CREATE SCHEMA \(sidePrefix)0", "CREATE DOMAIN amount AS int",
     "CREATE TYPE mood AS ENUM ('calm')", "CREATE SEQUENCE counter",
     "CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT $1 * 2'",
   ]
@@ -143,7 +145,7 @@ struct Alterations {
   }
 
   private func rename(_ table: TableDescriptor, _ id: Int) -> Alteration? {
-    guard let side = objects.first(where: { $0.isSchema && $0.name.hasPrefix("side") })?.name,
+    guard let side = objects.first(where: { $0.isSchema && $0.name.hasPrefix(Self.sidePrefix) })?.name,
       let column = table.visibleColumns.first(where: { $0.name.hasPrefix("c") })?.name
     else { return nil }
     let isPublic = table.schema == "public"
@@ -151,7 +153,7 @@ struct Alterations {
       alter(table, "RENAME TO t\(id)_\(number)", Aspect("t\(id) name"), "t\(id)_\(number)"),
       alter(table, "RENAME \(column) TO c\(number)", aspect("column name", id), "c\(number)"),
       alter(table, "SET SCHEMA \(isPublic ? side : "public")", aspect("is aside", id), isPublic ? Self.present : nil),
-      Alteration(sql: "ALTER SCHEMA \(side) RENAME TO side\(number)"),
+      Alteration(sql: "ALTER SCHEMA \(side) RENAME TO \(Self.sidePrefix)\(number)"),
     ])
   }
 
