@@ -242,8 +242,9 @@ extension CatalogPlanner {
     return catalog.transferredStorages(to: table.id, by: owner).compactMap(table.partitionStorages.number).min()
   }
 
-  /// Drops what statements after `statement` have changed; with nil all of it, and everybody may write again.
-  package func discard(_ owner: TransactionID, after statement: UInt32?) -> Plan {
+  /// Drops what statements after `statement` have changed; with nil all of it.
+  /// - Parameter releasesTables: whether other transactions may use a table again of whose changes none is left.
+  package func discard(_ owner: TransactionID, after statement: UInt32?, releasesTables: Bool) -> Plan {
     var plan = Plan()
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
       var left = pending
@@ -258,13 +259,15 @@ extension CatalogPlanner {
       }
       var base = catalog.tables[id]
       if left.states.isEmpty, var restored = base {
-        left.lastVersion += 1
+        left.lastVersion = pending.restoredVersion
         restored.version = left.lastVersion
         // Those that were not dropped in the end can be read again: nobody else wrote meanwhile.
         Self.set(.ready, left.hiddenIndexes, of: &restored)
         base = restored
-        // Until the owner is over the table stays the owner's, as it was.
-        if statement != nil { left.states = [PendingTable.State(statement: 0, table: restored)] }
+        // The lock still belongs to the statement that took it, so a rollback to an earlier savepoint releases it.
+        if !releasesTables {
+          left.states = [PendingTable.State(statement: pending.states[0].statement, table: restored)]
+        }
       }
       guard left.states.isEmpty else {
         plan.puts.append(.pending(id, left))

@@ -18,7 +18,8 @@ package struct CatalogChangeRequest: Sendable {
     /// tablet, which decides.
     case commit(TransactionID, epoch: UInt64, CommitStep)
     /// Drops what statements after this one have changed.
-    case rollBack(TransactionID, to: UInt32)
+    /// With `releasesTables`, other transactions may use the tables again that only those statements have changed.
+    case rollBack(TransactionID, to: UInt32, releasesTables: Bool)
     /// Drops all that a transaction has changed, which can never commit from here on.
     case abort(TransactionID)
     /// Waits until every node has a version (`CatalogService.settle`).
@@ -59,8 +60,8 @@ package struct CatalogChangeRequest: Sendable {
       writer.write(transaction)
       writer.writeFixed(epoch)
       writer.write(commit)
-    case .rollBack(let transaction, let statement):
-      writer.write(UInt8(3))
+    case .rollBack(let transaction, let statement, let releasesTables):
+      writer.write(UInt8(releasesTables ? 6 : 3))
       writer.write(transaction)
       writer.writeVarint(UInt64(statement))
     case .abort(let transaction):
@@ -86,7 +87,8 @@ package struct CatalogChangeRequest: Sendable {
           Owner(transaction: try reader.readTransactionID(), statement: try reader.readNarrow())
         })
     case 2: action = .commit(try reader.readTransactionID(), epoch: try reader.readFixed(), try reader.readCommitStep())
-    case 3: action = .rollBack(try reader.readTransactionID(), to: try reader.readNarrow())
+    case let tag where tag == 3 || tag == 6:
+      action = .rollBack(try reader.readTransactionID(), to: try reader.readNarrow(), releasesTables: tag == 6)
     case 4: action = .abort(try reader.readTransactionID())
     case 5: action = .settle(try reader.readVarint())
     default: throw .malformed(what: "request to the catalog's leader")

@@ -136,13 +136,14 @@ package actor CatalogService {
       }
     case .commit(let transaction, let epoch, let commit):
       return await self.commit(transaction, epoch, commit, planner)
-    case .rollBack(let transaction, let statement): plan = planner.discard(transaction, after: statement)
+    case .rollBack(let transaction, let statement, let releasesTables):
+      plan = planner.discard(transaction, after: statement, releasesTables: releasesTables)
     case .abort(let transaction):
       // First, so that nothing which is dropped here can be committed.
       let abort = TransactionRequest(tablet: .catalog, transaction: transaction, epoch: 0, step: .abort)
       let answer = await host.step(abort)
       guard case .done = answer else { return answer.refusal(as: CatalogChangeOutcome.self) ?? .notReady }
-      plan = planner.discard(transaction, after: nil)
+      plan = planner.discard(transaction, after: nil, releasesTables: true)
     case .settle(let version): return .done(CatalogChangeOutcome(result: .done(skipped: []), version: version))
     }
     if plan.isEmpty {

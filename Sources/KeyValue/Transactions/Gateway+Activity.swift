@@ -97,9 +97,14 @@ extension GatewayTransaction {
     func microseconds(since past: UInt64) -> UInt64 { (now - min(now, past)) / 1000 }
     let waits = currentWaits
     return state.withLock { state in
-      let touched = state.participants.values.sorted { $0.tablet.id < $1.tablet.id }.map {
-        TransactionActivity.Touched(
-          tablet: $0.tablet.id, relations: $0.relations, pendingBytes: UInt64($0.pendingBytes))
+      let uses = state.firstUses
+      let touched = state.participants.values.sorted { $0.tablet.id < $1.tablet.id }.map { participant in
+        var relations: [TableID: Bool] = [:]
+        for (relation, writes) in participant.relations {
+          relations[relation] = uses[relation].map { writes && $0.write != nil }
+        }
+        return TransactionActivity.Touched(
+          tablet: participant.tablet.id, relations: relations, pendingBytes: UInt64(participant.pendingBytes))
       }
       let wait = waits.last.map { wait in
         TransactionActivity.Wait(

@@ -123,8 +123,7 @@ extension GatewayTransaction {
   /// Whether it has locked rows of a table, or written some.
   func uses(_ table: TableID, writing: Bool = false) -> Bool {
     state.withLock { state in
-      state.loading.contains(table)
-        || state.participants.values.contains { $0.relations[table].map { $0 || !writing } ?? false }
+      state.loading.contains(table) || state.firstUses[table].map { $0.write != nil || !writing } ?? false
     }
   }
 }

@@ -82,6 +82,7 @@ extension GatewayTransaction {
     state.withLock { state in
       for one in placed {
         state.note(writing: one.relation)
+        state.note(using: one.relation.id, writes: true, by: state.statement + 1)
         state.participants[one.tablet.id, default: Participant(tablet: one.tablet)].touch(one.relation.id, writes: true)
       }
     }

@@ -150,6 +150,10 @@ extension GatewayTransaction {
   /// A bulk write has to know that the transaction has rows in a table, whatever id that had then.
   private func inheritWrites(_ ids: [TableID: TableID]) {
     state.withLock { state in
+      for (old, new) in ids {
+        guard let use = state.firstUses[old] else { continue }
+        state.note(using: new, writes: use.write != nil, by: state.statement)
+      }
       for (tablet, participant) in state.participants {
         for (old, new) in ids {
           if let writes = participant.relations[old] { state.participants[tablet]?.touch(new, writes: writes) }
@@ -218,16 +222,34 @@ extension GatewayTransaction {
     // This node's catalog cannot tell: it may lack the change yet.
     guard last > mark.sequence else { return }
     let catalog = gateway.catalog
-    let outcome = try await gateway.ask(.rollBack(id, to: mark.sequence), deadline: soon)
+    let releasesTables = mark.releasesTables && catalog.clusterVersion >= ClusterVersion.releasedTables
+    if releasesTables { prepareRelease(after: mark, in: catalog) }
+    let outcome = try await gateway.ask(
+      .rollBack(id, to: mark.sequence, releasesTables: releasesTables), deadline: soon)
     await gateway.services.catalogReached(outcome.version)
     // What was written to tables that are not made in the end is gone with them.
     let made = catalog.pending.filter { $0.value.owner == id && catalog.tables[$0.key] == nil }.keys
     let left = gateway.catalog
     state.withLock { state in
-      state.lastChange = mark.sequence
+      if releasesTables { state.lastChange = mark.sequence }
       for table in made where left.pending[table] == nil { state.written[table] = nil }
       state.fenced = state.fenced.filter { left.pending[$0]?.owner == id }
       state.fencedAtSnapshot.formIntersection(state.fenced)
+    }
+  }
+
+  /// A released table has its former definition under a new version, and the rows that the transaction wrote before the mark are
+  /// right under that one. This comes before the rollback, whose answer waits for the writers of older versions.
+  private func prepareRelease(after mark: SavepointMark, in catalog: CatalogSnapshot) {
+    state.withLock { state in
+      for (table, pending) in catalog.pending where pending.owner == id && pending.states[0].statement > mark.sequence {
+        guard let restored = catalog.tables[table] else { continue }
+        state.fenced.remove(table)
+        if state.written[table] != nil { state.written[table] = pending.restoredVersion }
+        if let known = state.storages[table], pending.states.contains(where: { $0.table?.storage == known }) {
+          state.storages[table] = restored.storage
+        }
+      }
     }
   }
 

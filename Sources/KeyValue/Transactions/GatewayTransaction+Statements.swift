@@ -36,6 +36,7 @@ extension GatewayTransaction {
         let writes = if case .rows = part.payload { true } else { false }
         let relation = if case .lock(let read, _) = part.payload { read.table } else { table.id }
         state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(relation, writes: writes)
+        state.note(using: relation, writes: writes, by: state.statement)
       }
       state.begin(state.statement)
       if searches, state.searchingSince == nil { state.searchingSince = gateway.clock.latest() }

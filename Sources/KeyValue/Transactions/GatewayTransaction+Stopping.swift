@@ -59,6 +59,7 @@ extension GatewayTransaction {
         state.written[state.firstWrites.removeLast().table] = nil
         if options.isolation == .readCommitted { state.storages[last.table] = nil }
       }
+      if mark.releasesTables { state.forgetUses(after: mark.sequence) }
     }
     try await rollBackSchema(to: mark)
   }

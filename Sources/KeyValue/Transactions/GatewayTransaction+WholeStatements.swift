@@ -133,6 +133,7 @@ extension GatewayTransaction.State {
     }
     func note(_ relation: TableDescriptor, writes: Bool) {
       if writes { self.note(writing: relation, by: statement) }
+      self.note(using: relation.id, writes: writes, by: statement)
       participants[route.tablet]?.touch(relation.id, writes: writes)
     }
     if case .lock = route.payload { note(route.table, writes: false) } else { note(route.table, writes: true) }

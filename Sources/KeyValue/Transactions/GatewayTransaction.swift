@@ -110,6 +110,9 @@ package final class GatewayTransaction: Transaction {
     var hasLostLocks = false
     /// The last statement that has written to each relation, or tried to.
     var lastWrites: [TableID: UInt32] = [:]
+    /// The first statement that has locked or written rows of each relation, and the first that has written some. A change of the
+    /// relation waits for the transaction, unless a savepoint has undone these statements.
+    var firstUses: [TableID: (lock: UInt32, write: UInt32?)] = [:]
     /// The statements that were rolled back, ascending.
     var undone: [ClosedRange<UInt32>] = []
 
@@ -119,6 +122,18 @@ package final class GatewayTransaction: Transaction {
       written[table.id] = min(written[table.id] ?? .max, table.version)
       storages[table.id] = table.storage
       lastWrites[table.id] = statement ?? self.statement + 1
+    }
+
+    mutating func note(using relation: TableID, writes: Bool, by statement: UInt32) {
+      let known = firstUses[relation]
+      guard known == nil || writes && known?.write == nil else { return }
+      firstUses[relation] = (known?.lock ?? statement, writes ? statement : nil)
+    }
+
+    mutating func forgetUses(after statement: UInt32) {
+      for (relation, use) in firstUses where use.write ?? use.lock > statement {
+        firstUses[relation] = use.lock > statement ? nil : (use.lock, nil)
+      }
     }
   }
 

@@ -165,7 +165,7 @@ package protocol Transaction: AnyObject, Sendable {
 
   /// Where `rollback(to:)` can go back to: before everything that comes after this call.
   func mark() -> SavepointMark
-  /// Undoes the writes since the mark. Locks stay until the transaction ends.
+  /// Undoes the writes and the changes of the catalog since the mark.
   func rollback(to mark: SavepointMark) async throws(SQLError)
 
   /// From here on it only keeps its locks, until it is rolled back or this node is gone: also where other nodes are lost.

@@ -53,6 +53,9 @@ package struct RowLocking: Hashable, Sendable {
 package struct SavepointMark: Hashable, Comparable, Sendable {
   /// Statements of the transaction before it.
   package var sequence: UInt32
+  /// Whether a rollback to it also releases the tables that were locked since. A statement that runs again keeps its tables, so
+  /// that it does not lose against the same transaction twice.
+  package var releasesTables = false
   package init(sequence: UInt32) { self.sequence = sequence }
   package static func < (a: Self, b: Self) -> Bool { a.sequence < b.sequence }
 }

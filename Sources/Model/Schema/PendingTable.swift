@@ -45,6 +45,9 @@ package struct PendingTable: Sendable {
 
   /// As the owner sees it now.
   package var newest: TableDescriptor? { states.last?.table }
+
+  /// The version that the table gets when a rollback drops all states.
+  package var restoredVersion: UInt32 { lastVersion + 1 }
 }
 
 extension CatalogSnapshot {

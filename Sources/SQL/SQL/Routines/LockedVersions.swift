@@ -2,7 +2,8 @@ import Keys
 import Schema
 import Synchronization
 
-/// `LOCK` gives a table a new version with the same definition. A statement whose function or trigger takes the lock goes on under it.
+/// `LOCK` gives a table a new version with the same definition, and so does the rollback that releases it. A statement whose function
+/// or trigger does either goes on under the new version.
 final class LockedVersions: Sendable {
   private struct Lock {
     var transaction: TransactionID
@@ -15,7 +16,18 @@ final class LockedVersions: Sendable {
   func note(_ table: TableID, from before: UInt32, to after: UInt32, in transaction: TransactionID) {
     locks.withLock { locks in
       locks = locks.filter { $0.value.transaction == transaction }
-      locks[table] = Lock(transaction: transaction, before: before, after: after)
+      let first = locks[table].flatMap { $0.after == before ? $0.before : nil } ?? before
+      locks[table] = Lock(transaction: transaction, before: first, after: after)
+    }
+  }
+
+  /// Takes the catalogs before and after a rollback to a savepoint.
+  func followRelease(from before: CatalogSnapshot, to after: CatalogSnapshot) {
+    locks.withLock { locks in
+      for (table, lock) in locks where after.holder(of: table) != lock.transaction {
+        guard let held = before.pending[table], held.owner == lock.transaction else { continue }
+        locks[table]?.after = held.restoredVersion
+      }
     }
   }
 
@@ -25,9 +37,9 @@ final class LockedVersions: Sendable {
   }
 
   func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32 {
-    guard let lock = locks.withLock({ $0[table] }), lock.transaction == transaction, lock.before == planned else {
-      return planned
-    }
+    guard let lock = locks.withLock({ $0[table] }), lock.transaction == transaction,
+      lock.before <= planned, planned < lock.after
+    else { return planned }
     return lock.after
   }
 }

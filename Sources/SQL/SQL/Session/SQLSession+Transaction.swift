@@ -102,7 +102,7 @@ extension SQLSession {
         portals = portals.filter { $0.value.number < savepoint.portalNumber || $0.value.hold == .held }
         // What came since is undone in any case: nobody need wait for its locks. Where this fails, ROLLBACK TO will say so.
         transaction?.keepID()
-        if let mark = savepoint.mark { try? await transaction?.data?.rollback(to: mark) }
+        try? await rollBackData(to: savepoint)
         activity.releaseTables(keeping: savepoint.tableLockCount)
         await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
         return
@@ -335,10 +335,9 @@ extension SQLSession {
     guard let transaction else { return }
     let savepoint = transaction.savepoints[index]
     transaction.keepID()
-    if let mark = savepoint.mark { try await transaction.data?.rollback(to: mark) }
+    try await rollBackData(to: savepoint)
     activity.releaseTables(keeping: savepoint.tableLockCount)
     await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
-    routines.lockedVersions.forgetThose(notIn: catalog)
     transaction.savepoints.removeSubrange((index + 1)...)
     transaction.savepointBytes = savepoint.savepointBytes + SessionTransaction.bytesPerSavepoint
     self.transaction?.phase = .block
@@ -348,6 +347,15 @@ extension SQLSession {
     settings.restore(savepoint.settings)
     giveBackMemory()
     portals = portals.filter { $0.value.number < savepoint.portalNumber || $0.value.hold == .held }
+  }
+
+  private func rollBackData(to savepoint: SessionTransaction.Savepoint) async throws(SQLError) {
+    guard var mark = savepoint.mark, let data = transaction?.data else { return }
+    mark.releasesTables = true
+    let before = catalog
+    try await data.rollback(to: mark)
+    routines.lockedVersions.followRelease(from: before, to: catalog)
+    routines.lockedVersions.forgetThose(notIn: catalog)
   }
 
   private func savepoint(named name: String) throws(SQLError) -> Int {

@@ -67,6 +67,11 @@ package final class SchemaWorkload: Workload {
     let notesFirst = client.oneIn(2)
     if notesFirst { script.append(note) }
     if client.oneIn(3) {
+      // The rollback releases the table, in which the transaction may have its note already.
+      let changes = ["LOCK notes", "TRUNCATE notes", "DROP INDEX IF EXISTS notes_v", "ALTER TABLE notes ADD w int"]
+      script += ["SAVEPOINT s", changes[Int(client.random(below: UInt64(changes.count)))], "ROLLBACK TO s"]
+    }
+    if client.oneIn(3) {
       script += [
         "SAVEPOINT s", "CREATE TABLE \(Self.left(number)) (k bigint PRIMARY KEY, v bigint)",
         "INSERT INTO \(Self.left(number)) VALUES (1, 7)", "ROLLBACK TO s",

@@ -1,7 +1,7 @@
 import TestSupport
 
 /// Draws schema changes and writes on one table, at `READ COMMITTED`. It leaves out what is meant to differ: queries, which
-/// neither wait for a schema change nor hold one up, and savepoints, whose rollback keeps the table.
+/// neither wait for a schema change nor hold one up.
 struct RandomSchemaSteps: StepSource {
   static let setup = [
     "DROP TABLE IF EXISTS items, former", "DROP SEQUENCE IF EXISTS counter", "CREATE SEQUENCE counter",
@@ -39,9 +39,13 @@ struct RandomSchemaSteps: StepSource {
     guard left < 0 || Int.random(in: 0..<12, using: &random) < (isInBlock ? 3 : 7) else {
       return IsolationScript.Step(session: session, statement: statement(of: session, &random))
     }
+    if isInBlock, left >= 0, Bool.random(using: &random) {
+      let command = Int.random(in: 0..<3, using: &random) == 0 ? "SAVEPOINT s" : "ROLLBACK TO s"
+      return IsolationScript.Step(session: session, statement: command)
+    }
     inBlock[session] = !isInBlock
     let end = Int.random(in: 0..<4, using: &random) == 0 ? "ROLLBACK" : "COMMIT"
-    return IsolationScript.Step(session: session, statement: isInBlock ? end : "BEGIN")
+    return IsolationScript.Step(session: session, statement: isInBlock ? end : "BEGIN; SAVEPOINT s")
   }
 
   private mutating func statement(of session: String, _ random: inout Seed) -> String {

@@ -10,6 +10,10 @@ DROP TABLE emptied
 CREATE TABLE steps (id int PRIMARY KEY, place bigint UNIQUE)
 CREATE FUNCTION next_place() RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN LOCK steps IN EXCLUSIVE MODE; RETURN (SELECT count(*) FROM steps); END $$
 INSERT INTO steps VALUES (1, next_place()) RETURNING *
+CREATE FUNCTION tried(place bigint) RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN LOCK steps IN EXCLUSIVE MODE; RETURN place / 0; EXCEPTION WHEN division_by_zero THEN RETURN place; END $$
+INSERT INTO steps VALUES (-1, tried(-1)), (-2, tried(-2)) RETURNING *
+UPDATE steps SET place = tried(place * 10) WHERE id < 0 RETURNING *
+DELETE FROM steps WHERE id < 0
 CREATE FUNCTION place() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.place := next_place() + NEW.id * 100; RETURN NEW; END $$
 CREATE TRIGGER place BEFORE INSERT OR UPDATE ON steps FOR EACH ROW EXECUTE FUNCTION place()
 INSERT INTO steps VALUES (2), (3) RETURNING *

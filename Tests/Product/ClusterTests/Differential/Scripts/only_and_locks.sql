@@ -48,6 +48,12 @@ TABLE held
 ALTER TABLE plain ADD n int
 CREATE TABLE fresh (id int)
 TABLE held
+SAVEPOINT s
+LOCK trips
+TRUNCATE trips
+INSERT INTO trips VALUES (3, 3)
+ROLLBACK TO s
+TABLE held
 -- PREPARE TRANSACTION ends its block, also where it fails.
 CREATE TEMPORARY TABLE scratch (a int)
 SAVEPOINT s
