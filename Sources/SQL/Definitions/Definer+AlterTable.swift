@@ -159,7 +159,7 @@ extension Definer {
       guard try await dropConstraint(name, of: table, cascade: cascade, changes) else {
         let missing = "constraint \"\(name)\" of relation \"\(table.name)\" does not exist"
         guard isMissingFine else { throw SQLError(.undefinedObject, missing) }
-        try await notice(SQLError(SQLState(code: "00000"), "\(missing), skipping"), .notice)
+        try await skip(missing)
         return
       }
     case .skipForeignKeys(let skips):
@@ -173,15 +173,12 @@ extension Definer {
     case .addColumn(let column, let ifNotExists):
       if ifNotExists, table.column(named: column.name) != nil {
         return try await skip(
-          existing: "column \"\(column.name)\" of relation \"\(table.name)\" already exists", .duplicateColumn)
+          "column \"\(column.name)\" of relation \"\(table.name)\" already exists", .duplicateColumn)
       }
       try await add(column, to: table, changes)
     case .dropColumn(let name, let isMissingFine, let cascade):
       if isMissingFine, table.visibleColumns.allSatisfy({ $0.name != name }) {
-        try await notice(
-          SQLError(
-            SQLState(code: "00000"), "column \"\(name)\" of relation \"\(table.name)\" does not exist, skipping"),
-          .notice)
+        try await skip("column \"\(name)\" of relation \"\(table.name)\" does not exist")
         return
       }
       try await dropColumn(name, of: table, cascade: cascade, changes)

@@ -26,7 +26,7 @@ extension Definer {
     if isRelation(new.name, in: table.schema) {
       let existing = "relation \"\(new.name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
-      try await skip(existing: existing, .duplicateTable)
+      try await skip(existing, .duplicateTable)
       return
     }
     try await requireNoPendingChecks(of: [table.id], for: "CREATE INDEX", changes)
@@ -36,8 +36,7 @@ extension Definer {
     let isMade = try await build(
       new, on: table, isOnly: syntax.relation.isOnly, ifNotExists: syntax.ifNotExists, changes)
     if !isMade {
-      try await notice(
-        SQLError(.duplicateTable, "relation \"\(new.name)\" already exists, skipping"), .notice)
+      try await noticeSkipping("relation \"\(new.name)\" already exists", .duplicateTable)
     }
   }
 
@@ -59,8 +58,7 @@ extension Definer {
       guard let found else {
         if let table = primaryKeyTable(relation) { throw .neededByConstraint(relation.name, on: table) }
         guard ifExists else { throw SQLError(.undefinedObject, "index \"\(relation.name)\" does not exist") }
-        try await notice(
-          SQLError(SQLState(code: "00000"), "index \"\(relation.name)\" does not exist, skipping"), .notice)
+        try await skip("index \"\(relation.name)\" does not exist")
         continue
       }
       guard let base = found.indexedTable, let table = catalog.tables[base],

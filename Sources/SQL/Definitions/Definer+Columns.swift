@@ -286,7 +286,7 @@ extension Definer {
     guard column.defaultValue?.isIdentity ?? false else {
       let missing = "column \"\(name)\" of relation \"\(table.name)\" is not an identity column"
       guard ifExists else { throw SQLError(.objectNotInPrerequisiteState, missing) }
-      return try await notice(SQLError(SQLState(code: "00000"), "\(missing), skipping"), .notice)
+      return try await skip(missing)
     }
     // Its sequence goes with it.
     try await changes.redefine(table.id) { table throws(SQLError) in
@@ -324,7 +324,7 @@ extension Definer {
     guard column.isGenerated else {
       let missing = "column \"\(name)\" of relation \"\(table.name)\" is not a stored generated column"
       guard ifExists else { throw SQLError(.objectNotInPrerequisiteState, missing) }
-      return try await notice(SQLError(SQLState(code: "00000"), "\(missing), skipping"), .notice)
+      return try await skip(missing)
     }
     try await changes.redefine(table.id) { table in
       if let position = table.position(ofColumn: column.id) { table.columns[position].defaultValue = nil }

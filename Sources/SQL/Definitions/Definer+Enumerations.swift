@@ -45,7 +45,7 @@ extension Definer {
     if case .add(let label, _, _, ifNotExists: true) = change,
       found.labels?.contains(where: { $0.name == label }) ?? false
     {
-      return try await skip(existing: "enum label \"\(label)\" already exists", .duplicateObject)
+      return try await skip("enum label \"\(label)\" already exists", .duplicateObject)
     }
     if case .rename(let old, _) = change { try await protectOldViews(naming: old, changes) }
     try await changes.redefine(found.id) { type throws(SQLError) in

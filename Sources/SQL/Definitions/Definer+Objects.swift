@@ -7,17 +7,17 @@ import Values
 
 /// Schemas, sequences, and what can be said of any object: its name, its schema, a comment, its end.
 extension Definer {
+  /// For `IF EXISTS` and `IF NOT EXISTS`. The statement that dropped or made the object may have ended with an unknown outcome,
+  /// before all nodes had its change. An empty change of the catalog waits for them, so the client finds the same through any node.
   package func skip(
     _ message: String, _ state: SQLState = SQLState(code: "00000")
   ) async throws(SQLError) {
-    try await notice(SQLError(state, "\(message), skipping"), .notice)
+    _ = try await dataPlane.change(.dropObjects([], cascade: false), deadline: executor.deadline)
+    try await noticeSkipping(message, state)
   }
 
-  /// For `IF NOT EXISTS`. The statement that made the object may have ended with an unknown outcome, before all nodes had it.
-  /// An empty change of the catalog waits for them, so the client can use the object through any node.
-  func skip(existing message: String, _ state: SQLState) async throws(SQLError) {
-    _ = try await dataPlane.change(.dropObjects([], cascade: false), deadline: executor.deadline)
-    try await skip(message, state)
+  func noticeSkipping(_ message: String, _ state: SQLState) async throws(SQLError) {
+    try await notice(SQLError(state, "\(message), skipping"), .notice)
   }
 
   // MARK: - Making
@@ -38,7 +38,7 @@ extension Definer {
       let existing = "schema \"\(name)\" already exists"
       let state = SQLState(code: "42P06")
       guard ifNotExists else { throw SQLError(state, existing) }
-      return try await skip(existing: existing, state)
+      return try await skip(existing, state)
     }
     var schema = TableDescriptor(.schema, schema: "", name: name)
     schema.access = rights.of(owner).access(ofNew: .schema, in: nil)

@@ -16,7 +16,7 @@ extension Definer {
       if context.catalog.relation(schema: schema, name: relation.name) != nil {
         let existing = "relation \"\(relation.name)\" already exists"
         guard ifNotExists else { throw SQLError(.duplicateTable, existing) }
-        return try await skip(existing: existing, .duplicateTable)
+        return try await skip(existing, .duplicateTable)
       }
       let builder = try SequenceBuilder(cache: context.sequenceCache, options)
       var sequence = TableDescriptor(

@@ -30,16 +30,16 @@ extension Definer {
     if context.catalog.relation(schema: table.name.schema, name: table.name.name) != nil {
       let existing = "relation \"\(table.name.name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
-      if context.isTemporary(new: syntax.relation) { return try await skip(existing, .duplicateTable) }
-      try await skip(existing: existing, .duplicateTable)
+      // No other node uses a temporary table.
+      if context.isTemporary(new: syntax.relation) { return try await noticeSkipping(existing, .duplicateTable) }
+      try await skip(existing, .duplicateTable)
       return
     }
     let result = try await changes.change(.createTable(table, ifNotExists: syntax.ifNotExists))
     session.note(syntax.onCommit, of: table.name)
     if case .done(let skipped) = result {
       for name in skipped {
-        try await notice(
-          SQLError(.duplicateTable, "relation \"\(name.name)\" already exists, skipping"), .notice)
+        try await noticeSkipping("relation \"\(name.name)\" already exists", .duplicateTable)
       }
     }
   }
@@ -82,8 +82,7 @@ extension Definer {
         guard ifExists else {
           throw SQLError(.undefinedTable, "table \"\(relation.name)\" does not exist")
         }
-        try await notice(
-          SQLError(SQLState(code: "00000"), "table \"\(relation.name)\" does not exist, skipping"), .notice)
+        try await skip("table \"\(relation.name)\" does not exist")
       }
     }
     let ids = names.compactMap { context.catalog.table(schema: $0.schema, name: $0.name)?.id }
@@ -109,8 +108,7 @@ extension Definer {
       table = try binder.table(relation)
     } catch {
       if ifExists, error.state == .undefinedTable {
-        try await notice(
-          SQLError(SQLState(code: "00000"), "relation \"\(relation.name)\" does not exist, skipping"), .notice)
+        try await skip("relation \"\(relation.name)\" does not exist")
         return
       }
       throw error.located(in: text)

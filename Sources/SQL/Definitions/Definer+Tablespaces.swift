@@ -17,7 +17,7 @@ extension Definer {
       _ = try await dataPlane.change(.tablespace(name, change), deadline: executor.deadline)
     } catch {
       guard ifExists, error.state == .undefinedObject else { throw error }
-      try await notice(SQLError(SQLState(code: "00000"), "\(error.message), skipping"), .notice)
+      try await skip(error.message)
     }
     return command
   }

@@ -133,7 +133,7 @@ extension Definer {
       if context.catalog.relation(schema: schema, name: syntax.relation.name) != nil {
         let existing = "relation \"\(syntax.relation.name)\" already exists"
         guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
-        try await skip(existing: existing, .duplicateTable)
+        try await skip(existing, .duplicateTable)
         return nil
       }
       let count = statement.parameterCount

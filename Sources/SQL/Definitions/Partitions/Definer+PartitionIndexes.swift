@@ -15,7 +15,7 @@ extension Definer {
     if let name = syntax.name, isRelation(name, in: object.schema) {
       let existing = "relation \"\(name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
-      return try await skip(existing: existing, .duplicateTable)
+      return try await skip(existing, .duplicateTable)
     }
     let new: NewIndex
     do throws(SQLError) {

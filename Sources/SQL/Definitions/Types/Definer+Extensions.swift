@@ -12,7 +12,7 @@ extension Definer {
     if name == Extension.language.name || catalog.installed(extension: name) != nil {
       let existing = "extension \"\(name)\" already exists"
       guard ifNotExists else { throw SQLError(.duplicateObject, existing) }
-      return try await skip(existing: existing, .duplicateObject)
+      return try await skip(existing, .duplicateObject)
     }
     guard let known = Extension.named(name) else {
       throw SQLError(
