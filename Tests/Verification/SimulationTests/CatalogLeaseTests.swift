@@ -1,7 +1,9 @@
+import Keys
 import Node
 import Runtime
 import Schema
 import Simulation
+import Tablet
 import Testing
 import Values
 
@@ -33,6 +35,63 @@ struct CatalogLeaseTests {
     #expect(cluster.registry.core(of: 3)?.gateway.catalogIsCurrent == true)
     _ = try cluster.run(on: 1) { try await $0.run(create, timeout: "20s") }
     #expect(try outcome(of: "SELECT k FROM t", on: 3, cluster)?.state == .cannotConnectNow)
+  }
+
+  @Test("has no lease any more when IF EXISTS has missed a table after an unanswered DROP")
+  func skippedDrop() throws {
+    let cluster = try begin()
+    _ = try cluster.run(on: 1) { try await $0.run("CREATE TABLE t (k int8 PRIMARY KEY)", timeout: "20s") }
+    cluster.world.network.partition([[1, 2], [3]])
+    let core = try #require(cluster.registry.core(of: 1))
+    core.runtime.loops[0].spawn { _ = try? await core.run("DROP TABLE t", timeout: "20s") }
+    let isGone = { core.catalog.current.relation(schema: "public", name: "t") == nil }
+    try #require(cluster.world.run(until: isGone, limitNanoseconds: 20_000_000_000) == true)
+    #expect(cluster.registry.core(of: 3)?.gateway.catalogIsCurrent == true)
+    _ = try cluster.run(on: 1) { try await $0.run("DROP TABLE IF EXISTS t", timeout: "20s") }
+    #expect(cluster.registry.core(of: 3)?.gateway.catalogIsCurrent == false)
+  }
+
+  @Test("does not answer a query without tables from its older catalog")
+  func namesInValues() throws {
+    let cluster = try begin()
+    let setup = """
+      CREATE TABLE t (k int8); CREATE TYPE mood AS ENUM ('calm');
+      CREATE FUNCTION "Fee"() RETURNS int LANGUAGE sql AS 'SELECT 1'
+      """
+    _ = try cluster.run(on: 1) { try await $0.run(setup, timeout: "20s") }
+    cluster.world.network.partition([[1, 2], [3]])
+    cluster.advance(seconds: 5)
+    let values = [
+      "'t'::regclass", "TO_REGCLASS('u')", "has_table_privilege('t', 'SELECT')", "\"Fee\"()", "'calm'::mood",
+    ]
+    for value in values {
+      #expect(try outcome(of: "SELECT \(value)", on: 3, cluster)?.state == .cannotConnectNow, "\(value)")
+    }
+    #expect(try outcome(of: "SELECT 'regclass', version(), pg_is_in_recovery()", on: 3, cluster) == nil)
+  }
+
+  @Test(
+    "fails a transaction with 40001 whose first change the leader has made, and dropped before the node heard of it")
+  func lostFirstChange() throws {
+    let cluster = try begin()
+    let leader = try #require(
+      try cluster.members.first { node in
+        try cluster.run(on: node) { await $0.tablets.host(of: .catalog).isServing(.catalog) }
+      })
+    let gateway = try #require(cluster.members.first { $0 != leader })
+    let catalog = try #require(cluster.registry.core(of: leader)).catalog
+    let session = try OpenSession(on: gateway, of: cluster)
+    let answer = try session.start("BEGIN; CREATE TABLE t (k int8 PRIMARY KEY); INSERT INTO t VALUES (1)")
+    try #require(
+      cluster.world.run(until: { !catalog.current.pending.isEmpty }, limitNanoseconds: 20_000_000_000) == true)
+    cluster.world.network.partition([cluster.members.filter { $0 != gateway }, [gateway]])
+    try #require(
+      cluster.world.run(until: { catalog.current.pending.isEmpty }, limitNanoseconds: 60_000_000_000) == true)
+    // The first answer is lost, so the node asks again and hears only that the change was made.
+    cluster.world.network.reset(gateway, leader)
+    cluster.world.network.heal()
+    let error = #expect(throws: SQLError.self) { try answer() }
+    #expect(error?.state == .serializationFailure, "\(error as Any)")
   }
 
   @Test("does not read a table that was dropped, where another has its name now")

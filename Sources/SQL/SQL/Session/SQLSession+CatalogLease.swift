@@ -29,7 +29,28 @@ extension SQLSession {
   /// Whether the statement means something else with another catalog; one that cannot be planned may be right with it.
   private func needsCatalog(_ statement: CachedStatement) -> Bool {
     guard let plan = try? plan(of: statement) else { return true }
-    return plan.readsCatalog
+    if case .utility = plan.body { return plan.readsCatalog }
+    return plan.readsCatalog || namesObjects(in: statement.statement.text)
+  }
+
+  /// Whether the values of a query come from the catalog, as in `SELECT to_regclass('t')`. Its plan may have only constants for them.
+  private func namesObjects(in text: String) -> Bool {
+    let bytes = Array(text.utf8)
+    var names: Set<String> = []
+    for token in Lexer.tokens(of: bytes) where token.kind == .word || token.kind == .quotedName {
+      let written = String(decoding: bytes[token.start..<token.end], as: UTF8.self)
+      names.formUnion(SQLText.names(in: written, separator: ".") ?? [])
+    }
+    // The views of `sys` answer without a lease, with whatever names the node knows.
+    if names.contains("sys") { return false }
+    let families = /(to_)?reg(class|type|proc|procedure|oper|operator|namespace|role|collation|config|dictionary)/
+    let inquiries = /pg_get_\w+|has_\w+_privilege|pg_has_role|\w+_description|pg_\w*(relation|table|indexes)_size/
+    if names.contains(where: { $0.wholeMatch(of: families) != nil || $0.wholeMatch(of: inquiries) != nil }) {
+      return true
+    }
+    return catalog.tables.values.contains { object in
+      object.function.map { names.contains($0.name) } ?? (object.isType && names.contains(object.name))
+    }
   }
 }
 
