@@ -100,8 +100,22 @@ package enum TextFormat {
     if text == "-" { return 0 }
     if text.utf8.first?.isASCIIDigit == true, text.utf8.allSatisfy(\.isASCIIDigit) { return try parseOID(text) }
     if type.isSearchName {
-      do throws(SQLError) { return try SearchLanguage.named(text, as: type).oid(as: type) } catch {
+      var builtIn: SearchLanguage?
+      do throws(SQLError) { builtIn = try SearchLanguage.named(text, as: type) } catch {
         if settings.names == nil { throw error }
+      }
+      if let builtIn {
+        // A stored query keeps the text of an array or a row, and would mean another object under another search path.
+        let name = builtIn.name(as: type)
+        if !text.contains("."), settings.names?.name(of: builtIn.oid(as: type), as: type) == "pg_catalog." + name,
+          builtIn != .unaccent
+        {
+          throw SQLError(
+            .featureNotSupported,
+            "the name \"\(name)\" here, while the search path hides the built-in text search object, is not supported",
+            hint: "Write the name with its schema.")
+        }
+        return builtIn.oid(as: type)
       }
     }
     guard let names = settings.names else {

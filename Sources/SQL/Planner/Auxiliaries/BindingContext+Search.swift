@@ -44,17 +44,25 @@ extension BindingContext {
         "a computed name of a text search object, while the search path hides the built-in \"\(hidden)\",",
         hint: "Write the name as a literal, or put pg_catalog first.", at: location)
     }
-    if type.kind.element != nil, case .text(let text) = value {
-      try type.requireNoHiddenSearchName(in: text) { word, _ in namesakes[word] != nil }
-      return nil
-    }
-    guard case .text(let text) = value, let parts = SQLText.names(in: text, separator: "."), parts.count == 1,
+    guard type.kind.element == nil, case .text(let text) = value,
+      let parts = SQLText.names(in: text, separator: "."), parts.count == 1,
       let id = namesakes[parts[0]]
     else { return nil }
     let own = Expression.constant(.oid(id.rawValue), type)
     names?.note(literal: name, as: own, at: location)
     names?.note(operand: own, at: location)
     return own
+  }
+
+  /// The settings that convert a value to a type. In stored SQL, the name of a built-in text search object means that one under any
+  /// search path.
+  func settings(converting value: Expression, to type: SQLType) -> FormatSettings {
+    guard isStored, (type.kind.element ?? type.kind).isSearchName, case .constant(.text(let text), _) = value,
+      (try? TextFormat.parse(text, as: type, now: 0)) != nil
+    else { return format }
+    var builtIn = format
+    builtIn.names = nil
+    return builtIn
   }
 
   /// The further arguments by which a function of text search knows the objects of users (see `SearchConfiguration`).
@@ -80,26 +88,5 @@ extension BindingContext {
       return (object.id.rawValue, SearchConfiguration(mappings.mapValues { $0.compactMap(dictionary) }))
     }
     return SearchConfiguration.arguments(for: definitions, as: name.type.kind)
-  }
-}
-
-extension SQLType {
-  /// For the text of a parameter or of a field of COPY.
-  /// - Throws: 0A000 where it has the bare name of a built-in text search object that a user's hides. Parsing takes the built-in one.
-  package func requireNoHiddenSearchName(in text: String, _ names: ObjectNames?) throws(SQLError) {
-    try requireNoHiddenSearchName(in: text) { word, kind in
-      guard let builtIn = try? SearchLanguage.named(word, as: kind) else { return false }
-      return names?.name(of: builtIn.oid(as: kind), as: kind) == "pg_catalog." + word
-    }
-  }
-
-  fileprivate func requireNoHiddenSearchName(in text: String, isHidden: (String, TypeKind) -> Bool) throws(SQLError) {
-    guard representation == .oid || representation == .array, case let own = kind.element ?? kind, own.isSearchName
-    else { return }
-    let words = text.lowercased().filter { !$0.isWhitespace && $0 != "\"" && $0 != "\\" }.split { "{,}".contains($0) }
-    guard let hidden = words.first(where: { isHidden(String($0), own) }) else { return }
-    throw .unsupported(
-      "the name \"\(hidden)\" here, while the search path hides the built-in text search object,",
-      hint: "Write the name with its schema.")
   }
 }

@@ -118,7 +118,8 @@ package struct ExpressionBinder {
       // pgvector's casts take the modifier themselves, and the definition of an index shows that.
       if type.kind.isFloatVector, given.type.kind != .unknown { plain = type }
       expression = try FunctionCatalog.coerce(
-        expression, to: plain, context: castContext, settings: context.format, now: context.now)
+        expression, to: plain, context: castContext, settings: context.settings(converting: given, to: plain),
+        now: context.now)
       context.names?.note(literal: given, as: expression, at: location)
       if castContext == .implicit { context.names?.note(operand: expression, at: location) }
     } catch {

@@ -41,7 +41,6 @@ struct CopyFields: Sendable {
         continue
       }
       do {
-        try types[place].requireNoHiddenSearchName(in: field, settings.names)
         values.append(
           try TextFormat.parse(
             field, as: types[place], settings: settings, now: now))

@@ -43,10 +43,7 @@ extension StatementPlan {
     guard let bytes else { return .null }
     switch format {
     case .binary: return try encoding.value(binary: bytes, as: type, settings: settings)
-    case .text:
-      let text = try encoding.text(bytes)
-      try type.requireNoHiddenSearchName(in: text, settings.names)
-      return try TextFormat.parse(text, as: type, settings: settings, now: now)
+    case .text: return try TextFormat.parse(try encoding.text(bytes), as: type, settings: settings, now: now)
     }
   }
 }

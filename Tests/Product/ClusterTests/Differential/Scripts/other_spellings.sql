@@ -64,6 +64,9 @@ CREATE VIEW own AS SELECT a, to_tsvector('english', 'cats') AS words FROM json_t
 SELECT to_tsvector('english', 'cats'), to_tsvector('pg_catalog.english', 'cats'), 'pg_catalog.english'::regconfig
 SELECT to_tsvector('english'::regconfig, 'dogs')
 SELECT to_tsvector(c, 'dogs') FROM unnest('{pg_catalog.english,feature_other_spellings.english}'::regconfig[]) c
+CREATE TYPE setup AS (config regconfig)
+SELECT to_tsvector(('(pg_catalog.english)'::setup).config, 'dogs'), to_tsvector(('(feature_other_spellings.english)'::setup).config, 'dogs')
+SELECT to_tsvector(config, 'dogs') FROM json_populate_record(NULL::setup, '{"config": "pg_catalog.english"}')
 SELECT * FROM built_in, own
 SET search_path = feature_other_spellings
 SELECT * FROM built_in, own
