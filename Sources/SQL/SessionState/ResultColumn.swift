@@ -32,8 +32,17 @@ package enum Surrogate: Sendable {
   case addressText
   /// `xmin` tells versions of a row apart, but names no transaction.
   case version
+  /// The `xmin` of a system catalog. Database IDEs sort by it and ask for its maximum, which loses no rows.
+  case catalogVersion
   /// `txid_current()` is the `xmin` of no row.
   case transactionID
+}
+
+extension Surrogate {
+  /// What counts for a value that comes from several: the first one, where any other goes before `catalogVersion`.
+  package static func common(_ sources: [Surrogate]) -> Surrogate? {
+    sources.first { $0 != .catalogVersion } ?? sources.first
+  }
 }
 
 package enum DataFormat: Int16, Sendable {

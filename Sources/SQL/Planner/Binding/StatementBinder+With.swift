@@ -94,7 +94,7 @@ extension StatementBinder {
       branches[index] = try bindSelect(branch, literals: types)
     }
     let domains = (0..<width).map { place in DeclaredType.common(branches.lazy.map { $0.columns[place].domain }) }
-    let surrogates = (0..<width).map { place in branches.lazy.compactMap { $0.columns[place].surrogate }.first }
+    let surrogates = (0..<width).map { place in Surrogate.common(branches.compactMap { $0.columns[place].surrogate }) }
     for index in branches.indices { branches[index] = try branches[index].converted(to: types, binder(clause: name)) }
 
     let names = branches[0].columns.map(\.name)

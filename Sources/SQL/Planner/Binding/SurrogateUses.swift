@@ -10,7 +10,7 @@ import Values
 /// No type tells these values from others, so this follows them through the syntax, and through the columns of subqueries and views.
 struct SurrogateUses {
   private let binder: ExpressionBinder
-  /// Whether the `xmin` of a system catalog counts. Database IDEs sort by it and ask for its maximum, which loses no rows.
+  /// Whether the `xmin` of a system catalog counts: in a comparison, which would lose rows.
   private var includesCatalogs = false
 
   /// - Parameter binder: one that has bound the expressions in question.
@@ -35,7 +35,7 @@ struct SurrogateUses {
     case .column(let names, _):
       if let column = binder.scopes.column(of: syntax) { return column.surrogate }
       if names.last == "xmin", binder.hasStoredRelation(without: "xmin", names) {
-        return includesCatalogs || binder.systemTable(of: "xmin", names) == nil ? .version : nil
+        return binder.systemTable(of: "xmin", names) == nil ? .version : .catalogVersion
       }
       return names.last == "ctid" && !binder.scopes.list.isEmpty ? .address : nil
     case .starColumn: return binder.scopes.column(of: syntax)?.surrogate
@@ -62,8 +62,7 @@ struct SurrogateUses {
   }
 
   private func first(among values: [ExpressionSyntax]) -> Surrogate? {
-    for value in values { if let found = surrogate(value) { return found } }
-    return nil
+    Surrogate.common(values.compactMap(surrogate))
   }
 
   func isAddress(_ syntax: ExpressionSyntax) -> Bool {
@@ -146,9 +145,11 @@ struct SurrogateUses {
   }
 
   private func requireNoVersion(among values: [ExpressionSyntax], _ use: String) throws(SQLError) {
-    guard !binder.context.isForDefinition, let version = values.first(where: { surrogate($0) == .version }) else {
-      return
+    func isVersion(_ value: ExpressionSyntax) -> Bool {
+      let found = surrogate(value)
+      return found == .version || includesCatalogs && found == .catalogVersion
     }
+    guard !binder.context.isForDefinition, let version = values.first(where: isVersion) else { return }
     throw .unsupported(
       use,
       hint:

@@ -113,3 +113,22 @@ ERROR: 0A000: grouping rows by xmin is not supported
 POSITION: 37
 HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
 
+# The xmin of a system catalog may be sorted, but a comparison would lose rows.
+SELECT count(*) > 0 FROM (SELECT xmin::text::bigint AS x FROM pg_class ORDER BY 1) c;
+----
+?column?:boolean
+t
+SELECT 1
+
+SELECT count(*) FROM (SELECT xmin::text::bigint AS x FROM pg_class) c WHERE x > 700;
+----
+ERROR: 0A000: the order of xmin is not supported
+POSITION: 77
+HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
+
+WITH c AS (SELECT xmin::text::bigint AS x FROM pg_class UNION ALL SELECT xmin::text::bigint FROM seeds) SELECT max(x) FROM c;
+----
+ERROR: 0A000: the order of xmin is not supported
+POSITION: 116
+HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
+
