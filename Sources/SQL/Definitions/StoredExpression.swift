@@ -32,6 +32,11 @@ extension BindingContext {
   func immutable(_ given: Expression, else message: String, at location: Int?) throws(SQLError) -> Expression {
     let bound = fixingSessionValues(in: given, isPromised: false)
     if bound.volatility == .immutable { return bound }
+    if let name = bound.sessionValue(isPromised: false)?.declaration.name {
+      throw .unsupported(
+        "an IMMUTABLE function that calls \(name)(), in an index or a generated column,",
+        hint: "Fill an ordinary column by a default or in a trigger.", at: location)
+    }
     guard let fixed = bound.fixing(format) else {
       throw .unsupported(
         "an IMMUTABLE function that needs the time or the catalog, in an index or a generated column,",
@@ -46,18 +51,37 @@ extension BindingContext {
     try immutable(bound, else: "functions in \(part) must be marked IMMUTABLE", at: location)
   }
 
-  /// With constants for `current_database()` and its like in the bodies of `IMMUTABLE` functions.
+  /// With constants for `current_database()` and `version()` in the bodies of `IMMUTABLE` functions.
   private func fixingSessionValues(in node: Expression, isPromised: Bool) -> Expression {
     if case .call(.withFunctions, let operands, _) = node, operands.count == 1 {
       let body = fixingSessionValues(in: operands[0], isPromised: true)
       // A query has these constants too, and marks only a body that is stable with them.
       return body.volatility == .immutable ? body : node.mapOperands { _ in body }
     }
-    if isPromised, case .call(let id, let arguments, let type) = node, let call = SessionValue(rawValue: id.rawValue) {
-      let known: [Datum] = arguments.compactMap { if case .constant(let datum, _) = $0 { datum } else { nil } }
-      if known.count == arguments.count { return .constant(call.value(of: known, in: self), type) }
+    if isPromised, case .call(let id, _, let type) = node, let call = SessionValue(rawValue: id.rawValue),
+      call.isSameForAllWriters
+    {
+      return .constant(call.value(of: [], in: self), type)
     }
     return node.mapOperands { fixingSessionValues(in: $0, isPromised: isPromised) }
+  }
+}
+
+extension SessionValue {
+  /// Whether all sessions that write to a table get the same value, on any node.
+  fileprivate var isSameForAllWriters: Bool { self == .database || self == .version }
+}
+
+extension Expression {
+  /// The first one that the body of an `IMMUTABLE` function asks for.
+  fileprivate func sessionValue(isPromised: Bool) -> SessionValue? {
+    var isInside = isPromised
+    if case .call(let id, let arguments, _) = self {
+      if isPromised, let value = SessionValue(rawValue: id.rawValue) { return value }
+      if id == .withFunctions, arguments.count == 1 { isInside = true }
+    }
+    for operand in operands { if let value = operand.sessionValue(isPromised: isInside) { return value } }
+    return nil
   }
 }
 
