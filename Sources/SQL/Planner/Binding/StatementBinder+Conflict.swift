@@ -98,6 +98,7 @@ extension StatementBinder {
     for element in elements { keys.append(try binder.bind(element)) }
     var condition = try syntax.predicate.map { condition throws(SQLError) in try binder.bindCondition(condition) }
     absorb(binder)
+    let written = condition
     if let writtenPartition {
       let own = PartitionScope(of: writtenPartition, in: context.catalog).condition(on: table)
       condition = Expression.conjunction((condition?.conjuncts ?? []) + [own])
@@ -117,6 +118,11 @@ extension StatementBinder {
         isNamed: true)
     }
     var arbiter = inferred()
+    if !arbiter.hasPrimaryKey, arbiter.indexes.isEmpty, let syntax = syntax.predicate, let written {
+      let spellings = binder.otherSpellings(of: syntax, boundAs: written, for: indexes, on: table)
+      condition = Expression.conjunction((condition?.conjuncts ?? []) + spellings)
+      arbiter = inferred()
+    }
     if !arbiter.hasPrimaryKey, arbiter.indexes.isEmpty {
       // An index from before cluster version 12 may be meant.
       (keys, condition) = (keys.map(\.changingAllLetters), condition?.changingAllLetters)
@@ -128,5 +134,30 @@ extension StatementBinder {
         "there is no unique or exclusion constraint matching the ON CONFLICT specification", at: nil)
     }
     return arbiter
+  }
+}
+
+extension ExpressionBinder {
+  /// Conditions that follow from that of `ON CONFLICT`, and are spelled otherwise. The catalog shows a predicate in another form than
+  /// it was written in, such as `a = 1 OR a = b` for `a IN (1, b)`. An index that was restored from a dump has that form, and so has a
+  /// statement that an ORM has made from the catalog.
+  fileprivate func otherSpellings(
+    of syntax: ExpressionSyntax, boundAs condition: Expression, for indexes: [IndexDescriptor],
+    on table: TableDescriptor
+  ) -> [Expression] {
+    func parts(_ sql: String) -> [Expression]? {
+      try? rebound(context.syntax(of: sql), noting: nil, isStored: true).conjuncts
+    }
+    let deparser = Deparser(columns: table.columns.map(\.name))
+    var spellings = parts(storedText(of: syntax, boundAs: condition, by: deparser)) ?? []
+    for index in indexes where index.isUnique {
+      // Binding another column would ask for the privilege to read it.
+      guard let predicate = table.ownPredicate(of: index),
+        predicate.expression.columnsUsed.isSubset(of: condition.columnsUsed),
+        parts(predicate.sql)?.allSatisfy(condition.conjuncts.imply) == true
+      else { continue }
+      spellings += table.predicateParts(of: index)
+    }
+    return spellings
   }
 }
