@@ -37,6 +37,26 @@ log_in() {
     PGSSLCERT="$dir/certs/client.apus.crt" PGSSLKEY="$dir/certs/client.apus.key"
 }
 
+# What log_in has set, and the port of a running node, as a connection string of libpq.
+connection_string() {
+  local name variable value
+  printf 'host=127.0.0.1 port=%s' "$(sql_port_of "$(running_node)")"
+  [ -n "${secure:-}" ] || return 0
+  printf ' dbname=%s' "$PGDATABASE"
+  for name in user sslmode sslrootcert sslcert sslkey; do
+    variable=PG${name^^}
+    value=${!variable//\\/\\\\}
+    printf " %s='%s'" "$name" "${value//\'/\\\'}"
+  done
+}
+
+# The first node that runs; the last one where none does.
+running_node() {
+  local number
+  for number in $(numbers); do [ -z "$(pid_of "$number")" ] || break; done
+  echo "$number"
+}
+
 # The authority, and the superuser's password and certificate.
 make_secrets() {
   local password

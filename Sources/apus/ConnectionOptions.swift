@@ -25,7 +25,10 @@ struct ConnectionOptions: ParsableArguments {
   func target() throws -> PostgresConnection.Target {
     let given = ["host": host, "port": port.map { "\($0)" }, "user": user, "dbname": database].compactMapValues { $0 }
     do throws(PostgresError) {
-      var target = try PostgresConnection.Target(options: given, environment: ProcessInfo.processInfo.environment)
+      let environment = ProcessInfo.processInfo.environment
+      // libpq's own variables hold for every connection of the process, also for that to an import's source.
+      let defaults = try PostgresConnection.Target(connectionString: environment["APUS_CONNECTION"] ?? "").parameters
+      var target = try PostgresConnection.Target(options: defaults.merging(given) { $1 }, environment: environment)
       if let typed = Self.typedPassword.withLock({ $0 }) { target.parameters["password"] = typed }
       return target
     } catch {

@@ -72,6 +72,19 @@ extension ClusterTests {
     #expect(!secure.log.contains(password))
   }
 
+  @Test("cluster/apus import logs in to a secure cluster, and to its source without the cluster's TLS settings")
+  func importIntoSecure() throws {
+    let source = try [try ReferenceServer.running()].inDatabase("plain_source")[0]
+    let address = "host=\(source.host) port=\(source.port) user=\(source.user) dbname=\(source.database)"
+    try secureCluster("import", nodes: 1) { secure in
+      let script = URL(fileURLWithPath: #filePath + "/../../../../cluster/apus").standardized.path
+      let output = try Program.run(
+        script, ["--dir", secure.cluster.directory.path, "import", address, "--check", "--rows-only"],
+        ["APUS_BINARY": secure.cluster.binary.path])
+      #expect(output.status == 0, "\(output.text)")
+    }
+  }
+
   @Test("A secure node lets in the clients that prove a password or a certificate, over SQL, HTTP and Redis")
   func logins() throws {
     try secureCluster("logins", nodes: 1) { secure in
