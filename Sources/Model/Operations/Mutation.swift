@@ -33,6 +33,9 @@ extension SQLError {
       .serializationFailure, "tuple to be locked was already moved to another partition due to concurrent update")
   }
 
+  /// Whether another transaction has changed a row that the statement needs. No other 40001 has the field `table`.
+  package var isConflictOverRow: Bool { state == .serializationFailure && table != nil }
+
   package static var secondUpdate: SQLError {
     SQLError(
       .cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",

@@ -30,9 +30,7 @@ struct ReferenceSearch {
         if locked.count == keys.count { return locked }
       } catch {
         // The leader has seen a row move during the wait. Above `READ COMMITTED` that is an error in PostgreSQL, too.
-        guard transaction.options.isolation == .readCommitted, error.state == .serializationFailure,
-          error.message == "could not serialize access due to concurrent update"
-        else { throw error }
+        guard transaction.options.isolation == .readCommitted, error.isConflictOverRow else { throw error }
         try await keyValues.rollback(to: mark)
       }
     }
