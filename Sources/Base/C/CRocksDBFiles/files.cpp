@@ -4,9 +4,12 @@
 #include "CRocksDBFiles.h"
 #include "drafts.h"
 #include "encrypted_files.h"
+#include "small_files.h"
 
+#include <rocksdb/cache.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
@@ -46,7 +49,7 @@ class File final : public FSWritableFileOwnerWrapper {
       : FSWritableFileOwnerWrapper(std::move(file)), path(std::move(path)) {}
 
   IOStatus Append(const Slice &data, const IOOptions &options, IODebugContext *debug) override {
-    if (GetIOPriority() == Env::IO_LOW) {
+    if (GetIOPriority() == Env::IO_LOW && !apus::isMergingSmallFiles()) {
       lowerPriority();
       apus::yieldToDrafts();
     }
@@ -120,10 +123,12 @@ class NoLog final : public Logger {
   void Logv(const char *, va_list) override {}
 };
 
-/// With a reader of its own, so that no cache answers for the disk.
+/// With a reader and a cache of its own, so that every block comes from the disk.
 Status verify(Env *environment, const char *path, bool isDirect) {
   BlockBasedTableOptions table;
-  table.no_block_cache = true;
+  // `VerifyChecksum` leaves out the partitions of the filter. A reader that has a policy and a cache checks them as it opens the file.
+  table.filter_policy.reset(NewBloomFilterPolicy(10));
+  table.block_cache = NewLRUCache(64 << 10, 0);
   Options options;
   options.env = environment;
   options.table_factory.reset(NewBlockBasedTableFactory(table));

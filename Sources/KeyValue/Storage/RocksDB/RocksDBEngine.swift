@@ -35,8 +35,8 @@ import CRocksDB
     self.settings = settings
     rows = RowCache(
       bytesMax: settings.rowCacheBytes, columns: ColumnCache.Settings(bytesMax: settings.columnCacheBytes))
-    // Few shards: a block that is larger than its shard is read anew at each use, and the bloom filter of a file with a
-    // million rows is a block of more than a mebibyte, which by default a shard would have.
+    // Few shards: a block that is larger than its shard is read anew at each use, and a file without partitions may
+    // have a bloom filter of more than a mebibyte, which by default a shard would have.
     let cacheOptions = unsafe rocksdb_lru_cache_options_create()!
     defer { unsafe rocksdb_lru_cache_options_destroy(cacheOptions) }
     unsafe rocksdb_lru_cache_options_set_capacity(cacheOptions, settings.blockCacheBytes)
@@ -165,6 +165,12 @@ import CRocksDB
     unsafe rocksdb_block_based_options_set_block_cache(table, cache)
     unsafe rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1)
     unsafe rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1)
+    // Index and filter come in partitions, so a read that misses the cache fetches 4 KiB of each, whatever the file's size.
+    unsafe rocksdb_block_based_options_set_index_type(
+      table, CInt(rocksdb_block_based_table_index_type_two_level_index_search))
+    unsafe rocksdb_block_based_options_set_partition_filters(table, 1)
+    unsafe rocksdb_block_based_options_set_metadata_block_size(table, 4 << 10)
+    unsafe rocksdb_block_based_options_set_pin_top_level_index_and_filter(table, 1)
     unsafe rocksdb_block_based_options_set_whole_key_filtering(table, 0)
     unsafe rocksdb_block_based_options_set_filter_policy(
       table, rocksdb_filterpolicy_create_bloom_full(options.bloomBitsPerKey))

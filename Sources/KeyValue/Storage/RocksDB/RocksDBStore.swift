@@ -123,6 +123,14 @@ final class RocksDBStore: PlainStore {
 
   func flush() throws(StorageError) {
     let database = try openDatabase()
+    let sequence = unsafe apus_rocksdb_last_sequence(database.pointer)
+    try flushMemtables()
+    unsafe apus_rocksdb_merge_small_files(database.pointer, sequence)
+    spares.drop()
+  }
+
+  private func flushMemtables() throws(StorageError) {
+    let database = try openDatabase()
     defer { spares.drop() }
     // What is written while the flush runs may or may not be in it: only the frontier of its start is certain.
     let covered = appliedFrontier
@@ -205,7 +213,7 @@ final class RocksDBStore: PlainStore {
 
   func checkpoint(to directory: String) throws(StorageError) {
     try StoreDirectory(directory).requireRoom(bytes: RocksDBEngine.Settings().freeBytesMin)
-    try flush()
+    try flushMemtables()
     let database = try openDatabase()
     let checkpoint = try StorageError.check { unsafe rocksdb_checkpoint_object_create(database.pointer, $0) }
     defer { unsafe rocksdb_checkpoint_object_destroy(checkpoint) }
@@ -272,7 +280,7 @@ final class RocksDBStore: PlainStore {
   }
 
   private func compact(within range: (lower: [UInt8], upper: [UInt8])?) throws(StorageError) {
-    try flush()
+    try flushMemtables()
     let database = try openDatabase()
     let options = unsafe rocksdb_compactoptions_create()!
     defer { unsafe rocksdb_compactoptions_destroy(options) }

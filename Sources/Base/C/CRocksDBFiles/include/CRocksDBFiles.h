@@ -13,6 +13,7 @@ struct apus_store_files;
 struct rocksdb_iterator_t;
 struct rocksdb_options_t;
 struct rocksdb_readoptions_t;
+struct rocksdb_t;
 
 /// Has each new table file record the hybrid time of its newest version.
 void apus_rocksdb_options_record_times(struct rocksdb_options_t *options);
@@ -33,6 +34,13 @@ int apus_rocksdb_sync_draft(const char *directory);
 
 /// Has compactions give large relations files of their own.
 void apus_rocksdb_options_cut_at_relations(struct rocksdb_options_t *options);
+
+/// The sequence number of the newest write.
+uint64_t apus_rocksdb_last_sequence(struct rocksdb_t *database);
+
+/// Merges flushed files into one where they are too small to be worth a rewrite of the level below. Blocks. All writes up to the
+/// sequence number have to be flushed.
+void apus_rocksdb_merge_small_files(struct rocksdb_t *database, uint64_t flushed_sequence);
 
 /// Has memtables keep their entries in the list of `skip_list.h`. It takes one writer at a time, and compares keys bytewise.
 void apus_rocksdb_options_use_own_memtable(struct rocksdb_options_t *options);
