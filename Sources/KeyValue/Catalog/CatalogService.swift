@@ -48,6 +48,7 @@ package actor CatalogService {
   private var merged = TabletAges()
   /// The version of the catalog in which no relation had to leave a shared tablet, or lacked a bound of its colocation group.
   private var arrangedVersion: UInt64 = 0
+  var sequences = SequenceQueues()
   private var isBusy = false
   private var queue: [CheckedContinuation<Void, Never>] = []
 
@@ -82,7 +83,9 @@ package actor CatalogService {
       return await settled(CatalogChangeOutcome(result: .done(skipped: []), version: version))
     }
     await enter()
+    await holdSequences()
     let answer = await changeAlone(request)
+    releaseSequences()
     leave()
     guard case .done(let outcome) = answer else { return answer }
     if case .commit = request.action { return answer }
@@ -253,47 +256,6 @@ package actor CatalogService {
     return await write(documents, id: ticket.id, floor: ticket.loggedFloor).map { _ in catalog.version + 1 }
   }
 
-  /// Takes at least `count` values of a sequence, or what the sequence's cache says if that is more; none if `count` is 0.
-  package func takeSequence(_ request: SequenceRequest) async -> TabletAnswer<SequenceRange> {
-    await enter()
-    defer { leave() }
-    let fate = await host.fate(of: LoggedWrite.nobody, in: .catalog)
-    if let refusal = fate.refusal(as: SequenceRange.self) { return refusal }
-    let catalog = box.current
-    guard let object = catalog.counting(request.sequence), let sequence = object.sequence else {
-      return .failed(SQLError(.undefinedTable, "the sequence was dropped"))
-    }
-    if catalog.isStandby, request.count > 0 || request.unused != nil { return .failed(.writeOnStandby) }
-    var position = replica.position(of: object.id) ?? .before(sequence.start)
-    if request.counter != object.storage {
-      guard request.count == 0 else { return .failed(.changedMeanwhile(object.name)) }
-      position = catalog.pending[object.id]?.formerValues.first?.position ?? position
-    } else if let unused = request.unused, position == .after(unused.last) {
-      let (used, isOver) = unused.first.subtractingReportingOverflow(sequence.increment)
-      let isInside = !isOver && (sequence.minimum...sequence.maximum).contains(used)
-      let none = SequenceRange(first: unused.first, increment: sequence.increment, count: 0)
-      return await move(object.id, to: isInside ? .after(used) : .before(unused.first), answering: none)
-    }
-    if request.count == 0 {
-      return .done(
-        SequenceRange(first: position.value, increment: sequence.increment, count: position.isCalled ? 1 : 0))
-    }
-    guard let taken = sequence.values(from: position, count: max(request.count, sequence.cache, 1)) else {
-      return .failed(sequence.ended(object.name))
-    }
-    let range = SequenceRange(first: taken.first, increment: sequence.increment, count: taken.count)
-    return await move(object.id, to: taken.position, answering: range)
-  }
-
-  private func move(_ sequence: TableID, to position: SequencePosition, answering range: SequenceRange) async
-    -> TabletAnswer<SequenceRange>
-  {
-    let record = CatalogRecord.sequence(sequence, position)
-    let ticket = ids.next()
-    defer { ids.finished(ticket.id) }
-    return await write([record.document], id: ticket.id, floor: ticket.loggedFloor).map { _ in range }
-  }
-
   // MARK: Tablets of dropped tables
 
   /// Nanoseconds between two looks for tablets that nobody needs any more.
@@ -370,14 +332,22 @@ package actor CatalogService {
   /// Writes a change that this service has decided on itself, planned on the newest catalog.
   private func carryOut(_ decide: (CatalogPlanner) -> CatalogPlanner.Plan?) async {
     await enter()
+    await holdSequences()
+    let version = await carryOutAlone(decide)
+    releaseSequences()
+    leave()
+    if let version { await settle(version) }
+  }
+
+  /// - Returns: the new version of the catalog; nil where no change is known to be made.
+  private func carryOutAlone(_ decide: (CatalogPlanner) -> CatalogPlanner.Plan?) async -> UInt64? {
     guard await host.isServing(.catalog), case let planner = self.planner, let plan = decide(planner), !plan.isEmpty,
       passesCheck(plan), !waitsForSlots(plan)
-    else { return leave() }
+    else { return nil }
     let ticket = ids.next()
-    let answer = await write(plan.documents, id: ticket.id, floor: ticket.loggedFloor)
-    ids.finished(ticket.id)
-    leave()
-    if case .done = answer { await settle(planner.catalog.version + 1) }
+    defer { ids.finished(ticket.id) }
+    guard case .done = await write(plan.documents, id: ticket.id, floor: ticket.loggedFloor) else { return nil }
+    return planner.catalog.version + 1
   }
 
   /// Whether a change that this service has decided on itself keeps the catalog whole.
@@ -537,7 +507,7 @@ package actor CatalogService {
 
 extension TabletAnswer {
   /// What this says of the catalog's leader, as the answer to another request; nil where the question was answered.
-  fileprivate func refusal<Other>(as: Other.Type) -> TabletAnswer<Other>? {
+  func refusal<Other>(as: Other.Type) -> TabletAnswer<Other>? {
     switch self {
     case .done: nil
     case .failed(let error): .failed(error)
@@ -577,12 +547,4 @@ extension CatalogPlanner.Plan {
 
 extension CatalogRecord {
   var document: DocumentWrite { DocumentWrite(documentKey: key.encoded, packedRow: value) }
-}
-
-extension SequenceDescriptor {
-  /// Why there are no more values.
-  package func ended(_ name: String) -> SQLError {
-    let end = increment > 0 ? ("maximum", maximum) : ("minimum", minimum)
-    return SQLError("2200H", "nextval: reached \(end.0) value of sequence \"\(name)\" (\(end.1))")
-  }
 }

@@ -1,5 +1,6 @@
 import Catalog
 import Keys
+import Runtime
 import Schema
 import Values
 
@@ -10,15 +11,12 @@ extension Gateway {
     while true {
       try await awaitCounter(of: sequence, for: user)
       let counter = try counter(of: sequence, in: user.transaction)
-      values += sequences.take(counter, count: count - values.count)
+      values += take(counter, count: count - values.count)
       if values.count == count { return values }
-      let request = SequenceRequest(sequence: sequence, counter: counter.storage, count: Int64(count - values.count))
+      if await awaitFetchAhead(of: counter, deadline: user.deadline) { continue }
       do throws(SQLError) {
-        // Each attempt takes values of its own: those of a lost answer are a gap, as gaps are normal.
-        let range = try await askCatalog(deadline: user.deadline) { node, timeout in
-          await self.services.takeSequence(node, request, timeout)
-        }
-        sequences.add(range, to: counter, in: catalog)
+        let wanted = max(Int64(count - values.count), sequences.rangeSize(of: counter))
+        try await fetch(wanted, of: counter, deadline: user.deadline)
       } catch  where error.state == .objectNotInPrerequisiteState {
         // The leader knows of a change of the sequence before this node does.
         await router.loop.sleep(nanoseconds: Self.catchUpNanoseconds)
@@ -30,8 +28,45 @@ extension Gateway {
     guard catalog.holder(of: sequence, besides: transaction) == nil,
       let counter = try? counter(of: sequence, in: transaction)
     else { return nil }
-    let values = sequences.take(counter, count: count, orNone: true)
+    let values = take(counter, count: count, orNone: true)
     return values.isEmpty ? nil : values
+  }
+
+  /// Takes cached values, and fetches the next range in the background where they run short.
+  private func take(_ counter: SequenceCache.Counter, count: Int, orNone: Bool = false) -> [Int64] {
+    let taken = sequences.take(counter, count: count, orNone: orNone)
+    if let ahead = taken.ahead {
+      router.runtime.faults.probe("values of a sequence are fetched ahead")
+      router.loop.spawn {
+        // A statement that lacks values meets the same error by itself.
+        let result: Void? = try? await self.fetch(ahead, of: counter, deadline: nil)
+        self.sequences.endFetchingAhead(counter, hasFailed: result == nil)
+      }
+    }
+    return taken.values
+  }
+
+  private func fetch(_ count: Int64, of counter: SequenceCache.Counter, deadline: Deadline?) async throws(SQLError) {
+    let request = SequenceRequest(sequence: counter.sequence, counter: counter.storage, count: count)
+    // Each attempt takes values of its own: those of a lost answer are a gap, as gaps are normal.
+    let range = try await askCatalog(deadline: deadline) { node, timeout in
+      await self.services.takeSequence(node, request, timeout)
+    }
+    sequences.add(range, to: counter, in: catalog, at: router.now)
+  }
+
+  /// Waits for a range that is being fetched ahead. A later range could overtake it, and a session's values would not ascend.
+  /// - Returns: whether such a fetch has ended; false also after a cancel and at the deadline.
+  @discardableResult
+  private func awaitFetchAhead(of counter: SequenceCache.Counter, deadline: Deadline?) async -> Bool {
+    var pause: UInt64 = 250_000
+    while sequences.isFetchingAhead(counter), router.now < deadline?.nanoseconds ?? .max,
+      await router.loop.sleep(nanoseconds: pause)
+    {
+      if !sequences.isFetchingAhead(counter) { return true }
+      pause = min(2 * pause, Self.catchUpNanoseconds)
+    }
+    return false
   }
 
   private static var catchUpNanoseconds: UInt64 { 5_000_000 }
@@ -40,6 +75,7 @@ extension Gateway {
     of sequence: TableID, in transaction: TransactionID?
   ) async throws(SQLError) -> SequencePosition {
     let counter = try counter(of: sequence, in: transaction)
+    await awaitFetchAhead(of: counter, deadline: nil)
     let last = try await askCatalog(deadline: nil) { node, timeout in
       await self.services.takeSequence(
         node, SequenceRequest(sequence: sequence, counter: counter.storage, count: 0), timeout)

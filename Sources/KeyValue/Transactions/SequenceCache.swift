@@ -18,16 +18,16 @@ final class SequenceCache: Sendable {
 
     var last: Int64 { next &+ increment &* (left - 1) }
   }
-  private let stocks = Mutex<[TableID: [StorageID: Deque<Range>]]>([:])
+  private struct Stock {
+    var ranges: Deque<Range> = []
+    /// Nil where the ranges keep to the sequence's `CACHE`.
+    var demand: SequenceDemand?
+    var isFetchingAhead = false
 
-  /// - Parameter orNone: whether it takes none where it has fewer.
-  func take(_ counter: Counter, count: Int, orNone: Bool = false) -> [Int64] {
-    stocks.withLock { stocks in
-      if orNone, count > 1 {
-        let left = stocks[counter.sequence]?[counter.storage]?.reduce(0) { $0 + min($1.left, Int64(count)) } ?? 0
-        if left < count { return [] }
-      }
-      guard var ranges = stocks[counter.sequence]?.removeValue(forKey: counter.storage) else { return [] }
+    /// How many values it has, up to a limit for each range.
+    func count(upTo limit: Int64) -> Int64 { ranges.reduce(0) { $0 + min($1.left, limit) } }
+
+    mutating func take(_ count: Int) -> [Int64] {
       var values: [Int64] = []
       while values.count < count, var first = ranges.popFirst() {
         values.append(first.next)
@@ -36,17 +36,66 @@ final class SequenceCache: Sendable {
         first.next &+= first.increment
         if first.left > 0 { ranges.prepend(first) }
       }
-      if !ranges.isEmpty { stocks[counter.sequence]?[counter.storage] = ranges }
       return values
+    }
+
+    mutating func beginFetchingAhead() -> Int64? {
+      guard let demand, !isFetchingAhead, demand.wantsMore(left: count(upTo: demand.count)) else { return nil }
+      isFetchingAhead = true
+      return demand.count
+    }
+
+    /// Joins a range to the one that it continues: `lastUsed` and `giveUp` look only at the newest one.
+    mutating func add(_ range: Range) {
+      if let newest = ranges.last, case (range.next, false) = newest.last.addingReportingOverflow(range.increment),
+        case (let left, false) = newest.left.addingReportingOverflow(range.left)
+      {
+        ranges[ranges.count - 1].left = left
+      } else {
+        ranges.append(range)
+      }
+    }
+  }
+  private let stocks = Mutex<[TableID: [StorageID: Stock]]>([:])
+
+  /// - Parameter orNone: whether it takes none where it has fewer.
+  /// - Returns: also how many values the caller has to fetch ahead, if any. It then calls `endFetchingAhead`.
+  func take(_ counter: Counter, count: Int, orNone: Bool = false) -> (values: [Int64], ahead: Int64?) {
+    let taken = change(counter) { stock -> (values: [Int64], ahead: Int64?) in
+      if orNone, stock.count(upTo: Int64(count)) < count { return ([], nil) }
+      let values = stock.take(count)
+      return (values, values.count == count ? stock.beginFetchingAhead() : nil)
+    }
+    return taken ?? ([], nil)
+  }
+
+  /// How many values a request should ask for at least.
+  func rangeSize(of counter: Counter) -> Int64 { change(counter) { $0.demand?.count ?? 0 } ?? 0 }
+
+  func isFetchingAhead(_ counter: Counter) -> Bool { change(counter) { $0.isFetchingAhead } ?? false }
+
+  /// - Parameter hasFailed: the ranges then begin small again, so that not every statement repeats the attempt.
+  func endFetchingAhead(_ counter: Counter, hasFailed: Bool) {
+    _ = change(counter) { stock in
+      stock.isFetchingAhead = false
+      if hasFailed { stock.demand = nil }
     }
   }
 
   /// Also forgets the values of the sequence's counters that no rollback can bring back.
-  func add(_ range: SequenceRange, to counter: Counter, in catalog: CatalogSnapshot) {
-    guard range.count > 0 else { return }
+  func add(_ taken: SequenceRange, to counter: Counter, in catalog: CatalogSnapshot, at now: UInt64) {
+    guard taken.count > 0 else { return }
+    let range = Range(next: taken.first, increment: taken.increment, left: taken.count)
+    let object = catalog.counting(counter.sequence)
     stocks.withLock { stocks in
       var kept = (stocks[counter.sequence] ?? [:]).filter { catalog.isCurrent($0.key, of: counter.sequence) }
-      kept[counter.storage, default: []].append(Range(next: range.first, increment: range.increment, left: range.count))
+      var stock = kept[counter.storage] ?? Stock()
+      stock.add(range)
+      if object?.storage == counter.storage, let sequence = object?.sequence, SequenceDemand.applies(to: sequence) {
+        stock.demand = stock.demand ?? SequenceDemand()
+        stock.demand?.received(upTo: range.last, of: sequence, at: now)
+      }
+      kept[counter.storage] = stock
       stocks[counter.sequence] = kept
     }
   }
@@ -54,15 +103,25 @@ final class SequenceCache: Sendable {
   /// Forgets all values of a counter.
   /// - Returns: the newest range of them.
   func giveUp(_ counter: Counter) -> SequenceRequest.Unused? {
-    let ranges = stocks.withLock { $0[counter.sequence]?.removeValue(forKey: counter.storage) }
-    return ranges?.last.map { SequenceRequest.Unused(first: $0.next, last: $0.last) }
+    let stock = stocks.withLock { $0[counter.sequence]?.removeValue(forKey: counter.storage) }
+    return stock?.ranges.last.map { SequenceRequest.Unused(first: $0.next, last: $0.last) }
   }
 
   /// The value that this node used last of the range that ends at `end`; nil where it holds no such range.
   func lastUsed(of counter: Counter, upTo end: Int64) -> Int64? {
-    guard let range = stocks.withLock({ $0[counter.sequence]?[counter.storage]?.last }), range.last == end else {
+    guard let range = stocks.withLock({ $0[counter.sequence]?[counter.storage]?.ranges.last }), range.last == end else {
       return nil
     }
     return range.next &- range.increment
+  }
+
+  /// Changes a stock in place; nil where the counter has none.
+  private func change<Value: Sendable>(_ counter: Counter, _ body: (inout Stock) -> Value) -> Value? {
+    stocks.withLock { stocks in
+      guard let place = stocks.index(forKey: counter.sequence),
+        let inner = stocks.values[place].index(forKey: counter.storage)
+      else { return nil }
+      return body(&stocks.values[place].values[inner])
+    }
   }
 }
