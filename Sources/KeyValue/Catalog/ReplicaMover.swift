@@ -22,8 +22,8 @@ package actor ReplicaMover {
     package var busyIntervalNanoseconds: UInt64 = 50_000_000
     /// A node that is silent for this long gets its replicas replaced, in nanoseconds.
     package var nodeDeadAfterNanoseconds: UInt64 = 300_000_000_000
-    /// Tablets that get new replicas at a time: each copies a whole store.
-    package var movesMax = 4
+    /// Copies of whole stores that a node sends at a time, and as many that it fetches.
+    package var copiesPerNodeMax = 4
     package init() {}
   }
 
@@ -230,7 +230,7 @@ package actor ReplicaMover {
     let catalog = self.catalog.current
     guard let tablet = catalog.tablets[id] else { return nil }
     guard catalog.isCurrent(tablet) else {
-      // It was merged or dropped in the middle of a move, which would count against `movesMax` until the tablet goes. With no
+      // It was merged or dropped in the middle of a move, which would count against `MoveLimit` until the tablet goes. With no
       // nodes to choose from, its learners and read replicas are removed, and its voters stay.
       let nowhere = VoterChoice(rule: .anywhere(replicationFactor: 1, nodeCount: 1), nodes: [])
       return tablet.replicas.allSatisfy(\.isVoter) ? nil : (tablet, nowhere)
@@ -269,8 +269,10 @@ package actor ReplicaMover {
     case .wait: return .waiting
     case .record(let replicas): await service.record(replicas, of: tablet)
     case .add(let node, let asReader):
-      let moves = catalog.current.tablets.values.count { $0.id != id && $0.replicas.contains(where: \.isJoining) }
-      guard moves < settings.movesMax, !catalog.current.mustSplitBeforeMoving(tablet, to: node) else { return .waiting }
+      let limit = MoveLimit(countMax: settings.copiesPerNodeMax, liveNodes: liveNodes())
+      guard limit.allowsCopy(of: tablet, to: node, among: catalog.current.tablets.values),
+        !catalog.current.mustSplitBeforeMoving(tablet, to: node)
+      else { return .waiting }
       if isPaced(tablet, to: node, choice) { return .waiting }
       logger.info("a new replica", metadata: ["tablet": "\(id)", "node": "\(node)"])
       await service.addReplica(of: tablet, on: node, asReader: asReader)
