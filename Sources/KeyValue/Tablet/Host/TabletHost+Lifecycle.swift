@@ -96,8 +96,17 @@ extension TabletHost {
   ) async throws -> TabletReplica {
     let directory = directory(of: descriptor.id)
     let name = try Self.currentStoreName(in: directory, files: environment.runtime.files)
-    let store = try await openStore(at: directory, name: name)
+    let store: any Store
+    if recovered == nil {
+      // The flusher may still be at work on the files of an earlier replica, or on those of a split.
+      store = try await openStore(at: directory, name: name)
+    } else {
+      let opener = openers.take(from: environment.runtime.blocking)
+      defer { openers.release() }
+      store = try await openStore(at: directory, name: name, on: opener)
+    }
     do {
+      guard !isStopped else { throw StorageError.closed }
       try await removeCheckpoints(in: directory)
       let meta = try store.get(.regular, TabletMeta.key).map { try TabletMeta(decoding: $0) }
       let (restored, goesOn) = try restoredState(
@@ -251,11 +260,12 @@ extension TabletHost {
 
   /// Opens a store in a tablet's directory. The directory's name is durable before anything in it can be: a power cut
   /// that took the directory would take a flushed store along whose log is already cut.
-  func openStore(at directory: String, name: String) async throws -> any Store {
+  /// - Parameter worker: nil for the flusher.
+  func openStore(at directory: String, name: String, on worker: (any BlockingWorker)? = nil) async throws -> any Store {
     let engine = environment.engine
     let files = environment.runtime.files
     let parent = environment.directory
-    return try await work(on: flusher) {
+    return try await work(on: worker ?? flusher) {
       // The log may have kept what the directory has not: the last power cut came before it was durable.
       if !files.exists(directory) {
         try files.createDirectory(directory)

@@ -37,6 +37,7 @@ package actor TabletHost {
   let flusher: any BlockingWorker
   /// Reads that may meet many rows, and costly expressions.
   var readers: ReaderPool
+  var openers = StoreOpeners()
   var dropped = DroppedRelations()
   var definitions = SeenDefinitions()
   var scrub = Scrub()
