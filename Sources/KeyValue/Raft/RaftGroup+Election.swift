@@ -61,9 +61,17 @@ extension RaftGroup {
     return 1 + Int(mix(seed, id.raw, mix(term.raw, timer.attempt, 0)) % 3)
   }
 
-  /// Starts an election at once, for the preferred replica of a fresh group, which need not ask before it raises the
-  /// term: there is nobody to disturb. Does nothing while this replica's promise to a leader lasts, or where it is no
-  /// voter.
+  /// For how many ticks this replica's campaign has been due; nil where it is not.
+  package var overdueTicks: Int? {
+    guard !isLeader, timer.elapsed >= timer.timeout, configuration.isVoter(id), !promise.holds(at: now) else {
+      return nil
+    }
+    return timer.elapsed - timer.timeout
+  }
+
+  /// Starts an election at once: one that is overdue, or that of the preferred replica of a fresh group, which need not ask
+  /// before it raises the term: there is nobody to disturb. Does nothing while this replica's promise to a leader lasts, or where
+  /// it is no voter.
   package mutating func campaign(now: UInt64, effects: inout [Effect]) {
     self.now = max(self.now, now)
     guard !isLeader else { return }

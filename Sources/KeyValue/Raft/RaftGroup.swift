@@ -104,14 +104,15 @@ package struct RaftGroup: Hashable, Sendable {
   // MARK: Time
 
   /// One beat of the shell's clock.
-  package mutating func tick(now: UInt64, effects: inout [Effect]) {
+  /// - Parameter mayCampaign: false where the shell paces elections. It then asks `overdueTicks`, and calls `campaign`.
+  package mutating func tick(now: UInt64, mayCampaign: Bool = true, effects: inout [Effect]) {
     self.now = max(self.now, now)
     timer.elapsed += 1
     if isLeader {
       tickAsLeader(effects: &effects)
     } else {
       expireReads(effects: &effects)
-      if timer.elapsed >= timer.timeout { startCampaign(effects: &effects) }
+      if mayCampaign, timer.elapsed >= timer.timeout { startCampaign(effects: &effects) }
     }
   }
 

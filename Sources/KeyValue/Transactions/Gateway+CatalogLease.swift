@@ -2,22 +2,36 @@ import Catalog
 import Keys
 import Runtime
 import Schema
+import Synchronization
 import Values
 
 extension Gateway {
   package var catalogIsCurrent: Bool { router.catalog.isCurrent(at: router.now) }
 
+  /// Waits for this node's catalog lease. Time in which the loop was too busy to run the statement does not count against
+  /// `catalogPatience`: the loop could not renew the lease then either, and the error would end the client's connection.
   package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {
-    let giveUp = min(deadline?.nanoseconds ?? .max, router.now + Self.catalogPatience)
     if catalogIsCurrent { return }
     router.runtime.faults.probe("a statement waits for the catalog")
+    leaseWaiterCount.add(1, ordering: .relaxed)
+    defer { leaseWaiterCount.subtract(1, ordering: .relaxed) }
+    let end = deadline?.nanoseconds ?? .max
+    var waited: UInt64 = 0
     while !catalogIsCurrent {
       try requireDiskForCatalog()
-      guard router.now < giveUp else { throw catalogUnheard }
-      guard await router.loop.sleep(nanoseconds: 20_000_000) else {
+      let began = router.now
+      guard waited < Self.catalogPatience, began < end else { throw catalogUnheard }
+      let pause = min(leaseWaitPause, end - began)
+      guard await router.loop.sleep(nanoseconds: pause) else {
         throw SQLError(.queryCanceled, "canceling statement due to user request")
       }
+      waited += min(router.now - began, 2 * pause)
     }
+  }
+
+  /// In nanoseconds. It grows with the number of waiting statements, which together must leave the loop time for the renewal.
+  private var leaseWaitPause: UInt64 {
+    max(20_000_000, UInt64(leaseWaiterCount.load(ordering: .relaxed)) * 250_000)
   }
 
   /// A version of the catalog reaches this node through its disk. A statement that waited for a stalled one would keep its client

@@ -18,6 +18,8 @@ package final class Gateway: DataPlane, Sendable {
   let services: GatewayServices
   let evaluation: NodeEvaluation
   let sequences: SequenceCache
+  /// Statements that wait for this node's catalog lease.
+  let leaseWaiterCount = Atomic(0)
   let transactions: ActiveTransactions
   let commits: CommitGate
   private let required = Mutex(CatalogSnapshot.empty)

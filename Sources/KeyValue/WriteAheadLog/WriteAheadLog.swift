@@ -31,8 +31,6 @@ package final class WriteAheadLog: Sendable {
     var isRetryDue = false
     /// See `limit(toBytes:)`.
     var limit: Limit?
-    /// Appends that are not completed, and since when none of them was, in monotonic nanoseconds.
-    var waiting: (count: Int, since: UInt64) = (0, 0)
   }
 
   private struct Limit {
@@ -66,7 +64,7 @@ package final class WriteAheadLog: Sendable {
   let settings: Settings
   let runtime: Runtime
   let loop: any Loop
-  private let worker: any BlockingWorker
+  private let worker: TimedWorker
   private let onFailure: @Sendable (WriteAheadLogError) -> Void
 
   /// Knobs, each with the range that a simulation draws from.
@@ -108,7 +106,7 @@ package final class WriteAheadLog: Sendable {
     self.runtime = runtime
     self.settings = settings
     self.loop = loop
-    self.worker = worker
+    self.worker = TimedWorker(worker, clock: runtime.clock)
     self.onFailure = onFailure
   }
 
@@ -129,8 +127,6 @@ package final class WriteAheadLog: Sendable {
       guard queue.state == .open else { return false }
       queue.appends.append(Append(records: records, byteCount: byteCount, loop: loop, completion: completion))
       queue.byteCount += byteCount
-      if queue.waiting.count == 0 { queue.waiting.since = runtime.clock.monotonicNanoseconds() }
-      queue.waiting.count += 1
       defer { queue.isScheduled = true }
       return !queue.isScheduled
     }
@@ -152,8 +148,6 @@ package final class WriteAheadLog: Sendable {
       switch result {
       case .success(let (appends, sequence)):
         synced.store(sequence, ordering: .relaxed)
-        let now = runtime.clock.monotonicNanoseconds()
-        queue.withLock { $0.waiting = ($0.waiting.count - appends.count, now) }
         complete(appends)
       case .failure(let error): fail(error)
       }
@@ -212,11 +206,9 @@ package final class WriteAheadLog: Sendable {
   /// The number of the newest frame that is on stable storage. It grows from run to run, unless the log has lost frames.
   package var syncedSequence: UInt64 { synced.load(ordering: .relaxed) }
 
-  /// How long appends have waited for the disk without any answer, in nanoseconds. A full disk answers.
-  package var stallNanoseconds: UInt64 {
-    let waiting = queue.withLock { $0.waiting }
-    return waiting.count == 0 ? 0 : max(runtime.clock.monotonicNanoseconds(), waiting.since) - waiting.since
-  }
+  /// How long the log's thread has waited for the disk without an answer, in nanoseconds. A full disk answers, and a busy loop
+  /// adds nothing.
+  package var stallNanoseconds: UInt64 { worker.jobNanoseconds }
 
   // MARK: A full disk
 

@@ -22,8 +22,15 @@ final class DirectLoop: Loop {
     func cancel() {}
   }
   private let timers = Mutex<[@Sendable () -> Void]>([])
+  /// Nil unless the loop is held.
+  private let held = Mutex<[@Sendable () -> Void]?>(nil)
 
-  func execute(_ body: @escaping @Sendable () -> Void) { body() }
+  func execute(_ body: @escaping @Sendable () -> Void) {
+    if held.withLock({ $0?.append(body) }) == nil { body() }
+  }
+  /// The loop is busy: it runs nothing until `letGo`.
+  func hold() { held.withLock { $0 = [] } }
+  func letGo() { for body in held.withLock({ $0.take() }) ?? [] { body() } }
   func schedule(after nanoseconds: UInt64, _ body: @escaping @Sendable () -> Void) -> any ScheduledWork {
     timers.withLock { $0.append(body) }
     return NoTimer()
@@ -45,6 +52,7 @@ final class HeldWorker: BlockingWorker, BlockingWorkers {
   private struct State {
     var isHeld = false
     var work: [@Sendable () -> Void] = []
+    var beforeCompletion: (@Sendable () -> Void)?
   }
   private let state = Mutex(State())
 
@@ -54,8 +62,9 @@ final class HeldWorker: BlockingWorker, BlockingWorkers {
     on loop: any Loop, _ work: @escaping @Sendable () throws -> T,
     completion: @escaping @Sendable (Result<T, any Error>) -> Void
   ) {
-    let job: @Sendable () -> Void = {
+    let job: @Sendable () -> Void = { [self] in
       let result = Result { try work() }
+      state.withLock { $0.beforeCompletion.take() }?()
       loop.execute { completion(result) }
     }
     let isHeld = state.withLock { state in
@@ -66,6 +75,9 @@ final class HeldWorker: BlockingWorker, BlockingWorkers {
   }
 
   func shutdown() {}
+
+  /// Runs `body` once, while the thread is still in its next job.
+  func beforeCompletion(_ body: @escaping @Sendable () -> Void) { state.withLock { $0.beforeCompletion = body } }
 
   func hold() { state.withLock { $0.isHeld = true } }
 
@@ -91,8 +103,11 @@ private struct NoNetwork: Network {
   }
 }
 
-private struct StillClock: Clock {
-  func monotonicNanoseconds() -> UInt64 { 0 }
+final class SteppedClock: Clock {
+  private let nanoseconds = Mutex<UInt64>(0)
+
+  func advance(by step: UInt64) { nanoseconds.withLock { $0 += step } }
+  func monotonicNanoseconds() -> UInt64 { nanoseconds.withLock { $0 } }
   func wallMicroseconds() -> UInt64 { 0 }
 }
 
@@ -109,6 +124,7 @@ final class Bench: Sendable {
   let disk: MemoryDisk
   let worker = HeldWorker()
   let loop = DirectLoop()
+  let clock = SteppedClock()
   let failures = Mutex<[WriteAheadLogError]>([])
   let losses = Mutex(0)
   let logID: UInt64
@@ -125,7 +141,7 @@ final class Bench: Sendable {
     settings.segmentBytes = segmentBytes
     settings.frameBytes = frameBytes
     let runtime = Runtime(
-      clock: StillClock(), loops: [loop], random: OneNumber(number: logID), files: disk, network: NoNetwork(),
+      clock: clock, loops: [loop], random: OneNumber(number: logID), files: disk, network: NoNetwork(),
       blocking: worker, faults: NoFaults())
     return try await WriteAheadLog.open(
       directory: Self.directory, runtime: runtime, settings: settings, loop: loop,

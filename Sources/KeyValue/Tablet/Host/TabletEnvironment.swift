@@ -108,7 +108,9 @@ package struct TabletSettings: Sendable {
   package var handedOverBytesMax = 8 << 20
   /// How long a node that stops waits for an heir to take the lead of a tablet, in nanoseconds.
   package var heirPatienceNanoseconds: UInt64 = 500_000_000
-  /// Leaders that are handed over in one such look.
+  /// Elections that the replicas of a loop begin in one tick, beside the catalog's.
+  package var campaignsPerTick = 64
+  /// Leaders that are handed over in one look for preferred leaders.
   package var transfersAtOnce = 16
   /// Bytes of memtables of all tablets of this loop above which the largest is flushed.
   package var memtableBytesMax = 64 << 20

@@ -118,7 +118,8 @@ package actor TabletHost {
 
   private func tick() {
     ticks += 1
-    for id in replicas.keys.sorted() { replicas[id]?.tick() }
+    for id in replicas.keys.sorted() { replicas[id]?.tick(mayCampaign: id == .catalog) }
+    beginDueCampaigns()
     tendTransactions()
     tendFullDisk()
     ticksToFlush -= 1
@@ -148,6 +149,19 @@ package actor TabletHost {
       trimStores()
       seekSplits()
     }
+  }
+
+  /// A node that has lost a peer may have thousands of elections due. All at once they would outlast their timeouts, and begin again.
+  /// The longest overdue come first, so groups without a quorum cannot keep the others waiting.
+  private func beginDueCampaigns() {
+    var due: [(ticks: Int, replica: TabletReplica)] = []
+    for replica in replicas.values where !replica.isResting {
+      if let ticks = replica.raft.overdueTicks { due.append((ticks, replica)) }
+    }
+    due.sort { ($1.ticks, $0.replica.id) < ($0.ticks, $1.replica.id) }
+    let countMax = environment.settings.campaignsPerTick
+    if due.count > countMax { environment.runtime.faults.probe("an election waits for its turn") }
+    for (_, replica) in due.prefix(countMax) { replica.campaign() }
   }
 
   /// Leaders that moved away in a failure go back, a few at a time.

@@ -19,7 +19,7 @@ extension TabletReplica {
     guard isResting else { return }
     isResting = false
     probe("a replica wakes")
-    raft.tick(now: now, effects: &effects)
+    raft.tick(now: now, mayCampaign: false, effects: &effects)
     turns.mark(self)
   }
 
@@ -41,6 +41,6 @@ extension TabletReplica {
     guard isResting else { return }
     wake()
     // It has heard no heartbeat for long, and need not wait for a whole election timeout again.
-    for _ in 1..<environment.settings.raft.electionTicks { tick() }
+    for _ in 1..<environment.settings.raft.electionTicks { tick(mayCampaign: false) }
   }
 }

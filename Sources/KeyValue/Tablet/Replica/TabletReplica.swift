@@ -217,7 +217,8 @@ package final class TabletReplica {
       && HybridTime(rawValue: horizon).microseconds > environment.clock.latest().microseconds + 365 * 86_400_000_000
   }
 
-  package func tick() {
+  /// - Parameter mayCampaign: false where the host paces elections.
+  package func tick(mayCampaign: Bool = true) {
     if unwritten != nil || dueFork != nil || dueRuns != nil {
       applyCommitted()
       turns.mark(self)
@@ -233,7 +234,7 @@ package final class TabletReplica {
       if ticksUnused < environment.settings.horizonIdleTicks { refreshHorizon() }
       ticksUnused += 1
     }
-    raft.tick(now: time, effects: &effects)
+    raft.tick(now: time, mayCampaign: mayCampaign, effects: &effects)
     leader?.expireWaiters(now: time)
     if leads { leaveIfUnfit() }
     turns.mark(self)
