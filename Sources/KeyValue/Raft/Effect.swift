@@ -20,8 +20,8 @@ package enum Effect: Hashable, Sendable {
   case readReady(context: UInt64, index: LogIndex)
   /// The request failed (no leader, a new leader, too many, too late): ask again.
   case readRefused(context: UInt64)
-  /// The log here no longer reaches back to what this follower needs: stream a checkpoint to it, and report the end
-  /// by `snapshotReport(to:sent:)`.
+  /// The log here no longer reaches back to what this follower needs: send it the compacted entries or a checkpoint,
+  /// and report the end by `snapshotReport(to:sent:)`.
   case sendSnapshot(to: ReplicaID)
   /// The configuration in force here changed: one was appended, or a truncated log fell back.
   case configurationChanged(Configuration)
@@ -74,4 +74,7 @@ package struct ReplicaProgress: Hashable, Sendable {
   package var isLearner: Bool
   /// Whether it answered within the last election timeout.
   package var isActive: Bool
+  /// Where its log may agree with the compacted part of the leader's at best, as its last rejection said. The logs agree at no
+  /// later index, and at no entry of a later term.
+  package var compactedHint: LogPosition?
 }

@@ -42,6 +42,7 @@ struct Leadership: Hashable, Sendable {
     replications[position].horizon = max(replications[position].horizon, min(reply.horizon, horizon.value))
     if let meeting, let rejection = reply.rejection {
       result.isInDoubt = replications[position].rejected(at: rejection.index, meeting: meeting)
+      if meeting > .zero, meeting < logFirst { replications[position].compactedHint = rejection.hint }
     }
     result.hasAdvanced = replications[position].acknowledged(
       through: reply.match, logFirst: logFirst, in: reply.round)
@@ -273,7 +274,8 @@ extension RaftGroup {
       return ReplicaProgress(
         id: replication.id, match: replication.match, next: replication.next, round: replication.round, state: state,
         isLearner: !configuration.isVoter(replication.id),
-        isActive: replication.isActive || replication.wasActive || replication.id == id)
+        isActive: replication.isActive || replication.wasActive || replication.id == id,
+        compactedHint: replication.compactedHint)
     }
   }
 }

@@ -13,7 +13,7 @@ extension RaftGroup {
     leadership?.replications[position].snapshotEnded(sent: sent, in: round)
   }
 
-  /// At the leader: sends entries that the log has let go of, and that the shell has kept for the receiver of a checkpoint.
+  /// At the leader: sends entries that the log has let go of, and that the shell has kept for a follower that is behind.
   /// They are committed, so the leader of any later term may send them.
   package mutating func sendCompacted(_ append: Append, to replica: ReplicaID, effects: inout [Effect]) {
     precondition(append.commit <= commitIndex, "the shell has kept entries that are not committed")

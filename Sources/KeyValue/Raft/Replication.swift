@@ -13,6 +13,8 @@ struct Replication: Hashable, Sendable {
   /// The greatest round that the member answered, and the greatest horizon that it confirmed.
   var round: UInt64 = 0
   var horizon: UInt64 = 0
+  /// The hint of its last rejection that pointed into the compacted part of the log.
+  var compactedHint: LogPosition?
   /// Whether it answered since the last check of the quorum.
   var isActive = true
   /// Whether it did in the period before that: right after a check no member has answered yet.

@@ -111,6 +111,7 @@ package final class ApusNode: Sendable {
     core.hasJoined = configuration.hasJoined
     core.replicationFactor = configuration.replicationFactor
     core.moves.nodeDeadAfterNanoseconds = UInt64(configuration.nodeDeadAfterSeconds) * 1_000_000_000
+    core.tablets.backlogNanoseconds = core.moves.nodeDeadAfterNanoseconds
     core.transport.delaysNanoseconds = try configuration.linkDelaysNanoseconds()
     let traces = try TraceService(configuration, runtime: runtime, logger: logger)
     core.transport.tracing = traces?.calls

@@ -49,6 +49,9 @@ struct MetricsPage {
       "apus_log_stall_seconds", "How long the write-ahead log has waited for its current sync.",
       Double(node.log.stallNanoseconds) / 1e9)
     page.gauge("apus_log_segments", "Segments of the write-ahead log.", Double(log.segments))
+    page.gauge(
+      "apus_log_backlog_bytes", "Log entries that are kept in files for replicas that are behind.",
+      Double(await node.tablets.backlogBytes))
     page.histogram(
       "apus_log_sync_duration_seconds", "Time to write and sync one frame of the log.", counts: log.histogram,
       sum: Double(log.syncNanoseconds) / 1e9

@@ -115,6 +115,9 @@ package final class SimulatedCluster {
     configuration.log.segmentBytes = 1024 << Int(seed % 5)
     configuration.log.reserveBytes = [0, 512, 4096][Int(seed / 5 % 3)]
     configuration.tablets.logTailBytes = 4 << 10
+    // In a third of the seeds, every follower that is behind gets a checkpoint.
+    configuration.tablets.backlogNanoseconds = [900_000_000_000, 0, 4_000_000_000][Int(seed % 3)]
+    configuration.tablets.backlogBytesMin = 64 << 10
     configuration.tablets.flushTicks = 1
     configuration.transport.payloadBytesMax = payloadBytesMax
     configuration.transport.repeatsOneIn = repeatsOneIn

@@ -39,6 +39,7 @@ struct CatchUpTests {
     let cluster = try lagging {
       ($0.logTailBytes, $0.copyBytesPerSecond, $0.chunkBytes) = (1_024, 16 << 10, 1_024)
       ($0.frameBytesMax, $0.raft.maxAppendBytes) = (4_096, 1_024)
+      $0.backlogNanoseconds = 0
     }
     for _ in 0..<150 {
       try insert(200, into: cluster)
@@ -47,6 +48,6 @@ struct CatchUpTests {
     cluster.world.advance(nanoseconds: 1_000_000_000)
     #expect(try applied(on: 3, cluster) == applied(on: 1, cluster))
     #expect(cluster.world.faults.probeCount("checkpoint installed") == 1)
-    #expect(cluster.world.faults.probeCount("a follower gets the entries behind its checkpoint from a file") > 0)
+    #expect(cluster.world.faults.probeCount("a follower gets entries from a file") > 0)
   }
 }

@@ -13,7 +13,7 @@ struct CheckpointCrashTests {
   @Test("leaves the checkpoint with the right log", arguments: 0..<12)
   func crashes(step: Int) throws {
     let seed = UInt64(step + 1)
-    let (cluster, watch) = try SimulatedCluster.withTable(seed: seed)
+    let (cluster, watch) = try SimulatedCluster.withTable(seed: seed) { $0.backlogNanoseconds = 0 }
     let world = cluster.world
     let old = try cluster.leaderOfTable()
     let others = cluster.members.filter { $0 != old }

@@ -62,7 +62,10 @@ struct SplitTests {
   @Test("goes on where one node has missed the cut and another one is lost", arguments: 1...3)
   func lostWithItsCopy(seed: UInt64) throws {
     let cluster = SimulatedCluster(seed: seed)
-    cluster.tuneTablets = { $0.logTailBytes = 0 }
+    cluster.tuneTablets = { settings in
+      settings.logTailBytes = 0
+      settings.backlogNanoseconds = 0
+    }
     let watch = ClusterWatch(cluster)
     try cluster.startAll()
     try watch.settle()

@@ -121,7 +121,8 @@ extension TabletHost {
       } == true
     if goal != 0, !isClean {
       let (began, giveUp) = (replica.appliedTime, replica.now + Self.backupPatience)
-      await forgetPast(of: replica)
+      guard await forgetPast(of: replica) else { return }
+      giveUpBacklog(of: replica, because: "a placement rule has values erased")
       if id == .catalog {
         // Otherwise no time of the schedule's interval could be restored.
         while replica.catalogStart < began, replica.now < giveUp {
@@ -156,14 +157,16 @@ extension TabletHost {
   private static var entryNanoseconds: UInt64 { 1_000_000_000 }
 
   /// Drops what a replica has in memory from the time when the values were its own: rows in answers, and entries of its log.
-  private func forgetPast(of replica: TabletReplica) async {
+  /// - Returns: false where it could not flush, and still has the entries.
+  private func forgetPast(of replica: TabletReplica) async -> Bool {
     // The log of a tablet that was split off for one relation began without them.
-    if environment.catalog.current.tablets[replica.id]?.table != nil, replica.cuts.isEmpty { return }
+    if environment.catalog.current.tablets[replica.id]?.table != nil, replica.cuts.isEmpty { return true }
     let (answers, applied) = (replica.retries.answersWithRows, replica.raft.appliedIndex)
     await loop.sleep(nanoseconds: answers.isEmpty ? Self.entryNanoseconds : Self.answerNanoseconds)
     replica.retries.eraseRows(of: answers)
-    guard let store = replica.store, await flushAndWait(replica, store) else { return }
+    guard let store = replica.store, await flushAndWait(replica, store) else { return false }
     replica.raft.compactLog(through: applied)
+    return true
   }
 
   private func flushAndWait(_ replica: TabletReplica, _ store: any Store) async -> Bool {

@@ -37,8 +37,16 @@ package struct TabletDirectory: Sendable {
   package func serve(on transport: Transport, logger: Logger) {
     let loop = hosts[0].loop
     transport.onPeerChange { node, change in
-      guard case .disconnected = change else { return }
-      for host in hosts { host.loop.execute { host.assumeIsolated { $0.disconnected(from: node) } } }
+      for host in hosts {
+        host.loop.execute {
+          host.assumeIsolated { host in
+            switch change {
+            case .connected: host.connected(to: node)
+            case .disconnected: host.disconnected(from: node)
+            }
+          }
+        }
+      }
     }
     transport.onPost(channel: NodeChannel.raft.rawValue, on: loop) { _, frame in
       do {
@@ -160,6 +168,15 @@ package struct TabletDirectory: Sendable {
     get async {
       var count = 0
       for host in hosts { count += await host.rebuildCount }
+      return count
+    }
+  }
+
+  /// Bytes of entries that the replicas keep in files for members that are behind.
+  package var backlogBytes: Int {
+    get async {
+      var count = 0
+      for host in hosts { count += await host.backlogBytes }
       return count
     }
   }

@@ -122,6 +122,11 @@ package struct TabletSettings: Sendable {
   package var logTailBytes = 8 << 20
   /// The same for all tablets of this loop together: where there are many, each keeps less.
   package var logTailsBytesMax = 64 << 20
+  /// How long a replica keeps entries in its `Backlog` for a member that is away, in nanoseconds. With 0 it keeps only those behind
+  /// a checkpoint that is on its way.
+  package var backlogNanoseconds: UInt64 = 900_000_000_000
+  /// A backlog may grow to the size of its tablet's store, and to so many bytes in any case.
+  package var backlogBytesMin = 16 << 20
   /// Bytes of checkpoints that the node sends and fetches in a second, together,
   package var copyBytesPerSecond = 64 << 20
   /// in pieces of this size.

@@ -138,6 +138,7 @@ extension TabletHost {
     if rebuilds[tablet] != nil { return await removeDamaged(tablet) }
     guard let replica = replicas.removeValue(forKey: tablet) else { return }
     replica.close()
+    dropBacklog(of: replica)
     let engine = environment.engine
     let files = environment.runtime.files
     let directory = directory(of: tablet)

@@ -57,6 +57,7 @@ package actor TabletHost {
   private var ticksToFlush = 0
   private var ticksToDrop = 0
   var checkpoints: [CheckpointKey: OutgoingCheckpoint] = [:]
+  var backlogs = HostBacklogs()
   /// Checkpoints that are being fetched.
   var fetches: [TabletID: CheckpointFetch] = [:]
   /// When the next piece of a checkpoint may travel, in monotonic nanoseconds.
@@ -126,6 +127,7 @@ package actor TabletHost {
     if ticksToFlush <= 0 {
       ticksToFlush = environment.settings.flushTicks
       flushWhatIsDue()
+      tendBacklogs()
       compactWhatIsDue()
       eraseWhatIsDue()
       dropRelationsFromNextStore()
@@ -170,8 +172,8 @@ package actor TabletHost {
     guard ticksToPreference <= 0 else { return }
     ticksToPreference = environment.settings.preferenceTicks
     var begun = 0
-    // A leader stays while a follower fetches its checkpoint: the next one would have to send another.
-    let copied = Set(checkpoints.filter { $0.value.lastRead != nil }.keys.map(\.tablet))
+    // A leader stays while a follower gets its checkpoint or its backlog: the next one might have to send a checkpoint.
+    let copied = backlogs.tabletsInUse.union(checkpoints.filter { $0.value.lastRead != nil }.keys.map(\.tablet))
     for id in replicas.keys.sorted() where begun < environment.settings.transfersAtOnce && !copied.contains(id) {
       if replicas[id]?.leader?.preferLeader() == true { begun += 1 }
     }
@@ -202,7 +204,7 @@ package actor TabletHost {
       switch effect {
       case .answer(let token, let answer): waiting.removeValue(forKey: token)?.resume(returning: answer)
       case _ where isStopped: break
-      case .sendCheckpoint(let tablet, let follower): sendCheckpoint(of: tablet, to: follower)
+      case .serveLagging(let tablet, let follower): serveLagging(follower, of: tablet)
       case .repair(let replica, let reason): repair(replica, because: reason)
       case .fork(let replica): fork(replica)
       case .ingest(let replica): ingestRuns(of: replica)

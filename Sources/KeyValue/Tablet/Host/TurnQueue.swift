@@ -19,8 +19,8 @@ package enum ReplicaAnswer: Sendable {
 /// What a replica wants of its host, beside appends to the log and messages (`TurnOutput`).
 package enum ReplicaEffect {
   case answer(RequestToken, ReplicaAnswer)
-  /// A follower is too far behind for the log.
-  case sendCheckpoint(TabletID, to: ReplicaID)
+  /// A follower is too far behind for the log in memory.
+  case serveLagging(TabletID, follower: ReplicaID)
   /// The replica's store is damaged.
   case repair(TabletReplica, reason: String)
   /// The replica has to make a replica of a new tablet before it goes on.

@@ -5,7 +5,7 @@ import Raft
 import Schema
 import Storage
 
-/// One checkpoint on its way to one follower.
+/// One checkpoint or backlog on its way to one follower.
 struct CheckpointKey: Hashable {
   var tablet: TabletID
   var follower: ReplicaID
@@ -15,7 +15,6 @@ struct OutgoingCheckpoint {
   /// Drawn for it: pieces of two checkpoints must never be mixed.
   var id: UInt64
   var directory: String
-  var backlog: Backlog
   /// When the follower last asked for a piece, in monotonic nanoseconds.
   var lastRead: UInt64?
 }

@@ -1,112 +1,165 @@
+import DequeModule
+import Keys
+import Logging
+import Mutants
 import Raft
 import Runtime
-import WriteAheadLog
 
-/// The entries behind a checkpoint that have left the leader's memory, in a file. Without them a follower would need another
-/// checkpoint when it has the first, for as long as clients write.
-struct Backlog {
-  /// One append of the file.
-  struct Piece: Sendable {
-    var last: LogIndex
-    var offset: UInt64
-    var byteCount: Int
-    var checksum: UInt32
+/// What a host knows about the backlogs of all its replicas.
+struct HostBacklogs {
+  /// Names the newest file.
+  var fileCount = 0
+  /// Until when each node may be behind, in monotonic nanoseconds; `.max` while it is not connected.
+  var mayLagUntil: [NodeID: UInt64] = [:]
+  /// The followers that are being sent a backlog, and those that wait for their turn.
+  var sending: Set<CheckpointKey> = []
+  var waiting: Deque<CheckpointKey> = []
+
+  /// The tablets of these followers.
+  var tabletsInUse: Set<TabletID> { Set(sending.map(\.tablet) + waiting.map(\.tablet)) }
+}
+
+/// Which entries a replica keeps in its `Backlog`, and for how long.
+extension TabletHost {
+  static var backlogPrefix: String { "backlog-" }
+
+  /// How long followers keep entries for a node that has come back. Only the leader knows when it has caught up.
+  private static var returnNanoseconds: UInt64 { 60_000_000_000 }
+
+  package var backlogBytes: Int { replicas.values.reduce(0) { $0 + $1.backlog.byteCount } }
+
+  func connected(to node: NodeID) {
+    guard backlogs.mayLagUntil[node] != nil else { return }
+    backlogs.mayLagUntil[node] = environment.runtime.clock.monotonicNanoseconds() + Self.returnNanoseconds
   }
 
-  let path: String
-  /// Of the entries that were handed to the file; nil before the checkpoint is made, and after a write has failed.
-  var end: LogIndex?
-  var pieces: [Piece] = []
-
-  /// The file takes at most an eighth of the free disk. No crash needs it, so it is not synced.
-  fileprivate static func write(_ appends: [Append], to path: String, in files: any FileSystem) throws -> [Piece] {
-    let file = try files.openForAppend(path)
-    defer { file.close() }
-    guard try files.freeByteCount(path) / 8 > file.size else { throw CheckpointError(description: "too little room") }
-    return try appends.map { append in
-      let (bytes, offset) = (Message(term: .zero, body: .append(append)).encoded(), file.size)
-      try file.append(bytes)
-      return Piece(last: append.commit, offset: offset, byteCount: bytes.count, checksum: CRC32C.of(bytes[...]))
+  /// Called before the replica's log lets go of the entries up to an applied index.
+  func extendBacklog(of replica: TabletReplica, through index: LogIndex) {
+    guard let needed = trimBacklog(of: replica), !isDiskFull, !isStopped else { return }
+    // A replica that lacks the first entry begins with a checkpoint: the log before a split has rows of other tablets.
+    let appends = replica.appends(after: max(needed, replica.raft.basePosition.index, LogIndex(1)), through: index)
+    if appends.isEmpty { return }
+    let pieces = appends.map {
+      Backlog.Piece(previous: $0.previous, last: $0.commit, byteCount: $0.entries.reduce(0) { $0 + $1.size })
     }
-  }
-
-  fileprivate static func read(_ pieces: [Piece], at path: String, in files: any FileSystem) throws -> [Append] {
-    try pieces.map { piece in
-      let bytes = try files.read(path, offset: piece.offset, count: piece.byteCount)
-      guard CRC32C.of(bytes[...]) == piece.checksum, case .append(let append) = try Message(decoding: bytes).body else {
-        throw CheckpointError(description: "\(path) is damaged")
+    backlogs.fileCount += 1
+    let path = "\(directory(of: replica.id))/\(Self.backlogPrefix)\(backlogs.fileCount)"
+    replica.backlog.append(Backlog.File(path: path, created: replica.now, pieces: pieces))
+    // Each loop of the node has an equal part of the share.
+    let freeBytesMin = UInt64(backlogBytes * environment.runtime.loops.count * Self.freeBytesPerBacklogByte)
+    let files = environment.runtime.temporaryFiles
+    let folder = environment.directory
+    flusher.submit(on: loop) { () throws -> [BacklogExtent] in
+      guard try files.freeByteCount(folder) >= freeBytesMin else {
+        throw CheckpointError(description: "the backlogs have reached their share of the disk")
       }
-      return append
+      return try BacklogExtent.write(appends, to: path, in: files)
+    } completion: { [weak self, id = replica.id] result in
+      self?.assumeIsolated { $0.backlogWritten(of: id, path, result) }
     }
+  }
+
+  private static var freeBytesPerBacklogByte: Int { 8 }
+
+  private func backlogWritten(of tablet: TabletID, _ path: String, _ result: Result<[BacklogExtent], any Error>) {
+    guard let replica = replicas[tablet], replica.backlog.files.contains(where: { $0.path == path }) else { return }
+    switch result {
+    case .success(let extents): replica.backlog.wrote(path, extents)
+    case .failure(let error): giveUpBacklog(of: replica, because: "\(error)")
+    }
+  }
+
+  /// Deletes the entries that all members have, and the backlogs that have outgrown a limit.
+  func tendBacklogs() {
+    let keeping = replicas.values.filter { !$0.backlog.isEmpty || $0.backlog.isGivenUp }
+    if keeping.isEmpty { return }
+    let inUse = backlogs.tabletsInUse.union(checkpoints.keys.map(\.tablet))
+    let settings = environment.settings
+    for replica in keeping.sorted(by: { $0.id < $1.id }) {
+      trimBacklog(of: replica)
+      guard let oldest = replica.backlog.files.first else { continue }
+      if isDiskFull {
+        giveUpBacklog(of: replica, because: "the disk is full")
+      } else if inUse.contains(replica.id) {
+        continue
+      } else if replica.now - oldest.created >= settings.backlogNanoseconds {
+        giveUpBacklog(of: replica, because: "a member has been behind for too long")
+      } else if replica.backlog.byteCount > max(settings.backlogBytesMin, replica.store?.approximateSize ?? 0) {
+        giveUpBacklog(of: replica, because: "a checkpoint is smaller")
+      }
+    }
+  }
+
+  func giveUpBacklog(of replica: TabletReplica, because reason: String) {
+    if replica.backlog.isEmpty { return }
+    environment.logger.info(
+      "a backlog is given up",
+      metadata: ["tablet": "\(replica.id)", "bytes": "\(replica.backlog.byteCount)", "reason": "\(reason)"])
+    replica.probe("a backlog is given up")
+    replica.backlog.isGivenUp = true
+    dropBacklog(of: replica)
+  }
+
+  /// - Parameter index: nil for all entries.
+  func dropBacklog(of replica: TabletReplica, through index: LogIndex? = nil) {
+    guard let last = index ?? replica.backlog.end else { return }
+    let paths = replica.backlog.drop(through: last)
+    if paths.isEmpty { return }
+    // The next start removes a file that stays behind.
+    flusher.submit(on: loop) { [files = environment.runtime.temporaryFiles] in
+      for path in paths { try? files.remove(path) }
+    } completion: { _ in
+    }
+  }
+
+  /// Deletes the entries that no member needs.
+  /// - Returns: the index behind which a member may need entries; nil where none does.
+  @discardableResult
+  private func trimBacklog(of replica: TabletReplica) -> LogIndex? {
+    let base = replica.raft.basePosition.index
+    // A checkpoint has replaced the log.
+    if replica.backlog.end != base { dropBacklog(of: replica) }
+    let start = replica.backlog.start ?? base
+    let positions = positionsOfMembers(of: replica)
+    if !positions.contains(nil) { replica.backlog.isGivenUp = false }
+    let unknown = replica.backlog.isGivenUp ? nil : start
+    // A member that lacks earlier entries than these needs a checkpoint in any case.
+    let needed = positions.compactMap { $0 ?? unknown }.filter { $0 >= start }.min()
+    dropBacklog(of: replica, through: needed)
+    return needed
+  }
+
+  /// How far the logs of the members go for which the replica keeps entries; nil for one of which it does not know that.
+  private func positionsOfMembers(of replica: TabletReplica) -> [LogIndex?] {
+    let progress = replica.raft.progress()
+    var positions: [LogIndex?] = []
+    for member in replica.raft.configuration.members where member != replica.replica {
+      let isCopying = checkpoints[CheckpointKey(tablet: replica.id, follower: member)] != nil
+      guard isCopying ? Rule.keepsLogForCopies.holds : environment.settings.backlogNanoseconds > 0 else { continue }
+      if let match = progress.first(where: { $0.id == member })?.match {
+        let position = max(match, replica.checkpoints[member] ?? .zero)
+        positions.append(position > .zero ? position : nil)
+      } else if replica.now < backlogs.mayLagUntil[member.node] ?? 0 {
+        // This follower may lead by the time that the member is back.
+        positions.append(nil)
+      }
+    }
+    return positions
   }
 }
 
-extension TabletHost {
-  /// How many pieces are under way at once. The follower keeps them in memory until it has applied them.
-  private static var piecesAtOnce: Int { 4 }
-  /// For how long a follower may acknowledge nothing before its backlog goes.
-  private static var backlogPatience: UInt64 { 10_000_000_000 }
-
-  /// Called before the log lets go of entries up to an applied index.
-  func extendBacklogs(of replica: TabletReplica, through index: LogIndex) {
-    let keys = checkpoints.keys.filter { $0.tablet == replica.id }.sorted { $0.follower.raw < $1.follower.raw }
-    for key in keys {
-      guard let outgoing = checkpoints[key], var end = outgoing.backlog.end else { continue }
-      var appends: [Append] = []
-      while end < index, let term = replica.raft.term(at: end) {
-        let bytesMax = environment.settings.raft.maxAppendBytes
-        let entries = replica.raft.entries(from: end.next, through: index, maxBytes: bytesMax)
-        guard let last = entries.last?.index else { break }
-        let previous = LogPosition(term: term, index: end)
-        appends.append(Append(previous: previous, entries: entries, commit: last, round: 0, horizon: 0))
-        end = last
-      }
-      if appends.isEmpty { continue }
-      checkpoints[key]?.backlog.end = end
-      flusher.submit(on: loop) { [appends, files = environment.runtime.temporaryFiles] in
-        try Backlog.write(appends, to: outgoing.backlog.path, in: files)
-      } completion: { [weak self] result in
-        self?.assumeIsolated { host in
-          guard host.checkpoints[key]?.id == outgoing.id else { return }
-          switch result {
-          case .success(let pieces): host.checkpoints[key]?.backlog.pieces += pieces
-          case .failure: host.checkpoints[key]?.backlog.end = nil
-          }
-        }
-      }
+extension TabletReplica {
+  /// Committed entries of the log in memory, as messages.
+  fileprivate func appends(after start: LogIndex, through end: LogIndex) -> [Append] {
+    var appends: [Append] = []
+    var index = start
+    while index < end, let term = raft.term(at: index) {
+      let entries = raft.entries(from: index.next, through: end, maxBytes: environment.settings.raft.maxAppendBytes)
+      guard let last = entries.last?.index else { break }
+      let previous = LogPosition(term: term, index: index)
+      appends.append(Append(previous: previous, entries: entries, commit: last, round: 0, horizon: 0))
+      index = last
     }
-  }
-
-  /// Brings a follower that has installed a checkpoint to within a second of the log's end. Raft sends it what is still in memory.
-  func sendBacklog(_ key: CheckpointKey, from replica: TabletReplica, after installed: LogIndex) async throws {
-    let (files, tick) = (environment.runtime.temporaryFiles, environment.settings.tickNanoseconds)
-    var (reached, reachedAt) = (installed, replica.now)
-    var (sent, sentAt) = (installed, replica.now)
-    var (goal, goalSetAt) = (replica.raft.commitIndex, replica.now)
-    while replicas[key.tablet] === replica, !isStopped, let backlog = checkpoints[key]?.backlog, backlog.end != nil,
-      let progress = replica.raft.progress().first(where: { $0.id == key.follower })
-    {
-      if progress.match > reached { (reached, reachedAt) = (progress.match, replica.now) }
-      if reached >= goal { return }
-      guard replica.now < reachedAt + Self.backlogPatience else {
-        throw CheckpointError(description: "the follower does not take the entries behind it")
-      }
-      if replica.now >= goalSetAt + 1_000_000_000 { (goal, goalSetAt) = (replica.raft.commitIndex, replica.now) }
-      let isBehindLog = reached < replica.raft.basePosition.index
-      let due =
-        isBehindLog
-        ? Array(backlog.pieces.lazy.filter { [reached] in $0.last > reached }.prefix(Self.piecesAtOnce)) : []
-      // What has no answer after five ticks was lost.
-      guard let last = due.last?.last, reached >= sent || replica.now >= sentAt + 5 * tick else {
-        await loop.sleep(nanoseconds: isBehindLog ? tick / 20 : tick)
-        continue
-      }
-      // Behind the flushes of a load, the follower would never catch up.
-      let appends = try await workOnReader { try Backlog.read(due, at: backlog.path, in: files) }
-      for append in appends { replica.raft.sendCompacted(append, to: key.follower, effects: &replica.effects) }
-      replica.probe("a follower gets the entries behind its checkpoint from a file")
-      turns.mark(replica)
-      (sent, sentAt) = (last, replica.now)
-    }
+    return appends
   }
 }

@@ -1,7 +1,6 @@
 import Coding
 import Keys
 import Logging
-import Mutants
 import Raft
 import Runtime
 import Schema
@@ -27,15 +26,13 @@ extension TabletHost {
     guard checkpoints[key] == nil, replicas[tablet] != nil else { return }
     checkpoints[key] = OutgoingCheckpoint(
       id: environment.runtime.random.next(),
-      directory: "\(directory(of: tablet))/\(Self.checkpointPrefix)\(follower.raw)",
-      backlog: Backlog(path: "\(directory(of: tablet))/\(Self.backlogPrefix)\(follower.raw)"))
+      directory: "\(directory(of: tablet))/\(Self.checkpointPrefix)\(follower.raw)")
     loop.spawn { await self.streamCheckpoint(key, node: follower.node, rebuild: rebuild) }
   }
 
   private static var checkpointPrefix: String { "checkpoint-" }
-  private static var backlogPrefix: String { "backlog-" }
 
-  /// Removes the checkpoints that a replica was sending when its node ended.
+  /// Removes the checkpoints and the backlog that a replica had when its node ended.
   func removeCheckpoints(in directory: String) async throws {
     let (engine, files) = (environment.engine, environment.runtime.files)
     for name in try files.list(directory) {
@@ -56,7 +53,6 @@ extension TabletHost {
       }
       guard let mark = try replica.saveMeta() else { throw CheckpointError(description: "nothing applied yet") }
       replica.checkpoints[key.follower] = mark.position.index
-      if Rule.keepsLogForCopies.holds { checkpoints[key]?.backlog.end = mark.position.index }
       let engine = environment.engine
       let directory = outgoing.directory
       let (bounds, isLinked) = (replica.boundsToTrimTo, store.isLinked)
@@ -84,7 +80,8 @@ extension TabletHost {
       try await deliver(offer, key, from: replica)
       sent = true
       try await work(on: flusher) { try engine.destroyStore(at: directory) }
-      try await sendBacklog(key, from: replica, after: mark.position.index)
+      // Raft asks again for a follower that this leaves behind.
+      _ = await sendBacklog(of: replica, to: key.follower, after: mark.position.index)
     } catch {
       environment.logger.warning(
         "a checkpoint did not arrive",
@@ -92,11 +89,8 @@ extension TabletHost {
       await examineStore(of: key.tablet, after: error, wasFetched: checkpoints[key]?.lastRead != nil)
     }
     if let outgoing = checkpoints.removeValue(forKey: key) {
-      let (engine, files) = (environment.engine, environment.runtime.temporaryFiles)
-      try? await work(on: flusher) {
-        try? files.remove(outgoing.backlog.path)
-        try engine.destroyStore(at: outgoing.directory)
-      }
+      let engine = environment.engine
+      try? await work(on: flusher) { try engine.destroyStore(at: outgoing.directory) }
     }
     // Raft asks for the next checkpoint as soon as it hears of a failure.
     if !sent { await loop.sleep(nanoseconds: 5 * environment.settings.tickNanoseconds) }

@@ -65,8 +65,10 @@ extension TabletHost {
       let settings = environment.settings
       let share = Rule.boundsLogTails.holds ? settings.logTailsBytesMax / max(1, replicas.count) : .max
       let tailBytesMax = min(settings.logTailBytes, share)
-      extendBacklogs(of: replica, through: mark.position.index)
-      replica.flushed(through: mark, tailBytesMax: environment.runtime.memory.isShort ? 0 : tailBytesMax)
+      replica.flushed(through: mark)
+      let start = replica.tailStart(of: mark, bytesMax: environment.runtime.memory.isShort ? 0 : tailBytesMax)
+      extendBacklog(of: replica, through: start)
+      replica.raft.compactLog(through: start)
     case .failure(let error) where Self.isOutOfSpace(error):
       replica.isFlushing = false
       replica.storeIsFull = true

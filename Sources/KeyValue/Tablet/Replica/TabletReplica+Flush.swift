@@ -44,8 +44,7 @@ extension TabletReplica {
 
   /// A flush is complete: the log may be cut behind it, and history collected. Not before: a replica that starts again
   /// takes its cutoff from the meta record, and must not let a read through that misses what was collected.
-  /// - Parameter tailBytesMax: how much of the log may stay in memory for followers that are a little behind.
-  func flushed(through mark: FlushMark, tailBytesMax: Int) {
+  func flushed(through mark: FlushMark) {
     isFlushing = false
     storeIsFull = false
     guard !isRemoved else { return }
@@ -53,13 +52,16 @@ extension TabletReplica {
     durableCutCount = max(durableCutCount, zip(mark.cuts, cuts).prefix { $0 == $1 }.count)
     store?.setHistoryCutoff(mark.cutoff)
     environment.log.released(group: id.rawValue, through: mark.position.index.raw)
-    // The log before a cut has rows of other tablets. Without its first entry, a new replica has to begin with a checkpoint.
-    let start = tailStart(before: mark.position.index, bytesMax: tailBytesMax)
-    raft.compactLog(through: mark.cuts.isEmpty ? start : max(start, LogIndex(1)))
   }
 
-  /// The last index that need not stay in memory: entries behind it are kept for followers that are a little behind,
-  /// within a number of bytes.
+  /// The last index that need not stay in memory after a flush.
+  /// - Parameter bytesMax: how much of the log may stay for followers that are a little behind.
+  func tailStart(of mark: FlushMark, bytesMax: Int) -> LogIndex {
+    let start = tailStart(before: mark.position.index, bytesMax: bytesMax)
+    // The log before a cut has rows of other tablets. Without its first entry, a new replica has to begin with a checkpoint.
+    return mark.cuts.isEmpty ? start : max(start, LogIndex(1))
+  }
+
   private func tailStart(before index: LogIndex, bytesMax: Int) -> LogIndex {
     let base = raft.basePosition.index
     guard index > base else { return base }

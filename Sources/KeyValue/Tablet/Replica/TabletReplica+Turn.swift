@@ -97,7 +97,7 @@ extension TabletReplica {
             ])
           self.leader.take()?.resign()
           isResting = false
-        case .sendSnapshot(let to): turns.add(.sendCheckpoint(id, to: to))
+        case .sendSnapshot(let to): turns.add(.serveLagging(id, follower: to))
         case .readReady(let context, let index): catchUps.leaderAnswered(context, index: index)
         case .readRefused(let context): catchUps.refused(context)
         case .leaderChanged, .configurationChanged: break

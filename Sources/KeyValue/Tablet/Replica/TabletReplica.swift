@@ -104,6 +104,7 @@ package final class TabletReplica {
   var handOverTried: (tick: Int, match: LogIndex)?
   /// Where the last checkpoint ends that each replica was sent.
   var checkpoints: [ReplicaID: LogIndex] = [:]
+  var backlog = Backlog()
   var hasReadOffer = false
   var isFlushing = false
   var isCompacting = false

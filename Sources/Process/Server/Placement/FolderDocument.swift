@@ -7,7 +7,7 @@ import Runtime
 package struct FolderDocument: Codable, Sendable {
   package struct Tablet: Codable, Sendable {
     package var id: UInt64
-    /// Stores, and checkpoints on their way to other nodes.
+    /// Stores, checkpoints on their way to other nodes, and the files of the backlog.
     package var stores: [Store]
     /// Segments of the write-ahead log that have entries of it. They go when no replica needs them.
     package var logSegments: Int
