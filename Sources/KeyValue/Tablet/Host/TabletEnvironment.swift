@@ -108,7 +108,9 @@ package struct TabletSettings: Sendable {
   package var handedOverBytesMax = 8 << 20
   /// How long a node that stops waits for an heir to take the lead of a tablet, in nanoseconds.
   package var heirPatienceNanoseconds: UInt64 = 500_000_000
-  /// Leaders that are handed over in one such look.
+  /// Elections that the replicas of a loop begin in one tick, beside the catalog's.
+  package var campaignsPerTick = 64
+  /// Leaders that are handed over in one look for preferred leaders.
   package var transfersAtOnce = 16
   /// Bytes of memtables of all tablets of this loop above which the largest is flushed.
   package var memtableBytesMax = 64 << 20
@@ -120,6 +122,11 @@ package struct TabletSettings: Sendable {
   package var logTailBytes = 8 << 20
   /// The same for all tablets of this loop together: where there are many, each keeps less.
   package var logTailsBytesMax = 64 << 20
+  /// How long a replica keeps entries in its `Backlog` for a member that is away, in nanoseconds. With 0 it keeps only those behind
+  /// a checkpoint that is on its way.
+  package var backlogNanoseconds: UInt64 = 900_000_000_000
+  /// A backlog may grow to the size of its tablet's store, and to so many bytes in any case.
+  package var backlogBytesMin = 16 << 20
   /// Bytes of checkpoints that the node sends and fetches in a second, together,
   package var copyBytesPerSecond = 64 << 20
   /// in pieces of this size.

@@ -37,6 +37,7 @@ package actor TabletHost {
   let flusher: any BlockingWorker
   /// Reads that may meet many rows, and costly expressions.
   var readers: ReaderPool
+  var openers = StoreOpeners()
   var dropped = DroppedRelations()
   var definitions = SeenDefinitions()
   var scrub = Scrub()
@@ -56,6 +57,7 @@ package actor TabletHost {
   private var ticksToFlush = 0
   private var ticksToDrop = 0
   var checkpoints: [CheckpointKey: OutgoingCheckpoint] = [:]
+  var backlogs = HostBacklogs()
   /// Checkpoints that are being fetched.
   var fetches: [TabletID: CheckpointFetch] = [:]
   /// When the next piece of a checkpoint may travel, in monotonic nanoseconds.
@@ -117,13 +119,15 @@ package actor TabletHost {
 
   private func tick() {
     ticks += 1
-    for id in replicas.keys.sorted() { replicas[id]?.tick() }
+    for id in replicas.keys.sorted() { replicas[id]?.tick(mayCampaign: id == .catalog) }
+    beginDueCampaigns()
     tendTransactions()
     tendFullDisk()
     ticksToFlush -= 1
     if ticksToFlush <= 0 {
       ticksToFlush = environment.settings.flushTicks
       flushWhatIsDue()
+      tendBacklogs()
       compactWhatIsDue()
       eraseWhatIsDue()
       dropRelationsFromNextStore()
@@ -149,14 +153,27 @@ package actor TabletHost {
     }
   }
 
+  /// A node that has lost a peer may have thousands of elections due. All at once they would outlast their timeouts, and begin again.
+  /// The longest overdue come first, so groups without a quorum cannot keep the others waiting.
+  private func beginDueCampaigns() {
+    var due: [(ticks: Int, replica: TabletReplica)] = []
+    for replica in replicas.values where !replica.isResting {
+      if let ticks = replica.raft.overdueTicks { due.append((ticks, replica)) }
+    }
+    due.sort { ($1.ticks, $0.replica.id) < ($0.ticks, $1.replica.id) }
+    let countMax = environment.settings.campaignsPerTick
+    if due.count > countMax { environment.runtime.faults.probe("an election waits for its turn") }
+    for (_, replica) in due.prefix(countMax) { replica.campaign() }
+  }
+
   /// Leaders that moved away in a failure go back, a few at a time.
   private func preferLeaders() {
     ticksToPreference -= 1
     guard ticksToPreference <= 0 else { return }
     ticksToPreference = environment.settings.preferenceTicks
     var begun = 0
-    // A leader stays while a follower fetches its checkpoint: the next one would have to send another.
-    let copied = Set(checkpoints.filter { $0.value.lastRead != nil }.keys.map(\.tablet))
+    // A leader stays while a follower gets its checkpoint or its backlog: the next one might have to send a checkpoint.
+    let copied = backlogs.tabletsInUse.union(checkpoints.filter { $0.value.lastRead != nil }.keys.map(\.tablet))
     for id in replicas.keys.sorted() where begun < environment.settings.transfersAtOnce && !copied.contains(id) {
       if replicas[id]?.leader?.preferLeader() == true { begun += 1 }
     }
@@ -187,7 +204,7 @@ package actor TabletHost {
       switch effect {
       case .answer(let token, let answer): waiting.removeValue(forKey: token)?.resume(returning: answer)
       case _ where isStopped: break
-      case .sendCheckpoint(let tablet, let follower): sendCheckpoint(of: tablet, to: follower)
+      case .serveLagging(let tablet, let follower): serveLagging(follower, of: tablet)
       case .repair(let replica, let reason): repair(replica, because: reason)
       case .fork(let replica): fork(replica)
       case .ingest(let replica): ingestRuns(of: replica)
