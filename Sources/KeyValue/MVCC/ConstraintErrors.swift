@@ -5,7 +5,7 @@ import Values
 extension TableDescriptor {
   /// NOT NULL, for the column at a position.
   package func notNullViolation(at position: Int, in row: Row, _ settings: FormatSettings) -> SQLError {
-    if position == partitionPosition { return missingPartition(for: row) }
+    if position == partitionPosition { return missingPartition(for: row, settings) }
     let column = columns[position]
     var error = violation(
       .notNullViolation,
@@ -32,13 +32,13 @@ extension TableDescriptor {
   }
 
   /// A second row with the key of this one.
-  func uniqueViolation(by row: Row) -> SQLError {
+  func uniqueViolation(by row: Row, _ settings: FormatSettings) -> SQLError {
     var error = violation(
       .uniqueViolation, "duplicate key value violates unique constraint \"\(primaryKey.constraintName)\"", by: row)
     // What only tells entries of an index apart is hidden, and so is the number of a partition.
     let shown = keyPositions.filter { !columns[$0].isHidden }
     let names = shown.map { isIndex ? columns[$0].name : SQLText.identifier(columns[$0].name) }
-    let values = shown.map { text(of: row, at: $0) }
+    let values = shown.map { text(of: row, at: $0, settings) }
     error.detail = "Key (\(names.joined(separator: ", ")))=(\(values.joined(separator: ", "))) already exists."
     error.constraint = primaryKey.constraintName
     return error
@@ -61,7 +61,7 @@ extension TableDescriptor {
     return "Failing row contains (\(values.joined(separator: ", ")))."
   }
 
-  private func text(of row: Row, at position: Int, _ settings: FormatSettings = .standard) -> String {
+  private func text(of row: Row, at position: Int, _ settings: FormatSettings) -> String {
     row[position].isNull ? "null" : TextFormat.text(row[position], as: columns[position].type, settings: settings)
   }
 

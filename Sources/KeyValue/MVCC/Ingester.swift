@@ -39,5 +39,7 @@ extension RowCodec {
   package func check(new row: Row, _ context: EvaluationContext) throws(SQLError) { try rules.check(row, context) }
 
   /// The error of an insert of this row where another one has its key.
-  package func uniqueViolation(by row: Row) -> SQLError { table.uniqueViolation(by: row) }
+  package func uniqueViolation(by row: Row, _ settings: FormatSettings) -> SQLError {
+    table.uniqueViolation(by: row, settings)
+  }
 }

@@ -34,11 +34,14 @@ package struct MutationEvaluator: Sendable {
   package private(set) var context: EvaluationContext
   package let limits: MutationLimits
   let clusterVersion: UInt32
+  /// Has the labels of the enumerations that errors quote.
+  let catalog: CatalogSnapshot
 
   package init(
     codec: RowCodec, bounds: [KeyRange], context: EvaluationContext, limits: MutationLimits = MutationLimits(),
-    clusterVersion: UInt32 = ClusterVersion.initial
+    clusterVersion: UInt32 = ClusterVersion.initial, catalog: CatalogSnapshot = .empty
   ) {
+    self.catalog = catalog
     self.clusterVersion = clusterVersion
     self.codec = codec
     self.bounds = bounds

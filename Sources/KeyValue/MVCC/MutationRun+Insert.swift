@@ -13,14 +13,14 @@ extension MutationRun {
     }
     for row in rows {
       // The rules come before the key, as in PostgreSQL: a bad row fails even where it would be skipped.
-      try Self.checking { () throws(SQLError) in try evaluator.rules.check(row, checkContext) }
+      try Self.checking { () throws(SQLError) in try evaluator.rules.check(row, checkContext, in: evaluator.catalog) }
       let key = try key(of: row)
       var isTaken = pending[key] != nil
       if !isTaken { isTaken = try (rows.count == 1 ? storedRow(at: key) : storedRow(at: key, by: &lookup)) != nil }
       if !isTaken {
         try put(row, at: key, replacing: nil)
       } else if !skipsTaken {
-        throw .statement(table.uniqueViolation(by: row))
+        throw .statement(table.uniqueViolation(by: row, evaluator.catalog.labeling()))
       }
     }
   }

@@ -25,19 +25,24 @@ package struct RowRules: Sendable {
     checks = table.orderedChecks.map { ($0, CompiledExpression($0.expression)) }
   }
 
-  /// - Parameter old: what the row was before. The rules of a domain are about values that it is given, so one that is
-  ///   `NOT VALID` lets those be that were there.
+  /// - Parameters:
+  ///   - old: what the row was before. The rules of a domain are about values that it is given, so one that is
+  ///     `NOT VALID` lets those be that were there.
+  ///   - catalog: gives errors the labels of enumerations, where the context is not that of a session.
   /// - Throws: 23502 or 23514, for the first rule that the row breaks. A check that is NULL holds.
-  package func check(_ row: Row, replacing old: Row? = nil, _ context: EvaluationContext) throws(SQLError) {
+  package func check(
+    _ row: Row, replacing old: Row? = nil, _ context: EvaluationContext, in catalog: CatalogSnapshot? = nil
+  ) throws(SQLError) {
     for (position, domain) in domains where isNew(row[position], insteadOf: old?[position]) {
       try domain.check(row[position], context)
     }
     for position in notNullPositions where row[position].isNull {
-      throw table.notNullViolation(at: position, in: row, context.settings)
+      throw table.notNullViolation(at: position, in: row, catalog?.labeling(context.settings) ?? context.settings)
     }
     for check in checks {
       if case .bool(false) = try check.condition.evaluate(row, context) {
-        throw table.checkViolation(of: check.constraint, in: row, context.settings)
+        throw table.checkViolation(
+          of: check.constraint, in: row, catalog?.labeling(context.settings) ?? context.settings)
       }
     }
   }

@@ -18,6 +18,7 @@ package struct Exclusion: Sendable {
 
   private let maker: IndexEntries
   private let relation: TableDescriptor
+  private let catalog: CatalogSnapshot
   /// Over the keys of one row, followed by those of another.
   private let conflict: CompiledExpression
 
@@ -39,6 +40,7 @@ package struct Exclusion: Sendable {
     }
     maker = IndexEntries(of: index, on: table)
     self.relation = relation
+    self.catalog = catalog
     conflict = CompiledExpression(tests.count == 1 ? tests[0] : .and(tests))
   }
 
@@ -121,7 +123,9 @@ package struct Exclusion: Sendable {
   private func violation(_ keys: Row, _ other: Row, isNew: Bool) -> SQLError {
     let index = maker.index
     func shown(_ values: Row) -> String {
-      let texts = zip(values, index.keys).map { TextFormat.text($0, as: $1.expression.type) }
+      let texts = zip(values, index.keys).map {
+        TextFormat.text($0, as: $1.expression.type, settings: catalog.labeling())
+      }
       return "(\(index.keys.map(\.sql).joined(separator: ", ")))=(\(texts.joined(separator: ", ")))"
     }
     var error = SQLError(

@@ -15,6 +15,7 @@ package struct ReferencedKeys {
   /// The referenced table itself, or the index's relation.
   package let target: TableDescriptor
   private let sources: [Source]
+  private let catalog: CatalogSnapshot
 
   /// What each key column of the target has.
   private enum Source {
@@ -36,6 +37,7 @@ package struct ReferencedKeys {
     self.table = table
     self.referenced = referenced
     self.target = target
+    self.catalog = catalog
     var positions = target.keyPositions.map { Optional($0) }
     if let relation = key.referencedIndex {
       guard let index = referenced.index(relation: relation) else {
@@ -129,8 +131,8 @@ package struct ReferencedKeys {
   }
 
   package func missing(for row: Row) -> SQLError {
-    violation(
-      "\(table.shownKey(key.columns, key.values(in: row))) is not present in table \"\(referenced.name)\".", by: row)
+    let shown = table.shownKey(key.columns, key.values(in: row), in: catalog)
+    return violation("\(shown) is not present in table \"\(referenced.name)\".", by: row)
   }
 
   private func violation(_ detail: String, by row: Row) -> SQLError {
@@ -150,10 +152,11 @@ extension ForeignKey {
 
 extension TableDescriptor {
   /// `Key (a, b)=(1, x)`, as PostgreSQL's details begin.
-  package func shownKey(_ positions: [Int], _ values: [Datum]) -> String {
+  package func shownKey(_ positions: [Int], _ values: [Datum], in catalog: CatalogSnapshot) -> String {
+    let settings = catalog.labeling()
     let names = positions.map { columns[$0].name }
     let texts = zip(positions, values).map { position, value in
-      value.isNull ? "null" : TextFormat.text(value, as: columns[position].type)
+      value.isNull ? "null" : TextFormat.text(value, as: columns[position].type, settings: settings)
     }
     return "Key (\(names.joined(separator: ", ")))=(\(texts.joined(separator: ", ")))"
   }

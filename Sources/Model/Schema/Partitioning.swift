@@ -178,7 +178,7 @@ extension TableDescriptor {
   }
 
   /// 23514, as PostgreSQL says it: there is no partition for a row.
-  package func missingPartition(for row: Row) -> SQLError {
+  package func missingPartition(for row: Row, _ settings: FormatSettings) -> SQLError {
     var key = partitionKeyPositions
     if let position = partitionPosition, case .generated(let number, _)? = columns[position].defaultValue {
       // Of partitions that are divided again.
@@ -186,7 +186,7 @@ extension TableDescriptor {
     }
     let names = key.map { columns[$0].name }.joined(separator: ", ")
     let values = key.map { position in
-      row[position].isNull ? "null" : TextFormat.text(row[position], as: columns[position].type)
+      row[position].isNull ? "null" : TextFormat.text(row[position], as: columns[position].type, settings: settings)
     }
     var error = SQLError(
       .checkViolation, "no partition of relation \"\(name)\" found for row",

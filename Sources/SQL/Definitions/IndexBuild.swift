@@ -145,7 +145,7 @@ struct IndexBuild {
       transaction.beginStatement()
       return try await ingest(relation, of: table, partition: partition, in: transaction, by: ingester) {
         entries throws(SQLError) in
-        throw Self.duplicate(entries[0], in: try changes.table(relation), of: try changes.table(table))
+        throw Self.duplicate(entries[0], in: try changes.table(relation), of: try changes.table(table), changes.catalog)
       }
     }
     _ = try await changes.transaction?.confirmSnapshot(of: table, deadline: changes.deadline)
@@ -240,7 +240,7 @@ struct IndexBuild {
     for entry in entries {
       let key = try target.documentKey(for: entry)
       let own = try owner(entry)
-      if let other = owners[key], other != own { throw duplicate(entry, in: target, of: table) }
+      if let other = owners[key], other != own { throw duplicate(entry, in: target, of: table, transaction.catalog) }
       owners[key] = own
       keys.append(key)
     }
@@ -255,16 +255,22 @@ struct IndexBuild {
     while let stored = try await batches.next() {
       for entry in stored {
         let key = try target.documentKey(for: entry)
-        if let own = owners[key], try owner(entry) != own { throw duplicate(entry, in: target, of: table) }
+        if let own = owners[key], try owner(entry) != own {
+          throw duplicate(entry, in: target, of: table, transaction.catalog)
+        }
       }
     }
   }
 
-  private static func duplicate(_ entry: Row, in target: TableDescriptor, of table: TableDescriptor) -> SQLError {
+  private static func duplicate(
+    _ entry: Row, in target: TableDescriptor, of table: TableDescriptor, _ catalog: CatalogSnapshot
+  ) -> SQLError {
+    let settings = catalog.labeling()
     let shown = target.keyPositions.filter { !target.columns[$0].isHidden }
     let names = shown.map { target.columns[$0].name }
     let values = shown.map { position in
-      entry[position].isNull ? "null" : TextFormat.text(entry[position], as: target.columns[position].type)
+      entry[position].isNull
+        ? "null" : TextFormat.text(entry[position], as: target.columns[position].type, settings: settings)
     }
     var error = SQLError(
       .uniqueViolation, "could not create unique index \"\(target.name)\"",

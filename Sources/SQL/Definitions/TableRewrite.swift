@@ -112,7 +112,7 @@ struct TableRewrite {
       guard
         let duplicate = try await writer.ingestDistinct(into: target, by: ingester, deadline: changes.deadline)
       else { return }
-      throw named(writer.codec.uniqueViolation(by: duplicate.row), target)
+      throw named(writer.codec.uniqueViolation(by: duplicate.row, writer.format), target)
     }
     while let block = try await rows.nextBlock() {
       try await Pace.breathe()

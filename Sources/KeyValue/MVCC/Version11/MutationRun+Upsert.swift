@@ -11,9 +11,10 @@ extension MutationRun {
       try RowAssignments(assigned, columnCount: table.columns.count)
     }
     let (condition, rules, context) = (filter.map { CompiledExpression($0) }, evaluator.rules, context)
+    let catalog = evaluator.catalog
     for row in rows {
       // A row that replaces another may keep a value that a domain has refused since.
-      try Self.checking { () throws(SQLError) in try rules.check(row, replacing: row, context) }
+      try Self.checking { () throws(SQLError) in try rules.check(row, replacing: row, context, in: catalog) }
       let key = try key(of: row)
       guard pending[key] == nil else { throw .statement(.secondUpdate) }
       let stored = try storedRow(at: key)
@@ -23,7 +24,7 @@ extension MutationRun {
           if let condition, try !condition.isTrue(stored + row, context) { return nil }
           new = try assignments.apply(to: stored, seeing: stored + row, context)
         }
-        try rules.check(new, replacing: stored, context)
+        try rules.check(new, replacing: stored, context, in: catalog)
         return new
       }
       if let new { try put(new, at: key, replacing: stored) }

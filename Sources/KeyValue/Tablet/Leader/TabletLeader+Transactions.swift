@@ -247,7 +247,8 @@ extension TabletLeader {
     }
     let names = table.primaryKey.columns.map { table.columns[$0.column].name }.joined(separator: ", ")
     let texts = zip(values, table.primaryKey.columns).map { value, column in
-      value.isNull ? "null" : TextFormat.text(value, as: table.columns[column.column].type)
+      value.isNull
+        ? "null" : TextFormat.text(value, as: table.columns[column.column].type, settings: catalog.labeling())
     }
     let holders = held.owners.compactMap { transactionOwners[$0] }.map { "transaction \($0)" }
     let who = holders.isEmpty ? "another statement" : holders.joined(separator: ", ")

@@ -238,7 +238,7 @@ extension TabletLeader {
       MutationEvaluator(
         codec: held.codec, bounds: held.bounds, context: earlier?.context ?? environment.evaluation.context,
         limits: transaction == nil ? MutationLimits() : .ofTransaction,
-        clusterVersion: environment.catalog.current.clusterVersion))
+        clusterVersion: catalog.clusterVersion, catalog: catalog))
   }
 
   // MARK: With the locks

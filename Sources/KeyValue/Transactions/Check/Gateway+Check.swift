@@ -50,7 +50,7 @@ private struct TableCheck {
       guard index.focusOnDifference() else { continue }
       try await read(table) { rows throws(SQLError) in try index.expect(entriesOf: rows) }
       try await read(index.relation) { entries throws(SQLError) in try index.find(entries) }
-      found.append(index.finding)
+      found.append(index.finding(in: catalog))
     }
     return found
   }

@@ -58,9 +58,11 @@ struct IndexComparison {
   }
 
   /// After the second pass.
-  var finding: String {
+  func finding(in catalog: CatalogSnapshot) -> String {
     let positions = maker.index.layout(of: maker.table).primaryKeyPositions
-    func key(_ entry: Row) -> String { maker.table.shownKey(maker.table.keyPositions, Array(entry[positions])) }
+    func key(_ entry: Row) -> String {
+      maker.table.shownKey(maker.table.keyPositions, Array(entry[positions]), in: catalog)
+    }
     let example =
       missing.values.map(key).min().map { " \($0) lacks its entry." }
       ?? surplus.map { " \(key($0)) has an entry that no row calls for." }

@@ -97,7 +97,8 @@ struct ReplicaComparison {
     let keys =
       expected.filter { found[$0.key]?.bytes != $0.value.bytes }.map(\.key) + found.keys.filter { expected[$0] == nil }
     guard let first = keys.min(by: KeyRange.isLess), let row = (expected[first] ?? found[first])?.row else { return }
-    let example = relation.shownKey(relation.keyPositions, relation.keyPositions.map { row[$0] })
+    let example = relation.shownKey(
+      relation.keyPositions, relation.keyPositions.map { row[$0] }, in: router.catalog.current)
     differences[replica, default: (0, example)].count += keys.count
   }
 

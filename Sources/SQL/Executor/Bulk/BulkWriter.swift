@@ -28,6 +28,8 @@ package final class BulkWriter: @unchecked Sendable {
 
   package let codec: RowCodec
   private let clusterVersion: UInt32
+  /// For the values that errors quote.
+  package let format: FormatSettings
   private let primaryKey: PrimaryKey
   private let columns: [ColumnDescriptor]
   /// Whether partitions have storages of their own. The key of each record then begins with the partition's number.
@@ -50,6 +52,7 @@ package final class BulkWriter: @unchecked Sendable {
   /// - Parameter loop: where runs are sent from.
   package init(for relation: TableDescriptor, in catalog: CatalogSnapshot, limits: ExecutionLimits, loop: any Loop) {
     (codec, clusterVersion) = (RowCodec(table: relation), catalog.clusterVersion)
+    format = catalog.labeling()
     (primaryKey, columns) = (relation.primaryKey, relation.columns)
     isByPartition = relation.hasPartitionStorages
     self.limits = limits
@@ -65,7 +68,7 @@ package final class BulkWriter: @unchecked Sendable {
     for column in primaryKey.columns { keyValues.append(row[column.column]) }
     key.removeAll(keepingCapacity: true)
     if isByPartition {
-      guard case .int2(let number) = keyValues[0] else { throw codec.table.missingPartition(for: row) }
+      guard case .int2(let number) = keyValues[0] else { throw codec.table.missingPartition(for: row, format) }
       key += [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
       key += try codec.table.documentKey(keyValues: keyValues).dropFirst(PrimaryKey.storageIDSize)
     } else {

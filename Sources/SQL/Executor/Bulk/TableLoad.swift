@@ -133,7 +133,7 @@ package final class TableLoad: Sendable {
     _ = try await transaction.change(.truncate(tables), deadline: executor.deadline)
     let loaded = try current(table.id)
     if let duplicate = try await writer.ingestDistinct(into: loaded, by: ingester, deadline: executor.deadline) {
-      let error = writer.codec.uniqueViolation(by: duplicate.row)
+      let error = writer.codec.uniqueViolation(by: duplicate.row, writer.format)
       throw duplicate.ordinal.map { located(error, $0) } ?? error
     }
     for index in loaded.indexes { try await fill(index) }
@@ -167,7 +167,7 @@ package final class TableLoad: Sendable {
       index.relation, of: table.id, in: transaction, by: ingester, limits: executor.limits, loop: permission.loop,
       deadline: executor.deadline)
     try await fill.run { entries throws(SQLError) in
-      var error = fill.writer.codec.uniqueViolation(by: entries[0])
+      var error = fill.writer.codec.uniqueViolation(by: entries[0], fill.writer.format)
       (error.schema, error.table) = (table.schema, table.name)
       throw error
     }

@@ -109,7 +109,7 @@ package struct ConstraintCheck {
     return Constraint(title: title, isChangeable: isChangeable) { rows throws(SQLError) in
       var found: [String] = []
       for row in rows where try await isBroken(row) {
-        found.append("\(table.shownKey(shown, shown.map { row[$0] })) is one of them.")
+        found.append("\(table.shownKey(shown, shown.map { row[$0] }, in: snapshot.catalog)) is one of them.")
       }
       return found
     }

@@ -62,6 +62,6 @@ final class RowConstraints: Sendable {
   func requirePartition(of row: Row, replacing old: Row?, _ evaluation: EvaluationContext) throws(SQLError) {
     guard let partitionPosition, row[partitionPosition].isNull else { return }
     if old != nil { try requireBounds(of: row, evaluation) }
-    throw table.missingPartition(for: row)
+    throw table.missingPartition(for: row, evaluation.settings)
   }
 }

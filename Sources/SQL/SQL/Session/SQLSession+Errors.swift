@@ -5,7 +5,7 @@ import Values
 extension SQLSession {
   /// An error as the session's role sees it.
   func shown(_ error: SQLError) -> SQLError {
-    naming(catalog.namingPartition(in: withLabels(withoutForbiddenValues(error)), schema: error.shownSchema ?? ""))
+    naming(catalog.namingPartition(in: withoutForbiddenValues(error), schema: error.shownSchema ?? ""))
   }
 
   /// An error with the names of types that the catalog has.
@@ -35,13 +35,6 @@ extension SQLSession {
     // A failed transaction may have taken its new table along.
     guard let quoted = quotedTable(of: error) else { return error }
     return !rights.has(.select, on: quoted) || rights.isLimited(byPoliciesOf: quoted) ? bare : error
-  }
-
-  private func withLabels(_ error: SQLError) -> SQLError {
-    guard let detail = error.detail, detail.contains("#"), let table = quotedTable(of: error) else { return error }
-    var labeled = error
-    labeled.detail = KeyLabels(table: table, format: formatSettings).insert(into: detail)
-    return labeled
   }
 
   /// The table whose values the error of a constraint shows.

@@ -88,8 +88,7 @@ extension SQLSession {
     let findings = try await dataPlane.inconsistencies(of: table.id, deadline: statementDeadline())
     let constraints = try await checkConstraints(of: table, sink: sink)
     for warning in constraints.unverified { try await notice(warning, .warning, sink) }
-    let labels = KeyLabels(table: table, format: formatSettings)
-    return .array(ArrayValue((findings + constraints.findings).map { .text(labels.insert(into: $0)) }, of: .text))
+    return .array(ArrayValue((findings + constraints.findings).map { .text($0) }, of: .text))
   }
 
   /// The caller is a superuser. So the functions of checks run as the table's owner, and change neither rows nor the session.

@@ -214,7 +214,7 @@ final class MemoryDataPlane: DataPlane {
     let keyPositions = Set(table.isIndex ? [] : table.keyPositions)
     for (position, column) in table.columns.enumerated()
     where row[position].isNull && (column.isNotNull || keyPositions.contains(position)) {
-      if position == table.partitionPosition { throw table.missingPartition(for: row) }
+      if position == table.partitionPosition { throw table.missingPartition(for: row, .standard) }
       throw SQLError(
         .notNullViolation,
         "null value in column \"\(column.name)\" of relation \"\(table.name)\" violates not-null constraint")

@@ -136,12 +136,11 @@ struct ForeignKeyChecks {
     // Mostly no row refers to a deleted key, and keys that pass between rows are all there.
     if mayComeBack, keys[0].new == nil, try await firstRow(referringTo: keys) == nil { return }
     guard let row = try await firstRow(referringTo: mayComeBack ? try await absent(keys) : keys) else { return }
+    let shown = table.shownKey(key.referencedColumns, key.values(in: row), in: catalog)
     var error = SQLError(
       .foreignKeyViolation,
       "update or delete on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
-      detail:
-        "\(table.shownKey(key.referencedColumns, key.values(in: row))) is still referenced from table \"\(child.name)\"."
-    )
+      detail: "\(shown) is still referenced from table \"\(child.name)\".")
     (error.schema, error.table, error.constraint) = (child.schema, child.name, key.name)
     error.partition = key.scope?.numbers.first
     throw error
