@@ -56,8 +56,6 @@
     case readsAwaitDecisions
     /// A query over several tablets of a node reads at a time that is after the last write of each.
     case queriesAtNodeHaveOneTime
-    /// The gateway goes on from a node's rows only if its snapshot has the same ones.
-    case continuedQueriesHaveOneTime
     /// A snapshot is no earlier than any commit that a client was told of (I-SNAPSHOT).
     case snapshotsAskOthers
     /// What a serializable transaction has read is unchanged when it commits.

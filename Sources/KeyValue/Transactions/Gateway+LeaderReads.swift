@@ -1,5 +1,4 @@
 import Keys
-import Mutants
 import Operations
 import Schema
 import Tablet
@@ -71,8 +70,7 @@ extension Gateway {
       guard transaction?.note(answer) ?? true else { return .declined }
       read.meter?.countRoundTrip()
       read.meter?.countAnswer(of: answer.node, rowsRead: answer.rowsRead, rowsReturned: 0)
-      guard let progress = answer.progress, let time = answer.time else { return .rows(answer.rows) }
-      return .stopped(StoppedRun(progress: progress, time: time, keys: answer.keys))
+      return .rows(answer.rows)
     case .failed: return .failed
     case .schemaMismatch, .moved: return .declined
     case .unknownTablet: return catalog.tablets[read.tablet] == nil ? .declined : .waits
@@ -146,38 +144,6 @@ extension GatewayTransaction {
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
     guard let request = request(for: read) else { return .declined }
     return try await gateway.run(request, for: self, deadline: deadline)
-  }
-
-  package func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) async throws(SQLError)
-    -> Bool
-  {
-    // A statement's scope has only the partitions that its values name, and its tree may ask others.
-    if relations.contains(where: { $0.partitionsKnownFrom != nil }) {
-      guard state.withLock({ $0.snapshotScope == nil }) else { return false }
-      state.withLock { $0.statementScope = nil }
-    }
-    try await takeSnapshot()
-    guard let snapshot = state.withLock({ $0.snapshot }), run.time <= snapshot else { return false }
-    // The scope has the index that the binder chose, and the tree may read another one.
-    if let scope = state.withLock({ $0.snapshotScope }), case let catalog = catalog,
-      !relations.allSatisfy({ catalog.tables[$0.table]?.allKeys.isWithin(scope) == true })
-    {
-      return false
-    }
-    if run.time == snapshot || !Rule.continuedQueriesHaveOneTime.holds { return true }
-    var (reads, catalog) = (ReadSet([:]), catalog)
-    for (table, selection) in run.keys {
-      guard let relation = catalog.tables[table] else { return false }
-      let shares = TabletShares(of: relation, in: catalog).shares(of: selection)
-      for share in shares { reads.add(share.selection, in: share.tablet.id) }
-    }
-    do throws(SQLError) {
-      return try await validate(reads, after: run.time, through: snapshot, deadline: deadline)
-    } catch {
-      guard error.state == .serializationFailure else { throw error }
-      router.runtime.faults.probe("rows of a stopped query have changed")
-      return false
-    }
   }
 
   /// Nil where the transaction has to read relation by relation, which also reports what is wrong.

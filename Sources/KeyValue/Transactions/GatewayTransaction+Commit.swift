@@ -248,14 +248,6 @@ extension GatewayTransaction {
     -> Bool
   {
     guard let snapshot = state.withLock({ $0.snapshot }) else { return true }
-    return try await validate(readSet, after: snapshot, through: time, deadline: deadline)
-  }
-
-  /// - Returns: false where a split or a merge has moved some of the keys.
-  /// - Throws: 40001 where another transaction has written to them in this span.
-  func validate(_ readSet: ReadSet, after snapshot: HybridTime, through time: HybridTime, deadline: Deadline?)
-    async throws(SQLError) -> Bool
-  {
     let catalog = gateway.catalog
     var requests: [AddressedStep] = []
     for (id, read) in readSet.selections.sorted(by: { $0.key < $1.key }) {

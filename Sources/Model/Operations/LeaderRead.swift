@@ -69,11 +69,9 @@ extension LeaderRead {
 /// How a `LeaderRead` ended. A leader reports no errors of a query: the gateway meets them itself.
 package enum LeaderOutcome: Sendable {
   case rows([Row])
-  /// The run has used its budget, needs rows that another node leads, or has met an error. The gateway goes on from there.
-  case stopped(StoppedRun)
   /// The leader is elsewhere, or has to wait.
   case waits
-  /// The run has stopped before it had finished a read.
+  /// The run has used its budget, needs rows that another node leads, or has met an error.
   case failed
   /// This attempt was not possible. The next execution may succeed.
   case declined
@@ -81,26 +79,6 @@ package enum LeaderOutcome: Sendable {
 
 /// Some keys of a table or an index.
 package typealias RelationKeys = (table: TableID, selection: KeySelection)
-
-/// What a node has done of a query.
-package struct StoppedRun: Sendable {
-  /// As `PlanResult.stopped` gives it.
-  package var progress: [UInt8]
-  /// The time of its reads.
-  package var time: HybridTime
-  /// What it has read. The list may be empty where `time` is the snapshot of its transaction.
-  package var keys: [RelationKeys]
-
-  package init(progress: [UInt8], time: HybridTime, keys: [RelationKeys]) {
-    (self.progress, self.time, self.keys) = (progress, time, keys)
-  }
-}
-
-package enum PlanResult {
-  case rows([Row])
-  /// - Parameter progress: yields what the plan needs to go on elsewhere.
-  case stopped(by: SQLError, progress: () throws(SQLError) -> [UInt8])
-}
 
 /// A plan that is ready to run over the rows of a node. The module `Executor` implements it.
 package protocol LeaderPlan: AnyObject, Sendable {
@@ -110,7 +88,7 @@ package protocol LeaderPlan: AnyObject, Sendable {
   /// Nil where it cannot run on another node.
   var encoded: EncodedPlan? { get }
 
-  func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> PlanResult
+  func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row]
 }
 
 /// Makes a plan from `EncodedPlan.bytes`; nil where the catalog has other versions of its relations.

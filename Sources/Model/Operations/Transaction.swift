@@ -116,10 +116,6 @@ package protocol Transaction: AnyObject, Sendable {
   /// As `DataPlane.run`.
   func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
 
-  /// Takes the statement's snapshot, for all keys that a plan over these relations may read.
-  /// - Returns: whether the snapshot has the rows that the run has read, and no others at their keys.
-  func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) async throws(SQLError) -> Bool
-
   /// Carries a statement out in one call of its tablet's leader.
   /// - Returns: nil, with nothing done, where it takes several steps.
   func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
@@ -197,9 +193,6 @@ extension Transaction {
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
-  package func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) async throws(SQLError)
-    -> Bool
-  { false }
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
   package func attempt(_ write: LeaderWrite) -> MutationResult? { nil }
 

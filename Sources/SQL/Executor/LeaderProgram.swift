@@ -58,7 +58,7 @@ package final class LeaderProgram: LeaderPlan {
 
   // MARK: At the leader
 
-  package func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> PlanResult {
+  package func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
     guard context.parameters.count == tree.parameterCount else {
       throw SQLError(.internalError, "a plan has other parameters than its execution")
     }
@@ -67,7 +67,7 @@ package final class LeaderProgram: LeaderPlan {
     let root = try open(run, context, .all)
     var rows: [Row] = []
     while let more = try root.nextWithoutWaiting() { if rows.isEmpty { rows = more } else { rows += more } }
-    return .rows(run.counters?.rows(for: tree.root) ?? rows)
+    return run.counters?.rows(for: tree.root) ?? rows
   }
 
   // MARK: At the gateway

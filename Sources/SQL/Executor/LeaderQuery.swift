@@ -63,8 +63,7 @@ package final class LeaderQuery: Sendable {
   /// - Returns: nil where the leader is elsewhere or has to wait, and where the gateway has to run the query.
   package func runAtOnce(_ attempt: Attempt, by plane: any DataPlane, in transaction: (any Transaction)?) -> [Row]? {
     guard let tablet = attempt.tablet else {
-      guard case .rows(let own)? = try? program.run(over: NoRows(), attempt.context) else { return rows(of: .failed) }
-      return rows(of: .rows(own))
+      return rows(of: (try? program.run(over: NoRows(), attempt.context)).map(LeaderOutcome.rows) ?? .failed)
     }
     let read = read(attempt, in: tablet)
     guard let transaction else { return rows(of: plane.runAtOnce(read)) }
@@ -94,7 +93,7 @@ package final class LeaderQuery: Sendable {
     case .rows(let rows):
       backoff.withLock { $0.failureCount = 0 }
       return rows
-    case .stopped, .failed:
+    case .failed:
       backoff.withLock { backoff in
         backoff.failureCount += 1
         backoff.skipsLeft = (1 << min(backoff.failureCount, 9)) - 1

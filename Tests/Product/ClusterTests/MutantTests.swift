@@ -45,7 +45,6 @@ struct MutantTests {
     case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")
     case .readsAwaitDecisions: .simulation("bank")
     case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")
-    case .continuedQueriesHaveOneTime: .test("LeaderQueryTests/continued")
     case .snapshotsAskOthers: .test("SnapshotTests")
     case .validatesReads: .simulation("g2")
     case .levelIsChosenLate: .isolation("level-after-savepoint")

@@ -176,12 +176,12 @@ final class ReadBatchPlan: LeaderPlan {
     return LeaderRead(self, context, in: tablet)
   }
 
-  func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> PlanResult {
+  func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
     guard case .bytes(let bytes)? = context.parameters.first else { throw .needsSteps }
     var reader = ByteReader(bytes)
     guard let batch = try? LeaderBatch(from: &reader, database: table.database) else { throw .needsSteps }
     let rows = TabletRows(table, .reads(tablet))
     let space = Keyspace(over: rows, now: circumstances.milliseconds, seed: circumstances.random.next())
-    return .rows(batch.run(in: space, over: rows))
+    return batch.run(in: space, over: rows)
   }
 }

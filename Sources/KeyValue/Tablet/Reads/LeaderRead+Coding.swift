@@ -76,7 +76,6 @@ package struct RemoteLeaderRequest: Sendable {
           writer.writeVarint(UInt64(read.table.rawValue))
           writer.write(read.selection)
         }
-        if let progress = answer.progress { writer.write(progress) }
       }
     }
   }
@@ -91,7 +90,6 @@ package struct RemoteLeaderRequest: Sendable {
         answer.keys = try reader.readArray(minimumSize: 3) { reader throws(CodingError) in
           (try reader.readTableID(), try reader.readKeySelection())
         }
-        if !reader.isAtEnd { answer.progress = try reader.readBytes() }
         return answer
       }
     }

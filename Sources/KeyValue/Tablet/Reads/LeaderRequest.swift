@@ -37,8 +37,6 @@ package struct LeaderAnswer: Sendable {
   package var rowsRead = 0
   package var node: NodeID
   package var keys: [RelationKeys] = []
-  /// Set in place of the rows where the run has stopped. From cluster version 12 on.
-  package var progress: [UInt8]?
 
   package init(node: NodeID) { self.node = node }
 }

@@ -68,7 +68,7 @@ final class NodeRows: LeaderRows {
   /// Why a read was not possible.
   private var refusal: Outcome?
 
-  /// No client sees it: the gateway goes on with the query.
+  /// No client sees it: the gateway runs the query then.
   static var stopped: SQLError { SQLError(.programLimitExceeded, "the node cannot run the query") }
 
   init(
@@ -82,21 +82,12 @@ final class NodeRows: LeaderRows {
     )
   }
 
-  /// - Parameter mayWait: whether the caller runs the query again after a wait. Otherwise the gateway goes on at the read that has to wait.
-  func run(mayWait: Bool) -> Outcome {
+  func run() -> Outcome {
     do throws(SQLError) {
       _ = try tablet(request.read.tablet)
-      switch try request.read.plan.run(over: self, request.read.context) {
-      case .rows(let rows): answer.rows = rows
-      case .stopped(let cause, let progress):
-        guard refusal?.wait == nil || !mayWait, !visited.isEmpty, answer.time != nil,
-          catalog.clusterVersion >= ClusterVersion.nodeReads
-        else { throw cause }
-        answer.progress = try progress()
-        faults.probe("a query goes on at the gateway")
-      }
+      answer.rows = try request.read.plan.run(over: self, request.read.context)
       for tablet in tablets { try requireIntact(tablet) }
-      if request.listsKeys || answer.progress != nil && request.time == nil { answer.keys = visited.selections }
+      if request.listsKeys { answer.keys = visited.selections }
       if tablets.count > 1 { faults.probe("a query reads several tablets of a node") }
       return (.done(answer), nil)
     } catch {
@@ -127,7 +118,7 @@ final class NodeRows: LeaderRows {
 
   func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
     let reader = try pointReader(for: key, in: relation)
-    visited.add(key, of: relation.table)
+    if request.listsKeys { visited.add(key, of: relation.table) }
     do throws(MVCCError) {
       guard try reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
     } catch { throw Self.failure(error) }
@@ -155,7 +146,7 @@ final class NodeRows: LeaderRows {
         end = ScanEnd(stop: own.stop, versionCount: end.versionCount + own.versionCount)
       } catch { throw Self.failure(error) }
     }
-    visited.add(ranges, of: relation.table, isBackward: isBackward, through: end)
+    if request.listsKeys { visited.add(ranges, of: relation.table, isBackward: isBackward, through: end) }
     return end
   }
 
@@ -163,7 +154,7 @@ final class NodeRows: LeaderRows {
     let shares = try shares(of: ranges, in: relation)
     guard shares.count == 1 else { return nil }
     let reader = try reader(of: .ranges(ranges), in: try part(of: relation, in: shares[0].tablet))
-    visited.add(ranges, of: relation.table, isBackward: false, through: ScanEnd(stop: nil, versionCount: 0))
+    if request.listsKeys { visited.add(ranges, of: relation.table, isBackward: false, through: ScanEnd(stop: nil, versionCount: 0)) }
     do throws(MVCCError) { return try reader.intersect(ranges, at: time, stepsMax: stepsMax) } catch {
       throw Self.failure(error)
     }

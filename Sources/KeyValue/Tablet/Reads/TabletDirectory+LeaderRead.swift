@@ -12,16 +12,16 @@ extension TabletDirectory {
     let span = hosts[0].beginSpan("query", in: request.read.tablet)
     let answer =
       if let host = hosts.first(where: \.loop.isCurrent) {
-        host.assumeIsolated { $0.attempt(request, in: self, from: origin, mayWait: true) }.answer
+        host.assumeIsolated { $0.attempt(request, in: self, from: origin) }.answer
       } else {
-        NodeRows(request, in: self, replicas: [:], from: origin).run(mayWait: true).answer
+        NodeRows(request, in: self, replicas: [:], from: origin).run().answer
       }
     if case .done = answer { span?.end() }
     return answer
   }
 
   /// Runs a query. Where one of its reads has to wait, the whole query runs again afterwards. Where that happens too often, the gateway
-  /// goes on at a snapshot, which new writes cannot hold up.
+  /// runs it at a snapshot, which new writes cannot hold up.
   package func run(_ request: LeaderRequest, from origin: NodeID? = nil) async -> TabletAnswer<LeaderAnswer> {
     let span = hosts[0].beginSpan("query", in: request.read.tablet)
     defer { span?.end() }
@@ -29,7 +29,7 @@ extension TabletDirectory {
     var (mayWait, isElsewhere) = (true, false)
     while true {
       let host = host(of: request.read.tablet)
-      let (answer, wait) = await host.attempt(request, in: self, from: origin, mayWait: mayWait)
+      let (answer, wait) = await host.attempt(request, in: self, from: origin)
       guard let wait else {
         span?.note(answer)
         return answer
@@ -48,7 +48,7 @@ extension TabletDirectory {
 }
 
 extension TabletHost {
-  fileprivate func attempt(_ request: LeaderRequest, in directory: TabletDirectory, from origin: NodeID?, mayWait: Bool)
+  fileprivate func attempt(_ request: LeaderRequest, in directory: TabletDirectory, from origin: NodeID?)
     -> NodeRows.Outcome
   {
     if directory.host(of: request.read.tablet) === self {
@@ -56,7 +56,7 @@ extension TabletHost {
       if let refusal = replica.refusal(LeaderAnswer.self) { return (refusal, nil) }
     }
     let rows = NodeRows(request, in: directory, replicas: replicas, from: origin)
-    let outcome = rows.run(mayWait: mayWait)
+    let outcome = rows.run()
     if case .done = outcome.answer {
       for (replica, part) in rows.replicasRead {
         replica.origins.count(origin ?? environment.node)

@@ -613,9 +613,11 @@ EXPLAIN
 EXPLAIN (COSTS OFF) SELECT title FROM posts WHERE at > now() + interval '170 days';
 ----
 QUERY PLAN:text
-Seq Scan on posts
-  Storage Filter: (at > (now() - '1 day'::interval))
+Index Scan using posts_at_idx on posts
+  Index Cond: (at >= LEAST(((((now() + '170 days'::interval) + '-48:00:00'::interval))::timestamp without time zone + '48:00:00'::interval), ((((now() + '170 days'::interval) + '00:00:00'::interval))::timestamp without time zone + '00:00:00'::interval), ((((now() + '170 days'::interval) + '48:00:00'::interval))::timestamp without time zone + '-48:00:00'::interval)))
+  Index Filter: (at > (now() + '170 days'::interval))
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 CREATE TABLE loans (id int PRIMARY KEY, state text, due int); CREATE INDEX urgent ON loans (due) WHERE state IN ('late', 'lost');

@@ -52,12 +52,10 @@ EXPLAIN (COSTS OFF) SELECT changed_at FROM tickets WHERE tenant = 2 ORDER BY cha
 ----
 QUERY PLAN:text
 Limit
-  Runs At: leader of tablet 1006
-  ->  Sort
-        Sort Key: changed_at DESC
-        ->  Index Scan using tickets_pkey on tickets
-              Index Cond: (tenant = 2)
-              Tablets: 1 of 2
+  Runs At: leader of tablet 1013
+  ->  Index Only Scan Backward using newest on tickets
+        Index Cond: (tenant = 2)
+        Tablets: 1 of 2
 EXPLAIN
 
 SELECT changed_at FROM tickets WHERE tenant = 2 ORDER BY changed_at DESC LIMIT 2; SELECT tenant, changed_at FROM tickets WHERE tenant > 0 ORDER BY tenant DESC, changed_at LIMIT 4;

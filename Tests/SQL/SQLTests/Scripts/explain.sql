@@ -365,12 +365,10 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed WHERE a
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Sort (actual rows=3 loops=1)
-        Sort Key: at DESC
-        ->  Index Scan using feed_author_at_idx on feed (actual rows=40 loops=1)
-              Index Cond: (author = 2)
-              Tablets: 1 of 1
-              Storage Rows Read: 80
+  ->  Index Scan Backward using feed_author_at_idx on feed (actual rows=3 loops=1)
+        Index Cond: (author = 2)
+        Tablets: 1 of 1
+        Storage Rows Read: 6
 EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER BY author, at DESC LIMIT 3;

@@ -56,10 +56,17 @@ final class MemoryDataPlane: DataPlane {
   func read(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
     note("plain read")
     try failIfAsked(.read)
-    return ListedBatches(try batches(of: read))
+    var readLater = 0
+    let all = try batches(of: read, readLater: &readLater)
+    guard let expected = read.expectedRows, readLater > 0 else { return ListedBatches(all) }
+    let rows = Array(all.joined())
+    return ListedBatches([Array(rows.prefix(expected)), Array(rows.dropFirst(expected))].filter { !$0.isEmpty }) { [readLater] in
+      read.meter?.countAnswer(of: NodeID(1), rowsRead: readLater, rowsReturned: 0)
+    }
   }
 
-  private func batches(of read: TableRead) throws(SQLError) -> [[Row]] {
+  /// - Parameter readLater: the rows behind the expected ones, which a tablet reads only when it is asked again.
+  private func batches(of read: TableRead, readLater: inout Int) throws(SQLError) -> [[Row]] {
     let table = try target(read.table, version: read.schemaVersion)
     state.withLock { $0.reads.append(read) }
     var batches: [[Row]] = []
@@ -73,7 +80,7 @@ final class MemoryDataPlane: DataPlane {
         let range = read.rowsOfRangeMax == nil ? 0 : read.selection.asRanges.count(endingBy: row.key)
         guard yielded[range, default: 0] < read.rowsOfRangeMax ?? .max else { continue }
         let before = runner.readyCount
-        rowsRead += 1
+        if before < read.expectedRows ?? .max { rowsRead += 1 } else { readLater += 1 }
         if try !runner.push(row.value) { break }
         yielded[range, default: 0] += runner.readyCount - before
       }
@@ -87,7 +94,8 @@ final class MemoryDataPlane: DataPlane {
 
   /// Where a test has it so.
   func readAtOnce(_ read: TableRead) -> [Row]? {
-    guard state.withLock({ $0.readsAtOnce }), let batches = try? batches(of: read), batches.count < 2 else {
+    var readLater = 0
+    guard state.withLock({ $0.readsAtOnce }), let batches = try? batches(of: read, readLater: &readLater), batches.count < 2 else {
       return nil
     }
     note("read at once")
@@ -96,9 +104,19 @@ final class MemoryDataPlane: DataPlane {
 
   final class ListedBatches: RowBatches {
     private let batches: Mutex<[[Row]]>
-    init(_ batches: [[Row]]) { self.batches = Mutex(batches) }
+    private let count: Int
+    private let goOn: @Sendable () -> Void
+
+    /// - Parameter goOn: called when the reader asks for more than the first batch.
+    init(_ batches: [[Row]], goOn: @escaping @Sendable () -> Void = {}) {
+      self.batches = Mutex(batches)
+      self.goOn = goOn
+      count = batches.count
+    }
+
     func next() async throws(SQLError) -> [Row]? {
-      batches.withLock { $0.isEmpty ? nil : $0.removeFirst() }
+      if batches.withLock({ $0.count }) == count - 1 { goOn() }
+      return batches.withLock { $0.isEmpty ? nil : $0.removeFirst() }
     }
   }
 

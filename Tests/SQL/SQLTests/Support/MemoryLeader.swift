@@ -31,7 +31,7 @@ extension MemoryDataPlane {
 
   func run(_ read: LeaderRead, over view: MemoryDataPlane) -> LeaderOutcome {
     let tablet = MemoryTablet(view, read.tablet, rowsMax: state.withLock { $0.leaderRowsMax })
-    guard case .rows(let rows)? = try? read.plan.run(over: tablet, read.context) else {
+    guard let rows = try? read.plan.run(over: tablet, read.context) else {
       if tablet.rowsRead > 0 { note("stop at the leader") }
       return .failed
     }
@@ -51,9 +51,6 @@ extension MemoryTransaction {
   func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
     mayUseLeader ? plane.send(read, to: view) : .declined
   }
-
-  /// No other session writes while a statement of these tests runs.
-  func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) -> Bool { true }
 
   private var mayUseLeader: Bool { options.readTime == nil && !changesSchema }
 }
