@@ -188,7 +188,7 @@ let modules: [Target] = [
     ]),
   module("SQL/Plan", ["Coding", "Expressions", "Keys", "Operations", "Schema", "SessionState", "Syntax", "Values"]),
   module(
-    "SQL/Planner",
+    "SQL/Binder",
     [
       "Batches", "Coding", "Expressions", "Keys", "Mutants", "Operations", "PlacementRules", "Plan", "Schema",
       "SessionState", "Syntax", "Values",
@@ -203,26 +203,28 @@ let modules: [Target] = [
       "Runtime", "Schema", "SessionState", "Values",
     ]),
   module(
-    "SQL/Explain", ["Executor", "Expressions", "Keys", "Operations", "Plan", "Planner", "Schema", "SessionState", "Values"],
+    "SQL/Explain",
+    ["Binder", "Executor", "Expressions", "Keys", "Operations", "Plan", "Schema", "SessionState", "Values"],
     settings: cold),
   module(
     "SQL/SystemCatalog",
     [
-      "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules", "Plan", "Planner", "Schema",
+      "Binder", "Encodings", "Expressions", "Histograms", "Keys", "Operations", "PlacementRules", "Plan", "Schema",
       "SessionState", "Syntax", "Values", "VectorIndex",
     ], settings: cold),
   module(
     "SQL/Definitions",
     [
-      "Batches", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants",
-      "Operations", "Passwords", "PlacementRules", "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax",
+      "Batches", "Binder", "CatalogChanges", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC",
+      "Mutants", "Operations", "Passwords", "PlacementRules", "Plan", "Runtime", "Schema", "SessionState", "Syntax",
       "SystemCatalog", "Values", "VectorIndex",
     ], settings: cold),
   module(
     "SQL/SQL",
     [
-      "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "Keys", "MVCC", "Mutants",
-      "Operations", "Optimizer", "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
+      "Binder", "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "Keys", "MVCC",
+      "Mutants", "Operations", "Optimizer", "Plan", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog",
+      "Traces", "Values",
     ]),
 
   // Cluster: a node without its fronts, backups, and streams of changes.
@@ -253,9 +255,9 @@ let modules: [Target] = [
   module(
     "Cluster/Changes",
     [
-      "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "Operations",
-      "PlacementRules", "Plan", "Planner", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet",
-      "Transactions", "Values", logging,
+      "Binder", "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "Operations",
+      "PlacementRules", "Plan", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet", "Transactions",
+      "Values", logging,
     ], settings: compact),
 
   // Fronts: the PostgreSQL and Redis protocols, and their clients.

@@ -1,8 +1,8 @@
+import Binder
 import Catalog
 import Keys
 import Node
 import Operations
-import Planner
 import Runtime
 import SQL
 import Schema

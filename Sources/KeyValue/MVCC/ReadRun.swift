@@ -105,7 +105,9 @@ struct ReadRun {
       let before = versionCount
       var scan = try BackwardScan(reader, range, at: time)
       let readyBefore = runner.readyCount
-      while !isDone, runner.readyCount - readyBefore < rowsOfRangeMax, let step = try scan.previous(columns: columns, into: &row) {
+      while !isDone, runner.readyCount - readyBefore < rowsOfRangeMax,
+        let step = try scan.previous(columns: columns, into: &row)
+      {
         versionCount = before + scan.versionCount
         guard versionCount < limits.versionsInAllMax else { throw .tooManyVersions }
         if step.isRow { try push() }

@@ -1,7 +1,7 @@
+import Binder
 import CatalogChanges
 import Expressions
 import Keys
-import Planner
 import Schema
 import Syntax
 import Values

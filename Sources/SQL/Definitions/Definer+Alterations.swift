@@ -1,8 +1,8 @@
+import Binder
 import CatalogChanges
 import Expressions
 import Keys
 import Operations
-import Planner
 import Schema
 import Syntax
 import Values

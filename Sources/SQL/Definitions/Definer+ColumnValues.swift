@@ -1,3 +1,4 @@
+import Binder
 import CatalogChanges
 import Executor
 import Expressions
@@ -6,7 +7,6 @@ import Keys
 import MVCC
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Syntax

@@ -1,10 +1,10 @@
 import Batches
+import Binder
 import CatalogChanges
 import Expressions
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import Syntax
 import Values

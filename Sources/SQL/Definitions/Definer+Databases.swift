@@ -1,5 +1,5 @@
+import Binder
 import Keys
-import Planner
 import Runtime
 import Schema
 import SessionState

@@ -1,7 +1,7 @@
+import Binder
 import Expressions
 import Keys
 import Operations
-import Planner
 import Schema
 import Syntax
 import Values

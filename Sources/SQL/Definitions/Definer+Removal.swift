@@ -1,9 +1,9 @@
+import Binder
 import CatalogChanges
 import Expressions
 import Keys
 import Mutants
 import Operations
-import Planner
 import Schema
 import Syntax
 import Values

@@ -1,7 +1,7 @@
+import Binder
 import Executor
 import Keys
 import Operations
-import Planner
 import Runtime
 import Schema
 import SessionState

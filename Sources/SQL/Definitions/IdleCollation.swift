@@ -1,6 +1,6 @@
+import Binder
 import Expressions
 import Keys
-import Planner
 import Schema
 import Syntax
 import Values

@@ -1,7 +1,7 @@
 import Batches
+import Binder
 import Expressions
 import Keys
-import Planner
 import Schema
 import Syntax
 import SystemCatalog

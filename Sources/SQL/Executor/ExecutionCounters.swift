@@ -74,7 +74,9 @@ package final class ExecutionCounters: Sendable {
       let figures = row.compactMap(\.integer)
       guard figures.count == 5 else { continue }
       change(node) { count in
-        count = Count(rows: Int(figures[0]), runs: Int(figures[1]), first: UInt64(clamping: figures[2]), total: UInt64(clamping: figures[3]))
+        count = Count(
+          rows: Int(figures[0]), runs: Int(figures[1]), first: UInt64(clamping: figures[2]),
+          total: UInt64(clamping: figures[3]))
         if figures[4] >= 0 { count.rowsRead = Int(figures[4]) }
       }
     }
@@ -97,7 +99,8 @@ final class CountingOperator: Operator {
   private var isFirst = true
 
   /// - Parameter clock: in microseconds.
-  init(_ input: any Operator, _ counters: ExecutionCounters, _ node: PlanNode, _ clock: @escaping @Sendable () -> Int64) {
+  init(_ input: any Operator, _ counters: ExecutionCounters, _ node: PlanNode, _ clock: @escaping @Sendable () -> Int64)
+  {
     self.input = input
     self.counters = counters
     self.node = node

@@ -17,11 +17,14 @@ extension Executor {
       let subquery = given.mappingInputs { $0.putting(results) }
       // A policy below it may read a setting that the statement changes.
       let readsSession = !subquery.isCall && [subquery].containsCall(where: \.isOrdered)
-      let waits = subquery.hasEffects || subquery.query.hasOrderedCalls || readsSession || subquery.isCall && !settings.optimizes
+      let waits =
+        subquery.hasEffects || subquery.query.hasOrderedCalls || readsSession || subquery.isCall && !settings.optimizes
       do throws(SQLError) {
         results.append(subquery.isPruned || waits && !subquery.runsFirst ? nil : try await result(of: subquery))
       } catch {
-        guard !subquery.runsFirst, error.isOfValues || subquery.isReadingCall && error.state != .queryCanceled else { throw error }
+        guard !subquery.runsFirst, error.isOfValues || subquery.isReadingCall && error.state != .queryCanceled else {
+          throw error
+        }
         results.append(nil)
       }
     }
@@ -33,7 +36,9 @@ extension Executor {
     var own = self
     for (number, parameter) in plan.fixedValues {
       let subquery = plan.subqueries[number]
-      if [subquery].readTables || !subquery.isCall && subquery.query.readsTable { try await transaction?.takeSnapshot() }
+      if [subquery].readTables || !subquery.isCall && subquery.query.readsTable {
+        try await transaction?.takeSnapshot()
+      }
       let value = try await AppliedSubquery(subquery, at: 0, own) { $0 }.value(for: [])
       var parameters = own.parameters(atLeast: parameter + 1)
       parameters[parameter] = value
@@ -57,7 +62,8 @@ extension Executor {
         return .constant(subquery.skippedValue, subquery.type)
       }
       if subquery.routineCall != nil || subquery.isReadingCall { return try await result(ofCall: subquery) }
-      guard !subquery.isCorrelated, subquery.comparison?.columnsUsed.allSatisfy(SubqueryPlan.results.contains) ?? true else { return nil }
+      guard !subquery.isCorrelated, subquery.comparison?.columnsUsed.allSatisfy(SubqueryPlan.results.contains) ?? true
+      else { return nil }
     }
     var own = subquery
     if !own.runsFirst { own.guards = [] }

@@ -201,7 +201,9 @@ package struct Executor: Sendable {
       return try compiler.compile(tree.root)
     }
     let open = counters == nil ? try tree.program(compile) : try compile()
-    let own = evaluation.parameters.count < tree.parameterCount ? with(parameters: parameters(atLeast: tree.parameterCount)) : self
+    let own =
+      evaluation.parameters.count < tree.parameterCount
+      ? with(parameters: parameters(atLeast: tree.parameterCount)) : self
     return Driver(try open(Run(own), own.evaluation, .all))
   }
 

@@ -52,7 +52,9 @@ final class GroupStage: BatchCursor {
         let groups =
           if let shared { shared } else { try ThreadGroups(threadCount: input.threads.count, each: newGrouping) }
         shared = groups
-        try await SharedBatches.share(batches, among: input.threads) { number, share throws(SQLError) in try groups.add(share, onThread: number) }
+        try await SharedBatches.share(batches, among: input.threads) { number, share throws(SQLError) in
+          try groups.add(share, onThread: number)
+        }
       } else if spilled == nil, grouping.groupCount >= Self.completeGroupsMin, let start = try lastRun(of: batch) {
         try grouping.add(batch.taking(0..<start))
         rest = batch.taking(start..<batch.count)

@@ -64,7 +64,8 @@ struct NearestRows {
   ) async throws(SQLError) -> [Row]? {
     let executor = try run.executor(context)
     if let needed, executor.transaction != nil, (try? executor.requireReadable(search.index)) != nil,
-      var rows = try await NearestRows(search, types, needed: needed, restricted, run, executor), let first = try await rows.run()
+      var rows = try await NearestRows(search, types, needed: needed, restricted, run, executor),
+      let first = try await rows.run()
     {
       return first
     }
@@ -73,7 +74,10 @@ struct NearestRows {
     return nil
   }
 
-  private init?(_ search: NearestScan, _ types: [SQLType], needed: Int, _ restricted: @escaping Opener, _ run: Run, _ executor: Executor)
+  private init?(
+    _ search: NearestScan, _ types: [SQLType], needed: Int, _ restricted: @escaping Opener, _ run: Run,
+    _ executor: Executor
+  )
     async throws(SQLError)
   {
     let (catalog, context) = (executor.catalog, executor.evaluation)

@@ -18,9 +18,13 @@ final class SharedBatches {
     private static let rowsForThread = 4 * Batch.usualCount
     private static let bytesForThread = 1 << 20
 
-    init(after rowCount: Int, among threads: [any Loop]) { threadCount = rowCount < Self.rowsMin || threads.count < 2 ? 0 : threads.count }
+    init(after rowCount: Int, among threads: [any Loop]) {
+      threadCount = rowCount < Self.rowsMin || threads.count < 2 ? 0 : threads.count
+    }
 
-    func hasRoom(rows: Int, bytes: Int) -> Bool { rows < threadCount * Self.rowsForThread && bytes < threadCount * Self.bytesForThread }
+    func hasRoom(rows: Int, bytes: Int) -> Bool {
+      rows < threadCount * Self.rowsForThread && bytes < threadCount * Self.bytesForThread
+    }
   }
 
   init(_ input: any BatchCursor, among threads: [any Loop]) { (self.input, self.threads) = (input, threads) }
@@ -46,7 +50,8 @@ final class SharedBatches {
   /// - Throws: the first error in that order.
   @discardableResult
   static func share<Output: Sendable>(
-    _ batches: [Batch], among threads: [any Loop], _ work: @escaping @Sendable (Int, ArraySlice<Batch>) throws(SQLError) -> Output
+    _ batches: [Batch], among threads: [any Loop],
+    _ work: @escaping @Sendable (Int, ArraySlice<Batch>) throws(SQLError) -> Output
   ) async throws(SQLError) -> [Output] {
     let results = await withTaskGroup(of: (Int, Result<Output, SQLError>).self) { group in
       let count = min(threads.count, batches.count)

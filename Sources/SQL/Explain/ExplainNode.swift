@@ -1,8 +1,8 @@
+import Binder
 import Executor
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import Values
 
@@ -114,7 +114,9 @@ extension ExplainNode {
   /// - Parameter mode: `Simple`, or `Partial` for a tablet's groups and `Finalize` for their merging.
   func aggregated(by keys: [String], mode: String = "Simple", isSorted: Bool = false) -> ExplainNode {
     var node = ExplainNode("Aggregate", over: self)
-    node.title = (mode == "Simple" ? "" : mode + " ") + (keys.isEmpty ? "Aggregate" : isSorted ? "GroupAggregate" : "HashAggregate")
+    node.title =
+      (mode == "Simple" ? "" : mode + " ")
+      + (keys.isEmpty ? "Aggregate" : isSorted ? "GroupAggregate" : "HashAggregate")
     node.members += [("Strategy", keys.isEmpty ? "Plain" : isSorted ? "Sorted" : "Hashed"), ("Partial Mode", mode)]
     if !keys.isEmpty { node.details = [.init(name: "Group Key", value: .list(keys))] }
     return node
@@ -150,7 +152,9 @@ extension ExplainNode {
     let isUncounted = !figures.isEmpty || counters.hasWholeWrite.load(ordering: .relaxed)
     actual = counted.flatMap { counters[$0] ?? (isUncounted ? nil : ExecutionCounters.Count()) }
     details += figures
-    if let count = reads.flatMap({ counters[$0]?.rowsRead }) { details.append(.init(name: "Storage Rows Read", value: .number(count))) }
+    if let count = reads.flatMap({ counters[$0]?.rowsRead }) {
+      details.append(.init(name: "Storage Rows Read", value: .number(count)))
+    }
     for index in children.indices { children[index].fill(from: counters) }
   }
 }
@@ -204,7 +208,8 @@ package struct ExplainWriter {
     let arrow = isRoot ? "" : String(repeating: " ", count: start) + "->  "
     var line = arrow + node.title
     if showsCosts {
-      line += "  (cost=\(Self.fixed(node.estimate.startup, 2))..\(Self.fixed(node.estimate.total, 2)) rows=\(node.rows) width=\(node.width))"
+      line +=
+        "  (cost=\(Self.fixed(node.estimate.startup, 2))..\(Self.fixed(node.estimate.total, 2)) rows=\(node.rows) width=\(node.width))"
     }
     if isAnalyze {
       if let actual = node.actual, actual.runs > 0 {
@@ -240,7 +245,8 @@ package struct ExplainWriter {
     members += [("Parallel Aware", .literal("false")), ("Async Capable", .literal("false"))]
     if showsCosts {
       members += [
-        ("Startup Cost", .literal(Self.fixed(node.estimate.startup, 2))), ("Total Cost", .literal(Self.fixed(node.estimate.total, 2))),
+        ("Startup Cost", .literal(Self.fixed(node.estimate.startup, 2))),
+        ("Total Cost", .literal(Self.fixed(node.estimate.total, 2))),
         ("Plan Rows", .literal("\(node.rows)")), ("Plan Width", .literal("\(node.width)")),
       ]
     }

@@ -1,7 +1,7 @@
+import Binder
 import Executor
 import Expressions
 import Plan
-import Planner
 import Schema
 import Values
 

@@ -1,8 +1,8 @@
+import Binder
 import Executor
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Values
@@ -37,9 +37,10 @@ package struct PlanDescriber {
     var root = trees.describe(plan.body)
     root.children += plan.changes.flatMap(trees.definition)
     let regions = Regions(executor: executor)
-    let relations = Set(plan.body.queries.flatMap { $0.tree?.root.nodes ?? [] }.compactMap(\.scan).flatMap { scan in
-      scan.access.searches.map(\.relation.id) + [scan.access.relation.id]
-    })
+    let relations = Set(
+      plan.body.queries.flatMap { $0.tree?.root.nodes ?? [] }.compactMap(\.scan).flatMap { scan in
+        scan.access.searches.map(\.relation.id) + [scan.access.relation.id]
+      })
     let others = tablets?.readsSeveralTablets == true && relations.count > 1 ? ", if its node leads the others" : ""
     var roundTrips: Int
     switch place {
@@ -48,7 +49,9 @@ package struct PlanDescriber {
       root.details.append(.init(name: "Runs At", value: .text("leader of tablet \(tablet.rawValue)\(others)")))
       roundTrips = regions.isRemote(tablet) ? 1 : 0
     case .anyLeader:
-      guard let tablet = tablets?.choosesTablet == true ? "its first key's tablet" : tablets?.tablets.first.map({ "tablet \($0.rawValue)" })
+      guard
+        let tablet = tablets?.choosesTablet == true
+          ? "its first key's tablet" : tablets?.tablets.first.map({ "tablet \($0.rawValue)" })
       else { return root }
       root.details.append(.init(name: "Runs At", value: .text("leader of \(tablet)\(others)")))
       return root

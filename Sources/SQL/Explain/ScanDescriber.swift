@@ -1,8 +1,8 @@
+import Binder
 import Executor
 import Expressions
 import Keys
 import Plan
-import Planner
 import Schema
 import Values
 
@@ -29,7 +29,9 @@ struct ScanDescriber {
   }
 
   /// - Parameter search: the one that proposes its rows.
-  func describe(_ access: TableScan.Access, filter: Expression?, isOrdered: Bool, proposedBy search: NearestScan? = nil) -> ExplainNode {
+  func describe(_ access: TableScan.Access, filter: Expression?, isOrdered: Bool, proposedBy search: NearestScan? = nil)
+    -> ExplainNode
+  {
     if let search {
       let deparser = deparser(search.table.columns.map(\.name))
       var node = indexScan("Index Scan", using: search.index.name, on: search.table, of: search.table)
@@ -45,10 +47,14 @@ struct ScanDescriber {
   }
 
   /// - Parameter relation: the table, or its only partition that is read.
-  private func indexScan(_ type: String, using index: String, on relation: TableDescriptor, of table: TableDescriptor) -> ExplainNode {
+  private func indexScan(_ type: String, using index: String, on relation: TableDescriptor, of table: TableDescriptor)
+    -> ExplainNode
+  {
     var node = ExplainNode(type)
     node.title += " using \(Deparser.quoted(index)) on \(shownName(relation))"
-    node.members += [("Scan Direction", "Forward"), ("Index Name", index), ("Relation Name", relation.name), ("Alias", table.name)]
+    node.members += [
+      ("Scan Direction", "Forward"), ("Index Name", index), ("Relation Name", relation.name), ("Alias", table.name),
+    ]
     return node
   }
 
@@ -112,7 +118,9 @@ struct ScanDescriber {
   /// Whether the keys are known only while the statement runs.
   private func isVarying(_ keys: KeyPlan) -> Bool {
     keys.expressions.contains { value in
-      value.contains { if case .parameter(let number, _) = $0 { isGeneric || parameterNames[number] != nil } else { false } }
+      value.contains {
+        if case .parameter(let number, _) = $0 { isGeneric || parameterNames[number] != nil } else { false }
+      }
     }
   }
 

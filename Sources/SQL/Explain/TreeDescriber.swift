@@ -1,7 +1,7 @@
+import Binder
 import Executor
 import Expressions
 import Plan
-import Planner
 import Schema
 import Values
 
@@ -53,7 +53,9 @@ final class TreeDescriber {
       case .update: node.add("Conflict Resolution", "UPDATE")
       }
       if insert.arbiter.isNamed {
-        node.add("Conflict Arbiter Indexes", insert.arbiter.names(in: insert.table).map(Deparser.quoted).joined(separator: ", "))
+        node.add(
+          "Conflict Arbiter Indexes",
+          insert.arbiter.names(in: insert.table).map(Deparser.quoted).joined(separator: ", "))
       }
       return node
     case .change(let change): return describe(change)
@@ -146,13 +148,17 @@ final class TreeDescriber {
     switch plan.operation {
     case .scan(let scan): return describe(scan, at: plan)
     case .values(let rows):
-      name(plan.columns, rows.count == 1 ? rows[0].map(deparser.text) : plan.columns.indices.map { "\"*VALUES*\".column\($0 + 1)" })
+      name(
+        plan.columns,
+        rows.count == 1 ? rows[0].map(deparser.text) : plan.columns.indices.map { "\"*VALUES*\".column\($0 + 1)" })
       guard rows.count < 2 else { return node("Values Scan", on: "\"*VALUES*\"", plan) }
       var result = node("Result", plan)
       if rows.isEmpty { result.add("One-Time Filter", "false") }
       return result
     case .functions(let functions, _):
-      name(plan.columns, functions.flatMap { function in function.types.map { _ in Deparser.quoted(function.name) } } + ["ordinality"])
+      name(
+        plan.columns,
+        functions.flatMap { function in function.types.map { _ in Deparser.quoted(function.name) } } + ["ordinality"])
       return node("Function Scan", on: functions.map(\.name).joined(separator: ", "), plan)
     case .routine(let call, _):
       name(plan.columns, plan.columns.map { _ in Deparser.quoted(call.function.name) })
@@ -181,7 +187,8 @@ final class TreeDescriber {
       let keys = grouping.keys.map(deparser.text)
       name(plan.columns, keys + grouping.aggregates.map(deparser.text))
       let isSorted = !grouping.presorted.isEmpty && grouping.method == .rows
-      return input.aggregated(by: Array(keys.prefix(grouping.sets?.keyCount ?? .max)), isSorted: isSorted).standing(for: plan)
+      return input.aggregated(by: Array(keys.prefix(grouping.sets?.keyCount ?? .max)), isSorted: isSorted).standing(
+        for: plan)
     case .window(let calls):
       defer { name(plan.columns.suffix(calls.count), calls.map { _ in "(window)" }) }
       return node("WindowAgg", plan)
@@ -191,7 +198,10 @@ final class TreeDescriber {
     case .sort(let keys, let presortedCount):
       var sort = node(presortedCount > 0 ? "Incremental Sort" : "Sort", plan)
       sort.details = [.init(name: "Sort Key", value: .list(texts(of: keys) { names[$0] }))]
-      if presortedCount > 0 { sort.details.append(.init(name: "Presorted Key", value: .list(keys.prefix(presortedCount).map { names[$0.column] ?? "" }))) }
+      if presortedCount > 0 {
+        sort.details.append(
+          .init(name: "Presorted Key", value: .list(keys.prefix(presortedCount).map { names[$0.column] ?? "" })))
+      }
       return sort
     case .unique: return node("Unique", plan)
     case .limit(let own):
@@ -256,7 +266,8 @@ final class TreeDescriber {
 
   private func describe(_ planned: TableScan, at plan: PlanNode) -> ExplainNode {
     let scan = isAtGateway ? planned : planned.atNode
-    var node = scans.describe(scan.access, filter: scan.filter, isOrdered: scan.direction != nil, proposedBy: scan.isProposed ? nearest : nil)
+    var node = scans.describe(
+      scan.access, filter: scan.filter, isOrdered: scan.direction != nil, proposedBy: scan.isProposed ? nearest : nil)
     node = node.standing(for: plan)
     node.reads = plan
     if scan.direction == .backward { node.turnBackward() }
@@ -279,7 +290,8 @@ final class TreeDescriber {
       node.counted = nil
       node.reads = nil
       node.estimate = Estimate(rows: scan.rowsPassing, startup: 0, total: plan.estimate.startup)
-      node.width = ExplainNode.width(of: Set(scan.output.expressions.flatMap(\.columnsUsed)).map { scan.access.relation.columns[$0].type })
+      node.width = ExplainNode.width(
+        of: Set(scan.output.expressions.flatMap(\.columnsUsed)).map { scan.access.relation.columns[$0].type })
       node = node.aggregated(by: shown, mode: isAtGateway ? "Partial" : "Simple")
       node.estimate = plan.estimate
       node.width = ExplainNode.width(of: plan.types)

@@ -22,7 +22,8 @@ struct LoopBudget {
     "jsonb_build_array", "to_json", "to_jsonb", "row_to_json",
   ]
   private static let linearAggregates: Set<String> = [
-    "count", "sum", "min", "max", "avg", "bool_and", "bool_or", "every", "array_agg", "string_agg", "json_agg", "jsonb_agg",
+    "count", "sum", "min", "max", "avg", "bool_and", "bool_or", "every", "array_agg", "string_agg", "json_agg",
+    "jsonb_agg",
   ]
   private static let likeNames: Set<String> = ["textlike", "textnlike", "texticlike", "texticnlike"]
 
@@ -53,7 +54,8 @@ struct LoopBudget {
     guard case .call(let id, let operands, let type) = expression, let name = FunctionCatalog.function(id)?.name else {
       let inner = expression.mapOperands { probe($0, isKnown) }
       // An array is converted element by element.
-      guard case .cast(let operand, let type, _) = inner, let from = operand.type.kind.element, let to = type.kind.element,
+      guard case .cast(let operand, let type, _) = inner, let from = operand.type.kind.element,
+        let to = type.kind.element,
         type.modifier == .none, !operand.readsColumns
       else { return inner }
       return .coalesce([operand, .cast(.constant(.null, SQLType(from)), to: SQLType(to), isExplicit: true)], type)

@@ -99,7 +99,8 @@ final class Optimizer {
     case .recursion(let first, let next, let working, let isAll):
       rows = .recursion(first: planned(first), next: planned(next), working: working, isAll: isAll)
     }
-    let own = CommonTable(name: table.name, columns: table.columns, rows: rows, isMaterialized: true, isCorrelated: table.isCorrelated)
+    let own = CommonTable(
+      name: table.name, columns: table.columns, rows: rows, isMaterialized: true, isCorrelated: table.isCorrelated)
     tables[ObjectIdentifier(table)] = (table, own)
     return own
   }
@@ -123,7 +124,8 @@ final class Optimizer {
     scan.isLocked = true
     let relation = KnownValuesAsConstants(planning).apply(to: Relation(.scan(scan)), needing: [])
     let conditions = relation.expressions
-    let access = TableAccess(scan, where: conditions, rows: RowEstimator(planning: planning).rows(of: relation), planning)
+    let access = TableAccess(
+      scan, where: conditions, rows: RowEstimator(planning: planning).rows(of: relation), planning)
     guard let way = access.best(for: Goal(columns: [])) else { return nil }
     var direct = given
     direct.rows = way.access.rows
@@ -155,11 +157,14 @@ final class Optimizer {
       for (columns, conditions) in byColumns.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) })
       where conditions.contains(where: planning.values.affects) {
         // All values of a column without common ones are alike.
-        let isEven = conditions.allSatisfy { $0.fixedColumn != nil } && columns.allSatisfy { facts.columns[$0].statistics?.common.isEmpty ?? true }
+        let isEven =
+          conditions.allSatisfy { $0.fixedColumn != nil }
+          && columns.allSatisfy { facts.columns[$0].statistics?.common.isEmpty ?? true }
         // A search goes by its inverted index unless an order or a join offers another way.
         let isSearch = conditions.allSatisfy { !$0.isLeakproof && $0.fixedColumn == nil && !$0.isCheap }
         if isEven || isSearch && !comparesPlans { continue }
-        planning.add(ValueProbe { facts.rowCount * Selectivity(columns: facts.columns, values: $0).fraction(of: conditions) })
+        planning.add(
+          ValueProbe { facts.rowCount * Selectivity(columns: facts.columns, values: $0).fraction(of: conditions) })
       }
       if comparesPlans, facts.rowCount > 5_000, let known = planning.catalog.statistics(of: scan.table)?.local {
         planning.add(ValueProbe { _ in known.isInColumnCache.load(ordering: .relaxed) ? 1 : 1_000 })
@@ -178,9 +183,12 @@ extension ChangePlan {
     let tested = conditions.suffix(1) + [direct?.filter].compactMap { $0 }
     for number in subqueries.asked(by: Array(tested).columnsUsed).sorted() {
       var subquery = subqueries[number].mappingInputs { $0.putting(results) }
-      if subquery.hasEffects || !subquery.isCall && subquery.isOfPolicy { subquery.guards.removeAll(where: \.readsColumns) }
+      if subquery.hasEffects || !subquery.isCall && subquery.isOfPolicy {
+        subquery.guards.removeAll(where: \.readsColumns)
+      }
       if subquery.isCall, subquery.routineCall == nil && !subquery.isReadingCall { continue }
-      guard !subquery.isVolatile, !(subquery.guards + subquery.outer.map(\.value)).contains(where: { $0.readsColumns || $0.isVolatile })
+      guard !subquery.isVolatile,
+        !(subquery.guards + subquery.outer.map(\.value)).contains(where: { $0.readsColumns || $0.isVolatile })
       else { continue }
       var use: (Expression) -> Expression = { $0 }
       if subquery.comparison?.columnsUsed.allSatisfy(SubqueryPlan.results.contains) == false {
@@ -198,7 +206,9 @@ extension ChangePlan {
       let query = plan.subqueries[number].query
       plan.subqueries[number].keepRowsIfVolatile()
       // The search has the first subqueries, too.
-      guard plan.search.subqueries.indices.contains(number), query.isVolatile || query.innermostLocking != nil else { continue }
+      guard plan.search.subqueries.indices.contains(number), query.isVolatile || query.innermostLocking != nil else {
+        continue
+      }
       plan.search.subqueries[number].query = plan.subqueries[number].query
     }
     return plan
@@ -208,7 +218,8 @@ extension ChangePlan {
 extension SubqueryPlan {
   /// `x = ANY (SELECT …)` as a subquery that yields an array, and the comparison with that array. Nil where the array may be long.
   fileprivate var asArray: (subquery: SubqueryPlan, use: (Expression) -> Expression)? {
-    guard case .quantified(.call(let function, let operands, _), let isAll) = kind, operands.count == 2, Comparison(function) != nil,
+    guard case .quantified(.call(let function, let operands, _), let isAll) = kind, operands.count == 2,
+      Comparison(function) != nil,
       query.limit != nil || !query.readsTable, !query.isSingleRow, !operands[0].isVolatile,
       !operands[0].columnsUsed.contains(where: { $0 >= Self.valueBase }),
       operands[1].columnsUsed.allSatisfy(Self.results.contains), operands[1].type.kind.element == nil,

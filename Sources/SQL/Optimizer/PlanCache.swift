@@ -19,7 +19,9 @@ package struct PlanCache<Entry> {
 
   package init() {}
 
-  package func entry(for statement: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext) -> Entry? {
+  package func entry(for statement: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext)
+    -> Entry?
+  {
     var values: KnownValues?
     return variants.first { variant in
       guard variant.mode == context.mode else { return false }
@@ -46,10 +48,13 @@ package struct NewPlan: Sendable {
   fileprivate let isReusable: Bool
 
   /// - Parameter isGeneric: whether to plan without the values of the parameters.
-  package init(of bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext, isGeneric: Bool = false) {
+  package init(
+    of bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext, isGeneric: Bool = false
+  ) {
     let mode = context.settings.cacheMode
     let values = KnownValues(evaluation, of: bound, isGeneric: isGeneric || mode == .generic)
-    let planning = Planning(context, values, parameterCount: max(bound.parameterTypes.count, bound.userParameterCount + bound.slots.count))
+    let planning = Planning(
+      context, values, parameterCount: max(bound.parameterTypes.count, bound.userParameterCount + bound.slots.count))
     statement = Optimizer(planning).optimized(bound)
     probes = mode == .generic ? [] : planning.probes
     sizeClasses = probes.map { $0.sizeClass(values) }

@@ -73,7 +73,8 @@ final class Planning {
 
   /// The column that an expression is, if it sorts and compares as that column does.
   func column(_ value: Expression) -> PlanColumn? {
-    guard case .column(let id, let type) = value, types[id].kind == type.kind, types[id].kind.hasSameOrder(as: type.kind)
+    guard case .column(let id, let type) = value, types[id].kind == type.kind,
+      types[id].kind.hasSameOrder(as: type.kind)
     else { return nil }
     return PlanColumn(id, types[id])
   }

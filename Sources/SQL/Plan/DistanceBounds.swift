@@ -10,7 +10,9 @@ package struct DistanceBounds {
   /// Whether any other condition measures the vector, such as `distance > x`. It may reject just the nearest rows.
   package private(set) var mayRejectNearest = false
 
-  package init(on distance: Expression, of vector: Expression, in conditions: [Expression], _ context: EvaluationContext) {
+  package init(
+    on distance: Expression, of vector: Expression, in conditions: [Expression], _ context: EvaluationContext
+  ) {
     let distance = distance.foldConstants(context)
     for condition in conditions {
       if let bound = Self.upperBound(on: distance, in: condition, context), bound.value.isFinite {

@@ -216,7 +216,11 @@ extension StatementPlan {
   package var tables: [TableDescriptor] {
     if case .explain(let plan) = body { return plan.statement.tables }
     func tables(of query: SelectPlan) -> [TableDescriptor] {
-      if case .table(let table) = query.source { [table] + query.inner.flatMap(tables) } else { query.inner.flatMap(tables) }
+      if case .table(let table) = query.source {
+        [table] + query.inner.flatMap(tables)
+      } else {
+        query.inner.flatMap(tables)
+      }
     }
     return parts.compactMap(\.changedTable) + parts.flatMap(\.queries).flatMap(tables)
   }

@@ -286,10 +286,6 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.run(write, deadline: deadline)
   }
 
-  func adopt(_ run: StoppedRun, over relations: [RelationUse], deadline: Deadline?) async throws(SQLError) -> Bool {
-    try await cluster.adopt(run, over: relations, deadline: deadline)
-  }
-
   func attempt(_ write: LeaderWrite) -> MutationResult? { cluster.attempt(write) }
 
   func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {

@@ -1,5 +1,5 @@
+import Binder
 import Plan
-import Planner
 import Schema
 import Values
 

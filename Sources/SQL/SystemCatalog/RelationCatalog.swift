@@ -1,6 +1,6 @@
+import Binder
 import Keys
 import Plan
-import Planner
 import Schema
 import Syntax
 import Values

@@ -1,7 +1,7 @@
+import Binder
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Values

@@ -13,10 +13,16 @@ extension Sample {
     let catalog = CatalogSnapshot(version: 1, tables: [table.id: table], tablets: [:], nodes: [:])
     let keys = KeyPlanner(table: table).plan(.inList(Example.number, [.parameter(0, .int4), Example.one])).keys
     let columns = [PlanColumn(0, .int4)]
-    func node(_ operation: PlanNode.Operation, _ inputs: PlanNode...) -> PlanNode { PlanNode(operation, inputs, columns: columns) }
-    let scan = node(.scan(TableScan(.table(table, keys), filter: Example.condition, output: .rows([Example.number]), direction: .backward)))
+    func node(_ operation: PlanNode.Operation, _ inputs: PlanNode...) -> PlanNode {
+      PlanNode(operation, inputs, columns: columns)
+    }
+    let scan = node(
+      .scan(
+        TableScan(.table(table, keys), filter: Example.condition, output: .rows([Example.number]), direction: .backward)
+      ))
     let order = [SortKey(column: 0, descending: true, nullsFirst: false)]
-    let loop = NestedLoop(.exists(PlanColumn(1, .boolean)), [OuterValue(parameter: 1, value: Example.number)], premise: Example.condition)
+    let loop = NestedLoop(
+      .exists(PlanColumn(1, .boolean)), [OuterValue(parameter: 1, value: Example.number)], premise: Example.condition)
     let join = HashJoin(.left, keys: [JoinKey(left: Example.number, right: Example.number)], condition: nil)
     var root = node(.nestedLoop(loop), scan, node(.append(order: order), scan, scan))
     root = node(.hashJoin(join), root, node(.values([[Example.one]])))

@@ -168,6 +168,8 @@ extension Sample {
       transaction: TransactionReference(id: id, epoch: 4))
     var marked = reading
     marked.read.ownWritesThrough = SavepointMark(sequence: 5)
+    var limited = reading
+    limited.read.rowsOfRangeMax = 3
     let values = try Example.values()
     var batch = BatchBuilder(types: values.map(\.type.kind), places: Array(values.indices))
     batch.append(values.map(\.value), at: Array(values.indices))
@@ -177,6 +179,9 @@ extension Sample {
     export.hasFormerRows = true
     return try mutations + stepRequests + stepAnswers + leaderReads() + redisMessages() + [
       Sample("read", bytes: reading.encoded()) { try ReadRequest(decoding: $0).encoded() },
+      Sample("read of the first rows of each range", bytes: limited.encoded()) {
+        try ReadRequest(decoding: $0).encoded()
+      },
       Sample("read through a mark", bytes: marked.encoded()) { try ReadRequest(decoding: $0).encoded() },
       Sample("snapshot time", bytes: SnapshotTimeRequest(tablet: tablet, ranges: [.everything], waits: true).encoded())
       {

@@ -13,12 +13,16 @@ from parts.regression.client import Session
 from .shop import LOGIN, ROLE, Shop, must
 
 OTHER_PLANS = "SET enable_hashjoin = off; SET enable_hashagg = off; SET enable_seqscan = off"
+RULES = ("filter_pushdown", "decorrelation", "known_values", "pruning", "limit_below_window")
 # The server and the settings of each way to run a statement.
 WAYS = {
     "apus": ("single", ""),
     "unoptimized": ("single", "SET apus.optimize = off"),
     "spilling": ("single", "SET work_mem = '64kB'"),
+    "without-rule": ("single", "SET apus.disabled_rule = {rule}"),
+    "hashing": ("single", "SET enable_nestloop = off; SET enable_sort = off"),
     "split": ("split", ""),
+    "looping": ("split", "SET enable_hashjoin = off; SET enable_hashagg = off"),
     "self-check": ("postgresql", OTHER_PLANS),
 }
 
@@ -46,7 +50,8 @@ def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator
                 with closing(Session(server.port, "shop", timeout=600)) as loader:
                     shop.load(loader, TABLESPACES if name == "split" else ())
             session = stack.enter_context(closing(Session(ports[name], "shop", timeout + 60)))
-            must(session, f"{LOGIN}; {settings}; SET statement_timeout = {int(timeout * 1000)}")
+            own = settings.format(rule=RULES[shop.seed % len(RULES)])
+            must(session, f"{LOGIN}; {own}; SET statement_timeout = {int(timeout * 1000)}")
             return session
 
         yield connect("postgresql", ""), {way: connect(*WAYS[way]) for way in ways}

@@ -1,5 +1,5 @@
+import Binder
 import Expressions
-import Planner
 import Schema
 import SystemCatalog
 import Values

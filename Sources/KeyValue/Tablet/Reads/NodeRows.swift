@@ -154,7 +154,9 @@ final class NodeRows: LeaderRows {
     let shares = try shares(of: ranges, in: relation)
     guard shares.count == 1 else { return nil }
     let reader = try reader(of: .ranges(ranges), in: try part(of: relation, in: shares[0].tablet))
-    if request.listsKeys { visited.add(ranges, of: relation.table, isBackward: false, through: ScanEnd(stop: nil, versionCount: 0)) }
+    if request.listsKeys {
+      visited.add(ranges, of: relation.table, isBackward: false, through: ScanEnd(stop: nil, versionCount: 0))
+    }
     do throws(MVCCError) { return try reader.intersect(ranges, at: time, stepsMax: stepsMax) } catch {
       throw Self.failure(error)
     }

@@ -1,7 +1,7 @@
+import Binder
 import Executor
 import Expressions
 import Keys
-import Planner
 import Schema
 import SessionState
 import Syntax

@@ -1,6 +1,6 @@
+import Binder
 import Keys
 import Passwords
-import Planner
 import Runtime
 import Schema
 import SessionState

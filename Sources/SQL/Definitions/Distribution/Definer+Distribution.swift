@@ -1,8 +1,8 @@
+import Binder
 import CatalogChanges
 import Keys
 import PlacementRules
 import Plan
-import Planner
 import Schema
 import Syntax
 import SystemCatalog

@@ -1,8 +1,8 @@
+import Binder
 import CatalogChanges
 import Expressions
 import Keys
 import Plan
-import Planner
 import Schema
 import Syntax
 import Values

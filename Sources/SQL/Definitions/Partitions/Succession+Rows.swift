@@ -1,8 +1,8 @@
+import Binder
 import Expressions
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import SystemCatalog
 import Values

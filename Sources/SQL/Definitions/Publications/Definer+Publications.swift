@@ -1,6 +1,6 @@
+import Binder
 import Executor
 import Keys
-import Planner
 import Runtime
 import Schema
 import SessionState

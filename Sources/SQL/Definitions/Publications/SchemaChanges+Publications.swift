@@ -1,5 +1,5 @@
+import Binder
 import Keys
-import Planner
 import Schema
 import Values
 

@@ -1,4 +1,4 @@
-import Planner
+import Binder
 import Schema
 import Syntax
 import SystemCatalog

@@ -73,17 +73,24 @@ final class HashJoinOperator: Operator {
   private func beginPart() throws(SQLError) -> Step? {
     if right == nil {
       let rowsMax = demand.expected == nil ? HashJoin.gatheredRowsMax : Self.firstRowsMax
-      let step = try left.gather { $0.rowCount < rowsMax && $0.batches.count < Self.gatheredBatchesMax && holds($0.bytes, of: bytesMax / 2) }
+      let step = try left.gather {
+        $0.rowCount < rowsMax && $0.batches.count < Self.gatheredBatchesMax && holds($0.bytes, of: bytesMax / 2)
+      }
       if step != nil { return step }
       if case .full = plan.join.type {} else { isOver = left.isOver && left.rowCount == 0 }
       if isOver { return nil }
       let own = Demand(takesColumns: true, sieves: try sieves())
-      right = JoinSide(try plan.openRight(run, context, own), at: plan.leftWidth..<plan.leftWidth + plan.rightWidth, of: plan.types)
+      right = JoinSide(
+        try plan.openRight(run, context, own), at: plan.leftWidth..<plan.leftWidth + plan.rightWidth, of: plan.types)
     }
     guard let right else { return nil }
     let maySwap = plan.join.type.isInner && left.isOver && earlier == nil
     let rowsMax = maySwap ? max(left.rowCount, Batch.usualCount) : .max
-    if let step = try right.gather(while: { $0.rowCount <= rowsMax && holds($0.bytes, of: bytesMax, beside: left.bytes) }) { return step }
+    if let step = try right.gather(while: {
+      $0.rowCount <= rowsMax && holds($0.bytes, of: bytesMax, beside: left.bytes)
+    }) {
+      return step
+    }
     if maySwap, !right.isOver {
       var join = plan.join
       join.keys = join.keys.map { JoinKey(left: $0.right, right: $0.left) }

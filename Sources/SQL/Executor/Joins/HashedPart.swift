@@ -100,7 +100,9 @@ final class HashedPart: Operator {
       return nil
     }
     return .wait { [prober, threads] () throws(SQLError) in
-      let shares = try await SharedBatches.share(batches, among: threads) { _, share throws(SQLError) in try prober.pairing(share) }
+      let shares = try await SharedBatches.share(batches, among: threads) { _, share throws(SQLError) in
+        try prober.pairing(share)
+      }
       self.ahead = shares.joined().reversed()
     }
   }
@@ -135,9 +137,13 @@ final class HashedPart: Operator {
     case .quantified:
       let isEmpty = hashed.count == 0 && earlier == nil
       let keys = try prober.keys[0].evaluate(batch, prober.context)
-      return batch.adding(matched.indices.map { !matched[$0] && !isEmpty && (hasNullKey || keys.isNull($0)) ? .null : .bool(matched[$0]) })
+      return batch.adding(
+        matched.indices.map { !matched[$0] && !isEmpty && (hasNullKey || keys.isNull($0)) ? .null : .bool(matched[$0]) }
+      )
     case .inner, .left, .full, .single:
-      let rows = matched.indices.filter { hasOnePartner && partners[$0] >= 0 || isLastPart && !matched[$0] }.map { Int32($0) }
+      let rows = matched.indices.filter { hasOnePartner && partners[$0] >= 0 || isLastPart && !matched[$0] }.map {
+        Int32($0)
+      }
       return (rows.count == batch.count ? batch : batch.taking(rows)).merged(with: hashed.taking(partners.taking(rows)))
     }
   }
@@ -147,7 +153,9 @@ final class HashedPart: Operator {
     let rows = exchange(&hashedMatched, with: []).places { !$0 }
     guard !rows.isEmpty else { return nil }
     var lonely = hashed.taking(rows)
-    for place in streamed.places { lonely.columns[place] = .repeating(.null, as: streamed.types[place], count: rows.count) }
+    for place in streamed.places {
+      lonely.columns[place] = .repeating(.null, as: streamed.types[place], count: rows.count)
+    }
     return lonely
   }
 }

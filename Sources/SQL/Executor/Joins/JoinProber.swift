@@ -54,7 +54,9 @@ struct JoinProber: Sendable {
     if probed.probe.isOver { return nil }
     if wantsOnePartner, condition == nil {
       let (probedRows, tableRows) = table.firstPairs(&probed.probe)
-      return Pairs(batch: Batch(count: 0, columns: []), probedRows: probedRows, tableRows: tableRows, testedCount: probedRows.count)
+      return Pairs(
+        batch: Batch(count: 0, columns: []), probedRows: probedRows, tableRows: tableRows, testedCount: probedRows.count
+      )
     }
     let (probedRows, tableRows) = table.pairs(&probed.probe)
     let isEachOnce = table.hasUniqueKeys && probedRows.count == probed.batch.count

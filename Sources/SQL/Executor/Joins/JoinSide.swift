@@ -76,7 +76,9 @@ final class JoinSide {
     if isOver { return copy = .memory(batches) }
     guard let limits, let space = limits.spillSpace else { throw .tooMuchMemory("A join", limits?.memoryBytesMax ?? 0) }
     copy = .file(SpilledRows(in: space, memoryMax: limits.memoryBytesMax), isWhole: false)
-    for batch in batches { unwritten += Batch(count: batch.count, columns: Array(batch.columns[places])).rows(types: Array(types[places])) }
+    for batch in batches {
+      unwritten += Batch(count: batch.count, columns: Array(batch.columns[places])).rows(types: Array(types[places]))
+    }
   }
 
   /// The same rows from the first on.

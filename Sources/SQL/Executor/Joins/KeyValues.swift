@@ -14,7 +14,10 @@ final class KeyValues {
   private static let listedMax = 50_000
 
   /// - Parameter countMax: more different values would leave out too few rows.
-  init(of key: Expression, in batches: some Sequence<Batch>, atMost countMax: Int, _ context: EvaluationContext, _ executor: Executor)
+  init(
+    of key: Expression, in batches: some Sequence<Batch>, atMost countMax: Int, _ context: EvaluationContext,
+    _ executor: Executor
+  )
     throws(SQLError)
   {
     var parts: [Column] = []
@@ -29,7 +32,8 @@ final class KeyValues {
     type = key.type.kind
     let integers = parts.compactMap { if case .integers(let values, _) = $0 { values } else { nil } }
     let suits =
-      IntegerSet.takes(type) && integers.count == parts.count && integers.reduce(0) { $0 + $1.count } >= Self.setCountMin
+      IntegerSet.takes(type) && integers.count == parts.count
+      && integers.reduce(0) { $0 + $1.count } >= Self.setCountMin
       && executor.usesColumnCache
     set = suits ? IntegerSet(integers) : nil
   }
@@ -54,7 +58,9 @@ final class KeyValues {
   /// A filter of a scan with the test of one of its columns.
   func narrowing(_ filter: Expression?, by column: Expression) -> Expression? {
     var conditions = filter?.conjuncts ?? []
-    guard let set, IntegerSet.takes(column.type.kind) else { return .conjunction(conditions + [list(for: column)].compactMap { $0 }) }
+    guard let set, IntegerSet.takes(column.type.kind) else {
+      return .conjunction(conditions + [list(for: column)].compactMap { $0 })
+    }
     guard set.count <= countMax else { return filter }
     // A set is quick to test, and mostly leaves fewest rows. So it comes first, unless that hides an error of another condition.
     conditions.insert(set.test(column), at: conditions.allSatisfy(\.cannotFail) ? 0 : conditions.count)

@@ -160,7 +160,8 @@ final class NestedLoopOperator: Operator {
       run.weigh(bytes: value.heapSizeEstimate)
     }
     try run.charge(1)
-    let partners = InnerRun(wanted: loop.plan.type.partnersWanted) { [loop, run, own = context.with(parameters: parameters)] demand throws(SQLError) in
+    let partners = InnerRun(wanted: loop.plan.type.partnersWanted) {
+      [loop, run, own = context.with(parameters: parameters)] demand throws(SQLError) in
       try loop.inner(run, own, demand)
     }
     known.add(partners, for: values)

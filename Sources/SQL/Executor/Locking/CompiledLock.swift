@@ -29,7 +29,9 @@ struct CompiledLock: Sendable {
   }
 
   private func lockedRows(_ executor: Executor, _ demand: Demand) async throws(SQLError) -> any RowCursor {
-    guard let transaction = executor.transaction else { throw SQLError(.internalError, "row locks without a transaction") }
+    guard let transaction = executor.transaction else {
+      throw SQLError(.internalError, "row locks without a transaction")
+    }
     let mayStopEarly = demand.bound != nil || demand.expected != nil
     let wanted = demand.bound ?? (mayStopEarly ? 1 : .max)
     // Only the gateway leaves out the rows that the statement or its triggers have changed.
@@ -38,14 +40,19 @@ struct CompiledLock: Sendable {
       let reader = executor.counting(locked.node)
       if mayStopEarly {
         guard let locker = try await TableLocker(locked, reader) else { return ListCursor([]) }
-        return LockingCursor(locker, locker.leaderChooses ? .chosenByLeader(executor.catalog.map) : batching(executor), wanted: wanted)
+        return LockingCursor(
+          locker, locker.leaderChooses ? .chosenByLeader(executor.catalog.map) : batching(executor), wanted: wanted)
       }
       // The tablets lock their rows side by side, each in the order of its keys.
       if plan.hasOrder && locked.locking.policy.waits ? try isInOrder(locked, executor) : true {
         var rows = TabletScan.open(locked.scan, reader, .all, locking: locked.locking)
-        if let counters = executor.counters { rows = CountingOperator(rows, counters, locked.node, executor.evaluation.clock) }
+        if let counters = executor.counters {
+          rows = CountingOperator(rows, counters, locked.node, executor.evaluation.clock)
+        }
         if locked.sort.isEmpty { return Driver(rows) }
-        return Driver(SortOperator(rows, RowSorter(keys: locked.sort, types: locked.scan.output.expressions.map(\.type)), Run(executor)))
+        return Driver(
+          SortOperator(
+            rows, RowSorter(keys: locked.sort, types: locked.scan.output.expressions.map(\.type)), Run(executor)))
       }
     }
     try await transaction.takeSnapshot()
@@ -54,8 +61,10 @@ struct CompiledLock: Sendable {
 
   /// Whether one tablet's scan meets the rows in the query's order.
   private func isInOrder(_ locked: LockedScan, _ executor: Executor) throws(SQLError) -> Bool {
-    guard case .table(let table, let keys) = locked.scan.access, locked.scan.direction == .forward, locked.sort.isEmpty else { return false }
-    return try executor.selection(of: keys, in: table).map { executor.dataPlane.tabletCount(of: $0, in: table) <= 1 } ?? true
+    guard case .table(let table, let keys) = locked.scan.access, locked.scan.direction == .forward, locked.sort.isEmpty
+    else { return false }
+    return try executor.selection(of: keys, in: table).map { executor.dataPlane.tabletCount(of: $0, in: table) <= 1 }
+      ?? true
   }
 
   private func batching(_ executor: Executor) -> LockingCursor.Batching {

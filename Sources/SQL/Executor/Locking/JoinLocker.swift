@@ -27,7 +27,10 @@ final class JoinLocker: RowLocker {
   private var plan: LockPlan { compiled.plan }
 
   func candidates(_ count: Int) async throws(SQLError) -> [LockCandidate]? {
-    if found == nil { found = Driver(try compiled.inputs[0](Run(executor), executor.evaluation, Demand(expected: mayStopEarly ? count : nil))) }
+    if found == nil {
+      found = Driver(
+        try compiled.inputs[0](Run(executor), executor.evaluation, Demand(expected: mayStopEarly ? count : nil)))
+    }
     return try await found?.next()?.map { row throws(SQLError) in
       LockCandidate(key: try key(of: plan.locks[0], in: compiled.source.map { row[$0] }), row: row)
     }
@@ -53,7 +56,9 @@ final class JoinLocker: RowLocker {
     for lock in plan.locks where !rows.isEmpty { rows = try await self.lock(rows, lock) }
     var locked: [Row] = []
     for row in rows {
-      if let output = row.hasChanged ? try await output(of: row.source, isTested: false) : row.output { locked.append(output) }
+      if let output = row.hasChanged ? try await output(of: row.source, isTested: false) : row.output {
+        locked.append(output)
+      }
     }
     return (locked, candidates.count)
   }

@@ -52,7 +52,8 @@ extension Executor {
     }
     if !isSorted, case .rows(let projection, _) = pipeline.output {
       // No LIMIT here: which of the first rows can be locked is not known yet.
-      rows = Driver(SortOperator(AwaitedRows(rows), RowSorter(keys: locked.sort, types: projection.map(\.type)), Run(self)))
+      rows = Driver(
+        SortOperator(AwaitedRows(rows), RowSorter(keys: locked.sort, types: projection.map(\.type)), Run(self)))
     }
     let keyCount = table.keyPositions.count
     return { [rows] _ throws(SQLError) in

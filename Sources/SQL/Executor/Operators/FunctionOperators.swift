@@ -73,7 +73,11 @@ final class FunctionScan: Operator {
       row.reserveCapacity(width)
       var isOver = true
       for index in sets.indices {
-        if sets[index].appendNext(to: &row) { isOver = false } else { row += repeatElement(.null, count: functions.widths[index]) }
+        if sets[index].appendNext(to: &row) {
+          isOver = false
+        } else {
+          row += repeatElement(.null, count: functions.widths[index])
+        }
       }
       if isOver { break }
       number += 1
@@ -98,7 +102,10 @@ final class ExpandOperator: Operator {
   private var current: Row?
   private var sets: [FunctionRows] = []
 
-  init(_ input: any Operator, _ calls: [(call: CompiledSetCall, column: Int)], _ run: Run, _ context: EvaluationContext, _ demand: Demand) {
+  init(
+    _ input: any Operator, _ calls: [(call: CompiledSetCall, column: Int)], _ run: Run, _ context: EvaluationContext,
+    _ demand: Demand
+  ) {
     self.input = input
     self.calls = calls
     self.run = run

@@ -17,7 +17,10 @@ final class InitPlanOperator: Operator {
   private var context: EvaluationContext
   private var current: (any Operator)?
 
-  init(_ values: [Value], _ run: Run, _ context: EvaluationContext, then open: @escaping (EvaluationContext) throws(SQLError) -> any Operator) {
+  init(
+    _ values: [Value], _ run: Run, _ context: EvaluationContext,
+    then open: @escaping (EvaluationContext) throws(SQLError) -> any Operator
+  ) {
     self.values = values[...]
     self.run = run
     self.context = context

@@ -28,7 +28,8 @@ struct Slice {
     limit = written + skipped - offset + clause.extraCount
   }
 
-  static func count(_ expression: Expression?, _ clause: String, _ context: EvaluationContext) throws(SQLError) -> Int? {
+  static func count(_ expression: Expression?, _ clause: String, _ context: EvaluationContext) throws(SQLError) -> Int?
+  {
     guard let expression, case .int8(let value) = try expression.evaluate(row: [], context) else { return nil }
     guard value >= 0 else {
       throw SQLError(SQLState(code: clause == "LIMIT" ? "2201W" : "2201X"), "\(clause) must not be negative")
@@ -48,7 +49,9 @@ final class LimitOperator: Operator {
   private var last: Row?
 
   /// - Parameter open: starts the input.
-  init(_ slice: Slice, ties: RowSorter?, _ demand: Demand, _ open: (Demand) throws(SQLError) -> any Operator) throws(SQLError) {
+  init(_ slice: Slice, ties: RowSorter?, _ demand: Demand, _ open: (Demand) throws(SQLError) -> any Operator)
+    throws(SQLError)
+  {
     self.ties = ties
     toSkip = slice.offset
     remaining = slice.limit ?? .max
@@ -56,7 +59,8 @@ final class LimitOperator: Operator {
       guard let callers, slice.offset < .max / 4, callers < .max / 4 else { return own }
       return min(own ?? .max, slice.offset + callers)
     }
-    let below = Demand(bound: ties == nil ? least(slice.needed, demand.bound) : nil, expected: least(slice.needed, demand.expected))
+    let below = Demand(
+      bound: ties == nil ? least(slice.needed, demand.bound) : nil, expected: least(slice.needed, demand.expected))
     if remaining > 0 { input = try open(below) }
   }
 

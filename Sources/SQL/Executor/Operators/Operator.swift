@@ -54,7 +54,9 @@ struct Demand {
   }
 
   /// A batch in the form that the caller takes.
-  func step(_ batch: Batch, _ types: [TypeKind]) -> Step { takesColumns ? .columns(batch) : .rows(batch.rows(types: types)) }
+  func step(_ batch: Batch, _ types: [TypeKind]) -> Step {
+    takesColumns ? .columns(batch) : .rows(batch.rows(types: types))
+  }
 }
 
 extension Operator {
@@ -87,7 +89,9 @@ final class Driver: RowCursor {
 
   init(_ root: any Operator) { self.root = root }
 
-  func next() async throws(SQLError) -> [Row]? { if case .rows(let rows) = try await root.nextResult() { rows } else { nil } }
+  func next() async throws(SQLError) -> [Row]? {
+    if case .rows(let rows) = try await root.nextResult() { rows } else { nil }
+  }
 }
 
 /// Rows that are there already.

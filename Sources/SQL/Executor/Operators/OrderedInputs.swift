@@ -86,7 +86,10 @@ final class TiesOperator: Operator {
   /// What comes behind the rows of the latest step.
   private var held: Step?
 
-  init(_ input: any Operator, _ keys: Keys, _ context: EvaluationContext, _ demand: Demand, each open: @escaping (any Operator) -> any Operator) {
+  init(
+    _ input: any Operator, _ keys: Keys, _ context: EvaluationContext, _ demand: Demand,
+    each open: @escaping (any Operator) -> any Operator
+  ) {
     series = Series(input, keys, context)
     stepRows = min(max(1, demand.expected ?? .max), Batch.usualCount)
     self.open = open

@@ -46,7 +46,9 @@ struct PlanCompiler {
     case .routine(let call, let arguments):
       return Self.awaiting { executor, _ throws(SQLError) in try await executor.rows(of: call, arguments) }
     case .systemView(let view, let filter):
-      return Self.awaiting { executor, demand in ListCursor(await executor.rows(of: view, where: filter, as: node, demand)) }
+      return Self.awaiting { executor, demand in
+        ListCursor(await executor.rows(of: view, where: filter, as: node, demand))
+      }
     case .common(let table):
       let open = Self.awaiting { executor, _ throws(SQLError) in try await executor.open(table) }
       return { run, context, demand throws(SQLError) in
@@ -59,7 +61,9 @@ struct PlanCompiler {
     case .append(let order): return try opener(ofAppend: node, order: order)
     case .setOperation(let kind, let isAll):
       let open = try compile(SetOperator.counting(node))
-      return { run, context, _ throws(SQLError) in SetOperator(try open(run, context, .all), kind, isAll: isAll, of: node) }
+      return { run, context, _ throws(SQLError) in
+        SetOperator(try open(run, context, .all), kind, isAll: isAll, of: node)
+      }
     case .lock(let plan):
       let lock = try CompiledLock(plan, at: node, inputs: compileInputs(of: node))
       return Self.awaiting { executor, demand throws(SQLError) in try await lock.open(executor, demand) }
@@ -68,7 +72,8 @@ struct PlanCompiler {
       let inputs = try compileInputs(of: node)
       return { [search] run, context, demand in
         LateOperator { () throws(SQLError) in
-          let found = try await NearestRows.first(demand.bound, of: search, node.types, through: inputs[0], run, context)
+          let found = try await NearestRows.first(
+            demand.bound, of: search, node.types, through: inputs[0], run, context)
           return if let found { ListedRows(found) } else { try inputs[1](run, context, demand) }
         }
       }
@@ -85,9 +90,11 @@ struct PlanCompiler {
     case .project(let filter, let output):
       let projection = Projection(output.map(input.settled), where: filter.map(input.settled))
       let passed = Self.passedColumns(node.columns, output)
-      let isLong = node.inputs[0].estimate.rows > Double(RowBudget.rowsMax) && !node.expressions.contains(where: \.isVolatile)
+      let isLong =
+        node.inputs[0].estimate.rows > Double(RowBudget.rowsMax) && !node.expressions.contains(where: \.isVolatile)
       return { run, context, demand throws(SQLError) in
-        var below = Demand(bound: filter == nil ? demand.bound : nil, expected: demand.expected, sieves: demand.sieves(through: passed))
+        var below = Demand(
+          bound: filter == nil ? demand.bound : nil, expected: demand.expected, sieves: demand.sieves(through: passed))
         below.takesColumns = isLong && demand.expected == nil && demand.bound == nil
         return ProjectOperator(try open(run, context, below), projection, run, context, demand)
       }
@@ -99,24 +106,31 @@ struct PlanCompiler {
         // A call has to see the rows that its statement has written before it.
         let isSingle = isRowByRow || demand.expected != nil || isOrdered && executor.writing != nil
         let applied = AppliedSubquery(call, at: types.count, executor, input.settled)
-        return CallOperator(try open(run, context, Demand(bound: demand.bound, expected: demand.expected)), applied, isRowByRow: isSingle)
+        return CallOperator(
+          try open(run, context, Demand(bound: demand.bound, expected: demand.expected)), applied, isRowByRow: isSingle)
       }
     case .group(let grouping): return try opener(of: grouping, at: node, over: open, input)
     case .window(let calls):
       let own = calls.map { $0.mapped(input.settled) }
       return { run, context, _ throws(SQLError) in
-        AwaitedRows(WindowStage(Driver(try open(run, context, .all)), own, width: types.count, context, try run.executor(context).limits))
+        AwaitedRows(
+          WindowStage(
+            Driver(try open(run, context, .all)), own, width: types.count, context, try run.executor(context).limits))
       }
     case .expand(let calls):
       let own = calls.map { (call: CompiledSetCall(input.settled($0.call)), column: $0.column) }
-      return { run, context, demand throws(SQLError) in ExpandOperator(try open(run, context, demand.sieved), own, run, context, demand) }
+      return { run, context, demand throws(SQLError) in
+        ExpandOperator(try open(run, context, demand.sieved), own, run, context, demand)
+      }
     case .sort(let keys, let presortedCount):
       let places = try input.places(of: keys)
       let sorter = RowSorter(keys: places, types: types)
       guard presortedCount > 0 else {
         let isTop = if case .top? = node.inputs[0].scan?.output { !isAtLeader } else { false }
         return { run, context, demand throws(SQLError) in
-          SortOperator(try open(run, context, Demand(bound: isTop ? demand.bound : nil, sieves: demand.sieves)), sorter, run, bound: demand.bound)
+          SortOperator(
+            try open(run, context, Demand(bound: isTop ? demand.bound : nil, sieves: demand.sieves)), sorter, run,
+            bound: demand.bound)
         }
       }
       let ties = TiesOperator.Keys(places.prefix(presortedCount).map { .column($0.column, types[$0.column]) })
@@ -124,21 +138,29 @@ struct PlanCompiler {
         var below = demand.sieved
         // Only the next row ends a series.
         below.expected = demand.expected.map { $0 + 1 }
-        return TiesOperator(try open(run, context, below), ties, context, demand) { SortOperator($0, sorter, run, bound: demand.bound) }
+        return TiesOperator(try open(run, context, below), ties, context, demand) {
+          SortOperator($0, sorter, run, bound: demand.bound)
+        }
       }
     case .unique(let columns):
       let sorter = RowSorter(equating: try input.places(of: columns), types: types)
-      return { run, context, demand throws(SQLError) in UniqueOperator(try open(run, context, demand.unbounded), sorter) }
+      return { run, context, demand throws(SQLError) in UniqueOperator(try open(run, context, demand.unbounded), sorter)
+      }
     case .limit(let clause):
-      let ties = try clause.ties.map { keys throws(SQLError) in RowSorter(keys: try input.places(of: keys), types: types) }
+      let ties = try clause.ties.map { keys throws(SQLError) in
+        RowSorter(keys: try input.places(of: keys), types: types)
+      }
       return { run, context, demand throws(SQLError) in
-        try LimitOperator(Slice(clause, context), ties: ties, demand) { below throws(SQLError) in try open(run, context, below) }
+        try LimitOperator(Slice(clause, context), ties: ties, demand) { below throws(SQLError) in
+          try open(run, context, below)
+        }
       }
     case .readAhead:
       return { run, context, _ throws(SQLError) in
         AwaitedRows(ReadAheadCursor(Driver(try open(run, context, .all)), try run.executor(context).limits))
       }
-    default: return { run, context, demand throws(SQLError) in try open(run.part { $0 = $0.inPresent }, context, demand) }
+    default:
+      return { run, context, demand throws(SQLError) in try open(run.part { $0 = $0.inPresent }, context, demand) }
     }
   }
 
@@ -156,7 +178,9 @@ struct PlanCompiler {
     }
     let lookups = sharesReads ? try LookupScan(scan) { $0.reads(anyOf: varying) } : nil
     var merge: GroupOperator.Compiled?
-    if case .groups(let keys, let aggregates) = scan.output { merge = try GroupOperator.Compiled(by: keys, aggregates, merges: true) }
+    if case .groups(let keys, let aggregates) = scan.output {
+      merge = try GroupOperator.Compiled(by: keys, aggregates, merges: true)
+    }
     let columns = node.columns.map(\.id)
     return { [merge] run, context, demand throws(SQLError) in
       let executor = try run.executor(context).counting(node)
@@ -167,7 +191,9 @@ struct PlanCompiler {
     }
   }
 
-  private func opener(of grouping: Grouping, at node: PlanNode, over open: @escaping Opener, _ input: Layout) throws(SQLError) -> Opener {
+  private func opener(of grouping: Grouping, at node: PlanNode, over open: @escaping Opener, _ input: Layout)
+    throws(SQLError) -> Opener
+  {
     let keys = grouping.keys.map(input.settled)
     let aggregates = grouping.aggregates.map { $0.mapped(input.settled) }
     let passed = grouping.sets == nil ? Self.passedColumns(node.columns, grouping.keys) : [:]
@@ -179,19 +205,27 @@ struct PlanCompiler {
         var below = Demand(sieves: demand.sieves(through: passed))
         guard let ties else { return GroupOperator(try open(run, context, below), compiled, run, context) }
         below.expected = demand.expected.map { min($0, 1 << 30) * Int(rowsOfGroup) + 1 }
-        return TiesOperator(try open(run, context, below), ties, context, demand) { GroupOperator($0, compiled, run, context) }
+        return TiesOperator(try open(run, context, below), ties, context, demand) {
+          GroupOperator($0, compiled, run, context)
+        }
       }
     }
     let types = node.inputs[0].types.map(\.kind)
     return { run, context, demand throws(SQLError) in
       let executor = try run.executor(context)
-      let rows = BatchDriver(try open(run, context, Demand(takesColumns: true, sieves: demand.sieves(through: passed))), types)
+      let rows = BatchDriver(
+        try open(run, context, Demand(takesColumns: true, sieves: demand.sieves(through: passed))), types)
       let own = keys.map { $0.foldConstants(context) }
       let calls = aggregates.map { $0.mapped { $0.foldConstants(context) } }
-      if let sets = grouping.sets { return AwaitedRows(try GroupingSetsStage(rows, sets, by: own, calls, context, executor.limits)) }
+      if let sets = grouping.sets {
+        return AwaitedRows(try GroupingSetsStage(rows, sets, by: own, calls, context, executor.limits))
+      }
       let groups = GroupStage(
-        rows, by: own, aggregates: calls, inRunsOf: grouping.presorted.first.map { own[$0] }, context, executor.limits, threads: executor.threads)
-      return AwaitedRows(fetch: { () throws(SQLError) in try await groups.next().map { demand.step($0, groups.types) } ?? .end })
+        rows, by: own, aggregates: calls, inRunsOf: grouping.presorted.first.map { own[$0] }, context, executor.limits,
+        threads: executor.threads)
+      return AwaitedRows(fetch: { () throws(SQLError) in
+        try await groups.next().map { demand.step($0, groups.types) } ?? .end
+      })
     }
   }
 
@@ -207,7 +241,8 @@ struct PlanCompiler {
       own.keys[place].right = wide.settled(join.keys[place].right)
     }
     let plan = HashJoinOperator.Compiled(
-      join: own, types: columns.map(\.type.kind), leftWidth: node.inputs[0].columns.count, rightWidth: node.inputs[1].columns.count,
+      join: own, types: columns.map(\.type.kind), leftWidth: node.inputs[0].columns.count,
+      rightWidth: node.inputs[1].columns.count,
       output: try wide.places(of: node.columns.map(\.id)),
       sievedColumns: join.keys.map { if case .column(let id, _) = $0.right { id } else { nil } }, openRight: inputs[1])
     let isFull = if case .full = join.type { true } else { false }
@@ -239,7 +274,8 @@ struct PlanCompiler {
     for place in own.parameters.indices { own.parameters[place].value = pair.settled(loop.parameters[place].value) }
     let output = try (loop.type.value.map { Layout(outer.columns + [$0]) } ?? pair).places(of: node.columns.map(\.id))
     let compiled = NestedLoopOperator.Compiled(
-      own, comparison: loop.type.comparison.map(pair.settled), inner: openInner, innerWidth: inner.columns.count, output: output)
+      own, comparison: loop.type.comparison.map(pair.settled), inner: openInner, innerWidth: inner.columns.count,
+      output: output)
     let keepsCount = loop.type.value != nil || loop.type.partnersWanted == 2
     return { run, context, demand throws(SQLError) in
       var below = loop.repetition == .inTurn ? demand.unbounded : demand.sieved
@@ -287,7 +323,9 @@ struct PlanCompiler {
   }
 
   /// For rows that the gateway has to wait for.
-  private static func awaiting(_ open: @escaping @Sendable (Executor, Demand) async throws(SQLError) -> any RowCursor) -> Opener {
+  private static func awaiting(_ open: @escaping @Sendable (Executor, Demand) async throws(SQLError) -> any RowCursor)
+    -> Opener
+  {
     { run, context, demand throws(SQLError) in
       let executor = try run.executor(context)
       return AwaitedRows(opening: { () throws(SQLError) in try await open(executor, demand) })
@@ -307,12 +345,16 @@ struct Layout: Sendable {
 
   func places(of ids: [Int]) throws(SQLError) -> [Int] {
     let found = ids.compactMap { places[$0] }
-    guard found.count == ids.count else { throw SQLError(.internalError, "a plan reads a column that its input does not have") }
+    guard found.count == ids.count else {
+      throw SQLError(.internalError, "a plan reads a column that its input does not have")
+    }
     return found
   }
 
   func places(of keys: [SortKey]) throws(SQLError) -> [SortKey] {
-    zip(keys, try places(of: keys.map(\.column))).map { SortKey(column: $1, descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    zip(keys, try places(of: keys.map(\.column))).map {
+      SortKey(column: $1, descending: $0.descending, nullsFirst: $0.nullsFirst)
+    }
   }
 }
 
@@ -336,7 +378,8 @@ extension PlanNode {
     nodes.contains { node in
       guard case .common(let table) = node.operation, table.isCorrelated else { return false }
       return table.queries.compactMap(\.tree?.root).contains { root in
-        root.nodes.flatMap(\.expressions).contains { $0.reads(anyOf: parameters) } || root.readsCommonTable(withAnyOf: parameters)
+        root.nodes.flatMap(\.expressions).contains { $0.reads(anyOf: parameters) }
+          || root.readsCommonTable(withAnyOf: parameters)
       }
     }
   }

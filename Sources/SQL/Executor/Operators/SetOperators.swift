@@ -61,7 +61,8 @@ final class SetOperator: Operator {
       AggregateCall(function: count, arguments: [$0.value], isDistinct: false, filter: nil, type: .int8)
     }
     // Without a key there would be a group even of no rows.
-    let keys = node.columns.isEmpty ? [Expression.constant(.int4(0), .int4)] : columns.dropLast(branches.count).map(\.value)
+    let keys =
+      node.columns.isEmpty ? [Expression.constant(.int4(0), .int4)] : columns.dropLast(branches.count).map(\.value)
     let all = PlanNode(.append(order: []), branches, columns: columns)
     return PlanNode(.group(Grouping(by: keys, counts)), [all], columns: numbered(keys.map(\.type) + counts.map(\.type)))
   }

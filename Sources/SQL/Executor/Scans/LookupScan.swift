@@ -24,7 +24,9 @@ struct LookupScan: Sendable {
     var entries: LookupSite?
     if case .index(let path) = scan.access {
       guard path.isOneRead else { return nil }
-      let key = path.index.layout(of: path.table).primaryKeyPositions.map { Expression.column($0, path.relation.columns[$0].type) }
+      let key = path.index.layout(of: path.table).primaryKeyPositions.map {
+        Expression.column($0, path.relation.columns[$0].type)
+      }
       entries = LookupSite(path.relation, key, where: path.entryFilter, direction: scan.direction, varies: varies)
     }
     let relation = scan.access.relation

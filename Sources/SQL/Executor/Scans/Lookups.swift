@@ -25,7 +25,11 @@ final class LookupSite: Sendable {
     var own: [Expression] = []
     for part in condition?.conjuncts ?? [] {
       // A condition that may fail must not see the rows that one before it hides.
-      if varies(part) || part.isVolatile || !own.isEmpty && !part.cannotFail { own.append(part) } else { shared.append(part) }
+      if varies(part) || part.isVolatile || !own.isEmpty && !part.cannotFail {
+        own.append(part)
+      } else {
+        shared.append(part)
+      }
     }
     let keys = relation.keyPositions
     let positions = Set((output + own).flatMap(\.columnsUsed)).subtracting(keys).sorted() + keys
@@ -97,7 +101,9 @@ final class Lookups {
   /// Whether more runs would only use memory.
   var areFull: Bool { sites.values.contains { $0.waiting.count >= Self.waitingMax } }
 
-  fileprivate func add(_ lookup: Lookup) { sites[ObjectIdentifier(lookup.site), default: Site()].waiting.append(Waiting(lookup: lookup)) }
+  fileprivate func add(_ lookup: Lookup) {
+    sites[ObjectIdentifier(lookup.site), default: Site()].waiting.append(Waiting(lookup: lookup))
+  }
 
   fileprivate func serve(_ first: Lookup) async throws(SQLError) {
     let id = ObjectIdentifier(first.site)
@@ -105,7 +111,9 @@ final class Lookups {
     var group = [first]
     for waiting in sites[id]?.waiting ?? [] {
       guard group.count < countMax else { break }
-      if let other = waiting.lookup, other !== first, !other.isServed, first.mayShareRead(with: other) { group.append(other) }
+      if let other = waiting.lookup, other !== first, !other.isServed, first.mayShareRead(with: other) {
+        group.append(other)
+      }
     }
     do throws(SQLError) {
       if try await !read(group) { sites[id]?.countMax = max(1, group.count / 8) }
@@ -156,12 +164,15 @@ final class Lookups {
 
   /// - Parameter rowsMax: of all ranges for one lookup, and of each range for several.
   /// - Returns: nil where memory does not hold the rows of several lookups.
-  private func rows(_ selection: KeySelection, for group: [Lookup], rowsMax: Int?) async throws(SQLError) -> [(key: [UInt8], row: Row)]? {
+  private func rows(_ selection: KeySelection, for group: [Lookup], rowsMax: Int?) async throws(SQLError) -> [(
+    key: [UInt8], row: Row
+  )]? {
     let site = group[0].site
     let executor = group[0].executor
     let isAlone = group.count == 1
     let pipeline = RowPipeline(
-      filter: site.filter?.foldConstants(executor.evaluation), output: .rows(projection: site.columns, limit: isAlone ? rowsMax : nil))
+      filter: site.filter?.foldConstants(executor.evaluation),
+      output: .rows(projection: site.columns, limit: isAlone ? rowsMax : nil))
     let direction = rowsMax == nil ? nil : site.direction ?? .forward
     var read = executor.tableRead(site.relation, selection, pipeline, direction: direction)
     if !isAlone { read.rowsOfRangeMax = rowsMax }

@@ -38,7 +38,10 @@ final class TabletScan {
     AwaitedRows(fetch: TabletScan(scan, columns, executor, demand, locking, proposed).next)
   }
 
-  private init(_ scan: TableScan, _ columns: [Int], _ executor: Executor, _ demand: Demand, _ locking: RowLocking?, _ keys: [[UInt8]]) {
+  private init(
+    _ scan: TableScan, _ columns: [Int], _ executor: Executor, _ demand: Demand, _ locking: RowLocking?,
+    _ keys: [[UInt8]]
+  ) {
     self.scan = scan
     self.executor = executor
     self.demand = demand
@@ -102,11 +105,13 @@ final class TabletScan {
     let isOpenEnded = scan.direction != nil && locking == nil && demand.bound == nil
     let expected = isOpenEnded ? demand.expected.map { max($0, 8) } : nil
     if case .index(let path) = scan.access {
-      let rows = try await executor.open(path, pipeline, direction: scan.direction, locking: locking, expecting: expected)
+      let rows = try await executor.open(
+        path, pipeline, direction: scan.direction, locking: locking, expecting: expected)
       return rows.map(Source.rows) ?? nothing
     }
     let (relation, keys) = scan.access.searches[0]
-    guard var read = try executor.tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: locking != nil)
+    guard
+      var read = try executor.tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: locking != nil)
     else { return nothing }
     read.selection = proposed ?? read.selection
     read.expectedRows = expected

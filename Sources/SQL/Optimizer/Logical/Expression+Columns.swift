@@ -19,7 +19,9 @@ extension [Expression] {
   /// Those that pass a test, and the others.
   func divided(by test: (Expression) -> Bool) -> (passing: [Expression], rest: [Expression]) {
     var parts: (passing: [Expression], rest: [Expression]) = ([], [])
-    for expression in self { if test(expression) { parts.passing.append(expression) } else { parts.rest.append(expression) } }
+    for expression in self {
+      if test(expression) { parts.passing.append(expression) } else { parts.rest.append(expression) }
+    }
     return parts
   }
 }

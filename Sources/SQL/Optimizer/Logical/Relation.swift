@@ -226,7 +226,9 @@ final class Relation {
 
   /// The same without the rows that a write in WITH returns.
   var readsStoredRows: Bool {
-    if case .source(let source) = operation, case .common(let table) = source.operation, case .change = table.rows { return false }
+    if case .source(let source) = operation, case .common(let table) = source.operation, case .change = table.rows {
+      return false
+    }
     return inputs.isEmpty ? readsTable : inputs.contains(where: \.readsStoredRows)
   }
 

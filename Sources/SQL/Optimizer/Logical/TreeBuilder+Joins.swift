@@ -44,7 +44,8 @@ extension TreeBuilder {
     var right = withParameters(for: read, of: node.left, &join, in: &block) { relation(of: node.right, in: &$0) }
     // `LATERAL (SELECT a + b)` only names values.
     if right.isOneRow, initValues.count == mark, planning.context.optimizes,
-      type.isInner || node.kind == .left && node.conditions.allSatisfy({ $0.isSame(as: .constant(.bool(true), .boolean)) })
+      type.isInner
+        || node.kind == .left && node.conditions.allSatisfy({ $0.isSame(as: .constant(.bool(true), .boolean)) })
     {
       for place in node.right.places { block.row[place] = block.row[place].putting(parameters: join.parameters) }
       return filtered(left, by: node.conditions, in: &block)
@@ -113,7 +114,9 @@ extension TreeBuilder {
     let isPure = !subqueries.contains { $0.hasEffects || $0.isVolatile }
     // A second row of a scalar subquery is an error, which a left row without partners must not meet. PostgreSQL, too, computes one
     // side of an equality for all rows.
-    let mayPrecede = conditions.allSatisfy { block.knows($0) || $0.isEquality } || !subqueries.contains { if case .scalar = $0.kind { true } else { false } }
+    let mayPrecede =
+      conditions.allSatisfy { block.knows($0) || $0.isEquality }
+      || !subqueries.contains { if case .scalar = $0.kind { true } else { false } }
     if isPure, read.isSubset(of: node.right.places) || mayPrecede && read.isSubset(of: node.left.places) {
       let isOfRight = read.isSubset(of: node.right.places)
       block.relation = isOfRight ? right : left
@@ -122,8 +125,12 @@ extension TreeBuilder {
       return conditions
     }
     // A call with effects has to see only the pairs that the other conditions leave.
-    right = withParameters(for: read.union(conditions.columnsUsed), of: node.left, &join, in: &block) { [right] block in
-      filtered(right, by: conditions, in: &block)
+    let (ofLeft, others) = conditions.divided { $0.reads(only: node.left.places) && $0.isLeakproof && !$0.isVolatile }
+    join.premise = .conjunction(ofLeft.map { translated($0, in: block) })
+    right = withParameters(for: read.union(others.columnsUsed), of: node.left, &join, in: &block) { [right] block in
+      block.relation = right
+      test(others, in: &block)
+      return block.relation
     }
     return []
   }

@@ -28,11 +28,14 @@ extension TreeBuilder {
     plan.allowsTablets = allowsTablets
     let rechecks = (leftOut == .output ? [false, true] : [false]).map { isTested in
       let mark = initValues.count
-      return placingInitValues(from: mark, over: rows(of: recheck.query(over: parameters, isTested: isTested))) { _ in true }
+      return placingInitValues(from: mark, over: rows(of: recheck.query(over: parameters, isTested: isTested))) { _ in
+        true
+      }
     }
     let locked = Relation(.lock(plan, rechecked: rechecks.map(\.output)), [search.relation] + rechecks.map(\.relation))
     let order = query.sort.map { SortKey(column: ids[$0.column], descending: $0.descending, nullsFirst: $0.nullsFirst) }
-    return Rows(relation: limited(locked, as: block, by: order), output: Array(search.output.prefix(query.visibleCount)))
+    return Rows(
+      relation: limited(locked, as: block, by: order), output: Array(search.output.prefix(query.visibleCount)))
   }
 
   /// The query in which the search and each recheck share one run of a subquery that is the same for all rows.
@@ -53,7 +56,8 @@ extension TreeBuilder {
   private func leftOut(of query: SelectPlan, _ recheck: RowRecheck) -> LockPlan.LeftOut {
     if query.hasEffectsInOutputOnly { return .outputAndConditionsWithEffects }
     if recheck.hasConditionWithEffects, query.limit != nil || depth > 1,
-      query.sort.isEmpty || needsNoSort(recheck.search(sortedBy: query.sort, leavingOut: .outputAndConditionsWithEffects))
+      query.sort.isEmpty
+        || needsNoSort(recheck.search(sortedBy: query.sort, leavingOut: .outputAndConditionsWithEffects))
     {
       return .outputAndConditionsWithEffects
     }

@@ -4,9 +4,13 @@ import Values
 
 /// A subquery becomes a join with the rows that ask for its value, or else a parameter.
 extension TreeBuilder {
-  /// Tests conditions: first those without subqueries, and then each of the others as soon as its subqueries have run.
   func filter(_ block: inout Block, by conditions: [Expression]) {
     fixSubqueries(of: conditions, in: &block)
+    test(conditions, in: &block)
+  }
+
+  /// Tests conditions: first those without subqueries, and then each of the others as soon as its subqueries have run.
+  func test(_ conditions: [Expression], in block: inout Block) {
     var untested = conditions
     func testKnown(_ block: inout Block) {
       let (ready, rest) = untested.divided(by: block.knows)
@@ -72,7 +76,8 @@ extension TreeBuilder {
     if placed.isEmpty { return rows }
     let body = materialized(rows)
     let values = placed.map { OuterValue(parameter: $0.parameter, value: $0.rows.output[0]) }
-    return Rows(relation: Relation(.initPlan(values), placed.map(\.rows.relation) + [body.relation]), output: body.output)
+    return Rows(
+      relation: Relation(.initPlan(values), placed.map(\.rows.relation) + [body.relation]), output: body.output)
   }
 
   // MARK: Joins
@@ -101,8 +106,10 @@ extension TreeBuilder {
     var (right, join) = inner(subquery, in: block)
     join.isMovable = isOfCondition && !right.relation.isVolatile
     // AND would go on behind a NULL.
-    join.premise = subquery.guards.map { translated($0, in: block) }.filter { !$0.isSame(as: .constant(.bool(true), .boolean)) }
-      .reduce(nil) { before, own in before.map { own.guarded(by: $0) } ?? own }
+    join.premise = subquery.guards.map { translated($0, in: block) }.filter {
+      !$0.isSame(as: .constant(.bool(true), .boolean))
+    }
+    .reduce(nil) { before, own in before.map { own.guarded(by: $0) } ?? own }
     var value = right.output.first ?? .constant(.null, subquery.type)
     switch subquery.kind {
     case .scalar, .call: join.type = .single

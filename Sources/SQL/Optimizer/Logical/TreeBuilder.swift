@@ -183,7 +183,9 @@ final class TreeBuilder {
       return rows(.systemView(view, filter: nil), source.types, facts, count: count)
     case .values(let given):
       let values = given.map { $0.map { translated($0, in: block) } }
-      if values.count == 1, !values[0].contains(where: \.isVolatile) { return Rows(relation: .oneRow, output: values[0]) }
+      if values.count == 1, !values[0].contains(where: \.isVolatile) {
+        return Rows(relation: .oneRow, output: values[0])
+      }
       return rows(.values(values), source.types, count: Double(values.count))
     case .functions(var functions, let hasOrdinality):
       for place in functions.indices { functions[place].call = translated(functions[place].call, in: block) }

@@ -40,7 +40,9 @@ struct Decorrelation: RewriteRule {
 
   /// The right side of a join without the conditions that read its parameters, and these conditions over the columns of both sides.
   /// - Returns: nil where anything else reads a parameter.
-  private static func pulling(_ join: Relation.Join, outOf right: Relation) -> (relation: Relation, conditions: [Expression])? {
+  private static func pulling(_ join: Relation.Join, outOf right: Relation) -> (
+    relation: Relation, conditions: [Expression]
+  )? {
     guard !join.runsForEachRow, join.premise == nil, !right.isVolatile, !right.readsVaryingTable,
       !join.parameters.contains(where: \.value.isVolatile)
     else { return nil }
@@ -85,7 +87,9 @@ struct Decorrelation: RewriteRule {
 
   /// Nil where the join has no such form.
   func unnested(_ join: Relation.Join, _ right: Relation) -> Unnested? {
-    guard planning.context.settings.disabledRule != Self.name, join.conditions.allSatisfy({ !$0.readsColumns }) else { return nil }
+    guard planning.context.settings.disabledRule != Self.name, join.conditions.allSatisfy({ !$0.readsColumns }) else {
+      return nil
+    }
     switch join.type {
     case .exists:
       return Self.pulling(join, outOf: Self.forExistence(right)).map {
@@ -94,7 +98,9 @@ struct Decorrelation: RewriteRule {
     case .single, .left, .inner:
       if join.conditions.isEmpty, let groups = grouped(join, right) { return groups }
       guard case .single = join.type else { return nil }
-      return Self.pulling(join, outOf: right).map { Unnested(type: .single, right: $0.relation, conditions: $0.conditions) }
+      return Self.pulling(join, outOf: right).map {
+        Unnested(type: .single, right: $0.relation, conditions: $0.conditions)
+      }
     case .full, .semi, .anti, .array, .quantified: return nil
     }
   }
@@ -115,10 +121,13 @@ struct Decorrelation: RewriteRule {
     else { return nil }
     var conditions: [Expression] = []
     for condition in plain.conditions {
-      guard let key = JoinKey(condition, isOfRight: plain.relation.ids.contains), case .call(let equals, let sides, _) = condition,
+      guard let key = JoinKey(condition, isOfRight: plain.relation.ids.contains),
+        case .call(let equals, let sides, _) = condition,
         sides.contains(where: key.right.isSame)
       else { return nil }
-      let own = planning.column(key.right).flatMap { column in group.keys.contains { $0.column.id == column.id } ? nil : column }
+      let own = planning.column(key.right).flatMap { column in
+        group.keys.contains { $0.column.id == column.id } ? nil : column
+      }
       let column = own ?? planning.newColumn(for: key.right)
       group.keys.append(.init(column: column, value: key.right))
       conditions.append(.call(equals, sides.map { $0.isSame(as: key.right) ? column.value : $0 }, .boolean))
@@ -133,6 +142,7 @@ struct Decorrelation: RewriteRule {
       defaults.append(.init(column: column, value: .when([absent], otherwise: found.value, column.type)))
     }
     return Unnested(
-      type: .left, right: Relation(.group(group), [plain.relation]), conditions: conditions, computed: [defaults] + computed)
+      type: .left, right: Relation(.group(group), [plain.relation]), conditions: conditions,
+      computed: [defaults] + computed)
   }
 }

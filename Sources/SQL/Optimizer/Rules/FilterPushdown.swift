@@ -32,11 +32,14 @@ struct FilterPushdown: RewriteRule {
     switch relation.operation {
     case .scan(var scan):
       guard planning.context.optimizes, !conditions.isEmpty else { return relation.filtered(by: conditions) }
-      scan.conditions += conditions.filter { own in !scan.conditions.contains { $0.isSame(as: own) && !own.isVolatile } }
+      scan.conditions += conditions.filter { own in !scan.conditions.contains { $0.isSame(as: own) && !own.isVolatile }
+      }
       return Relation(.scan(scan))
     case .source: return relation.filtered(by: conditions)
     case .filter(let own):
-      if case .scan = relation.input.operation { return push(own + conditions, into: relation.input, everywhere: everywhere) }
+      if case .scan = relation.input.operation {
+        return push(own + conditions, into: relation.input, everywhere: everywhere)
+      }
       let (volatile, plain) = own.divided(by: \.isVolatile)
       return push(plain + conditions, into: relation.input, everywhere: everywhere).filtered(by: volatile)
     case .compute(let computed):
@@ -101,7 +104,10 @@ struct FilterPushdown: RewriteRule {
       let turned = Relation(.join(join), relation.inputs.reversed())
       return push(conditions, into: turned, everywhere: everywhere)
     }
-    if case .left = join.type, rejectsNulls(of: rightIDs) { join.type = .inner }
+    if case .left = join.type, rejectsNulls(of: rightIDs) {
+      join.type = .inner
+      join.conditions += join.premise.take()?.conjuncts ?? []
+    }
     var above: [Expression] = []
     var toLeft: [Expression] = []
     var toRight: [Expression] = []
@@ -146,7 +152,8 @@ struct FilterPushdown: RewriteRule {
 extension Expression {
   /// Whether putting values into an expression has made too much of it. Over many queries depths add up and sizes multiply.
   fileprivate func hasOutgrown(_ before: Expression) -> Bool {
-    isLarger(than: 10_000) && !before.isLarger(than: 1_000) || isLarger(than: 200_000) && !before.isLarger(than: 200_000)
+    isLarger(than: 10_000) && !before.isLarger(than: 1_000)
+      || isLarger(than: 200_000) && !before.isLarger(than: 200_000)
       || isDeeper(than: Self.depthMax / 2) && !before.isDeeper(than: Self.depthMax / 2)
   }
 }

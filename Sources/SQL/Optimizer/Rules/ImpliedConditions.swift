@@ -11,8 +11,7 @@ extension [Expression] {
     var conditions = flatMap(\.commonFactors)
     for case .or(let branches) in conditions where !branches.contains(where: \.isVolatile) {
       let used = branches.reduce(into: Set<Int>()) { $0.formUnion($1.columnsUsed) }
-      for relation in relations where !used.isDisjoint(with: relation) && !used.isSubset(of: relation)
-      {
+      for relation in relations where !used.isDisjoint(with: relation) && !used.isSubset(of: relation) {
         guard let implied = Self.implied(by: branches, on: relation),
           !conditions.contains(where: { $0.isSame(as: implied) })
         else { continue }

@@ -58,7 +58,9 @@ struct LimitBelowWindow: RewriteRule {
     if limit.extraCount > 0, !partition.isEmpty { return nil }
     if own.isEmpty { return Relation(.limit(limit), [input]) }
     let keys = own.map { Relation.Computed(column: planning.newColumn(for: $0.value), value: $0.value) }
-    let sort = zip(keys, own).map { SortKey(column: $0.column.id, descending: $1.descending, nullsFirst: $1.nullsFirst) }
+    let sort = zip(keys, own).map {
+      SortKey(column: $0.column.id, descending: $1.descending, nullsFirst: $1.nullsFirst)
+    }
     limit.ties = needsTies ? sort : nil
     return Relation(.limit(limit), [Relation(.sort(sort), [input.computing(keys)])])
   }
@@ -74,7 +76,8 @@ struct LimitBelowWindow: RewriteRule {
     init?(_ call: WindowCall) {
       func count(_ value: Expression?) -> Int? {
         guard let value else { return 1 }
-        guard case .constant(let datum, _) = value.withLiteralsFolded, let count = datum.integer, (0...10_000).contains(count)
+        guard case .constant(let datum, _) = value.withLiteralsFolded, let count = datum.integer,
+          (0...10_000).contains(count)
         else { return nil }
         return Int(count)
       }

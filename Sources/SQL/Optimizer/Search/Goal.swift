@@ -107,7 +107,8 @@ extension PlanNode {
     if filter == nil, own.map(\.id) == columns.map(\.id), zip(values, own).allSatisfy({ $0.isSame(as: $1.value) }) {
       return self
     }
-    let perRow = Cost.of(values.filter { !$0.operands.isEmpty } + (filter?.conjuncts ?? [])) + (filter == nil ? 0 : Cost.passed)
+    let perRow =
+      Cost.of(values.filter { !$0.operands.isEmpty } + (filter?.conjuncts ?? [])) + (filter == nil ? 0 : Cost.passed)
     let estimate = estimate.streamed(adding: estimate.rows * perRow, rows: rows)
     switch operation {
     case .scan(var scan) where filter == nil && fuses:

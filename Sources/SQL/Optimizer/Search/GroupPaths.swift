@@ -29,7 +29,9 @@ struct GroupPaths {
 
   private var planning: Planning { search.planning }
 
-  private var grouping: Grouping { Grouping(by: group.keys.map(\.value), group.aggregates.map(\.call), sets: group.sets) }
+  private var grouping: Grouping {
+    Grouping(by: group.keys.map(\.value), group.aggregates.map(\.call), sets: group.sets)
+  }
 
   func best(for goal: Goal) -> Path? {
     if !goal.order.isEmpty { return inOrder(goal.order, goal) }
@@ -55,11 +57,14 @@ struct GroupPaths {
         scan.output = .groups(by: keys, grouping.aggregates.map { $0.mapped { $0.putting(columns: below) } })
         var estimate = input.estimate
         estimate.total = max(estimate.startup, estimate.total - count * Cost.rowInColumns)
-        return PlanNode(.scan(scan), columns: relation.columns, estimate.gathered(adding: rows * Cost.row + penalty, rows: rows))
+        return PlanNode(
+          .scan(scan), columns: relation.columns, estimate.gathered(adding: rows * Cost.row + penalty, rows: rows))
       }
       // Groups by the first column of the primary key leave as they are complete.
       let first = table.primaryKey.columns[0].column
-      if table.primaryKey.hashColumnCount <= 1, let place = keys.firstIndex(where: { $0.isSame(as: .column(first, $0.type)) }) {
+      if table.primaryKey.hashColumnCount <= 1,
+        let place = keys.firstIndex(where: { $0.isSame(as: .column(first, $0.type)) })
+      {
         scan.direction = .forward
         grouping.presorted = [place]
         input = PlanNode(.scan(scan), columns: input.columns, input.estimate)
@@ -67,16 +72,20 @@ struct GroupPaths {
     }
     if count >= Self.columnRowsMin || group.sets != nil { grouping.method = .columns }
     let cost = count * Cost.hashed * Double(group.sets?.sets.count ?? 1) + penalty
-    return PlanNode(.group(grouping), [input], columns: relation.columns, input.estimate.gathered(adding: cost, rows: rows))
+    return PlanNode(
+      .group(grouping), [input], columns: relation.columns, input.estimate.gathered(adding: cost, rows: rows))
   }
 
   private func hasManyGroups(of table: TableDescriptor) -> Bool {
-    !group.keys.isEmpty && planning.usesColumnCache && planning.catalog.statistics(of: table) != nil && !relation.isVolatile
+    !group.keys.isEmpty && planning.usesColumnCache && planning.catalog.statistics(of: table) != nil
+      && !relation.isVolatile
       && inputRows >= Self.manyRowsMin && rows * Self.rowsOfGroupMin > inputRows
   }
 
   private func inOrder(_ order: [OrderKey], _ goal: Goal) -> Path? {
-    let places = order.map { key in group.keys.firstIndex { $0.column.value.isSame(as: key.value) } }.prefix { $0 != nil }
+    let places = order.map { key in group.keys.firstIndex { $0.column.value.isSame(as: key.value) } }.prefix {
+      $0 != nil
+    }
     guard group.sets == nil, !places.isEmpty, !relation.isVolatile else { return nil }
     var below = goal
     below.columns = relation.columnsRead
@@ -87,7 +96,9 @@ struct GroupPaths {
     var estimate = input.node.estimate.streamed(adding: inputRows * Cost.looped, rows: rows)
     let runs = search.estimator.groupCount(below.order.prefix(input.sortedCount).map(\.value), of: inputRows)
     estimate.startup = estimate.cost(of: 1 / runs)
-    return Path(node: PlanNode(.group(grouping), [input.node], columns: relation.columns, estimate), sortedCount: input.sortedCount)
+    return Path(
+      node: PlanNode(.group(grouping), [input.node], columns: relation.columns, estimate),
+      sortedCount: input.sortedCount)
   }
 
   /// For aggregates that are all `min` or `max`: one row for each, from the end of its order. They have the same values over these

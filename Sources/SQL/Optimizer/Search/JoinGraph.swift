@@ -74,7 +74,9 @@ struct JoinGraph {
   private mutating func add(_ relation: Relation, room: Int) {
     switch relation.operation {
     case .filter(let own) where !own.contains(where: \.isVolatile):
-      guard case .join(let join) = relation.input.operation, Self.isMovable(join, relation.input), room > 1 else { break }
+      guard case .join(let join) = relation.input.operation, Self.isMovable(join, relation.input), room > 1 else {
+        break
+      }
       add(relation.input, room: room)
       pooled += own
       return
@@ -82,7 +84,9 @@ struct JoinGraph {
       let before = units.count
       add(relation.inputs[0], room: room - 1)
       if join.type.isInner { pooled += exchange(&join.conditions, with: []) }
-      if join.type.isInner, join.parameters.isEmpty { return add(relation.inputs[1], room: room - (units.count - before)) }
+      if join.type.isInner, join.parameters.isEmpty {
+        return add(relation.inputs[1], room: room - (units.count - before))
+      }
       return units.append(Unit(relation: relation.inputs[1], join: join))
     default: break
     }
@@ -97,7 +101,9 @@ struct JoinGraph {
       units[number].rows = estimator.rows(of: unit.relation)
       units[number].storedRows = unit.relation.scannedTable?.facts.rowCount ?? units[number].rows
     }
-    for number in units.indices { units[number].needs = mask(of: units[number].join.expressions.columnsUsed) & ~(1 << number) }
+    for number in units.indices {
+      units[number].needs = mask(of: units[number].join.expressions.columnsUsed) & ~(1 << number)
+    }
     for value in pooled { append(value) }
     // A full join makes rows of NULLs for each of its sides.
     if case .full = units[units.count - 1].join.type {
@@ -216,7 +222,11 @@ struct JoinGraph {
       }
     let unit = units[step.unit]
     let (absent, others) = step.filter.divided { test in
-      if case .isNull(let operand) = test { !step.join.type.isInner && operand.reads(only: unit.relation.ids) } else { false }
+      if case .isNull(let operand) = test {
+        !step.join.type.isInner && operand.reads(only: unit.relation.ids)
+      } else {
+        false
+      }
     }
     let share = (absent.isEmpty ? 1 : 0.1) * fraction(of: others, joining: step.unit)
     return (max(1, joined), max(1, joined * share))
@@ -252,7 +262,8 @@ struct JoinGraph {
       }
     }
     for key in keys {
-      equal /= max(distinctCount(of: key.left, isFiltered: hasFixedKey), distinctCount(of: key.right, isFiltered: hasFixedKey))
+      equal /= max(
+        distinctCount(of: key.left, isFiltered: hasFixedKey), distinctCount(of: key.right, isFiltered: hasFixedKey))
       partners.append(mask(of: key.left.columnsUsed))
     }
     // The columns of a key depend on one another: the whole key finds one row.

@@ -54,7 +54,8 @@ final class JoinSearch {
     self.graph = graph
     self.goal = goal
     self.search = search
-    joinColumns = goal.columns.union(graph.units.flatMap { $0.join.parameters.map(\.value) + [$0.join.premise].compactMap { $0 } }.columnsUsed)
+    joinColumns = goal.columns.union(
+      graph.units.flatMap { $0.join.parameters.map(\.value) + [$0.join.premise].compactMap { $0 } }.columnsUsed)
   }
 
   private var planning: Planning { search.planning }
@@ -87,7 +88,8 @@ final class JoinSearch {
   /// - Parameter tested: the conditions that the unit's own plan tests.
   private func columns(of number: Int, besides tested: [Int] = [], keepsOwn: Bool = true) -> Set<Int> {
     var read = joinColumns
-    for (place, condition) in graph.conditions.enumerated() where condition.units & 1 << number != 0 && !tested.contains(place) {
+    for (place, condition) in graph.conditions.enumerated()
+    where condition.units & 1 << number != 0 && !tested.contains(place) {
       read.formUnion(condition.columns)
     }
     for (other, unit) in graph.units.enumerated() {
@@ -98,7 +100,9 @@ final class JoinSearch {
   }
 
   private func first(_ number: Int) -> Way? {
-    guard let step = graph.step(adding: number, to: 0), var own = goal.ordered(within: step.relation.ids) else { return nil }
+    guard let step = graph.step(adding: number, to: 0), var own = goal.ordered(within: step.relation.ids) else {
+      return nil
+    }
     own.columns = columns(of: number)
     guard let path = search.any(step.relation, own) else { return nil }
     return Way(nil, step, .first(path), path.node.estimate, rows: graph.rows(after: step, of: 1).passing)
@@ -118,7 +122,9 @@ final class JoinSearch {
     var form = Decorrelation.Unnested(type: step.join.type, right: step.relation, conditions: step.join.conditions)
     if !step.join.parameters.isEmpty {
       guard planning.context.optimizes else { return nil }
-      if unnested[step.unit] == nil { unnested[step.unit] = Decorrelation(planning).unnested(graph.units[step.unit].join, step.relation) }
+      if unnested[step.unit] == nil {
+        unnested[step.unit] = Decorrelation(planning).unnested(graph.units[step.unit].join, step.relation)
+      }
       guard let own = unnested[step.unit] ?? nil, step.join.conditions.isEmpty else { return nil }
       form = own
     } else {
@@ -135,7 +141,11 @@ final class JoinSearch {
     var join = HashJoin(form.type, keys: [], condition: nil)
     var others: [Expression] = []
     for condition in form.conditions {
-      if let key = JoinKey(condition, isOfRight: form.right.ids.contains) { join.keys.append(key) } else { others.append(condition) }
+      if let key = JoinKey(condition, isOfRight: form.right.ids.contains) {
+        join.keys.append(key)
+      } else {
+        others.append(condition)
+      }
     }
     join.condition = .conjunction(others)
     let read = columns(of: step.unit).union((form.conditions + form.computed.joined().map(\.value)).columnsUsed)
@@ -144,11 +154,15 @@ final class JoinSearch {
     let gathers = way.rows < (goal.share < 1 ? Self.firstRowsMax : Double(HashJoin.gatheredRowsMax))
     let kept = addSieves(to: &join, over: form.right, leftRows: gathers ? way.rows : .infinity)
     let spared = min(0.6 * right.estimate.total, count * (1 - kept) * Cost.row)
-    let build = right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable + planning.penalty(.hashJoin)
+    let build =
+      right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable + planning.penalty(.hashJoin)
     let pairs = join.keys.isEmpty ? way.rows * count : rows
     let probe = way.rows * Cost.hashed + pairs * (Cost.passed + Cost.of(others)) + rows * Cost.passed
     let startup = (gathers ? way.estimate.total : way.estimate.startup) + build
-    return (.hash(right, join, then: form.computed), Estimate(rows: rows, startup: startup, total: way.estimate.total + build + probe))
+    return (
+      .hash(right, join, then: form.computed),
+      Estimate(rows: rows, startup: startup, total: way.estimate.total + build + probe)
+    )
   }
 
   /// - Returns: the share of the right side's rows that its scan is expected to send.
@@ -164,7 +178,9 @@ final class JoinSearch {
       let count = known.distinctCount ?? RowEstimator.unknownDistinct
       join.keys[place].sieveValuesMax = known.statistics == nil ? 1_000 : Int(min(1e9, 0.7 * count))
       let values = min(leftRows, graph.distinctCount(of: key.left))
-      if leftRows.isFinite, values <= Double(join.keys[place].sieveValuesMax), right.readsTable { kept = min(kept, values / count) }
+      if leftRows.isFinite, values <= Double(join.keys[place].sieveValuesMax), right.readsTable {
+        kept = min(kept, values / count)
+      }
     }
     return kept
   }
@@ -179,7 +195,11 @@ final class JoinSearch {
     let isCorrelated = !step.join.parameters.isEmpty
     // A second run would show.
     if step.relation.isVolatile, !isCorrelated, !step.join.conditions.isEmpty { return nil }
-    if step.relation.isVolatile, !isCorrelated, isOptional || !goal.order.isEmpty && step.join.type.partnersWanted == nil { return nil }
+    if step.relation.isVolatile, !isCorrelated,
+      isOptional || !goal.order.isEmpty && step.join.type.partnersWanted == nil
+    {
+      return nil
+    }
     let key = LoopKey(relation: ObjectIdentifier(step.relation), tested: step.tested)
     if loops[key] == nil {
       guard !isOptional || planning.mayCompare() else { return nil }
@@ -196,7 +216,9 @@ final class JoinSearch {
     // The runs of a batch of rows wait for their reads together.
     let wait = (goal.isRepeated || !step.relation.readsTable ? 0 : Cost.read) + planning.penalty(.nestedLoop)
     let total = way.estimate.total + wait + runs * run + way.rows * perRow + rows * Cost.looped
-    return (.loop(inner, loop), Estimate(rows: rows, startup: min(total, way.estimate.startup + wait + run), total: total))
+    return (
+      .loop(inner, loop), Estimate(rows: rows, startup: min(total, way.estimate.startup + wait + run), total: total)
+    )
   }
 
   /// The right side with the join's conditions, in which the left row's columns are parameters.
@@ -205,7 +227,9 @@ final class JoinSearch {
     let conditions = step.join.conditions.map { condition in
       condition.replacing { node in
         guard case .column(let id, let type) = node, !step.relation.ids.contains(id) else { return nil }
-        if let known = loop.parameters.first(where: { $0.value.isSame(as: node) }) { return .parameter(known.parameter, type) }
+        if let known = loop.parameters.first(where: { $0.value.isSame(as: node) }) {
+          return .parameter(known.parameter, type)
+        }
         loop.parameters.append(OuterValue(parameter: planning.newParameter(), value: node))
         return .parameter(loop.parameters[loop.parameters.count - 1].parameter, type)
       }
@@ -235,7 +259,10 @@ final class JoinSearch {
   private func path(of way: Way, needing needed: Set<Int>) -> Path {
     let tested = needed.union(way.step.filter.columnsUsed)
     var path: Path
-    func joined(_ operation: PlanNode.Operation, _ right: PlanNode, _ type: JoinType, reading read: [Expression], for wanted: Set<Int>) -> Path {
+    func joined(
+      _ operation: PlanNode.Operation, _ right: PlanNode, _ type: JoinType, reading read: [Expression],
+      for wanted: Set<Int>
+    ) -> Path {
       guard let before = way.before else { preconditionFailure("a join has no left side") }
       let left = self.path(of: before, needing: wanted.union(read.columnsUsed))
       let all = left.node.columns + (type.yieldsPartners ? right.columns : [type.value].compactMap { $0 })
@@ -245,10 +272,12 @@ final class JoinSearch {
     switch way.method {
     case .first(let own): path = own
     case .loop(let inner, let loop):
-      path = joined(.nestedLoop(loop), inner, loop.type, reading: PlanNode(.nestedLoop(loop), columns: []).expressions, for: tested)
+      path = joined(
+        .nestedLoop(loop), inner, loop.type, reading: PlanNode(.nestedLoop(loop), columns: []).expressions, for: tested)
     case .hash(let right, let join, let computed):
       let wanted = tested.union(computed.joined().map(\.value).columnsUsed)
-      path = joined(.hashJoin(join), right, join.type, reading: PlanNode(.hashJoin(join), columns: []).expressions, for: wanted)
+      path = joined(
+        .hashJoin(join), right, join.type, reading: PlanNode(.hashJoin(join), columns: []).expressions, for: wanted)
       for own in computed where !own.isEmpty { path.node = path.node.yielding(path.node.kept(wanted) + own) }
     }
     guard let filter = Expression.conjunction(way.step.filter) else { return path }

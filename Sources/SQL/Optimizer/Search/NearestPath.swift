@@ -30,20 +30,23 @@ struct NearestPath {
     let conditions = scan.conditionsOnTable
     let pruned = PartitionPruning(table: table, catalog: planning.catalog)(.conjunction(conditions))
     let serving = table.indexes.filter { index in
-      guard index.nearest?.orderingOperator == FunctionCatalog.operatorName(of: function), planning.catalog.canRead(index),
+      guard index.nearest?.orderingOperator == FunctionCatalog.operatorName(of: function),
+        planning.catalog.canRead(index),
         let key = index.keys.last?.expression.withoutRecord
       else { return false }
       return key.isEquivalent(to: operand) && table.index(index, hasRowsOf: pruned?.conjuncts ?? [])
     }
     guard let index = serving.first(where: { $0.predicate != nil }) ?? serving.first else { return nil }
     let target = operands[1 - side]
-    plan = NearestScan(table, index, distance: .call(function, [operand, target], type), of: operand, from: target, where: conditions)
+    plan = NearestScan(
+      table, index, distance: .call(function, [operand, target], type), of: operand, from: target, where: conditions)
     plan.keys = KeyPlanner(table: table).plan(pruned).keys
     if plan.keys.isPoints { return nil }
     plan.order = keys
     plan.rowCount = scan.facts.rowCount
     plan.mayDropRows = !conditions.isEmpty || sorted.input.scannedTable == nil || sorted.input.hasFilter
-    let indexed = Selectivity(columns: scan.facts.columns, values: planning.values).fraction(of: table.predicateParts(of: index))
+    let indexed = Selectivity(columns: scan.facts.columns, values: planning.values).fraction(
+      of: table.predicateParts(of: index))
     let passing = min(plan.rowCount, search.estimator.rows(of: sorted) / indexed)
     // The search leaves other partitions out, and guesses without statistics are too low.
     if table.partitioning == nil, scan.facts.isAnalyzed { plan.share = passing / plan.rowCount }
@@ -60,14 +63,19 @@ struct NearestPath {
   /// - Returns: nil where that is the better one.
   func node(for goal: Goal, otherwise whole: PlanNode) -> PlanNode? {
     let scansAll = whole.nodes.compactMap(\.scan).contains {
-      if case .table(let table, let keys) = $0.access { table.id == plan.table.id && keys.isWhole(of: table) } else { false }
+      if case .table(let table, let keys) = $0.access {
+        table.id == plan.table.id && keys.isWhole(of: table)
+      } else {
+        false
+      }
     }
     if hasFewRows, !scansAll { return nil }
     let columns = whole.kept(goal.columns.union(plan.order.map(\.column)))
     let first = search.plan(restricted, goal.all(Set(columns.map(\.column.id))))
     let cost = 20 * Cost.read + first.estimate.total
     let estimate = Estimate(rows: whole.estimate.rows, startup: cost, total: cost)
-    return PlanNode(.nearest(plan), [first.yielding(columns), whole.yielding(columns)], columns: columns.map(\.column), estimate)
+    return PlanNode(
+      .nearest(plan), [first.yielding(columns), whole.yielding(columns)], columns: columns.map(\.column), estimate)
   }
 }
 
@@ -95,7 +103,9 @@ extension Relation {
     }
     for place in places {
       guard let (scan, replacing) = inputs[place].site(of: value) else { continue }
-      return (scan, { other in self.over(self.inputs.indices.map { $0 == place ? replacing(other) : self.inputs[$0] }) })
+      return (
+        scan, { other in self.over(self.inputs.indices.map { $0 == place ? replacing(other) : self.inputs[$0] }) }
+      )
     }
     return nil
   }

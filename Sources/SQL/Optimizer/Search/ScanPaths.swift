@@ -22,9 +22,12 @@ struct ScanPaths {
 
   func best(for goal: Goal) -> Path? {
     let whole = path(where: conditions, rows: rows, goal)
-    guard !goal.order.isEmpty, goal.share < 1, !scan.isLocked, whole?.sortedCount ?? 0 < goal.order.count else { return whole }
+    guard !goal.order.isEmpty, goal.share < 1, !scan.isLocked, whole?.sortedCount ?? 0 < goal.order.count else {
+      return whole
+    }
     let keys = goal.order.map(\.sortKey).prefix { $0 != nil }.compactMap { $0 }
-    let merged = keys.isEmpty ? [] : divisions(by: scan.onTable(goal.order[0].value)).compactMap { path(merging: $0, keys, goal) }
+    let merged =
+      keys.isEmpty ? [] : divisions(by: scan.onTable(goal.order[0].value)).compactMap { path(merging: $0, keys, goal) }
     return ([whole].compactMap { $0 } + merged).cheapest(for: goal)
   }
 
@@ -32,12 +35,18 @@ struct ScanPaths {
     let positions = scan.table.columns.indices.filter { goal.columns.contains(scan.firstID + $0) }
     var request = goal
     request.columns = Set(positions)
-    request.order = goal.order.map { OrderKey(scan.onTable($0.value), descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    request.order = goal.order.map {
+      OrderKey(scan.onTable($0.value), descending: $0.descending, nullsFirst: $0.nullsFirst)
+    }
     let access = TableAccess(scan, where: conditions, rows: rows, planning)
-    guard let way = scan.proposedCount == nil ? access.best(for: request) : access.proposed(for: request) else { return nil }
+    guard let way = scan.proposedCount == nil ? access.best(for: request) : access.proposed(for: request) else {
+      return nil
+    }
     let types = scan.table.types
     var output = positions.map { Expression.column($0, types[$0]) }
-    if case .indexOnly(let path) = way.access { output = IndexTranslation(path.index, of: scan.table)(all: output) ?? output }
+    if case .indexOnly(let path) = way.access {
+      output = IndexTranslation(path.index, of: scan.table)(all: output) ?? output
+    }
     var read = TableScan(way.access, filter: way.filter, output: .rows(output), direction: way.direction)
     read.alias = scan.alias
     read.isProposed = scan.proposedCount != nil
@@ -66,7 +75,8 @@ struct ScanPaths {
     }
     for (place, condition) in conditions.enumerated() {
       guard case .inList(let operand, let values) = condition, values.count <= Self.partsMax, !condition.isVolatile,
-        !values.contains(where: \.readsColumns), !operand.isSame(as: first), !operand.columnsUsed.contains(table.partitionPosition ?? -1)
+        !values.contains(where: \.readsColumns), !operand.isSame(as: first),
+        !operand.columnsUsed.contains(table.partitionPosition ?? -1)
       else { continue }
       let others = Array(conditions[..<place] + conditions[(place + 1)...])
       all.append(
@@ -91,7 +101,8 @@ struct ScanPaths {
     }
     let sortedCount = paths.map(\.sortedCount).min() ?? 0
     let order = Array(keys.prefix(sortedCount))
-    return Path(node: .append(paths.map(\.node), columns: paths[0].node.columns, order: order), sortedCount: sortedCount)
+    return Path(
+      node: .append(paths.map(\.node), columns: paths[0].node.columns, order: order), sortedCount: sortedCount)
   }
 }
 

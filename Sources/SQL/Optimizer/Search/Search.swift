@@ -88,16 +88,20 @@ final class Search {
       let first = zip(relation.inputs, values).map { plan($0, yielding: [$1.value], goal.all([])) }
       let estimate = body.node.estimate.delayed(by: first.reduce(0) { $0 + $1.estimate.total })
       let operation = PlanNode.Operation.initPlan(parameters: values.map(\.parameter))
-      return Path(node: PlanNode(operation, first + [body.node], columns: body.node.columns, estimate), sortedCount: body.sortedCount)
+      return Path(
+        node: PlanNode(operation, first + [body.node], columns: body.node.columns, estimate),
+        sortedCount: body.sortedCount)
     case .group(let group): return GroupPaths(relation, group, self).best(for: goal)
     case .window(let calls):
       if isOrdered { return nil }
       let input = plan(relation.input, goal.all(goal.columns.union(relation.columnsRead)))
       let cost = Double(calls.count) * (Cost.sort(of: rows, keeping: rows) + rows * Cost.looped)
       let columns = input.columns + calls.map(\.column)
-      return Path(node: PlanNode(.window(calls.map(\.call)), [input], columns: columns, input.estimate.gathered(adding: cost)))
+      return Path(
+        node: PlanNode(.window(calls.map(\.call)), [input], columns: columns, input.estimate.gathered(adding: cost)))
     // Below another order, this one means nothing.
-    case .sort(let keys): return isOrdered ? path(relation.input, goal) : Path(node: sorted(relation.input, by: keys, goal))
+    case .sort(let keys):
+      return isOrdered ? path(relation.input, goal) : Path(node: sorted(relation.input, by: keys, goal))
     case .unique(let columns):
       return isOrdered ? nil : over(input(of: relation, goal), .unique(columns), cost: Cost.passed)
     case .limit(let limit): return isOrdered ? nil : Path(node: node(of: relation, limit, goal))
@@ -143,7 +147,8 @@ final class Search {
 
   private func node(of source: Relation.Source, where conditions: [Expression]) -> PlanNode {
     var operation = source.operation
-    var estimate = Estimate(rows: source.rowCount, startup: source.cost, total: source.cost + source.rowCount * Cost.passed)
+    var estimate = Estimate(
+      rows: source.rowCount, startup: source.cost, total: source.cost + source.rowCount * Cost.passed)
     if case .systemView(let view, _) = operation {
       let first = source.columns.first?.id ?? 0
       let own = conditions.filter { !$0.isVolatile }.map { condition in condition.mapColumns { $0 - first } }
@@ -191,7 +196,8 @@ final class Search {
     var input = plan(relation, own.all(own.columns))
     if own.share < 1, planning.context.optimizes { input = firstRowsAtTablets(of: input, by: keys, share: own.share) }
     let cost = Cost.sort(of: rows, keeping: rows * own.share) + planning.penalty(.sort)
-    let whole = PlanNode(.sort(keys, presortedCount: 0), [input], columns: input.columns, input.estimate.gathered(adding: cost))
+    let whole = PlanNode(
+      .sort(keys, presortedCount: 0), [input], columns: input.columns, input.estimate.gathered(adding: cost))
     own.order = keys.map { OrderKey($0, in: relation) }
     own.share = min(1, own.share * Self.orderRisk)
     guard let ordered = path(relation, own) else { return whole }
@@ -213,7 +219,9 @@ final class Search {
   private func firstRowsAtTablets(of node: PlanNode, by keys: [SortKey], share: Double) -> PlanNode {
     guard var scan = node.scan, case .rows(let projection) = scan.output else { return node }
     let ids = node.columns.map(\.id)
-    let order = keys.map { SortKey(column: ids.firstIndex(of: $0.column) ?? 0, descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    let order = keys.map {
+      SortKey(column: ids.firstIndex(of: $0.column) ?? 0, descending: $0.descending, nullsFirst: $0.nullsFirst)
+    }
     scan.output = .top(projection, order)
     return PlanNode(.scan(scan), columns: node.columns, node.estimate)
   }
@@ -243,7 +251,9 @@ final class Search {
       if order.isEmpty { return plan(input, yielding: values, isUnion ? goal : goal.all([])) }
       let computed = values.map { Relation.Computed(column: planning.newColumn(for: $0), value: $0) }
       let ids = Dictionary(uniqueKeysWithValues: zip(columns.map(\.id), computed.map(\.column.id)))
-      let keys = order.map { SortKey(column: ids[$0.column] ?? 0, descending: $0.descending, nullsFirst: $0.nullsFirst) }
+      let keys = order.map {
+        SortKey(column: ids[$0.column] ?? 0, descending: $0.descending, nullsFirst: $0.nullsFirst)
+      }
       var own = goal
       own.columns = Set(ids.values)
       return yielding(computed.map(\.column.value), of: sorted(input.computing(computed), by: keys, own))
@@ -251,7 +261,8 @@ final class Search {
     let all = PlanNode.append(branches, columns: columns, order: order)
     if isUnion { return Path(node: all, sortedCount: order.count) }
     let estimate = all.estimate.gathered(adding: all.estimate.rows * Cost.looped, rows: estimator.rows(of: relation))
-    return Path(node: PlanNode(.setOperation(operation.kind, isAll: operation.isAll), branches, columns: columns, estimate))
+    return Path(
+      node: PlanNode(.setOperation(operation.kind, isAll: operation.isAll), branches, columns: columns, estimate))
   }
 }
 
@@ -259,7 +270,8 @@ extension PlanNode {
   static func append(_ branches: [PlanNode], columns: [PlanColumn], order: [SortKey]) -> PlanNode {
     let all = branches.map(\.estimate)
     let startup = order.isEmpty ? all.first?.startup ?? 0 : all.reduce(0) { $0 + $1.startup }
-    let estimate = Estimate(rows: all.reduce(0) { $0 + $1.rows }, startup: startup, total: all.reduce(0) { $0 + $1.total })
+    let estimate = Estimate(
+      rows: all.reduce(0) { $0 + $1.rows }, startup: startup, total: all.reduce(0) { $0 + $1.total })
     return PlanNode(.append(order: order), branches, columns: columns, estimate)
   }
 }

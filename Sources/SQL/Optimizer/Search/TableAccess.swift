@@ -67,7 +67,9 @@ struct TableAccess {
   func proposed(for goal: Goal) -> Way? {
     guard goal.order.isEmpty else { return nil }
     let estimate = Estimate(rows: rows, startup: Cost.read, total: Cost.read + rows * Cost.fetch)
-    return Way(access: .table(table, .whole), filter: .conjunction(written), rowsLookedAt: rows, estimate: estimate, isWhole: false)
+    return Way(
+      access: .table(table, .whole), filter: .conjunction(written), rowsLookedAt: rows, estimate: estimate,
+      isWhole: false)
   }
 
   private func cheapest(_ ways: [Way], _ goal: Goal) -> Way? {
@@ -115,7 +117,8 @@ struct TableAccess {
       perOutput = Cost.rowInColumns
     }
     let unseen = !isWhole ? 0 : facts.isAnalyzed ? Self.unseenRows : 9 * lookedAt
-    let work = (lookedAt + unseen) * (perRow * order.factor + Cost.of(filter?.conjuncts ?? [])) + min(rows, lookedAt) * perOutput
+    let work =
+      (lookedAt + unseen) * (perRow * order.factor + Cost.of(filter?.conjuncts ?? [])) + min(rows, lookedAt) * perOutput
     var estimate = estimate(seeks: seekCount(of: keys), work: work, goal)
     // A loop whose condition finds nothing reads all rows each time.
     if goal.isRepeated, isWhole, filter != nil, order.count == 0 { estimate.startup = estimate.total }
@@ -125,7 +128,9 @@ struct TableAccess {
       rowsLookedAt: lookedAt, estimate: estimate.delayed(by: penalty), isWhole: isWhole)
   }
 
-  private func by(_ index: IndexDescriptor, _ relation: TableDescriptor, _ conditions: [Expression], _ goal: Goal) -> Way? {
+  private func by(_ index: IndexDescriptor, _ relation: TableDescriptor, _ conditions: [Expression], _ goal: Goal)
+    -> Way?
+  {
     let translation = IndexTranslation(index, of: table)
     let pairs = (conditions + conditions.compactMap(\.impliedForAllLetters)).compactMap { condition in
       translation(condition).map { (onTable: condition, onEntry: $0) }
@@ -133,7 +138,9 @@ struct TableAccess {
     var (keys, filter, used) = KeyPlanner(table: relation).plan(conjuncts: pairs.map(\.onEntry))
     // The tie of a unique index is empty where no key is NULL, and no NULL is equal to anything.
     // Entries of a deferrable constraint may have another one until their transaction commits.
-    if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints, !keys.hasNull {
+    if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints,
+      !keys.hasNull
+    {
       keys.candidates.append(.values([.constant(.bytes([]), .bytea)]))
       keys.lower = []
       keys.upper = []
@@ -149,7 +156,8 @@ struct TableAccess {
     let fetched = max(min(rows, lookedAt), lookedAt * selectivity.fraction(of: tested.map { pairs[$0].onTable }))
     let isWholeCondition = conditions.allSatisfy { translation($0) != nil || table.index(index, guarantees: $0) }
     let path = IndexPath(
-      table: table, index: index, relation: relation, keys: keys, entryFilter: filter, isWholeCondition: isWholeCondition)
+      table: table, index: index, relation: relation, keys: keys, entryFilter: filter,
+      isWholeCondition: isWholeCondition)
     let covers =
       isWholeCondition && !isLocked && planning.penalty(.indexOnlyScan) == 0
       && translation(all: goal.columns.map { .column($0, table.columns[$0].type) }) != nil
@@ -192,7 +200,8 @@ struct TableAccess {
   /// directions or all against them, with NULLs where keys put them (last ascending, first descending).
   /// - Returns: with these, by how much a step in that direction costs more than one forward.
   private func order(
-    of relation: TableDescriptor, _ keys: KeyPlan, _ translation: IndexTranslation?, _ conditions: [Expression], _ goal: Goal
+    of relation: TableDescriptor, _ keys: KeyPlan, _ translation: IndexTranslation?, _ conditions: [Expression],
+    _ goal: Goal
   ) -> (count: Int, direction: ScanDirection?, factor: Double) {
     var next = keys.candidates.prefix(while: \.isOneValue).count
     // Hashed columns order rows by hash, unless each has one value.
@@ -233,12 +242,15 @@ struct TableAccess {
 
   // MARK: Several keys
 
-  private func byTerms(_ index: IndexDescriptor, _ relation: TableDescriptor, _ conditions: [Expression], _ goal: Goal) -> Way? {
+  private func byTerms(_ index: IndexDescriptor, _ relation: TableDescriptor, _ conditions: [Expression], _ goal: Goal)
+    -> Way?
+  {
     let served = conditions.filter(TermSearch(in: index).serves)
     guard !served.isEmpty, goal.order.isEmpty else { return nil }
     var keys = KeyPlan.whole
     if index.leadingKeyCount > 0 {
-      guard case .values(let partitions)? = KeyPlanner(table: table).plan(conjuncts: conditions).keys.candidates.first else {
+      guard case .values(let partitions)? = KeyPlanner(table: table).plan(conjuncts: conditions).keys.candidates.first
+      else {
         return nil
       }
       keys.candidates = [.values(partitions)]
@@ -310,7 +322,9 @@ struct TableAccess {
     var all: [KeyPlan] = []
     for branch in branches {
       let (keys, rest, _) = KeyPlanner(table: table).plan(conjuncts: branch.conjuncts + short)
-      guard !keys.isWhole(of: table), (rest?.conjuncts ?? []).allSatisfy({ short.contains(where: $0.isSame) }) else { return nil }
+      guard !keys.isWhole(of: table), (rest?.conjuncts ?? []).allSatisfy({ short.contains(where: $0.isSame) }) else {
+        return nil
+      }
       all.append(keys)
     }
     return all

@@ -87,7 +87,9 @@ package final class PlanNode: Sendable {
   package let columns: [PlanColumn]
   package let estimate: Estimate
 
-  package init(_ operation: Operation, _ inputs: [PlanNode] = [], columns: [PlanColumn], _ estimate: Estimate = .unknown) {
+  package init(
+    _ operation: Operation, _ inputs: [PlanNode] = [], columns: [PlanColumn], _ estimate: Estimate = .unknown
+  ) {
     self.operation = operation
     self.inputs = inputs
     self.columns = columns

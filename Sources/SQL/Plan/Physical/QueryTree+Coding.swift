@@ -262,7 +262,8 @@ private struct PlanDecoder {
   private mutating func loop() throws(CodingError) -> NestedLoop {
     let type = try joinType()
     let parameters = try list { decoder throws(CodingError) in
-      OuterValue(parameter: try decoder.number(below: decoder.parameterCount), value: try decoder.reader.readExpression())
+      OuterValue(
+        parameter: try decoder.number(below: decoder.parameterCount), value: try decoder.reader.readExpression())
     }
     var loop = NestedLoop(type, parameters, premise: try optional())
     guard let repetition = NestedLoop.Repetition(rawValue: try reader.readByte()) else {

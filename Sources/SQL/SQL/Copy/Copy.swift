@@ -1,10 +1,10 @@
+import Binder
 import Executor
 import Expressions
 import Keys
 import MVCC
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Syntax

@@ -1,6 +1,6 @@
+import Binder
 import Encodings
 import Expressions
-import Planner
 import Schema
 import SessionState
 import Values

@@ -1,6 +1,6 @@
+import Binder
 import Encodings
 import Expressions
-import Planner
 import SessionState
 import Syntax
 import Values

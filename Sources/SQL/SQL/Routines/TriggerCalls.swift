@@ -1,8 +1,8 @@
+import Binder
 import Executor
 import Expressions
 import Keys
 import Plan
-import Planner
 import Schema
 import SessionState
 import Syntax

@@ -1,7 +1,7 @@
+import Binder
 import Encodings
 import Expressions
 import Plan
-import Planner
 import SessionState
 import Values
 

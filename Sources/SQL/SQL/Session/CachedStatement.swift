@@ -1,8 +1,8 @@
+import Binder
 import Expressions
 import Keys
 import Optimizer
 import Plan
-import Planner
 import Runtime
 import Schema
 import SessionState
@@ -141,7 +141,9 @@ final class CachedStatement {
   }
 
   /// - Parameter bound: an execution's. The statement may have been bound anew since.
-  func planned(_ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext) -> PlannedStatement? {
+  func planned(_ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext)
+    -> PlannedStatement?
+  {
     bound === plan ? plans.entry(for: bound, evaluation, in: context) : nil
   }
 

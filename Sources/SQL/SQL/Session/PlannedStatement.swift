@@ -58,7 +58,8 @@ final class PlannedStatement: Sendable {
   var isLookup: Bool {
     guard isCheap, case .select(let query) = plan.body, let tree = query.tree else { return false }
     let locked = tree.lockedScan
-    guard let scan = locked?.scan.scan ?? tree.root.scan, locked?.scan.sort.isEmpty ?? true, case .rows = scan.output else { return false }
+    guard let scan = locked?.scan.scan ?? tree.root.scan, locked?.scan.sort.isEmpty ?? true, case .rows = scan.output
+    else { return false }
     if case .table(_, let keys) = scan.access, keys.isPoints, !keys.hasSpan { return true }
     return locked?.limit != nil && tree.root.estimate.rows <= 100
   }

@@ -138,7 +138,8 @@ extension SQLSession {
       of: parameters, parameterFormats, named: name, format, settings.clientEncoding, now: statementTime)
     let columns = try plan.columns?.formatted(resultFormats)
     let context = evaluation(parameters: values)
-    guard let query = quickPlan(plan, of: statement, context)?.leaderQuery, let attempt = query.attempt(context, in: catalog),
+    guard let query = quickPlan(plan, of: statement, context)?.leaderQuery,
+      let attempt = query.attempt(context, in: catalog),
       let rows = rows(of: attempt, of: query)
     else {
       declinedStatement = statement
@@ -170,7 +171,9 @@ extension SQLSession {
     do throws(SQLError) {
       messageCame(portal.clientText)
       let context = evaluation(parameters: portal.parameters)
-      guard let bound = portal.statement.plan, let planned = quickPlan(bound, of: portal.statement, context) else { return nil }
+      guard let bound = portal.statement.plan, let planned = quickPlan(bound, of: portal.statement, context) else {
+        return nil
+      }
       if let write = planned.writePlan { return try attempt(write, portal, context) }
       guard let query = planned.leaderQuery, let found = try rows(of: query, context) else { return nil }
       if transaction != nil {
@@ -188,7 +191,9 @@ extension SQLSession {
     }
   }
 
-  private func attempt(_ plan: WritePlan, _ portal: Portal, _ context: EvaluationContext) throws(SQLError) -> ImmediateResult? {
+  private func attempt(_ plan: WritePlan, _ portal: Portal, _ context: EvaluationContext) throws(SQLError)
+    -> ImmediateResult?
+  {
     guard let transaction, !settings.isReadOnly, portal.begunWrite == nil else { return nil }
     try requireNotFailed(portal.statement)
     guard try beginStatement(), let data = transaction.data, plan.fits(data) else { return nil }

@@ -1,8 +1,8 @@
+import Binder
 import Definitions
 import Executor
 import Keys
 import Operations
-import Planner
 import Runtime
 import Schema
 import SessionState

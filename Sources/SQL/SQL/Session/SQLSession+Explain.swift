@@ -18,9 +18,11 @@ extension SQLSession {
       query = LeaderQuery(tree, place, in: executor.catalog, isCounted: true)
     }
     func describe(_ executor: Executor, _ attempt: LeaderQuery.Attempt?) async throws(SQLError) -> ExplainNode {
-      let runsAt: PlanDescriber.Place = plan.isGeneric && query != nil ? .anyLeader : attempt.map { .leader($0.tablet) } ?? .gateway
+      let runsAt: PlanDescriber.Place =
+        plan.isGeneric && query != nil ? .anyLeader : attempt.map { .leader($0.tablet) } ?? .gateway
       return try await queryLoop.compute {
-        PlanDescriber(executor: executor, isVerbose: plan.isVerbose, isGeneric: plan.isGeneric).describe(plan.statement, at: runsAt, among: place)
+        PlanDescriber(executor: executor, isVerbose: plan.isVerbose, isGeneric: plan.isGeneric).describe(
+          plan.statement, at: runsAt, among: place)
       }
     }
     var attempt = plan.isGeneric ? nil : query?.attempt(executor.evaluation, in: executor.catalog)
@@ -37,7 +39,8 @@ extension SQLSession {
       let start = clock.monotonicNanoseconds()
       let rows = try await counters.roundTrips.counting { () throws(SQLError) -> Int in
         if let attempt, let query,
-          let figures = try await query.run(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
+          let figures = try await query.run(
+            attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
         {
           counters.add(figures, for: query.program.tree.root)
           return counters[query.program.tree.root]?.rows ?? 0
@@ -81,7 +84,9 @@ extension SQLSession {
     ]
   }
 
-  private func count(_ plan: StatementPlan, within planned: PlannedStatement?, _ executor: Executor, sink: any ResultSink)
+  private func count(
+    _ plan: StatementPlan, within planned: PlannedStatement?, _ executor: Executor, sink: any ResultSink
+  )
     async throws(SQLError) -> Int
   {
     let cursor: any RowCursor

@@ -10,11 +10,13 @@ import Values
 extension SQLSession {
   private var planningContext: PlanningContext {
     let readsPast = readTime != nil || settings.stalenessMilliseconds > 0 || transaction?.data?.options.readTime != nil
-    return PlanningContext(catalog: catalog, settings: settings.planning, optimizes: settings.optimizes, readsPast: readsPast)
+    return PlanningContext(
+      catalog: catalog, settings: settings.planning, optimizes: settings.optimizes, readsPast: readsPast)
   }
 
   /// A long statement is planned on a query thread.
-  func planned(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext) async throws(SQLError)
+  func planned(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext)
+    async throws(SQLError)
     -> PlannedStatement
   {
     if let quick = quickPlan(bound, of: statement, evaluation) { return quick }
@@ -26,7 +28,9 @@ extension SQLSession {
   }
 
   /// Nil where the statement has no plan for these values, and is too long to get one on the session's loop.
-  func quickPlan(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext) -> PlannedStatement? {
+  func quickPlan(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext)
+    -> PlannedStatement?
+  {
     let context = planningContext
     if let known = statement.planned(bound, evaluation, in: context) { return known }
     guard bound.isQuickToPlan, evaluation.hasSmallParameters else { return nil }
@@ -35,7 +39,9 @@ extension SQLSession {
     return planned
   }
 
-  private static func plan(_ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext, _ clock: any Clock)
+  private static func plan(
+    _ bound: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext, _ clock: any Clock
+  )
     -> (NewPlan, PlannedStatement)
   {
     let start = clock.monotonicNanoseconds()

@@ -1,7 +1,7 @@
+import Binder
 import Executor
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Values
@@ -91,7 +91,9 @@ extension SQLSession {
       && error.message.hasPrefix("could not serialize access due to")
   }
 
-  private func chooseSnapshot(for execution: Execution, _ planned: PlannedStatement, in data: any Transaction) async throws(SQLError) {
+  private func chooseSnapshot(for execution: Execution, _ planned: PlannedStatement, in data: any Transaction)
+    async throws(SQLError)
+  {
     if routines.keepsSnapshot {
       routines.sharedReadCount &+= 1
       try await data.takeSnapshot()

@@ -1,8 +1,8 @@
+import Binder
 import Definitions
 import Keys
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Syntax

@@ -1,8 +1,8 @@
+import Binder
 import Executor
 import Expressions
 import Keys
 import Plan
-import Planner
 import Runtime
 import Schema
 import SessionState
@@ -299,7 +299,8 @@ extension SQLSession {
   func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
     let executor = execution.executor
     guard let query = execution.planned?.leaderQuery, execution.statement.statement.readTime == nil,
-      let attempt = query.attempt(executor.evaluation, in: executor.catalog), executor.seesAllWrites(to: query.program.relations),
+      let attempt = query.attempt(executor.evaluation, in: executor.catalog),
+      executor.seesAllWrites(to: query.program.relations),
       let rows = try await query.run(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
     else { return nil }
     for scan in query.program.scans { count(scan) }

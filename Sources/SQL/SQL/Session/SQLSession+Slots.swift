@@ -1,10 +1,10 @@
+import Binder
 import CatalogChanges
 import Executor
 import Expressions
 import Keys
 import Operations
 import Plan
-import Planner
 import Runtime
 import Schema
 import SessionState

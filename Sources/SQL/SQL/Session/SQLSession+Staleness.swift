@@ -1,6 +1,6 @@
+import Binder
 import Keys
 import Plan
-import Planner
 import Schema
 
 /// Queries that may miss what is newest, so that the nearest replica can answer them (`apus.read_staleness`).

@@ -39,7 +39,6 @@ extension SQLSession {
   /// For a scan that a leader has run. The executor counts those of the gateway.
   func count(_ scan: Scan) { registry.scans.count(scan, by: facts.processID, in: catalog) }
 
-
   /// A transaction has committed: counts what it changed, and sees to it that tables of which many rows have changed are analyzed.
   func count(_ rowsChanged: [TableID: RowChanges]) {
     let catalog = dataPlane.catalog

@@ -1,10 +1,10 @@
+import Binder
 import Executor
 import Expressions
 import Keys
 import Mutants
 import Operations
 import Plan
-import Planner
 import Schema
 import SessionState
 import Values
@@ -27,7 +27,8 @@ extension SQLSession {
         executor.loadPermission = loadPermission
       }
       let outcome = try await execute(
-        plan, executor, declined: declined, isCheap: execution.planned?.isCheap ?? false, within: execution.planned, sink: sink)
+        plan, executor, declined: declined, isCheap: execution.planned?.isCheap ?? false, within: execution.planned,
+        sink: sink)
       (count, countInWith, rows) = (outcome.affectedCount, outcome.countInWith, outcome.cursor)
     }
     transaction?.noteWrite(of: count, inWith: countInWith, by: plan)
@@ -42,13 +43,16 @@ extension SQLSession {
   ///   - isCheap: whether it stays on the session's loop.
   ///   - planned: knows the keys that it reads.
   func execute(
-    _ plan: StatementPlan, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool, within planned: PlannedStatement?, sink: any ResultSink
+    _ plan: StatementPlan, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool,
+    within planned: PlannedStatement?, sink: any ResultSink
   )
     async throws(SQLError) -> WriteOutcome
   {
     var watched = given
     transaction?.watchLocks(of: &watched)
-    let executor = writing(watched, sink: sink) { [catalog] in planned?.keys(in: catalog, given.evaluation) ?? [.everything] }
+    let executor = writing(watched, sink: sink) { [catalog] in
+      planned?.keys(in: catalog, given.evaluation) ?? [.everything]
+    }
     return try await queryLoop.compute(unless: isCheap) { () throws(SQLError) in
       try await executor.execute(plan, declined: declined)
     }

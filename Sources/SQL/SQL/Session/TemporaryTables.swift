@@ -1,6 +1,6 @@
+import Binder
 import Keys
 import Operations
-import Planner
 import Schema
 import SessionState
 import Syntax

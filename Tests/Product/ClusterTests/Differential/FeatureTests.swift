@@ -29,7 +29,7 @@ extension ClusterTests {
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
         "composed_functions", "system_information", "listed_objects", "rest_servers",
         "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
-        "trigger_order", "programs", "function_settings", "earlier_calls", "restored_predicates",
+        "trigger_order", "join_methods", "programs", "function_settings", "earlier_calls", "restored_predicates",
       ])
     func script(_ name: String) throws { try play(name, on: try Trial(schema: "feature_\(name)")) }
 

@@ -109,8 +109,6 @@ Limit
               Sort Key: n
               ->  Seq Scan on t
                     Tablets: 1 of 1
-                    Storage Sort Key: n
-                    Storage Limit: 1
 EXPLAIN
 
 EXPLAIN (COSTS off) SELECT id FROM t WHERE id = 1 FOR KEY SHARE;

@@ -60,7 +60,8 @@ final class MemoryDataPlane: DataPlane {
     let all = try batches(of: read, readLater: &readLater)
     guard let expected = read.expectedRows, readLater > 0 else { return ListedBatches(all) }
     let rows = Array(all.joined())
-    return ListedBatches([Array(rows.prefix(expected)), Array(rows.dropFirst(expected))].filter { !$0.isEmpty }) { [readLater] in
+    return ListedBatches([Array(rows.prefix(expected)), Array(rows.dropFirst(expected))].filter { !$0.isEmpty }) {
+      [readLater] in
       read.meter?.countAnswer(of: NodeID(1), rowsRead: readLater, rowsReturned: 0)
     }
   }
@@ -95,7 +96,9 @@ final class MemoryDataPlane: DataPlane {
   /// Where a test has it so.
   func readAtOnce(_ read: TableRead) -> [Row]? {
     var readLater = 0
-    guard state.withLock({ $0.readsAtOnce }), let batches = try? batches(of: read, readLater: &readLater), batches.count < 2 else {
+    guard state.withLock({ $0.readsAtOnce }), let batches = try? batches(of: read, readLater: &readLater),
+      batches.count < 2
+    else {
       return nil
     }
     note("read at once")

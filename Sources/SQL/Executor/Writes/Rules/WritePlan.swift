@@ -84,13 +84,16 @@ package final class WritePlan: Sendable {
   }
 
   private static func locking(_ query: SelectPlan) -> WritePlan? {
-    guard let (locked, limit, visibleCount) = query.tree?.lockedScan, limit?.offset == nil, limit?.ties == nil else { return nil }
+    guard let (locked, limit, visibleCount) = query.tree?.lockedScan, limit?.offset == nil, limit?.ties == nil else {
+      return nil
+    }
     var budget = CostBudget()
     budget.charge(locked.scan.expressions + [limit?.limit].compactMap { $0 })
     guard budget.holds else { return nil }
     return WritePlan(
       locked.scan.access.table, .select, .lock(locked.locking, limit: limit?.limit, isOrdered: !query.sort.isEmpty),
-      rows: locked.scan.access.rows, filter: locked.scan.filter, returning: Array(locked.scan.output.expressions.prefix(visibleCount)))
+      rows: locked.scan.access.rows, filter: locked.scan.filter,
+      returning: Array(locked.scan.output.expressions.prefix(visibleCount)))
   }
 
   /// Whether a leader can run it in a transaction. Above `READ COMMITTED` the snapshot has to have all entries of the index and know all

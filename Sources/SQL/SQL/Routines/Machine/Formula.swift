@@ -1,7 +1,7 @@
+import Binder
 import Expressions
 import Keys
 import Plan
-import Planner
 import Schema
 import SessionState
 import Values

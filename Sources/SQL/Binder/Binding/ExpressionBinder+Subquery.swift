@@ -188,7 +188,8 @@ extension SubqueryPlan {
 extension SelectPlan {
   /// For `EXISTS`. As in PostgreSQL, a simple query there does not even call the volatile functions of its output.
   fileprivate var withoutOutput: SelectPlan {
-    guard case .plain(var output) = shape, sets.isEmpty, windows.isEmpty, offset == nil, locking == nil, joinLocks.isEmpty
+    guard case .plain(var output) = shape, sets.isEmpty, windows.isEmpty, offset == nil, locking == nil,
+      joinLocks.isEmpty
     else { return self }
     output = output.map { .constant(.null, $0.type) }
     var plan = self

@@ -179,7 +179,8 @@ extension SubqueryPlan {
   /// What it computes, if it reads no rows.
   fileprivate var plainValue: Expression? {
     guard case .scalar = kind, !isCorrelated, case .nothing = query.source, case .plain(let output) = query.shape,
-      query.filter == nil, query.limit == nil, query.offset == nil, query.subqueries.isEmpty, query.windows.isEmpty, query.sets.isEmpty, !query.isVolatile
+      query.filter == nil, query.limit == nil, query.offset == nil, query.subqueries.isEmpty, query.windows.isEmpty,
+      query.sets.isEmpty, !query.isVolatile
     else { return nil }
     return output.first
   }

@@ -379,7 +379,8 @@ extension ExpressionBinder {
 
 extension JoinLeaf {
   package init(_ source: RowSource, _ scope: Scope, lateral: [OuterValue] = []) {
-    self.init(offset: scope.offset, types: scope.columns.map(\.type), name: scope.name, source: source, lateral: lateral)
+    self.init(
+      offset: scope.offset, types: scope.columns.map(\.type), name: scope.name, source: source, lateral: lateral)
   }
 }
 
