@@ -97,6 +97,27 @@ package struct WindowCall: Sendable {
     arguments + partition + order.map(\.value) + (aggregate.map { $0.arguments + ($0.filter.map { [$0] } ?? []) } ?? [])
   }
 
+  /// The offsets of its frame's ends. They read no row.
+  package var frameSizes: [Expression] {
+    [start, end].compactMap { bound in
+      switch bound {
+      case .unbounded, .currentRow: nil
+      case .offset(let size, _), .distance(let size, _): size
+      }
+    }
+  }
+
+  /// What it computes for the ends of its frame.
+  package var frameExpressions: [Expression] {
+    [start, end].flatMap { bound -> [Expression] in
+      switch bound {
+      case .unbounded, .currentRow: []
+      case .offset(let value, _): [value]
+      case .distance(let offset, let reached): [offset, reached]
+      }
+    } + [measure].compactMap { $0 }
+  }
+
   /// Whether one call can stand for both.
   package func isSame(as other: WindowCall) -> Bool {
     function == other.function && countsRows == other.countsRows

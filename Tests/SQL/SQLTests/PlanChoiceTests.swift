@@ -73,9 +73,10 @@ import Testing
     let session = try await begin()
     _ = await session.transcript("PREPARE q AS SELECT count(weight) FROM parcels WHERE status = $1")
     func usesIndex(_ status: String) async -> Bool {
-      session.plane.state.withLock { $0.reads.removeAll() }
+      let scans = "SELECT idx_scan FROM pg_stat_user_tables WHERE relname = 'parcels'"
+      let before = await session.transcript(scans)
       _ = await session.transcript("EXECUTE q ('\(status)')")
-      return session.plane.state.withLock { $0.reads.count } > 1
+      return await session.transcript(scans) != before
     }
     for _ in 0..<2 {
       #expect(await usesIndex("lost"))

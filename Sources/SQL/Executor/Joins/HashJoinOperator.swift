@@ -19,6 +19,8 @@ final class HashJoinOperator: Operator {
     /// For each key, the id of its right column.
     var sievedColumns: [Int?]
     var openRight: Opener
+    /// Whether reading a left row locks it, or calls a function with effects.
+    var leftHasEffects = false
   }
 
   private let plan: Compiled
@@ -72,7 +74,7 @@ final class HashJoinOperator: Operator {
   /// - Returns: what it has to wait for first.
   private func beginPart() throws(SQLError) -> Step? {
     if right == nil {
-      let rowsMax = demand.expected == nil ? HashJoin.gatheredRowsMax : Self.firstRowsMax
+      let rowsMax = demand.expected == nil ? HashJoin.gatheredRowsMax : plan.leftHasEffects ? 1 : Self.firstRowsMax
       let step = try left.gather {
         $0.rowCount < rowsMax && $0.batches.count < Self.gatheredBatchesMax && holds($0.bytes, of: bytesMax / 2)
       }

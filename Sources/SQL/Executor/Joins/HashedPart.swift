@@ -8,7 +8,8 @@ import Values
 final class EarlierParts {
   /// For each left row, whether it has found a partner.
   fileprivate var matched: [Bool] = []
-  fileprivate var hasNullKey = false
+  /// The left rows whose comparison with some right row is NULL.
+  fileprivate var unknown: Set<Int> = []
   /// Only then a row without a partner has none.
   var isLastPart = false
 }
@@ -24,7 +25,6 @@ final class HashedPart: Operator {
   private let threads: [any Loop]
   /// Whether a streamed row has one partner at most. The rows keep their order then.
   private let hasOnePartner: Bool
-  private var hasNullKey = false
 
   private var probed: JoinProber.Probed?
   /// The batches behind that one; the next one last.
@@ -57,8 +57,6 @@ final class HashedPart: Operator {
     threads = isVolatile ? [] : run.executor?.threads ?? []
     hasOnePartner = type.partnersWanted == 2 || !type.isInner && prober.table.hasUniqueKeys
     if case .full = type { hashedMatched = [Bool](repeating: false, count: rows.count) }
-    hasNullKey = prober.table.hasNullKey || earlier?.hasNullKey == true
-    earlier?.hasNullKey = hasNullKey
   }
 
   func next() throws(SQLError) -> Step {
@@ -129,23 +127,51 @@ final class HashedPart: Operator {
       }
     }
     let isLastPart = earlier?.isLastPart ?? true
+    var unknown = try unknownRows(of: batch, besides: matched)
+    if let earlier {
+      earlier.unknown.formUnion(unknown.map { rowsBefore + $0 })
+      unknown = Set(matched.indices.filter { earlier.unknown.contains(rowsBefore + $0) })
+    }
     guard isLastPart || type.yieldsPartners else { return nil }
     switch type {
     case .semi: return batch.taking(matched.places { $0 })
     case .anti: return batch.taking(matched.places { !$0 })
     case .exists, .array: return batch.adding(matched.map { .bool($0) })
     case .quantified:
-      let isEmpty = hashed.count == 0 && earlier == nil
-      let keys = try prober.keys[0].evaluate(batch, prober.context)
-      return batch.adding(
-        matched.indices.map { !matched[$0] && !isEmpty && (hasNullKey || keys.isNull($0)) ? .null : .bool(matched[$0]) }
-      )
+      return batch.adding(matched.indices.map { !matched[$0] && unknown.contains($0) ? .null : .bool(matched[$0]) })
     case .inner, .left, .full, .single:
       let rows = matched.indices.filter { hasOnePartner && partners[$0] >= 0 || isLastPart && !matched[$0] }.map {
         Int32($0)
       }
       return (rows.count == batch.count ? batch : batch.taking(rows)).merged(with: hashed.taking(partners.taking(rows)))
     }
+  }
+
+  /// Of `= ANY`: the rows without a partner whose comparison with some hashed row is NULL. That takes a NULL in one of the two.
+  private func unknownRows(of batch: Batch, besides matched: [Bool]) throws(SQLError) -> Set<Int> {
+    guard let comparison = type.comparison, hashed.count > 0 else { return [] }
+    let keys = try prober.keys.map { key throws(SQLError) in try key.evaluate(batch, prober.context) }
+    let withNull = prober.table.rowsWithNull
+    let doubted = matched.indices.filter { row in
+      !matched[row] && (!withNull.isEmpty || keys.contains { $0.isNull(row) })
+    }
+    if keys.count == 1 { return Set(doubted) }
+    let test = BatchExpression(comparison)
+    let all = doubted.isEmpty ? [] : [Int32](rows: 0..<hashed.count)
+    var unknown: Set<Int> = []
+    for row in doubted {
+      var others = (keys.contains { $0.isNull(row) } ? all : withNull)[...]
+      while !others.isEmpty, !unknown.contains(row) {
+        let some = Array(others.prefix(others.startIndex == 0 ? 16 : Batch.usualCount))
+        others = others.dropFirst(some.count)
+        try Pace.checkCancellation()
+        try run.charge(1 + some.count / 8)
+        let pairs = batch.taking([Int32](repeating: Int32(row), count: some.count)).merged(with: hashed.taking(some))
+        let results = try test.evaluate(pairs, prober.context)
+        if some.indices.contains(where: results.isNull) { unknown.insert(row) }
+      }
+    }
+    return unknown
   }
 
   /// Hashed rows that found no partner, with NULLs for the other side's columns.

@@ -51,17 +51,21 @@ final class InnerRun {
   }
 
   /// Goes on as far as it can without waiting. An error of its values is kept for its turn, which a limit may spare it.
-  func runAhead(rowsMax: Int) throws(SQLError) {
+  /// - Returns: whether it has stopped for a pause.
+  func runAhead(rowsMax: Int) throws(SQLError) -> Bool {
     if case .success(.lookup(let lookup))? = obstacle, lookup.isServed { obstacle = nil }
     while obstacle == nil, !isOver, rows.count < rowsMax {
       do throws(SQLError) {
         obstacle = try advance().map { .success($0) }
-        if case .success(.pause)? = obstacle { return obstacle = nil }
+        guard case .success(.pause)? = obstacle else { continue }
+        obstacle = nil
+        return true
       } catch {
         guard error.isOfValues else { throw error }
         obstacle = .failure(error)
       }
     }
+    return false
   }
 
   /// Forgets the rows that its only reader has taken.
@@ -89,12 +93,15 @@ struct KnownRuns {
   /// Falls with each run, and rises with each one that is spared. At 0, looking for an earlier run costs more than it saves.
   private var credit: Int
   /// Without parameters there is one run for all rows.
-  private var isOnlyRun = false
+  private let isOnlyRun: Bool
 
-  /// - Parameter memory: nil at a leader, whose budget bounds the rows.
-  init(_ repetition: NestedLoop.Repetition, memory: MemoryShare?) {
-    self.repetition = repetition
-    self.memory = memory
+  /// - Parameter limits: nil at a leader, whose budget bounds the rows.
+  init(_ loop: NestedLoop, _ limits: ExecutionLimits?) {
+    repetition = loop.repetition
+    isOnlyRun = loop.parameters.isEmpty && loop.repetition != .inTurn
+    // Dropping the only run would mean one run for each row, so `work_mem` does not bound it.
+    let bytesMax = isOnlyRun ? ExecutionLimits().memoryBytesMax : 0
+    memory = limits.map { MemoryShare(of: $0.memory, bytesMax: max(bytesMax, $0.memoryBytesMax)) }
     credit =
       switch repetition {
       case .shared: memory == nil ? 32 : 4_096
@@ -115,7 +122,6 @@ struct KnownRuns {
 
   mutating func add(_ run: InnerRun, for parameters: Row) {
     guard credit > 0 else { return }
-    isOnlyRun = parameters.isEmpty
     credit -= 1
     bytes += parameters.sizeEstimate + 200
     runs[Key(values: parameters)] = run

@@ -6,8 +6,8 @@ import Values
 /// One side of a hash join, whole, with its rows by their keys.
 struct JoinTable: Sendable {
   let rows: Batch
-  /// Whether the first key of a row is NULL.
-  let hasNullKey: Bool
+  /// Those of which a key is NULL.
+  private(set) var rowsWithNull: [Int32] = []
   private var index: KeyIndex
   /// The rows of key `k` are `byKey[starts[k]..<starts[k + 1]]`, in their order. Both are empty where row `k` alone has key `k`.
   private var starts: [Int32] = []
@@ -18,9 +18,9 @@ struct JoinTable: Sendable {
     index = KeyIndex(types: keys.map(\.type.kind), nulls: .matchesNothing)
     var columns: [Column] = []
     for key in keys { columns.append(try BatchExpression(key).evaluate(rows, context)) }
-    hasNullKey = columns.first.map { !$0.nulls.isEmpty && (0..<rows.count).contains(where: $0.isNull) } ?? false
     let numbers = index.insert(columns, rowCount: rows.count)
     if index.count == rows.count { return }
+    rowsWithNull = numbers.places { $0 < 0 }
     var starts = [Int32](repeating: 0, count: index.count + 1)
     for number in numbers where number >= 0 { starts[Int(number)] += 1 }
     for key in starts.indices.dropFirst() { starts[key] += starts[key - 1] }

@@ -70,7 +70,7 @@ final class NestedLoopOperator: Operator {
     self.context = context
     stepRows = min(max(1, demand.expected ?? .max), Batch.usualCount)
     width = min(stepRows, Self.widthMax)
-    known = KnownRuns(loop.plan.repetition, memory: run.executor?.limits.share())
+    known = KnownRuns(loop.plan, run.executor?.limits)
   }
 
   func next() throws(SQLError) -> Step {
@@ -141,9 +141,8 @@ final class NestedLoopOperator: Operator {
       }
       defer { place += 1 }
       guard let partners = turns[place].partners else { continue }
-      try partners.runAhead(rowsMax: Self.rowsAheadMax)
+      if try partners.runAhead(rowsMax: Self.rowsAheadMax) || run.takesPause() { return .pause }
       bytes += partners.bytes
-      if run.takesPause() { return .pause }
     }
     return nil
   }

@@ -90,9 +90,12 @@ struct PlanCompiler {
     case .project(let filter, let output):
       let projection = Projection(output.map(input.settled), where: filter.map(input.settled))
       let passed = Self.passedColumns(node.columns, output)
+      let gates = (filter?.conjuncts ?? []).filter { !$0.readsColumns && !$0.isVolatile && $0.isLeakproof }
+      let gate = Expression.conjunction(gates).map { CompiledExpression($0) }
       let isLong =
         node.inputs[0].estimate.rows > Double(RowBudget.rowsMax) && !node.expressions.contains(where: \.isVolatile)
       return { run, context, demand throws(SQLError) in
+        guard try gate?.isTrue([], context) ?? true else { return ListedRows([]) }
         var below = Demand(
           bound: filter == nil ? demand.bound : nil, expected: demand.expected, sieves: demand.sieves(through: passed))
         below.takesColumns = isLong && demand.expected == nil && demand.bound == nil
@@ -236,6 +239,9 @@ struct PlanCompiler {
     try wide.require(node.expressions)
     var own = join
     own.condition = join.condition.map(wide.settled)
+    if case .quantified(let column, let test, let isAll) = join.type {
+      own.type = .quantified(column, wide.settled(test), isAll: isAll)
+    }
     for place in own.keys.indices {
       own.keys[place].left = wide.settled(join.keys[place].left)
       own.keys[place].right = wide.settled(join.keys[place].right)
@@ -244,7 +250,8 @@ struct PlanCompiler {
       join: own, types: columns.map(\.type.kind), leftWidth: node.inputs[0].columns.count,
       rightWidth: node.inputs[1].columns.count,
       output: try wide.places(of: node.columns.map(\.id)),
-      sievedColumns: join.keys.map { if case .column(let id, _) = $0.right { id } else { nil } }, openRight: inputs[1])
+      sievedColumns: join.keys.map { if case .column(let id, _) = $0.right { id } else { nil } }, openRight: inputs[1],
+      leftHasEffects: node.inputs[0].nodes.contains { if case .lock = $0.operation { true } else { $0.hasEffects } })
     let isFull = if case .full = join.type { true } else { false }
     return { run, context, demand throws(SQLError) in
       let below = Demand(expected: demand.expected, takesColumns: true, sieves: isFull ? [:] : demand.sieves)

@@ -32,9 +32,9 @@ struct Block {
     }
   }
 
-  /// The output columns that are computed only for the rows that the order and the limit leave: costly ones without effects.
+  /// The output columns that are computed only for the rows that the limit leaves: costly ones without effects.
   var columnsBehindLimit: [Int] {
-    guard query.limit != nil || !query.sort.isEmpty, !query.isDistinct, query.sets.isEmpty,
+    guard query.limit != nil, !query.isDistinct, query.sets.isEmpty,
       !query.subqueries.contains(where: { $0.hasEffects || $0.isVolatile })
     else { return [] }
     let output = query.shape.projection
@@ -42,7 +42,7 @@ struct Block {
       guard !query.sort.contains(where: { $0.column == place }), !query.distinctOn.contains(place),
         !output[place].isVolatile
       else { return false }
-      return !missingSubqueries(of: [output[place]]).isEmpty || query.limit != nil && !output[place].isCheap
+      return !missingSubqueries(of: [output[place]]).isEmpty || !output[place].isCheap
     }
   }
 }
@@ -72,13 +72,11 @@ extension TreeBuilder {
     let query = block.query
     let windows = stage == .output ? query.windows : []
     let sets = query.sets.enumerated().filter { _, call in stage == (call.isInKey ? .groups : .output) }
-    var read = expressions + sets.map(\.element.call)
-    for call in windows {
-      _ = call.mapped { part in
-        read.append(part)
-        return part
-      }
+    // The size of a frame is computed without a row.
+    for number in block.missingSubqueries(of: windows.flatMap(\.frameSizes)) {
+      addInitValue(query.subqueries[number], as: number, to: &block)
     }
+    let read = expressions + sets.map(\.element.call) + windows.flatMap { $0.expressions + $0.frameExpressions }
     func addSubqueries(to block: inout Block) {
       for number in block.missingSubqueries(of: read) where query.subqueries[number].inputs.allSatisfy(block.knows) {
         addSubquery(number, isOfCondition: false, to: &block)

@@ -31,6 +31,9 @@ extension Expression {
     !contains { if case .column(let id, _) = $0 { !ids.contains(id) } else { false } }
   }
 
+  /// Whether some row may make it raise an error.
+  var mayFail: Bool { !isLeakproof && !cannotFail }
+
   func putting(columns values: [Int: Expression]) -> Expression {
     values.isEmpty ? self : replacing { if case .column(let id, _) = $0 { values[id] } else { nil } }
   }
@@ -81,7 +84,7 @@ extension Expression {
   }
 
   /// Whether it is surely NULL where all of these columns are.
-  private func isNull(with columns: Set<Int>) -> Bool {
+  func isNull(with columns: Set<Int>) -> Bool {
     switch self {
     case .column(let place, _): columns.contains(place)
     case .call(let id, let arguments, _):

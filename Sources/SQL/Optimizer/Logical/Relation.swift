@@ -83,6 +83,11 @@ final class Relation {
     var runsForEachRow = false
     /// Whether the join may come before other joins of its left side.
     var isMovable = true
+    /// Columns whose relations have to be joined before it, as its right side might fail for a row that these joins remove.
+    var awaited: Set<Int> = []
+
+    /// Whether it only tests left rows, or adds a value to them.
+    var isOfSubquery: Bool { type.partnersWanted != nil || type.value != nil }
 
     var expressions: [Expression] {
       conditions + parameters.map(\.value) + [premise, element, type.comparison].compactMap { $0 }
@@ -232,6 +237,17 @@ final class Relation {
     return inputs.isEmpty ? readsTable : inputs.contains(where: \.readsStoredRows)
   }
 
+  /// Whether its rows come in the order of an ORDER BY.
+  var isSorted: Bool {
+    switch operation {
+    case .sort(let keys): !keys.isEmpty
+    case .join(let join): join.isOfSubquery && inputs[0].isSorted
+    case .lock: inputs[0].isSorted
+    case .compute, .filter, .call, .expand, .unique, .limit, .barrier, .present, .readAhead, .initPlan: input.isSorted
+    case .scan, .source, .group, .window, .setOperation: false
+    }
+  }
+
   /// The equalities with fixed values that hold for all its rows, by their columns.
   private(set) lazy var fixedColumns: [Int: Expression] = {
     var own: [Expression] = []
@@ -251,16 +267,4 @@ final class Relation {
     for condition in own { if let column = condition.fixedColumn { fixed[column] = fixed[column] ?? condition } }
     return fixed
   }()
-}
-
-extension WindowCall {
-  fileprivate var frameExpressions: [Expression] {
-    [start, end].flatMap { bound -> [Expression] in
-      switch bound {
-      case .unbounded, .currentRow: []
-      case .offset(let value, _): [value]
-      case .distance(let offset, let reached): [offset, reached]
-      }
-    } + [measure].compactMap { $0 }
-  }
 }

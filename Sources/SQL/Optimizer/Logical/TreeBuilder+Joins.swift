@@ -65,6 +65,7 @@ extension TreeBuilder {
       }.relation
     join.runsForEachRow = !join.parameters.isEmpty && right.isVolatile
     join.isMovable = !join.runsForEachRow
+    if !join.parameters.isEmpty, !right.readsTable { join.awaited = left.ids }
     let joined = Relation(.join(join), [left, right])
     return type.isInner ? filtered(joined, by: conditions, in: &block) : joined
   }
@@ -78,7 +79,10 @@ extension TreeBuilder {
   /// Gives the values of one side columns, so that they are NULL where the side has no row.
   private func materializing(_ side: JoinTree, over relation: Relation, in block: inout Block) -> Relation {
     let places = side.places.sorted()
-    let rows = materialized(Rows(relation: relation, output: places.map { block.row[$0] }))
+    // Any other value is computed behind the join, for no row that it removes.
+    let rows = materialized(Rows(relation: relation, output: places.map { block.row[$0] })) { value in
+      !value.isNull(with: value.columnsUsed) || value.isVolatile || planning.values.lacksParameter(of: value)
+    }
     for (place, value) in zip(places, rows.output) { block.row[place] = value }
     return rows.relation
   }
@@ -117,8 +121,10 @@ extension TreeBuilder {
     let mayPrecede =
       conditions.allSatisfy { block.knows($0) || $0.isEquality }
       || !subqueries.contains { if case .scalar = $0.kind { true } else { false } }
-    if isPure, read.isSubset(of: node.right.places) || mayPrecede && read.isSubset(of: node.left.places) {
-      let isOfRight = read.isSubset(of: node.right.places)
+    let tested = conditions.filter { !block.knows($0) }.columnsUsed.filter { $0 < SubqueryPlan.valueBase }
+    let isOfRight =
+      read.isSubset(of: node.right.places) && (mayPrecede || read.isEmpty || tested.isSubset(of: node.right.places))
+    if isPure, isOfRight || mayPrecede && read.isSubset(of: node.left.places) {
       block.relation = isOfRight ? right : left
       for number in numbers { addSubquery(number, isOfCondition: false, to: &block) }
       if isOfRight { right = block.relation } else { left = block.relation }

@@ -19,7 +19,11 @@ extension TreeBuilder {
     }
     testKnown(&block)
     while let number = block.missingSubqueries(of: untested).first {
-      if !addSemiJoin(number, taking: &untested, to: &block) { addSubquery(number, isOfCondition: true, to: &block) }
+      if !addSemiJoin(number, taking: &untested, to: &block) {
+        let places = untested.filter { block.missingSubqueries(of: [$0]).contains(number) }.columnsUsed
+        let awaited = places.filter { $0 < SubqueryPlan.valueBase }.map { block.row[$0] }.columnsUsed
+        addSubquery(number, isOfCondition: true, behind: awaited, to: &block)
+      }
       testKnown(&block)
     }
   }
@@ -53,7 +57,7 @@ extension TreeBuilder {
     }
   }
 
-  private func addInitValue(_ subquery: SubqueryPlan, as number: Int, to block: inout Block) {
+  func addInitValue(_ subquery: SubqueryPlan, as number: Int, to block: inout Block) {
     let rows = joining(subquery, to: .oneRow, in: block, isOfCondition: false)
     let parameter = planning.newParameter()
     initValues.append(InitValue(parameter: parameter, rows: rows))
@@ -82,7 +86,8 @@ extension TreeBuilder {
 
   // MARK: Joins
 
-  func addSubquery(_ number: Int, isOfCondition: Bool, to block: inout Block) {
+  /// - Parameter awaited: see `Relation.Join.awaited`.
+  func addSubquery(_ number: Int, isOfCondition: Bool, behind awaited: Set<Int> = [], to block: inout Block) {
     let subquery = block.query.subqueries[number]
     // A volatile function may write to the tables that its query reads.
     if subquery.hasEffects, subquery.routineCall != nil || !subquery.isOrderedCall, !block.isReadAhead,
@@ -91,19 +96,22 @@ extension TreeBuilder {
       block.relation = Relation(.readAhead, [block.relation])
       block.isReadAhead = true
     }
-    let rows = joining(subquery, to: block.relation, in: block, isOfCondition: isOfCondition)
+    let rows = joining(subquery, to: block.relation, in: block, isOfCondition: isOfCondition, behind: awaited)
     block.relation = rows.relation
     block.values[SubqueryPlan.valueBase + number] = rows.output[0]
   }
 
   /// A relation with the value of a subquery for each of its rows.
-  private func joining(_ subquery: SubqueryPlan, to left: Relation, in block: Block, isOfCondition: Bool) -> Rows {
+  private func joining(
+    _ subquery: SubqueryPlan, to left: Relation, in block: Block, isOfCondition: Bool, behind awaited: Set<Int> = []
+  ) -> Rows {
     if subquery.isCall {
       let column = planning.newColumn(subquery.type)
       let call = subquery.mappingInputs { translated($0, in: block) }
       return Rows(relation: Relation(.call(call, column), [left]), output: [column.value])
     }
     var (right, join) = inner(subquery, in: block)
+    join.awaited = awaited
     join.isMovable = isOfCondition && !right.relation.isVolatile
     // AND would go on behind a NULL.
     join.premise = subquery.guards.map { translated($0, in: block) }.filter {

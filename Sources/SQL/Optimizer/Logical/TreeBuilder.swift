@@ -199,7 +199,14 @@ final class TreeBuilder {
       return rows(.functions(functions, hasOrdinality: hasOrdinality), source.types, count: count)
     case .subquery(let query): return rowsInFrom(of: query)
     case .setOperation(let operation): return rows(of: operation)
-    case .common(let table): return table.inlined.map { rowsInFrom(of: $0) } ?? rows(ofKept: table)
+    case .common(let table):
+      guard let query = table.inlined else { return rows(ofKept: table) }
+      guard query.isVolatile || query.callsVolatile || query.innermostLocking != nil else {
+        return rowsInFrom(of: query)
+      }
+      // As in PostgreSQL, each of its rows has its effects, whatever the reader tests. No condition passes a limit.
+      let rows = materialized(rowsInFrom(of: query))
+      return Rows(relation: Relation(.limit(RowLimit(limit: nil)), [rows.relation]), output: rows.output)
     case .joined(let tree):
       var own = block
       own.row = tree.types.map { .constant(.null, $0) }
@@ -209,6 +216,12 @@ final class TreeBuilder {
 
   private func rowsInFrom(of query: SelectPlan) -> Rows {
     var rows = rows(of: query)
+    // The order of the query around it must not decide which row gets which value of `nextval`. No order passes a sort.
+    if query.subqueries.asked(by: query.shape.projection.columnsUsed).contains(where: {
+      query.subqueries[$0].isOrderedCall
+    }), !rows.relation.isSorted {
+      rows.relation = Relation(.sort([]), [rows.relation])
+    }
     if query.isBarrier { rows.relation = Relation(.barrier, [rows.relation]) }
     return planning.context.optimizes ? rows : materialized(rows)
   }
@@ -225,8 +238,8 @@ final class TreeBuilder {
     let planned = plan(table)
     let types = table.columns.map(\.type)
     let roots = planned.queries.compactMap(\.tree?.root)
-    // The step of a recursion, and what a change returns, are taken to be small.
-    guard let first = roots.first else { return rows(.common(planned), types, count: 10) }
+    // The step of a recursion is taken to be small.
+    guard let first = roots.first else { return rows(.common(planned), types, count: planned.changedRowCount ?? 10) }
     let count = first.estimate.rows + 10 * (roots.dropFirst().first?.estimate.rows ?? 0)
     let facts = first.columns.map { column in
       var known = roots.count == 1 ? planning.facts[column.id] : ColumnFacts()
@@ -269,5 +282,15 @@ extension FunctionSource {
     guard types.count == 1, call.type.kind == .tsquery, !call.isVolatile else { return false }
     guard case .call(let id, _, _) = call else { return true }
     return FunctionCatalog.function(id)?.returnsSet == false
+  }
+}
+
+extension CommonTable {
+  /// The rows that a write in WITH is expected to return.
+  fileprivate var changedRowCount: Double? {
+    guard case .change(let body) = rows else { return nil }
+    if case .insert(let plan) = body, case .values(let rows) = plan.source { return Double(rows.count) }
+    if case .change(let plan) = body { return plan.search.tree?.root.estimate.rows }
+    return body.queries.first?.tree?.root.estimate.rows
   }
 }

@@ -20,7 +20,9 @@ struct Decorrelation: RewriteRule {
     case .inner, .left: break
     case .full, .single, .exists, .array, .quantified: return relation
     }
-    guard !join.parameters.isEmpty, let plain = Self.pulling(join, outOf: right) else { return relation }
+    guard !join.parameters.isEmpty, join.type.yieldsPartners || !join.conditions.contains(where: \.mayFail),
+      let plain = Self.pulling(join, outOf: right)
+    else { return relation }
     join.conditions += plain.conditions
     join.parameters = []
     return Relation(.join(join), [relation.inputs[0], plain.relation])
@@ -60,6 +62,8 @@ struct Decorrelation: RewriteRule {
         scan.conditions = staying(scan.conditions)
         return Relation(.scan(scan))
       case .filter(let conditions): return pull(relation.input).filtered(by: staying(conditions))
+      // Without the conditions, it would see rows that no left row asks for.
+      case .compute where relation.expressions.contains(where: \.mayFail): return relation
       case .compute, .barrier: return relation.over(pull(relation.input))
       case .join(var inner):
         if case .full = inner.type { return relation }
@@ -90,6 +94,8 @@ struct Decorrelation: RewriteRule {
     guard planning.context.settings.disabledRule != Self.name, join.conditions.allSatisfy({ !$0.readsColumns }) else {
       return nil
     }
+    // As in PostgreSQL, a subquery with a value fails only for rows that it is asked for.
+    if join.isOfSubquery, right.hasConditionThatMayFail { return nil }
     switch join.type {
     case .exists:
       return Self.pulling(join, outOf: Self.forExistence(right)).map {
@@ -114,6 +120,7 @@ struct Decorrelation: RewriteRule {
       top = top.input
     }
     guard case .group(var group) = top.operation, group.keys.isEmpty, group.sets == nil, !right.isVolatile,
+      !top.expressions.contains(where: \.mayFail),
       top.expressions.parametersUsed.isDisjoint(with: join.parameters.map(\.parameter)),
       let plain = Self.pulling(join, outOf: top.input), !plain.conditions.isEmpty,
       var nothing = try? GroupMerger(by: [], aggregates: group.aggregates.map(\.call)),
@@ -144,5 +151,15 @@ struct Decorrelation: RewriteRule {
     return Unnested(
       type: .left, right: Relation(.group(group), [plain.relation]), conditions: conditions,
       computed: [defaults] + computed)
+  }
+}
+
+extension Relation {
+  fileprivate var hasConditionThatMayFail: Bool {
+    switch operation {
+    case .scan, .filter, .join: if expressions.contains(where: \.mayFail) { return true }
+    default: break
+    }
+    return inputs.contains(where: \.hasConditionThatMayFail)
   }
 }

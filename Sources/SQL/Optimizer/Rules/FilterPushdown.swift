@@ -49,7 +49,10 @@ struct FilterPushdown: RewriteRule {
         return own.isVolatile ? nil : own
       }
     case .call, .expand: return passing { $0.reads(only: relation.input.ids) ? $0 : nil }
-    case .initPlan, .sort, .readAhead, .present: return passing { $0 }
+    // A condition that reads no row may spare the effects of these subqueries.
+    case .initPlan:
+      return passing { $0.readsColumns || !relation.inputs.dropLast().contains(where: \.isVolatile) ? $0 : nil }
+    case .sort, .readAhead, .present: return passing { $0 }
     case .limit: return passing { _ in nil }
     case .unique(let columns): return passing { $0.reads(only: Set(columns)) ? $0 : nil }
     case .window(let calls):

@@ -46,6 +46,8 @@ struct LimitBelowWindow: RewriteRule {
     {
       order = own + (wanted.count > 1 ? [key] : [])
     }
+    // More rows tie in fewer keys.
+    if given.ties != nil, order.count < own.count { return nil }
     let readsPartition = reaches.contains(.partition)
     if readsPartition { own = partition }
     guard zip(own, order).allSatisfy({ $0.isSame(as: $1) }) else { return nil }

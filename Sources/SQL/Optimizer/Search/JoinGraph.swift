@@ -40,6 +40,9 @@ struct JoinGraph {
   /// Whether the units keep the order in which they are listed.
   private(set) var isFixed = false
 
+  /// Whether the rows have the order of the first unit's ORDER BY, which subqueries must not change.
+  private(set) var isSorted = false
+
   /// Further joins form a unit.
   private static let unitsMax = 48
 
@@ -62,6 +65,7 @@ struct JoinGraph {
       units = [Unit(relation: top.inputs[0]), Unit(relation: top.inputs[1], join: join)]
     }
     pooled += above
+    isSorted = top.isSorted
     finish()
   }
 
@@ -102,7 +106,8 @@ struct JoinGraph {
       units[number].storedRows = unit.relation.scannedTable?.facts.rowCount ?? units[number].rows
     }
     for number in units.indices {
-      units[number].needs = mask(of: units[number].join.expressions.columnsUsed) & ~(1 << number)
+      units[number].needs =
+        mask(of: units[number].join.expressions.columnsUsed.union(units[number].join.awaited)) & ~(1 << number)
     }
     for value in pooled { append(value) }
     // A full join makes rows of NULLs for each of its sides.

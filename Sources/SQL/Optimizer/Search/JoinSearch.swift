@@ -62,7 +62,7 @@ final class JoinSearch {
 
   func best() -> Path? {
     let all = graph.units.indices
-    var level = (graph.isFixed ? [0] : Array(all)).compactMap(first)
+    var level = (graph.isFixed || graph.isSorted ? [0] : Array(all)).compactMap(first)
     for _ in all.dropFirst() {
       if graph.units.count > Self.exhaustiveMax { level = level.min { rank($0) < rank($1) }.map { [$0] } ?? [] }
       var next: [JoinGraph.Units: Way] = [:]
@@ -133,11 +133,15 @@ final class JoinSearch {
       // The loop runs such a subquery once, and only when a row asks for it.
       case .array, .exists, .single: return nil
       case .quantified(_, let comparison, let isAll):
-        guard !isAll, JoinKey(comparison, isOfRight: step.relation.ids.contains) != nil else { return nil }
-        form.conditions = [comparison]
+        form.conditions = comparison.conjuncts
+        guard !isAll, form.conditions.allSatisfy({ JoinKey($0, isOfRight: step.relation.ids.contains) != nil }) else {
+          return nil
+        }
       case .inner, .left, .full, .semi, .anti: break
       }
     }
+    // Rows without a partner may come late.
+    if graph.isSorted, form.type.yieldsPartners { return nil }
     var join = HashJoin(form.type, keys: [], condition: nil)
     var others: [Expression] = []
     for condition in form.conditions {
@@ -154,8 +158,10 @@ final class JoinSearch {
     let gathers = way.rows < (goal.share < 1 ? Self.firstRowsMax : Double(HashJoin.gatheredRowsMax))
     let kept = addSieves(to: &join, over: form.right, leftRows: gathers ? way.rows : .infinity)
     let spared = min(0.6 * right.estimate.total, count * (1 - kept) * Cost.row)
+    // Without keys, a loop over one row does the same work, and yields its first row sooner.
+    let delay = join.keys.isEmpty && way.rows <= 1 ? 2 * Cost.read : 0
     let build =
-      right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable + planning.penalty(.hashJoin)
+      delay + right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable + planning.penalty(.hashJoin)
     let pairs = join.keys.isEmpty ? way.rows * count : rows
     let probe = way.rows * Cost.hashed + pairs * (Cost.passed + Cost.of(others)) + rows * Cost.passed
     let startup = (gathers ? way.estimate.total : way.estimate.startup) + build

@@ -99,9 +99,10 @@ final class Search {
       let columns = input.columns + calls.map(\.column)
       return Path(
         node: PlanNode(.window(calls.map(\.call)), [input], columns: columns, input.estimate.gathered(adding: cost)))
-    // Below another order, this one means nothing.
+    // An aggregate or DISTINCT ON above may rely on this order among the rows that tie in its own.
     case .sort(let keys):
-      return isOrdered ? path(relation.input, goal) : Path(node: sorted(relation.input, by: keys, goal))
+      let count = zip(keys, goal.order).prefix { OrderKey($0, in: relation).isSame(as: $1) }.count
+      return isOrdered && count == 0 ? nil : Path(node: sorted(relation.input, by: keys, goal), sortedCount: count)
     case .unique(let columns):
       return isOrdered ? nil : over(input(of: relation, goal), .unique(columns), cost: Cost.passed)
     case .limit(let limit): return isOrdered ? nil : Path(node: node(of: relation, limit, goal))

@@ -48,7 +48,7 @@ package enum JoinType: Sendable {
 }
 
 package struct HashJoin: Sendable {
-  /// Not `array`. A `quantified` join is `= ANY` by its only key.
+  /// Not `array`. A `quantified` join is `= ANY`, and its keys are the parts of its comparison.
   package var type: JoinType
   /// Without keys, the join tests every pair.
   package var keys: [JoinKey]

@@ -123,7 +123,7 @@ package final class PlanNode: Sendable {
     case .nestedLoop(let loop): loop.parameters.map(\.value) + [loop.premise, loop.type.comparison].compactMap { $0 }
     case .call(let call): call.inputs
     case .group(let grouping): grouping.keys + grouping.aggregates.flatMap(\.parts)
-    case .window(let calls): calls.flatMap(\.expressions)
+    case .window(let calls): calls.flatMap { $0.expressions + $0.frameExpressions }
     case .expand(let calls): calls.map(\.call)
     case .limit(let limit): [limit.limit, limit.offset].compactMap { $0 }
     case .nearest(let search): [search.target]

@@ -122,9 +122,9 @@ SELECT 1
 
 SELECT count(*) FROM (SELECT xmin::text::bigint AS x FROM pg_class) c WHERE x > 700;
 ----
-count:bigint
-207
-SELECT 1
+ERROR: 0A000: the order of xmin is not supported
+POSITION: 77
+HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
 
 WITH c AS (SELECT xmin::text::bigint AS x FROM pg_class UNION ALL SELECT xmin::text::bigint FROM seeds) SELECT max(x) FROM c;
 ----

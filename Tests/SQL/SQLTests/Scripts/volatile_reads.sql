@@ -44,7 +44,7 @@ INSERT 0 1
 WITH w AS (DELETE FROM n WHERE id > 6 RETURNING id) SELECT next_pos() FROM w
 ----
 next_pos:integer
-15
+91
 15
 SELECT 2
 

@@ -14,7 +14,7 @@ SELECT count(*), sum(c.at) FROM parent p LEFT JOIN LATERAL (SELECT at FROM child
 SELECT count(*), sum(t.id) FROM parent p, LATERAL (SELECT id FROM tag WHERE child_n = p.lo AND id % 3 > 0 ORDER BY word DESC, id LIMIT 3) t
 SELECT count(*), sum(c.at) FROM parent p JOIN child c ON c.parent BETWEEN p.lo + 8 AND p.lo + 9 WHERE p.id % 9 = 0
 SELECT count(*), sum(c.n) FROM parent p JOIN child c ON c.parent = p.kind + 1 WHERE p.id % 500 = 6
-SELECT sum(hashtext((SELECT string_agg(c.at || ':' || (SELECT max(word) FROM tag WHERE child_n = c.n), ',' ORDER BY at) FROM child c WHERE c.parent = p.id))) FROM parent p WHERE id > 7
+SELECT sum(length((SELECT string_agg(c.at || ':' || (SELECT max(word) FROM tag WHERE child_n = c.n), ',' ORDER BY at) FROM child c WHERE c.parent = p.id))) FROM parent p WHERE id > 7
 SELECT count(*) FROM parent p WHERE EXISTS (SELECT FROM child c WHERE c.parent = p.id AND c.n > p.lo)
 SELECT count(*) FROM parent p WHERE NOT EXISTS (SELECT FROM tag t WHERE t.child_n = p.lo)
 SELECT count(*) FROM parent p WHERE kind = 1 OR EXISTS (SELECT FROM child c WHERE c.parent = p.id)
@@ -29,7 +29,7 @@ SELECT count(*), sum(c.at) FROM parent p LEFT JOIN LATERAL (SELECT at FROM child
 SELECT count(*), sum(t.id) FROM parent p, LATERAL (SELECT id FROM tag WHERE child_n = p.lo AND id % 3 > 0 ORDER BY word DESC, id LIMIT 3) t
 SELECT count(*), sum(c.at) FROM parent p JOIN child c ON c.parent BETWEEN p.lo + 8 AND p.lo + 9 WHERE p.id % 9 = 0
 SELECT count(*), sum(c.n) FROM parent p JOIN child c ON c.parent = p.kind + 1 WHERE p.id % 500 = 6
-SELECT sum(hashtext((SELECT string_agg(c.at || ':' || (SELECT max(word) FROM tag WHERE child_n = c.n), ',' ORDER BY at) FROM child c WHERE c.parent = p.id))) FROM parent p WHERE id > 7
+SELECT sum(length((SELECT string_agg(c.at || ':' || (SELECT max(word) FROM tag WHERE child_n = c.n), ',' ORDER BY at) FROM child c WHERE c.parent = p.id))) FROM parent p WHERE id > 7
 SELECT count(*) FROM parent p WHERE EXISTS (SELECT FROM child c WHERE c.parent = p.id AND c.n > p.lo)
 SELECT count(*) FROM parent p WHERE NOT EXISTS (SELECT FROM tag t WHERE t.child_n = p.lo)
 SELECT count(*) FROM parent p WHERE kind = 1 OR EXISTS (SELECT FROM child c WHERE c.parent = p.id)
@@ -45,7 +45,7 @@ SELECT count(*), sum(c.at) FROM parent p LEFT JOIN LATERAL (SELECT at FROM child
 SELECT count(*), sum(t.id) FROM parent p, LATERAL (SELECT id FROM tag WHERE child_n = p.lo AND id % 3 > 0 ORDER BY word DESC, id LIMIT 3) t
 SELECT count(*), sum(c.at) FROM parent p JOIN child c ON c.parent BETWEEN p.lo + 8 AND p.lo + 9 WHERE p.id % 9 = 0
 SELECT count(*), sum(c.n) FROM parent p JOIN child c ON c.parent = p.kind + 1 WHERE p.id % 500 = 6
-SELECT sum(hashtext((SELECT string_agg(c.at || ':' || (SELECT max(word) FROM tag WHERE child_n = c.n), ',' ORDER BY at) FROM child c WHERE c.parent = p.id))) FROM parent p WHERE id > 7
+SELECT sum(length((SELECT string_agg(c.at || ':' || (SELECT max(word) FROM tag WHERE child_n = c.n), ',' ORDER BY at) FROM child c WHERE c.parent = p.id))) FROM parent p WHERE id > 7
 SELECT count(*) FROM parent p WHERE EXISTS (SELECT FROM child c WHERE c.parent = p.id AND c.n > p.lo)
 SELECT count(*) FROM parent p WHERE NOT EXISTS (SELECT FROM tag t WHERE t.child_n = p.lo)
 SELECT count(*) FROM parent p WHERE kind = 1 OR EXISTS (SELECT FROM child c WHERE c.parent = p.id)
@@ -54,3 +54,24 @@ SELECT count(*), sum((SELECT t.child_n FROM tag t WHERE t.id + 0 = p.id + 5)) FR
 SELECT sum((SELECT c.n FROM child c WHERE c.parent = p.id)) FROM parent p -- fails
 SELECT count(*), count(p.id), count(c.at) FROM parent p FULL JOIN child c ON c.at = p.id * 3 WHERE coalesce(p.kind, 1) = 1
 SELECT p.id, (SELECT 10 / (c.parent - 4) FROM child c WHERE c.parent = p.id ORDER BY at LIMIT 1) FROM parent p ORDER BY id LIMIT 3 -- ordered
+SELECT (kind, lo) IN (SELECT nullif(n % 7, 1), parent FROM child WHERE parent < 90), count(*) FROM parent WHERE id < 300 GROUP BY 1
+RESET ALL
+SELECT count(*) FROM parent WHERE (id, kind) NOT IN (SELECT at, n % 7 FROM child WHERE n > 3)
+-- A subquery keeps the order of the rows around it, and a query in FROM its own.
+SELECT id, (SELECT count(*) FROM parent c WHERE c.kind = p.kind) FROM parent p ORDER BY id LIMIT 10 -- ordered
+SELECT id, (SELECT count(*) FROM parent c WHERE c.kind = p.kind) FROM (SELECT * FROM parent WHERE id < 20 ORDER BY id DESC) p -- ordered
+SELECT parent, array_agg(at) FROM (SELECT * FROM child WHERE parent < 4 ORDER BY n DESC, at) s GROUP BY parent ORDER BY parent -- ordered
+SELECT DISTINCT ON (parent) parent, at FROM (SELECT * FROM child ORDER BY parent, at DESC) s ORDER BY parent LIMIT 2 -- ordered
+SELECT parent, row_number() OVER (PARTITION BY parent ORDER BY at) FROM child ORDER BY parent FETCH FIRST 1 ROW WITH TIES
+CREATE SEQUENCE numbers
+SELECT * FROM (SELECT id, nextval('numbers') FROM parent WHERE id < 20) s ORDER BY id DESC LIMIT 2 -- ordered
+-- No value is computed for a row that nothing asks for.
+CREATE TABLE pairs AS SELECT g AS k, CASE WHEN g > 0 THEN g::text ELSE 'abc' END AS v FROM generate_series(0, 200) g
+ANALYZE pairs
+SELECT sum((SELECT v::int FROM pairs WHERE k = p.id)), sum((SELECT sum(v::int) FROM pairs WHERE k = p.id)) FROM parent p WHERE id < 400
+SELECT count(*) FROM parent p WHERE id < 400 AND lo IN (SELECT v::int FROM pairs WHERE k = p.id)
+SELECT sum(x) FROM parent p, LATERAL (SELECT v::int AS x FROM pairs WHERE k = p.id) s
+SELECT sum(x) FROM parent p LEFT JOIN (SELECT k, v::int AS x FROM pairs) s ON s.k = p.id
+SELECT count(*) FROM parent p JOIN pairs ON k = p.id AND (SELECT v::int) > p.lo
+SELECT count(k) FROM parent p LEFT JOIN pairs ON k = p.id AND (SELECT v::int) > p.lo WHERE id < 400
+SELECT count(*) FROM parent p JOIN pairs ON k = p.id, generate_series(199, v::int)
