@@ -121,6 +121,8 @@ struct FilterPushdown: RewriteRule {
     }
     switch join.type {
     case .inner:
+      // Either side may run first.
+      if relation.isVolatile { above = conditions.filter { !$0.readsColumns } }
       join.conditions = (join.conditions + conditions).strengthened(for: [leftIDs, rightIDs])
       toLeft = take(leftIDs)
       toRight = take(rightIDs)

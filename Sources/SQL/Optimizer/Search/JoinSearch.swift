@@ -161,7 +161,8 @@ final class JoinSearch {
     // Without keys, a loop over one row does the same work, and yields its first row sooner.
     let delay = join.keys.isEmpty && way.rows <= 1 ? 2 * Cost.read : 0
     let build =
-      delay + right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable + planning.penalty(.hashJoin)
+      delay + right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable
+      + (form.type.comparison == nil ? planning.penalty(.hashJoin) : 0)
     let pairs = join.keys.isEmpty ? way.rows * count : rows
     let probe = way.rows * Cost.hashed + pairs * (Cost.passed + Cost.of(others)) + rows * Cost.passed
     let startup = (gathers ? way.estimate.total : way.estimate.startup) + build
