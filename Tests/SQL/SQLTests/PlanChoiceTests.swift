@@ -21,6 +21,7 @@ import Testing
   private static let queries = [
     ("SELECT * FROM parcels WHERE status = 'delivered' AND receiver = 40 ORDER BY id LIMIT 10", 20),
     ("SELECT * FROM parcels ORDER BY weight DESC NULLS LAST, status, id LIMIT 5", 60),
+    ("SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id DESC) n FROM parcels) p WHERE n BETWEEN 6 AND 10", 20),
     ("SELECT id, row_number() OVER (ORDER BY id) FROM parcels ORDER BY id LIMIT 5", 20),
     (
       "SELECT * FROM users u JOIN parcels p ON p.id = (SELECT max(id) FROM parcels WHERE receiver = u.id) WHERE u.id < 6",

@@ -36,7 +36,6 @@ struct Demand {
   var sieves: [Int: KeyValues] = [:]
 
   static var all: Demand { Demand() }
-  static var allInColumns: Demand { Demand(takesColumns: true) }
 
   static func first(_ count: Int?) -> Demand { Demand(bound: count, expected: count) }
 
@@ -64,7 +63,13 @@ extension Operator {
   /// - Returns: rows, columns or the end.
   func nextResult() async throws(SQLError) -> Step {
     while true {
-      switch try next() {
+      let step: Step
+      do throws(SQLError) { step = try next() } catch {
+        // A statement that was to stop during a long computation reports that, whatever the computation has met since.
+        if error.isOfValues { try Pace.checkCancellation() }
+        throw error
+      }
+      switch step {
       case .pause: try await Pace.breathe()
       case .wait(let work): try await work()
       case .lookup(let lookup): try await lookup.serve()

@@ -62,7 +62,7 @@ struct PlanCompiler {
     case .setOperation(let kind, let isAll):
       let open = try compile(SetOperator.counting(node))
       return { run, context, _ throws(SQLError) in
-        SetOperator(try open(run, context, .all), kind, isAll: isAll, of: node)
+        SetOperator(try open(run, context, .all), isExcept: kind == .except, isAll: isAll, of: node)
       }
     case .lock(let plan):
       let lock = try CompiledLock(plan, at: node, inputs: compileInputs(of: node))
@@ -336,31 +336,6 @@ struct PlanCompiler {
     { run, context, demand throws(SQLError) in
       let executor = try run.executor(context)
       return AwaitedRows(opening: { () throws(SQLError) in try await open(executor, demand) })
-    }
-  }
-}
-
-/// The places of columns in a row, by their ids.
-struct Layout: Sendable {
-  private let places: [Int: Int]
-
-  init(_ columns: [PlanColumn]) { places = Dictionary(zip(columns.map(\.id), columns.indices)) { first, _ in first } }
-
-  func settled(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] ?? $0 } }
-
-  func require(_ expressions: [Expression]) throws(SQLError) { _ = try places(of: expressions.flatMap(\.columnsUsed)) }
-
-  func places(of ids: [Int]) throws(SQLError) -> [Int] {
-    let found = ids.compactMap { places[$0] }
-    guard found.count == ids.count else {
-      throw SQLError(.internalError, "a plan reads a column that its input does not have")
-    }
-    return found
-  }
-
-  func places(of keys: [SortKey]) throws(SQLError) -> [SortKey] {
-    zip(keys, try places(of: keys.map(\.column))).map {
-      SortKey(column: $1, descending: $0.descending, nullsFirst: $0.nullsFirst)
     }
   }
 }

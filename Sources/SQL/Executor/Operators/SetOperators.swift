@@ -1,7 +1,6 @@
 import Batches
 import Expressions
 import Plan
-import Syntax
 import Values
 
 /// The rows of several plans, one after the other.
@@ -30,7 +29,7 @@ final class AppendOperator: Operator {
 /// INTERSECT or EXCEPT: yields each different row as often as its counts in the branches say.
 final class SetOperator: Operator {
   private let groups: any Operator
-  private let kind: SetOperationSyntax.Kind
+  private let isExcept: Bool
   private let isAll: Bool
   private let width: Int
   private let branchCount: Int
@@ -39,9 +38,9 @@ final class SetOperator: Operator {
   private var repeatsLeft = 0
 
   /// - Parameter groups: runs the `counting` plan of the node.
-  init(_ groups: any Operator, _ kind: SetOperationSyntax.Kind, isAll: Bool, of node: PlanNode) {
+  init(_ groups: any Operator, isExcept: Bool, isAll: Bool, of node: PlanNode) {
     self.groups = groups
-    self.kind = kind
+    self.isExcept = isExcept
     self.isAll = isAll
     width = node.columns.count
     branchCount = node.inputs.count
@@ -89,11 +88,7 @@ final class SetOperator: Operator {
   private func count(of group: Row) -> Int {
     let counts = group.suffix(branchCount).map { Int($0.integer ?? 0) }
     let count = counts.dropFirst().reduce(counts[0]) { left, own in
-      switch kind {
-      case .intersect: min(left, own)
-      case .except: isAll ? max(0, left - own) : own > 0 ? 0 : left
-      case .union: left + own
-      }
+      !isExcept ? min(left, own) : isAll ? max(0, left - own) : own > 0 ? 0 : left
     }
     return isAll ? count : min(count, 1)
   }

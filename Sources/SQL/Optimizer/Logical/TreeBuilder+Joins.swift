@@ -157,7 +157,7 @@ extension TreeBuilder {
 }
 
 extension Expression {
-  fileprivate var isEquality: Bool {
+  var isEquality: Bool {
     if case .call(let function, _, _) = self { Comparison(function) == .equal } else { false }
   }
 }

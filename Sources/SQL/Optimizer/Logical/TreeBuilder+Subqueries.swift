@@ -20,7 +20,9 @@ extension TreeBuilder {
     testKnown(&block)
     while let number = block.missingSubqueries(of: untested).first {
       if !addSemiJoin(number, taking: &untested, to: &block) {
-        let places = untested.filter { block.missingSubqueries(of: [$0]).contains(number) }.columnsUsed
+        // One side of an equality may choose the keys of the other.
+        let parts = untested.flatMap { $0.isEquality ? $0.operands : [$0] }
+        let places = parts.filter { block.missingSubqueries(of: [$0]).contains(number) }.columnsUsed
         let awaited = places.filter { $0 < SubqueryPlan.valueBase }.map { block.row[$0] }.columnsUsed
         addSubquery(number, isOfCondition: true, behind: awaited, to: &block)
       }

@@ -12,8 +12,31 @@ struct LimitBelowWindow: RewriteRule {
 
   func apply(to root: Relation, needing: Set<Int>) -> Relation {
     let relation = root.over(root.inputs.map { apply(to: $0, needing: []) })
+    if case .filter(let conditions) = relation.operation, let limit = limit(of: relation.input, by: conditions) {
+      return limiting(relation.input, to: limit, sortedBy: nil).map(relation.over) ?? relation
+    }
     guard case .limit(let limit) = relation.operation, limit.limit != nil, !relation.isVolatile else { return relation }
     return limiting(relation.input, to: limit, sortedBy: nil).map(relation.over) ?? relation
+  }
+
+  /// The limit that a condition such as `row_number() OVER (ORDER BY a) <= 10` sets for the rows of its window.
+  private func limit(of window: Relation, by conditions: [Expression]) -> RowLimit? {
+    guard case .window(let calls) = window.operation, !window.isVolatile,
+      let less = FunctionCatalog.comparison("<", of: .int8)
+    else { return nil }
+    let numbers = calls.filter { $0.call.function == .rowNumber && $0.call.partition.isEmpty }.map(\.column.value)
+    for case .call(let function, let operands, _) in conditions
+    where [.less, .lessOrEqual, .equal].contains(Comparison(function)) {
+      guard numbers.contains(where: operands[0].isSame), !operands[1].readsColumns,
+        [.int4, .int8].contains(operands[1].type.kind)
+      else { continue }
+      let count = Expression.cast(operands[1], to: .int8, isExplicit: false)
+      let zero = Expression.constant(.int8(0), .int8)
+      return RowLimit(
+        limit: .when(
+          [WhenClause(condition: .call(less, [zero, count], .boolean), result: count)], otherwise: zero, .int8))
+    }
+    return nil
   }
 
   /// - Parameter order: that of the limit; nil above its sort.

@@ -55,7 +55,8 @@ SELECT sum((SELECT c.n FROM child c WHERE c.parent = p.id)) FROM parent p -- fai
 SELECT count(*), count(p.id), count(c.at) FROM parent p FULL JOIN child c ON c.at = p.id * 3 WHERE coalesce(p.kind, 1) = 1
 SELECT p.id, (SELECT 10 / (c.parent - 4) FROM child c WHERE c.parent = p.id ORDER BY at LIMIT 1) FROM parent p ORDER BY id LIMIT 3 -- ordered
 SELECT (kind, lo) IN (SELECT nullif(n % 7, 1), parent FROM child WHERE parent < 90), count(*) FROM parent WHERE id < 300 GROUP BY 1
-RESET ALL
+RESET enable_nestloop
+RESET work_mem
 SELECT count(*) FROM parent WHERE (id, kind) NOT IN (SELECT at, n % 7 FROM child WHERE n > 3)
 -- A subquery keeps the order of the rows around it, and a query in FROM its own.
 SELECT id, (SELECT count(*) FROM parent c WHERE c.kind = p.kind) FROM parent p ORDER BY id LIMIT 10 -- ordered
@@ -75,3 +76,6 @@ SELECT sum(x) FROM parent p LEFT JOIN (SELECT k, v::int AS x FROM pairs) s ON s.
 SELECT count(*) FROM parent p JOIN pairs ON k = p.id AND (SELECT v::int) > p.lo
 SELECT count(k) FROM parent p LEFT JOIN pairs ON k = p.id AND (SELECT v::int) > p.lo WHERE id < 400
 SELECT count(*) FROM parent p JOIN pairs ON k = p.id, generate_series(199, v::int)
+SELECT * FROM (SELECT id, row_number() OVER w AS n, lead(id) OVER w FROM parent WINDOW w AS (ORDER BY id DESC)) s WHERE n BETWEEN 3 AND 5
+SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id) AS n, count(*) OVER () FROM parent) s WHERE n < 3
+SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id) AS n FROM parent) s WHERE n <= -1
