@@ -12,7 +12,7 @@ enum Cost {
   static let scanned = 0.4
   /// The same in a large table whose columns a node may cache, and in one that it has cached.
   static let cacheable = 0.2
-  static let cached = 0.04
+  static let cached = 0.02
   /// A row that a tablet sends, and the same in columns.
   static let row = 0.35
   static let rowInColumns = 0.08

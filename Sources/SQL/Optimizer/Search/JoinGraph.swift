@@ -273,7 +273,14 @@ struct JoinGraph {
     }
     // The columns of a key depend on one another: the whole key finds one row.
     if partners.count > 1 {
-      let stored = Set(partners).count == 1 ? units[partners[0].trailingZeroBitCount].storedRows : own.storedRows
+      // Of equal columns, the step may test any. One relation has the whole key if it is tied to each of them.
+      let owners = units.indices.filter { other in
+        other != number && self.conditions.count { $0.units == 1 << other | 1 << number } >= partners.count
+      }
+      let stored =
+        Set(partners).count == 1
+        ? units[partners[0].trailingZeroBitCount].storedRows
+        : owners.map { units[$0].storedRows }.max() ?? own.storedRows
       equal = max(equal, 1 / max(1, min(own.storedRows, stored)))
     }
     // Two bounds from one row are a range.

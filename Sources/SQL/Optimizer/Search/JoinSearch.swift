@@ -157,7 +157,8 @@ final class JoinSearch {
     let count = right.estimate.rows
     let gathers = way.rows < (goal.share < 1 ? Self.firstRowsMax : Double(HashJoin.gatheredRowsMax))
     let kept = addSieves(to: &join, over: form.right, leftRows: gathers ? way.rows : .infinity)
-    let spared = min(0.6 * right.estimate.total, count * (1 - kept) * Cost.row)
+    let sent = right.estimate.total < count * Cost.row ? Cost.rowInColumns : Cost.row
+    let spared = min(0.8 * right.estimate.total, count * (1 - kept) * sent)
     // Without keys, a loop over one row does the same work, and yields its first row sooner.
     let delay = join.keys.isEmpty && way.rows <= 1 ? 2 * Cost.read : 0
     let build =

@@ -61,7 +61,7 @@ SELECT count(*) FROM parent WHERE (id, kind) NOT IN (SELECT at, n % 7 FROM child
 -- A subquery keeps the order of the rows around it, and a query in FROM its own.
 SELECT id, (SELECT count(*) FROM parent c WHERE c.kind = p.kind) FROM parent p ORDER BY id LIMIT 10 -- ordered
 SELECT id, (SELECT count(*) FROM parent c WHERE c.kind = p.kind) FROM (SELECT * FROM parent WHERE id < 20 ORDER BY id DESC) p -- ordered
-SELECT parent, array_agg(at) FROM (SELECT * FROM child WHERE parent < 4 ORDER BY n DESC, at) s GROUP BY parent ORDER BY parent -- ordered
+SELECT parent, array_agg(at) FROM (SELECT * FROM child WHERE parent < 4 ORDER BY parent, n DESC, at) s GROUP BY parent ORDER BY parent -- ordered
 SELECT DISTINCT ON (parent) parent, at FROM (SELECT * FROM child ORDER BY parent, at DESC) s ORDER BY parent LIMIT 2 -- ordered
 SELECT parent, row_number() OVER (PARTITION BY parent ORDER BY at) FROM child ORDER BY parent FETCH FIRST 1 ROW WITH TIES
 CREATE SEQUENCE numbers
