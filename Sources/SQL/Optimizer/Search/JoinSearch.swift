@@ -219,7 +219,10 @@ final class JoinSearch {
       runs = min(runs, loop.parameters.reduce(1) { $0 * graph.distinctCount(of: $1.value) })
     }
     let run = inner.estimate.cost(of: loop.type.partnersWanted.map { Double($0) / inner.estimate.rows } ?? 1) + Cost.run
-    var perRow = Cost.looped
+    // A scan takes the columns of a key to be independent. The join's estimate knows better.
+    let unexpected =
+      loop.type.partnersWanted == nil && inner.scan != nil ? max(0, rows - way.rows * inner.estimate.rows) : 0
+    var perRow = Cost.looped + unexpected / way.rows * (Cost.scanned + Cost.fetch)
     if loop.type.comparison != nil { perRow += inner.estimate.rows * Cost.passed }
     // The runs of a batch of rows wait for their reads together.
     let wait = (goal.isRepeated || !step.relation.readsTable ? 0 : Cost.read) + planning.penalty(.nestedLoop)
