@@ -67,6 +67,8 @@ struct Decorrelation: RewriteRule {
       case .compute, .barrier: return relation.over(pull(relation.input))
       case .join(var inner):
         if case .full = inner.type { return relation }
+        // A scalar subquery may fail for any row.
+        if case .single = inner.type, !inner.parameters.isEmpty { return relation }
         let left = pull(relation.inputs[0])
         guard inner.type.isInner, inner.parameters.isEmpty else { return relation.over([left, relation.inputs[1]]) }
         let right = pull(relation.inputs[1])

@@ -221,7 +221,8 @@ final class JoinSearch {
     let run = inner.estimate.cost(of: loop.type.partnersWanted.map { Double($0) / inner.estimate.rows } ?? 1) + Cost.run
     // A scan takes the columns of a key to be independent. The join's estimate knows better.
     let unexpected =
-      loop.type.partnersWanted == nil && inner.scan != nil ? max(0, rows - way.rows * inner.estimate.rows) : 0
+      loop.type.partnersWanted == nil && inner.scan?.access.searches[0].keys.isPoints == false
+      ? max(0, rows - way.rows * inner.estimate.rows) : 0
     var perRow = Cost.looped + unexpected / way.rows * (Cost.scanned + Cost.fetch)
     if loop.type.comparison != nil { perRow += inner.estimate.rows * Cost.passed }
     // The runs of a batch of rows wait for their reads together.
