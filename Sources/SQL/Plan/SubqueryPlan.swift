@@ -71,8 +71,6 @@ package struct SubqueryPlan: Sendable {
 
   package var isCorrelated: Bool { !outer.isEmpty }
 
-  package var isQuantified: Bool { if case .quantified = kind { true } else { false } }
-
   /// Whether the same row may give another value the next time.
   package var isVolatile: Bool {
     isOrderedCall || isCorrelated && query.isVolatile
