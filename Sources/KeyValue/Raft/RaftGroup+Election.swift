@@ -70,7 +70,7 @@ extension RaftGroup {
   }
 
   /// Starts an election at once: one that is overdue, or that of the preferred replica of a fresh group, which need not ask
-  /// before it raises the term: there is nobody to disturb. Does nothing while this replica's promise to a leader lasts, or where
+  /// before it raises the term: it disturbs no leader. Does nothing while this replica's promise to a leader lasts, or where
   /// it is no voter.
   package mutating func campaign(now: UInt64, effects: inout [Effect]) {
     self.now = max(self.now, now)

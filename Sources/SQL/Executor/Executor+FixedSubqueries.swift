@@ -36,9 +36,7 @@ extension Executor {
     var own = self
     for (number, parameter) in plan.fixedValues {
       let subquery = plan.subqueries[number]
-      if [subquery].readTables || !subquery.isCall && subquery.query.readsTable {
-        try await transaction?.takeSnapshot()
-      }
+      if subquery.query.readsTable { try await transaction?.takeSnapshot() }
       let value = try await AppliedSubquery(subquery, at: 0, own) { $0 }.value(for: [])
       var parameters = own.parameters(atLeast: parameter + 1)
       parameters[parameter] = value

@@ -170,7 +170,7 @@ struct ScanDescriber {
     var parts: [String] = []
     func column(_ index: Int) -> (Expression, isShown: Bool) {
       let position = table.primaryKey.columns[index].column
-      // The tie of a unique index is nobody's column.
+      // The tie of a unique index is no column of the table.
       return (.column(position, table.columns[position].type), !table.isIndex || table.columns[position].name != "tie")
     }
     func add(_ lower: [KeyPlan.Bound], _ upper: [KeyPlan.Bound], on expression: Expression) {

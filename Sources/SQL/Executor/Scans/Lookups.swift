@@ -81,7 +81,7 @@ final class Lookup {
 
 /// The lookups of one execution that wait for their rows.
 final class Lookups {
-  /// A run that nobody needs any more takes its lookup with it.
+  /// When a loop drops a run, the lookup of that run goes, too.
   private struct Waiting {
     weak var lookup: Lookup?
   }
