@@ -176,9 +176,6 @@ let modules: [Target] = [
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Operations", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.
-  module(
-    "SQL/Functions",
-    ["CCrypt", "CICU", "COpenSSL", "CStemmer", "CVectors", "Coding", "Encodings", "Expressions", "Mutants", "Values"]),
   module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"], settings: compact),
   module(
     "SQL/SessionState",
@@ -199,8 +196,15 @@ let modules: [Target] = [
   module(
     "SQL/Executor",
     [
-      "Batches", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Operations", "Plan",
+      "Batches", "COpenSSL", "CatalogChanges", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants",
+      "Operations", "PlacementRules", "Plan",
       "Runtime", "Schema", "SessionState", "Values",
+    ]),
+  module(
+    "SQL/Functions",
+    [
+      "CCrypt", "CICU", "COpenSSL", "CStemmer", "CVectors", "Coding", "Encodings", "Executor", "Expressions", "Mutants",
+      "Plan", "Values",
     ]),
   module(
     "SQL/Explain",

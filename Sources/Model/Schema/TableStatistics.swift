@@ -1,4 +1,5 @@
 import Coding
+import Expressions
 import Keys
 import Synchronization
 import Values
@@ -10,6 +11,9 @@ package struct TableStatistics: Sendable {
   package var rowCount: Double
   /// By `ColumnDescriptor.id`.
   package var columns: [UInt16: ColumnStatistics]
+  /// These two exist from `ClusterVersion.derivedStatistics` on.
+  package var expressions: [ExpressionStatistics] = []
+  package var dependencies: [ColumnDependency] = []
   /// Where the catalog has no values of a confined table, a node that may hold its rows keeps its own sample of them here.
   package let local = LocalStatistics()
 
@@ -40,7 +44,8 @@ extension TableStatistics {
   }
 
   package var hasValues: Bool {
-    columns.contains { $0.key != Self.partitionsID && (!$0.value.common.isEmpty || !$0.value.bounds.isEmpty) }
+    !expressions.isEmpty
+      || columns.contains { $0.key != Self.partitionsID && (!$0.value.common.isEmpty || !$0.value.bounds.isEmpty) }
   }
 
   /// Counts and widths alone.
@@ -50,17 +55,19 @@ extension TableStatistics {
       bare.columns[id]?.common = []
       bare.columns[id]?.bounds = []
     }
+    bare.dependencies = dependencies
     return bare
   }
 }
 
 /// Statistics that are only in the memory of one node. They go with the catalog's record that they complete.
 package final class LocalStatistics: Sendable {
-  private let state = Mutex<[UInt16: ColumnStatistics]?>(nil)
+  private let state = Mutex<(statistics: TableStatistics, ranges: [KeyRange])?>(nil)
   /// Whether column caches had the rows when this node last read most of the table.
   package let isInColumnCache = Atomic(false)
 
-  package var columns: [UInt16: ColumnStatistics]? {
+  /// With the keys of the rows that they are of.
+  package var sampled: (statistics: TableStatistics, ranges: [KeyRange])? {
     get { state.withLock { $0 } }
     set { state.withLock { $0 = newValue } }
   }
@@ -109,7 +116,10 @@ extension CatalogSnapshot {
   /// The statistics of a table's rows as they lie now; nil where it was not analyzed.
   package func statistics(of table: TableDescriptor) -> TableStatistics? {
     guard var found = statistics[table.id], found.storage == table.storage else { return nil }
-    if let columns = found.local.columns { found.columns = columns }
+    if let sampled = found.local.sampled?.statistics {
+      found.columns = sampled.columns
+      found.expressions = sampled.expressions
+    }
     return found
   }
 
@@ -123,44 +133,40 @@ extension CatalogSnapshot {
   }
 }
 
-extension ByteWriter {
-  package mutating func write(_ statistics: TableStatistics) {
-    write(SchemaFormat.version)
-    write(statistics.storage)
-    write(statistics.rowCount)
-    writeArray(statistics.columns.sorted { $0.key < $1.key }) { writer, column in
-      writer.writeVarint(UInt64(column.key))
-      writer.write(column.value.type)
-      writer.write(column.value.nullFraction)
-      writer.write(column.value.averageWidth)
-      writer.write(column.value.distinctCount)
-      writer.writeArray(column.value.common) { writer, common in
-        writer.write(common.value)
-        writer.write(common.fraction)
-      }
-      writer.writeArray(column.value.bounds) { $0.write($1) }
-    }
+/// The values of an indexed expression, or the terms of a column of arrays or documents.
+package struct ExpressionStatistics: Sendable {
+  /// Over the table's row.
+  package var expression: Expression
+  package var values: ColumnStatistics
+  /// Set where the values consist of terms. Then `values` lists none of them.
+  package var termKind: TermKind?
+  /// The most common terms, each with its part of all rows.
+  package var terms: [IndexTerm: Double] = [:]
+  /// The part of the rows that any other term is expected in.
+  package var rareTermFraction = 0.0
+
+  package init(_ expression: Expression, values: ColumnStatistics) {
+    self.expression = expression
+    self.values = values
   }
 }
 
-extension ByteReader {
-  package mutating func readTableStatistics() throws(CodingError) -> TableStatistics {
-    try readFormat(SchemaFormat.version, of: "table statistics")
-    var statistics = TableStatistics(storage: try readStorageID(), rowCount: try readDouble(), columns: [:])
-    let columns = try readArray(minimumSize: 28) { reader throws(CodingError) in
-      let id: UInt16 = try reader.readNarrow()
-      let column = ColumnStatistics(
-        type: try reader.readTypeKind(), nullFraction: try reader.readDouble(), averageWidth: try reader.readDouble(),
-        distinctCount: try reader.readDouble(),
-        common: try reader.readArray(minimumSize: 9) { reader throws(CodingError) in
-          ColumnStatistics.CommonValue(value: try reader.readDatum(), fraction: try reader.readDouble())
-        }, bounds: try reader.readArray { reader throws(CodingError) in try reader.readDatum() })
-      return (id, column)
-    }
-    for (id, column) in columns { statistics.columns[id] = column }
-    let numbers =
-      [statistics.rowCount] + columns.flatMap { [$0.1.nullFraction, $0.1.distinctCount, $0.1.averageWidth] }
-    guard numbers.allSatisfy({ $0.isFinite && $0 >= 0 }) else { throw .malformed(what: "table statistics") }
-    return statistics
+/// Says that rows which are equal in one column tend to be equal in another, as a city tells its country.
+package struct ColumnDependency: Sendable {
+  /// `ColumnDescriptor.id`s.
+  package var determining: UInt16
+  package var dependent: UInt16
+  /// From 0, where the columns are independent, to 1.
+  package var degree: Double
+
+  package init(of dependent: UInt16, on determining: UInt16, degree: Double) {
+    self.dependent = dependent
+    self.determining = determining
+    self.degree = degree
   }
+}
+
+extension ClusterVersion {
+  /// From here on the statistics of a table may cover expressions, terms and dependent columns.
+  package static let derivedStatistics: UInt32 = 13
 }

@@ -45,24 +45,22 @@ package final class CommonRows: Sendable {
 }
 
 extension Executor {
-  package func open(_ table: CommonTable) async throws(SQLError) -> any RowCursor {
-    if let rows = commonRows[table] { return rows.cursor }
+  func open(_ table: CommonTable, _ demand: Demand) async throws(SQLError) -> any Operator {
+    if let rows = commonRows[table] { return rows.reader }
+    if let known = commonRows[recursion: table] { return known.reader(self, demand) }
     let owner = table.isCorrelated ? commonRows : commonRows.outermost
-    func onDemand(_ first: SelectPlan, _ next: Recursion.Term?) -> RecursionCursor {
-      if let known = commonRows[recursion: table] { return RecursionCursor(known, self) }
+    func onDemand(_ first: SelectPlan, _ next: Recursion.Term?) -> any Operator {
       let recursion = Recursion(table, first: first, next: next, owner: owner, limits)
       owner[recursion: table] = recursion
-      return RecursionCursor(recursion, self)
+      return recursion.reader(self, demand)
     }
     switch table.rows {
-    case .query(let plan) where table.mayBeEndless: return onDemand(plan, nil)
     case .query(let plan):
-      var keeper = RowKeeper(table.name.isEmpty ? "A join" : "WITH \(table.name)", limits)
-      let cursor = try await open(plan)
-      while let more = try await cursor.next() { try await keeper.append(more) }
-      let rows = try await keeper.finish()
+      let mayStopEarly = demand.expected != nil && writing == nil && calls == nil && plan.tree?.root.onlyReads == true
+      if table.mayBeEndless || mayStopEarly && !table.name.isEmpty { return onDemand(plan, nil) }
+      let rows = try await open(plan).kept(by: table.name.isEmpty ? "A join" : "WITH \(table.name)", limits)
       owner[table] = rows
-      return rows.cursor
+      return rows.reader
     case .recursion(let first, let next, let working, let isAll):
       return onDemand(first, Recursion.Term(query: next, working: working, isAll: isAll))
     case .working: throw SQLError(.internalError, "the rows of a recursion's last step are missing")
@@ -72,7 +70,7 @@ extension Executor {
 
   /// Computes all rows of a table of WITH now, before the statement changes what they come from.
   package func complete(_ table: CommonTable) async throws(SQLError) {
-    let cursor = try await open(table)
-    if table.mayBeEndless { while try await cursor.next() != nil {} }
+    let cursor = try await open(table, .all)
+    if table.mayBeEndless { while try await cursor.nextRows() != nil {} }
   }
 }

@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Plan
 import Values
 
@@ -37,12 +38,21 @@ extension Executor {
     for (number, parameter) in plan.fixedValues {
       let subquery = plan.subqueries[number]
       if subquery.query.readsTable { try await transaction?.takeSnapshot() }
-      let value = try await AppliedSubquery(subquery, at: 0, own) { $0 }.value(for: [])
-      var parameters = own.parameters(atLeast: parameter + 1)
-      parameters[parameter] = value
+      var parameters = own.evaluation.withParameters(atLeast: parameter + 1).parameters
+      do throws(SQLError) {
+        parameters[parameter] = try await AppliedSubquery(subquery, at: 0, own) { $0 }.value(for: [])
+      } catch {
+        guard subquery.query.tree?.root.onlyReads == true, mayDefer(error) else { throw error }
+        own.evaluation = own.evaluation.raising(error, for: parameter)
+      }
       own = own.with(parameters: parameters)
     }
     return own
+  }
+
+  /// Whether the error of a subquery may wait for an expression that reads its value, perhaps at a tablet.
+  func mayDefer(_ error: SQLError) -> Bool {
+    error.isOfValues && catalog.clusterVersion >= ClusterVersion.physicalPlans
   }
 
   /// The same execution, if it reads the present. A policy judges so, also where its statement reads the past.

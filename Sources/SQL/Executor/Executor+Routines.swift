@@ -33,10 +33,10 @@ extension Executor {
   }
 
   /// The rows of a function in FROM.
-  func rows(of call: RoutineCall, _ arguments: [Expression]) async throws(SQLError) -> any RowCursor {
+  func rows(of call: RoutineCall, _ arguments: [Expression]) async throws(SQLError) -> any Operator {
     guard let calls else { throw SQLError(.internalError, "a function of the session without one") }
     let values = try arguments.map { argument throws(SQLError) in try argument.evaluate(row: [], evaluation) }
-    return try await calls.rows(of: call, values).cursor
+    return try await calls.rows(of: call, values).reader
   }
 
   /// The value of a call that is the same for all rows; nil where each row has to ask for it.
@@ -100,23 +100,5 @@ extension Executor {
     var executor = self
     executor.roleOfStoredCalls = table.access.owner
     return executor
-  }
-}
-
-/// Reads all rows of its input before it yields the first: a function that is called for them may change the table.
-final class ReadAheadCursor: RowCursor {
-  private let input: any RowCursor
-  private let limits: ExecutionLimits
-  private var kept: (any RowCursor)?
-
-  init(_ input: any RowCursor, _ limits: ExecutionLimits) { (self.input, self.limits) = (input, limits) }
-
-  func next() async throws(SQLError) -> [Row]? {
-    if kept == nil {
-      var keeper = RowKeeper("A query that calls a volatile function", limits)
-      while let rows = try await input.next() { try await keeper.append(rows) }
-      kept = try await keeper.finish().cursor
-    }
-    return try await kept?.next()
   }
 }

@@ -137,11 +137,6 @@ package struct Executor: Sendable {
     return copy
   }
 
-  /// With room for those that a plan sets.
-  func parameters(atLeast count: Int) -> [Datum] {
-    evaluation.parameters + repeatElement(.null, count: max(0, count - evaluation.parameters.count))
-  }
-
   // MARK: - The cluster's rows
 
   package func read(_ read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any RowBatches {
@@ -163,8 +158,13 @@ package struct Executor: Sendable {
   }
 
   /// The rows of a read without locks.
-  func rows(of read: TableRead) async throws(SQLError) -> any RowCursor {
-    if let found = readAtOnce(read) { ListCursor(found) } else { TabletCursor(try await self.read(read)) }
+  func rows(of read: TableRead) async throws(SQLError) -> any Operator {
+    if let found = readAtOnce(read) { ListedRows(found) } else { AwaitedRows(try await self.read(read)) }
+  }
+
+  /// The same for a read of few rows.
+  func allRows(of read: TableRead) async throws(SQLError) -> [Row] {
+    if let found = readAtOnce(read) { found } else { try await self.read(read).all() }
   }
 
   /// A transaction of its own, where a statement needs one, has the level that the session asks for.
@@ -193,7 +193,9 @@ package struct Executor: Sendable {
   // MARK: - Queries
 
   /// The rows of a planned query, at the gateway.
-  package func open(_ query: SelectPlan) async throws(SQLError) -> any RowCursor {
+  package func open(_ query: SelectPlan) async throws(SQLError) -> any Operator { try await open(query, .all) }
+
+  func open(_ query: SelectPlan, _ demand: Demand) async throws(SQLError) -> any Operator {
     guard let tree = query.tree else { throw SQLError(.internalError, "a query without a plan") }
     if tree.readsInSteps { try await transaction?.takeSnapshot() }
     func compile() throws(SQLError) -> Opener {
@@ -201,10 +203,9 @@ package struct Executor: Sendable {
       return try compiler.compile(tree.root)
     }
     let open = counters == nil ? try tree.program(compile) : try compile()
-    let own =
-      evaluation.parameters.count < tree.parameterCount
-      ? with(parameters: parameters(atLeast: tree.parameterCount)) : self
-    return Driver(try open(Run(own), own.evaluation, .all))
+    var own = self
+    own.evaluation = evaluation.withParameters(atLeast: tree.parameterCount)
+    return try open(Run(own), own.evaluation, demand)
   }
 
   /// The read of a table's rows at these keys; nil where no row can match.

@@ -40,9 +40,7 @@ package final class LeaderQuery: Sendable {
       return backoff.skipsLeft >= 0
     }
     guard !isSkipped, given.hasSmallParameters, place.boundedValues.allSatisfy({ $0.holds(given) }) else { return nil }
-    let missing = program.tree.parameterCount - given.parameters.count
-    let context =
-      missing == 0 ? given : given.with(parameters: given.parameters + repeatElement(.null, count: max(0, missing)))
+    let context = given.withParameters(atLeast: program.tree.parameterCount)
     let tablet = tablet(in: catalog, context)
     return tablet != nil || program.relations.isEmpty ? Attempt(context: context, tablet: tablet) : nil
   }

@@ -100,7 +100,7 @@ struct NearestRows {
       keptBy: executor.transaction?.changesSchema == true ? nil : catalog, seesAll: false
     ) { read throws(SQLError) in
       let own = executor.tableRead(relation, read.selection, read.pipeline, direction: nil)
-      let parts = if let found = executor.readAtOnce(own) { found } else { try await executor.read(own).all() }
+      let parts = try await executor.allRows(of: own)
       if !parts.isEmpty { await executor.budget?.leaveLoop() }
       return parts
     }
@@ -127,7 +127,9 @@ struct NearestRows {
       let candidates = try await candidates(amongNearest: rank, limit: count)
       guard try await examine(candidates, expecting: rank) else { return nil }
       // The most promising terms have nearly all of the nearest rows, but few of those in a band further out.
-      if bounds.mayRejectNearest, best.count < needed || examined.count > 2 * passedCount { return nil }
+      if bounds.mayRejectNearest || search.isMeasuredAbove, best.count < needed || examined.count > 2 * passedCount {
+        return nil
+      }
       let isCut = candidates.count == count
       let expected = search.mayDropRows ? Double(needed * examined.count) / max(0.5, Double(passedCount)) : rank
       if let reach {
@@ -180,7 +182,7 @@ struct NearestRows {
         let entries = try relation.entries(withTermsIn: terms, behind: [search.index.prefix(ofPartition: partition)])
       else { continue }
       let read = executor.tableRead(relation, entries, RowPipeline(filter: nil, output: output), direction: nil)
-      let found = if let rows = executor.readAtOnce(read) { rows } else { try await executor.read(read).all() }
+      let found = try await executor.allRows(of: read)
       let candidates = found.map { Candidate(bound: -.infinity, entry: $0) }
       guard found.count < limit, try await examine(candidates, expecting: Double(needed)) else { return false }
     }
@@ -201,7 +203,7 @@ struct NearestRows {
       let pipeline = RowPipeline(filter: nil, output: .top(projection: [score] + owner, keys: order, limit: limit))
       let read = executor.tableRead(relation, entries, pipeline, direction: nil)
       let batches = try await open(read, share: Double(termCount) / Double(ranking.termCount))
-      while let rows = try await batches.next() {
+      while let rows = try await batches.nextRows() {
         await executor.budget?.charge(rows.count)
         var isSorted = true
         for row in rows {
@@ -217,18 +219,18 @@ struct NearestRows {
   }
 
   /// - Parameter share: of all entries.
-  private func open(_ entries: TableRead, share: Double) async throws(SQLError) -> any RowCursor {
+  private func open(_ entries: TableRead, share: Double) async throws(SQLError) -> any Operator {
     var (read, reader) = (entries, executor)
     read.usesColumnCache = executor.usesColumnCache
     if rankings.count == 1, share * search.rowCount * Double(valueBytes) <= Self.shortSearchBytesMax,
       let rows = executor.readAtOnce(read)
     {
       await executor.budget?.charge(RowBudget.rowsMax / 3)
-      return ListCursor(rows)
+      return ListedRows(rows)
     }
     // The tablets' threads read the entries, so the query can stay on the session's loop.
     reader.budget = nil
-    return TabletCursor(try await reader.read(read))
+    return AwaitedRows(try await reader.read(read))
   }
 
   /// Runs the query over the rows of the candidates that may change the result.
@@ -250,8 +252,8 @@ struct NearestRows {
       let own = execution.part { _ in }
       own.proposedKeys = next.filter { keys?.contains($0) ?? true }.sorted(by: KeyRange.isLess)
       // Only all rows tell how many pass.
-      let cursor = Driver(try restricted(own, executor.evaluation, search.mayDropRows ? .all : .first(needed)))
-      while let rows = try await cursor.next() {
+      let cursor = try restricted(own, executor.evaluation, search.mayDropRows ? .all : .first(needed))
+      while let rows = try await cursor.nextRows() {
         passedCount += rows.count
         best += rows
         sorter.sort(&best)

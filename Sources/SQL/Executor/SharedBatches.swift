@@ -3,11 +3,7 @@ import Runtime
 import Values
 
 /// Takes the batches of a long input in rounds, and gives each query thread its share of a round.
-final class SharedBatches {
-  private let input: any BatchCursor
-  let threads: [any Loop]
-  private(set) var rowCount = 0
-  private(set) var isOver = false
+enum SharedBatches {
 
   /// How much of an input one round takes.
   struct Round {
@@ -25,24 +21,6 @@ final class SharedBatches {
     func hasRoom(rows: Int, bytes: Int) -> Bool {
       rows < threadCount * Self.rowsForThread && bytes < threadCount * Self.bytesForThread
     }
-  }
-
-  init(_ input: any BatchCursor, among threads: [any Loop]) { (self.input, self.threads) = (input, threads) }
-
-  /// Several batches where they are to be shared, and otherwise one; none at the end.
-  func nextRound(mayShare: Bool = true) async throws(SQLError) -> [Batch] {
-    let round = Round(after: rowCount, among: mayShare ? threads : [])
-    var (batches, count, bytes): ([Batch], Int, Int) = ([], 0, 0)
-    repeat {
-      guard !isOver, let batch = try await input.next() else {
-        isOver = true
-        break
-      }
-      batches.append(batch)
-      (count, bytes) = (count + batch.count, bytes + batch.sizeEstimate)
-    } while round.hasRoom(rows: count, bytes: bytes)
-    rowCount += count
-    return batches
   }
 
   /// - Parameter work: gets the number of its thread, and that one's batches.

@@ -185,7 +185,7 @@ extension Executor {
     }
     let cursor = try await copy.open(query)
     switch subquery.kind {
-    case .exists: return .value(.bool(try await cursor.next() != nil))
+    case .exists: return .value(.bool(try await cursor.nextRows() != nil))
     case .scalar: return .value(try await cursor.onlyRow()?[0] ?? .null)
     case .array:
       let rows = try await copy.all(of: cursor, "A subquery")
@@ -199,11 +199,11 @@ extension Executor {
     }
   }
 
-  /// All rows of a cursor, as far as memory goes.
-  package func all(of cursor: any RowCursor, _ what: String) async throws(SQLError) -> [Row] {
+  /// All rows of an operator, as far as memory goes.
+  package func all(of cursor: any Operator, _ what: String) async throws(SQLError) -> [Row] {
     let memory = limits.share()
     var (all, size): ([Row], Int) = ([], 0)
-    while let rows = try await cursor.next() {
+    while let rows = try await cursor.nextRows() {
       for row in rows { size += row.sizeEstimate }
       guard memory.holds(size) else { throw .tooMuchMemory(what, memory) }
       all += rows
@@ -212,11 +212,11 @@ extension Executor {
   }
 }
 
-extension RowCursor {
+extension Operator {
   /// - Throws: 21000 where there are several.
   fileprivate func onlyRow() async throws(SQLError) -> Row? {
-    guard let rows = try await next() else { return nil }
-    guard rows.count == 1, try await next() == nil else { throw .moreThanOneRow }
+    guard let rows = try await nextRows() else { return nil }
+    guard rows.count == 1, try await nextRows() == nil else { throw .moreThanOneRow }
     return rows[0]
   }
 }

@@ -84,22 +84,10 @@ final class TermList {
     return try path.relation.documentKey(keyValues: leading + [.bytes(term)] + owner)
   }
 
-  private func batch(of owners: [Row]) -> Batch {
-    let places = Array(types.indices)
-    var builder = BatchBuilder(types: types, places: places)
-    for owner in owners { builder.append(owner, at: places) }
-    return builder.finish()
-  }
+  private func batch(of owners: [Row]) -> Batch { Batch(owners, types: types) }
 
   private func rows(_ entries: KeySelection, limit: Int?) async throws(SQLError) -> [Row] {
-    let read = read(entries, limit: limit)
-    var owners: [Row] = []
-    if let found = executor.readAtOnce(read) {
-      owners = found
-    } else {
-      let batches = try await executor.read(read)
-      while let more = try await batches.next() { owners += more }
-    }
+    let owners = try await executor.allRows(of: read(entries, limit: limit))
     await executor.budget?.charge(1 + owners.count / 4)
     return owners
   }

@@ -271,6 +271,7 @@ final class TreeDescriber {
     node = node.standing(for: plan)
     node.reads = plan
     if scan.direction == .backward { node.turnBackward() }
+    if let fallback = scan.fallback, isAtGateway { node.add("Table Scan Beyond", "\(fallback.entriesMax) entries") }
     if let alias = scan.alias { node.rename(to: alias) }
     let table = scan.alias ?? scan.access.table.name
     let deparser = scans.deparser(verbatim: scan.access.relation.columns.map { qualified($0.name, by: table) })

@@ -57,7 +57,7 @@ extension FunctionLibrary {
           hint: "Call the function in an UPDATE.")
       })
     define(.withElements, .typed(calledWithElements))
-    for id in [FunctionID.valueQuery, .stableValueQuery] { define(id, .general(ValueQuery.value)) }
+    defineQueries()
     // Monitors ask for the age of the catalog's oldest ids, which are the first ones. Migrations order rows by the age of `xmin`,
     // and run on empty tables in a new database.
     for (name, first) in [("xid_age", UInt32(3)), ("mxid_age", 1)] {

@@ -116,11 +116,13 @@ final class Optimizer {
   }
 
   /// Chooses the way to the rows that the tablets change themselves.
-  /// - Returns: nil where the condition has a subquery that they cannot run.
+  /// - Returns: nil where the condition has a subquery that they cannot run, or needs the session's catalog.
   private func planned(_ given: ChangePlan.Direct, of table: TableDescriptor) -> ChangePlan.Direct? {
-    guard given.filter?.columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase }) ?? true else { return nil }
+    guard given.filter?.columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase }) ?? true,
+      given.filter?.mayNeedCatalog != true
+    else { return nil }
     var scan = Relation.Scan(table: table, facts: TableFacts(table, in: planning.catalog), alias: nil, firstID: 0)
-    scan.conditions = given.filter?.conjuncts ?? []
+    scan.conditions = Simplifier(planning: planning).conditions(given.filter?.conjuncts ?? [])
     scan.isLocked = true
     let relation = KnownValuesAsConstants(planning).apply(to: Relation(.scan(scan)), needing: [])
     let conditions = relation.expressions

@@ -19,12 +19,14 @@ struct Placement {
     place.suitsLeader = planning.context.optimizes && work(of: root).total <= Self.workMax
     for node in nodes {
       switch node.operation {
-      case .scan, .values, .project, .hashJoin, .nestedLoop, .initPlan, .sort, .unique, .limit, .append: break
+      case .scan, .values, .project, .hashJoin, .nestedLoop, .initPlan, .sort, .unique, .limit, .append, .window,
+        .setOperation, .functions, .expand:
+        break
       case .group(let grouping):
         guard grouping.sets == nil else { return nil }
         if grouping.method == .columns { place.suitsLeader = false }
-      case .setOperation, .nearest: place.suitsLeader = false
-      case .functions, .routine, .systemView, .common, .call, .window, .expand, .lock, .readAhead, .present: return nil
+      case .nearest: place.suitsLeader = false
+      case .routine, .systemView, .common, .call, .lock, .readAhead, .present: return nil
       }
       var budget = LoopBudget()
       budget.charge(node.expressions) { !planning.values.lacksParameter(of: $0) }
@@ -46,7 +48,9 @@ struct Placement {
     switch node.operation {
     case .scan(let scan): return (node.aggregates.isEmpty ? 0 : scan.rowsLookedAt, scan.rowsLookedAt)
     case .group(let grouping) where grouping.presorted.isEmpty: return (total, total)
-    case .sort(_, presortedCount: 0), .hashJoin: return (total, total)
+    case .sort(_, presortedCount: 0), .hashJoin, .setOperation: return (total, total)
+    case .window where node.estimate.startup >= node.inputs[0].estimate.total: return (total, total)
+    case .functions, .expand: return (below.first?.first ?? 0, total + node.estimate.rows)
     case .limit(let limit):
       let count = RowEstimator(planning: planning).rowsRead(by: limit, of: node.inputs[0].estimate.rows)
       return (below[0].first, part(below[0], count, of: node.inputs[0]))

@@ -8,7 +8,7 @@ import SessionState
 package struct PlanCache<Entry> {
   private struct Variant {
     var probes: [ValueProbe]
-    var sizeClasses: [Int]
+    var outcomes: [Int]
     var mode: PlanningContext.Mode
     var entry: Entry
   }
@@ -28,13 +28,13 @@ package struct PlanCache<Entry> {
       if variant.probes.isEmpty { return true }
       let known = values ?? KnownValues(evaluation, of: statement, isGeneric: false)
       values = known
-      return zip(variant.probes, variant.sizeClasses).allSatisfy { $0.sizeClass(known) == $1 }
+      return zip(variant.probes, variant.outcomes).allSatisfy { $0.outcome(known) == $1 }
     }?.entry
   }
 
   package mutating func keep(_ entry: Entry, for made: NewPlan) {
     guard made.isReusable else { return }
-    variants.insert(Variant(probes: made.probes, sizeClasses: made.sizeClasses, mode: made.mode, entry: entry), at: 0)
+    variants.insert(Variant(probes: made.probes, outcomes: made.outcomes, mode: made.mode, entry: entry), at: 0)
     if variants.count > Self.variantsMax { variants.removeLast() }
   }
 }
@@ -43,7 +43,7 @@ package struct PlanCache<Entry> {
 package struct NewPlan: Sendable {
   package let statement: OptimizedStatement
   fileprivate let probes: [ValueProbe]
-  fileprivate let sizeClasses: [Int]
+  fileprivate let outcomes: [Int]
   fileprivate let mode: PlanningContext.Mode
   fileprivate let isReusable: Bool
 
@@ -57,7 +57,7 @@ package struct NewPlan: Sendable {
       context, values, parameterCount: max(bound.parameterTypes.count, bound.userParameterCount + bound.slots.count))
     statement = Optimizer(planning).optimized(bound)
     probes = mode == .generic ? [] : planning.probes
-    sizeClasses = probes.map { $0.sizeClass(values) }
+    outcomes = probes.map { $0.outcome(values) }
     self.mode = context.mode
     // A cancelled search may have stopped early.
     isReusable = !planning.isForOneExecution && (mode != .custom || bound.userParameterCount == 0) && !Task.isCancelled

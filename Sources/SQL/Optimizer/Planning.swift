@@ -13,6 +13,8 @@ package struct PlanningContext: Sendable {
   package var optimizes: Bool
   /// Whether the statement may read as of an earlier time.
   package var readsPast: Bool
+  /// The gateway.
+  package var node: NodeID?
 
   package init(catalog: CatalogSnapshot, settings: PlanSettings, optimizes: Bool, readsPast: Bool) {
     self.catalog = catalog
@@ -48,6 +50,17 @@ final class Planning {
 
   var usesColumnCache: Bool { context.optimizes && catalog.clusterVersion >= ClusterVersion.columnCache }
 
+  /// Whether some of a relation's rows have no replica in the gateway's region.
+  func isDistant(_ relation: TableDescriptor) -> Bool {
+    guard let own = context.node.flatMap({ catalog.nodes[$0]?.place }), catalog.tablespaces[relation.tablespace] != nil
+    else { return false }
+    return catalog.parts(of: relation).contains { part in
+      !part.tablet.replicas.contains { replica in
+        catalog.nodes[replica.node].map { $0.place.cloud == own.cloud && $0.place.region == own.region } == true
+      }
+    }
+  }
+
   /// Takes effort for one alternative.
   func mayCompare() -> Bool {
     effortLeft -= 1
@@ -67,8 +80,10 @@ final class Planning {
 
   /// A column for the values of an expression.
   func newColumn(for value: Expression) -> PlanColumn {
-    guard case .column(let id, _) = value else { return newColumn(value.type) }
-    return newColumn(value.type, facts[id])
+    guard case .column(let id, _) = value else {
+      return newColumn(value.type, ColumnFacts(distinctCount: selectivity.distinctCount(of: value)))
+    }
+    return newColumn(value.type, facts[id].detached)
   }
 
   /// The column that an expression is, if it sorts and compares as that column does.

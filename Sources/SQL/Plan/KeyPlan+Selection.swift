@@ -168,7 +168,8 @@ extension KeyPlan {
     let datum: Datum
     switch expression {
     case .constant(let value, _): datum = value
-    case .parameter(let index, _) where index < context.parameters.count: datum = context.parameters[index]
+    case .parameter(let index, _) where index < context.parameters.count && !context.parameters[index].isNull:
+      datum = context.parameters[index]
     default: datum = try expression.evaluate(row: [], context)
     }
     return datum.isNull ? nil : datum.exactly(as: type)

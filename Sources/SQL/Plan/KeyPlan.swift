@@ -69,3 +69,9 @@ package struct KeyPlan: Sendable {
     return isOverflow ? .max : product
   }
 }
+
+extension FunctionID {
+  /// One column of the key that a `ctid` names, or the different values of that column for an array of them. The arguments are the
+  /// address, the place of the column, and a NULL of each key column's type.
+  package static let keyOfAddress = FunctionID(9194)
+}

@@ -29,11 +29,13 @@ package struct PlanSettings: Equatable, Sendable {
     case knownValues = "known_values"
     case pruning
     case limitBelowWindow = "limit_below_window"
+    case lateRows = "late_rows"
   }
 
   package private(set) var disabledMethods: Set<Method> = []
   package private(set) var cacheMode = CacheMode.auto
   package private(set) var disabledRule: Rule?
+  package private(set) var prunesPartitions = true
 
   package init() {}
 
@@ -41,6 +43,7 @@ package struct PlanSettings: Equatable, Sendable {
   init(reading value: (String) -> String) {
     disabledMethods = Set(Method.allCases.filter { value($0.rawValue) == "off" })
     cacheMode = CacheMode(rawValue: value("plan_cache_mode")) ?? .auto
+    prunesPartitions = value("enable_partition_pruning") != "off"
     disabledRule = Rule(rawValue: value("apus.disabled_rule"))
   }
 }

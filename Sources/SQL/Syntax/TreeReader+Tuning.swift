@@ -4,7 +4,7 @@ extension TreeReader {
   func tuning(_ tag: String, _ body: ParseNode) -> StatementSyntax? {
     let kind = body.peek("removeType") ?? body.peek("objtype") ?? body.peek("objectType") ?? body.peek("renameType")
     let isOfStatistics = kind?.string == "OBJECT_STATISTIC_EXT"
-    let notice = "extended statistics are not kept"
+    let notice = "statistics objects are not kept: ANALYZE finds dependent columns by itself"
     switch tag {
     case "CreateStatsStmt": return .needless(command: "CREATE STATISTICS", notice: notice)
     case "AlterStatsStmt": return .needless(command: "ALTER STATISTICS", notice: notice)

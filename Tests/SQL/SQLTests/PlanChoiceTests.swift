@@ -23,6 +23,19 @@ import Testing
     ("SELECT * FROM parcels ORDER BY weight DESC NULLS LAST, status, id LIMIT 5", 60),
     ("SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id DESC) n FROM parcels) p WHERE n BETWEEN 6 AND 10", 20),
     ("SELECT id, row_number() OVER (ORDER BY id) FROM parcels ORDER BY id LIMIT 5", 20),
+    ("SELECT * FROM (SELECT id, rank() OVER (ORDER BY weight) n FROM parcels) p WHERE n <= 5", 100),
+    (
+      "SELECT * FROM (SELECT id, weight - lag(weight) OVER (ORDER BY id) d FROM parcels) p WHERE d > 0 ORDER BY id LIMIT 2",
+      100
+    ),
+    ("WITH p AS MATERIALIZED (SELECT * FROM parcels ORDER BY id) SELECT * FROM p LIMIT 5", 100),
+    (
+      "SELECT * FROM parcels ORDER BY CASE WHEN 'a' = 'b' THEN weight END, CASE WHEN 'a' = 'a' THEN id END LIMIT 5", 100
+    ),
+    ("SELECT * FROM parcels p WHERE 1 IS NULL OR EXISTS (SELECT FROM users u WHERE u.id = p.id AND u.id = 7)", 100),
+    ("SELECT * FROM parcels ORDER BY weight, id LIMIT 5 OFFSET 300", 320),
+    ("SELECT * FROM parcels WHERE NOT (id > 10 OR status = 'lost')", 100),
+    ("SELECT * FROM parcels WHERE ctid IN (SELECT ctid FROM parcels WHERE receiver = 7)", 100),
     (
       "SELECT * FROM users u JOIN parcels p ON p.id = (SELECT max(id) FROM parcels WHERE receiver = u.id) WHERE u.id < 6",
       60
@@ -66,6 +79,41 @@ import Testing
         let found = await session.transcript("BEGIN; SET LOCAL apus.disabled_rule = \(rule); \(query); COMMIT")
         #expect(found.split(separator: "\n").dropFirst(2).dropLast().sorted() == expected, "\(rule): \(query)")
       }
+    }
+  }
+
+  @Test("Estimates know indexed expressions, common terms and dependent columns")
+  func estimates() async throws {
+    let session = try await begin()
+    let setup = """
+      CREATE TABLE places (id int PRIMARY KEY, city int, country int, floor int, name text, tags text[], facts jsonb);
+      CREATE INDEX ON places (upper(name));
+      INSERT INTO places SELECT g, g % 40, g % 40 / 4, g / 40 % 10, CASE WHEN g % 10 = 0 THEN 'n' || g ELSE 'Home' END,
+        ARRAY['all', 't' || g % 4, 'own' || g], jsonb_build_object('open', g % 2 = 0) FROM generate_series(1, 800) g
+      """
+    try #require(await !session.transcript(setup).contains("ERROR"))
+    _ = await session.transcript("ANALYZE places")
+    let conditions = [
+      ("upper(name) = 'HOME'", 720), ("tags @> '{all}'", 800), ("'t1' = ANY (tags)", 200), ("tags && '{own7}'", 1),
+      (#"facts @> '{"open": true}'"#, 400), ("city = 9 AND country = 2", 20), ("city = 9 AND floor = 2", 2),
+    ]
+    for (condition, rows) in conditions {
+      let plan = await session.transcript("EXPLAIN SELECT * FROM places WHERE \(condition)")
+      let estimate = try #require(plan.firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) }, "\(plan)")
+      #expect((rows / 2...2 * rows).contains(estimate), "\(plan)")
+    }
+  }
+
+  @Test("A range with an unknown bound takes the index for few rows, and the table for many")
+  func unknownBound() async throws {
+    let session = try await begin()
+    _ = await session.transcript("INSERT INTO parcels SELECT g, 'new', 1, g FROM generate_series(1601, 3000) g")
+    _ = await session.transcript("ANALYZE parcels")
+    for (distance, count, rowsMax) in [(5, 5, 20), (4_000, 2_998, 3_200)] {
+      let query = "SELECT count(status) FROM parcels WHERE weight > (SELECT max(weight) FROM parcels) - \(distance)"
+      let plan = await session.transcript("EXPLAIN ANALYZE \(query)")
+      #expect(figure("Storage Rows Read", in: plan) <= rowsMax, "\(plan)")
+      #expect(await session.transcript(query).split(separator: "\n").contains("\(count)"))
     }
   }
 

@@ -103,8 +103,8 @@ struct UpdateOrder {
   private func each(of keeper: RowKeeper, _ body: (Leaf, ArraySlice<Datum>) async throws(SQLError) -> Void)
     async throws(SQLError)
   {
-    let cursor = try await keeper.finish().cursor
-    while let rows = try await cursor.next() {
+    let cursor = try await keeper.finish().reader
+    while let rows = try await cursor.nextRows() {
       for row in rows {
         if case .oid(let id) = row[0], let leaf = epoch.leaves[TableID(id)] { try await body(leaf, row.dropFirst()) }
       }

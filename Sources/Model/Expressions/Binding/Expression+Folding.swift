@@ -13,6 +13,7 @@ extension Expression {
 
   private func fold(_ context: EvaluationContext, upTo limit: Volatility) -> Expression {
     if case .parameter(let index, let type) = self {
+      if let error = context.failures[index] { return .raising(error, as: type) }
       return context.parameters.indices.contains(index) ? .constant(context.parameters[index], type) : self
     }
     switch self {
@@ -38,12 +39,15 @@ extension Expression {
     default: break
     }
     guard folded.ownVolatility <= limit, !folded.operands.isEmpty || folded.isCall else { return folded }
-    guard folded.operands.allSatisfy(\.isConstant), let value = try? folded.evaluate(row: [], context),
-      !folded.grows(into: value)
-    else {
-      return folded.ownVolatility == .stable ? .inSession(context.session, folded) : folded
+    var unfolded: Expression { folded.ownVolatility == .stable ? .inSession(context.session, folded) : folded }
+    guard folded.operands.allSatisfy(\.isConstant) else { return unfolded }
+    do throws(SQLError) {
+      let value = try folded.evaluate(row: [], context)
+      return folded.grows(into: value) ? unfolded : .constant(value, folded.type)
+    } catch {
+      // A tablet could not meet this error again.
+      return error.state != .queryCanceled && unfolded.needsCatalog ? .raising(error, as: folded.type) : unfolded
     }
-    return .constant(value, folded.type)
   }
 
   /// Whether a plan would be far larger with the value: `repeat('x', 60000000)` is computed where it is needed.

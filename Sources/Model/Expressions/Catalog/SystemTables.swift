@@ -146,7 +146,7 @@ extension BuiltinFunction {
         id: .domainRule, name: "domain_rule", kind: .function,
         argumentTypes: [.anyElement, .oid, .text, .bytea, .boolean],
         variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .stable),
-    ] + ofCollations + ofValueQueries
+    ] + ofCollations + ofValueQueries + ofFailures
 }
 
 extension FunctionID {

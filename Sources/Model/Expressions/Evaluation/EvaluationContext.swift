@@ -9,6 +9,8 @@ package final class EvaluationContext: Sendable {
   package var settings: FormatSettings { session.settings }
   /// The values of `$1`, `$2`, …; each has its parameter's type already.
   package let parameters: [Datum]
+  /// By the numbers of parameters whose subqueries have failed. Their values are NULL.
+  let failures: [Int: SQLError]
   /// 64 uniformly distributed bits (`random`, `gen_random_uuid`).
   package let random: @Sendable () -> UInt64
   /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).
@@ -29,15 +31,17 @@ package final class EvaluationContext: Sendable {
   ) {
     self.init(
       SessionContext(statementTime: statementTime, transactionTime: transactionTime, settings: settings),
-      parameters: parameters, random: random ?? PredictableSequence(seed: UInt64(bitPattern: statementTime)).next,
+      parameters: parameters, failures: [:],
+      random: random ?? PredictableSequence(seed: UInt64(bitPattern: statementTime)).next,
       clock: clock ?? { statementTime }, isCanceled: isCanceled)
   }
 
   private init(
-    _ session: SessionContext, parameters: [Datum], random: @escaping @Sendable () -> UInt64,
+    _ session: SessionContext, parameters: [Datum], failures: [Int: SQLError], random: @escaping @Sendable () -> UInt64,
     clock: @escaping @Sendable () -> Int64, isCanceled: (@Sendable () -> Bool)?, letters: Letters = .unicode
   ) {
     self.letters = letters
+    self.failures = failures
     self.session = session
     self.parameters = parameters
     self.random = random
@@ -47,17 +51,40 @@ package final class EvaluationContext: Sendable {
 
   /// The same, in which a call that may take long fails once the condition holds.
   package func stopping(when isCanceled: @escaping @Sendable () -> Bool) -> EvaluationContext {
-    EvaluationContext(session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled)
+    EvaluationContext(
+      session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled)
   }
 
   /// The same with other parameters.
   package func with(parameters: [Datum]) -> EvaluationContext {
-    EvaluationContext(session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled)
+    EvaluationContext(
+      session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled)
+  }
+
+  /// The same with room for the parameters that a plan sets.
+  package func withParameters(atLeast count: Int) -> EvaluationContext {
+    count > parameters.count
+      ? with(parameters: parameters + repeatElement(.null, count: count - parameters.count)) : self
+  }
+
+  /// The same for a statement that numbers its parameters anew.
+  package func ofOtherStatement(parameters: [Datum]) -> EvaluationContext {
+    EvaluationContext(
+      session, parameters: parameters, failures: [:], random: random, clock: clock, isCanceled: isCanceled)
+  }
+
+  /// The same, in which reading a parameter raises an error.
+  package func raising(_ error: SQLError, for parameter: Int) -> EvaluationContext {
+    var all = failures
+    all[parameter] = error
+    return EvaluationContext(
+      session, parameters: parameters, failures: all, random: random, clock: clock, isCanceled: isCanceled)
   }
 
   func knowing(_ letters: Letters) -> EvaluationContext {
     EvaluationContext(
-      session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled, letters: letters)
+      session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled,
+      letters: letters)
   }
 
   /// - Throws: 57014 where the statement is to stop.
@@ -70,7 +97,8 @@ package final class EvaluationContext: Sendable {
     if session === self.session { return self }
     return other.withLock { other in
       if let other, other.session === session { return other }
-      let new = EvaluationContext(session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled)
+      let new = EvaluationContext(
+        session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled)
       other = new
       return new
     }

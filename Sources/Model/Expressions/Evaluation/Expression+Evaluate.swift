@@ -192,6 +192,7 @@ extension EvaluationContext {
     guard parameters.indices.contains(index) else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(index &+ 1)")
     }
+    if case .null = parameters[index], let error = failures[index] { throw error }
     return parameters[index]
   }
 }

@@ -17,6 +17,19 @@ extension Expression {
   /// The same of an expression that a descriptor keeps.
   package var storedNeedsCatalog: Bool { contains { $0.ownVolatility == .stable && $0.asksCatalog(nil) } }
 
+  /// Of an expression of a plan: whether some execution may find that it `needsCatalog`. What reads no row is a constant by then.
+  package var mayNeedCatalog: Bool {
+    contains { node in
+      guard node.ownVolatility == .stable, !node.operands.isEmpty,
+        !node.columnsUsed.isEmpty || node.volatility == .volatile
+      else { return false }
+      let folded = node.mapOperands {
+        $0.columnsUsed.isEmpty && $0.volatility < .volatile ? .constant(.null, $0.type) : $0
+      }
+      return folded.asksCatalog(nil) || folded.contains { $0.type.composite != nil }
+    }
+  }
+
   /// Of a node that is stable.
   private func asksCatalog(_ names: ObjectNames?) -> Bool {
     if case .call(let id, _, _) = self, let name = FunctionCatalog.function(id)?.name,

@@ -40,7 +40,7 @@ package enum TermKind: UInt8, Sendable {
   }
 
   /// The terms of a value that is not NULL.
-  func terms(of value: Datum, as type: SQLType) throws(SQLError) -> [IndexTerm] {
+  package func terms(of value: Datum, as type: SQLType) throws(SQLError) -> [IndexTerm] {
     switch (self, value) {
     case (.value, _): return [try Self.ordered(value, as: type)]
     case (.elements, .array(let array)):
@@ -61,7 +61,7 @@ package enum TermKind: UInt8, Sendable {
   }
 
   /// The rows for which `key operator value` can be true.
-  func query(_ name: String, _ value: Datum, as type: SQLType, _ settings: SearchSettings) throws(SQLError)
+  package func query(_ name: String, _ value: Datum, as type: SQLType, _ settings: SearchSettings) throws(SQLError)
     -> TermQuery
   {
     switch (self, value) {

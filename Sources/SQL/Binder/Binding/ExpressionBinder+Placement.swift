@@ -72,7 +72,8 @@ extension ExpressionBinder {
   package mutating func tableOID(of source: TableSource, at location: Int?) -> Expression {
     context.roles.targetReads.note(read: source.scope.columns[0])
     guard let position = source.table.partitionPosition else {
-      return .constant(.oid(source.table.id.rawValue), SQLType(.oid))
+      return nulled(
+        .constant(.oid(source.table.id.rawValue), SQLType(.oid)), withoutRowOf: source.scope, [], at: location)
     }
     let number = seen(source.scope.value(at: position), named: "tableoid", at: location)
     let clauses = context.catalog.partitions(of: source.table).compactMap { object in

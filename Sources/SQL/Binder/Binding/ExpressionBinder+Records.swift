@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Plan
 import Schema
 import Syntax
 import Values
@@ -38,11 +39,26 @@ extension ExpressionBinder {
     {
       record = .call(.record, record.operands, context.rowType(of: relation))
     }
-    guard row.scope.isOptional, !values.isEmpty else { return record }
-    // Behind an outer join there may be no row, which is another thing than a row of NULLs. Such a row counts as none here.
-    return .when(
-      [WhenClause(condition: .and(values.map { .isNull($0) }), result: .constant(.null, record.type))],
-      otherwise: record, record.type)
+    return nulled(record, withoutRowOf: row.scope, values, at: syntax.location)
+  }
+
+  /// A value of a relation's row, which is NULL where an outer join has found none.
+  /// - Parameter columns: without a witness, a row in which all of these are NULL counts as none.
+  mutating func nulled(_ value: Expression, withoutRowOf scope: Scope, _ columns: [Expression], at location: Int?)
+    -> Expression
+  {
+    guard scope.isOptional else { return value }
+    var witnesses = columns
+    if let position = scope.witness {
+      let column = scope.columns[position]
+      if scopes.list.contains(where: { $0.name == scope.name && $0.offset == scope.offset }) {
+        witnesses = [seen(scope.value(at: position), named: "\(scope.name).*", at: location)]
+      } else {
+        witnesses = [parameters.outerColumn([scope.name, column.name], column.type, at: nil)]
+      }
+    }
+    guard let isAbsent = Expression.conjunction(witnesses.map { .isNull($0) }) else { return value }
+    return .when([WhenClause(condition: isAbsent, result: .constant(.null, value.type))], otherwise: value, value.type)
   }
 
   /// `t.f` as `f(t)`, where the relation has no such column and a user's function has the name (PostgreSQL manual, 8.16.5).

@@ -18,6 +18,8 @@ package struct Scope: Sendable {
   var isOpen = true
   /// Whether an outer join may put NULLs in the place of its rows.
   var isOptional = false
+  /// The position of a column that is NULL only in these rows.
+  var witness: Int?
   /// Whether it is a function that yields single values. Its name then stands for the value, not for a row.
   var isScalar = false
   /// Where the text names it, if it is a table or view.
@@ -49,6 +51,7 @@ package struct Scope: Sendable {
       name: alias ?? table.name, schema: alias == nil ? table.schema : nil,
       hiddenName: alias == nil ? nil : table.name, columns: columns)
     for position in columns.indices { self.columns[position].domain = table.columns[position].domain?.type }
+    witness = table.isStored ? table.keyPositions.last : nil
     try rename(columnAliases, at: location)
   }
 

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -27,16 +28,25 @@ extension StatementBinder {
   /// - Parameters:
   ///   - visible: the relations before it, which LATERAL may name.
   ///   - width: of the wide row so far; the item's columns go behind it.
+  ///   - isOptional: whether an outer join may put NULLs in the place of its rows.
   private mutating func bindItem(
-    _ item: FromSyntax, behind visible: [Scope], at width: inout Int
+    _ item: FromSyntax, behind visible: [Scope], at width: inout Int, isOptional: Bool = false
   ) throws(SQLError) -> (JoinTree, [Scope]) {
-    if case .join(let join) = item { return try bindJoin(join, behind: visible, at: &width) }
+    if case .join(let join) = item { return try bindJoin(join, behind: visible, at: &width, isOptional: isOptional) }
     var (source, scope, lateral) = try bindRelation(item, behind: visible)
     if locksRows, case .subquery(let query) = source, query.securedTable == nil,
       let wide = query.withTableRow ?? query.withViewsMerged.withTableRow
     {
       scope.columns += wide.columns[scope.columns.count...].map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
       source = .subquery(wide)
+    }
+    if isOptional, !locksRows, scope.witness == nil, !scope.columns.contains(where: \.isHidden),
+      let marked = source.withWitness
+    {
+      scope.witness = scope.columns.count
+      // No identifier has this character, and a subquery needs a name to read the column.
+      scope.columns.append(ScopeColumn(name: "\0", type: .boolean, isHidden: true))
+      source = .subquery(marked)
     }
     scope.offset = width
     width += scope.columns.count
@@ -237,10 +247,13 @@ extension StatementBinder {
   // MARK: - Joins
 
   private mutating func bindJoin(
-    _ join: JoinSyntax, behind visible: [Scope], at width: inout Int
+    _ join: JoinSyntax, behind visible: [Scope], at width: inout Int, isOptional: Bool = false
   ) throws(SQLError) -> (JoinTree, [Scope]) {
-    let (left, leftScopes) = try bindItem(join.left, behind: visible, at: &width)
-    let (right, rightScopes) = try bindItem(join.right, behind: visible + leftScopes, at: &width)
+    let (left, leftScopes) = try bindItem(
+      join.left, behind: visible, at: &width, isOptional: isOptional || join.kind == .right || join.kind == .full)
+    let (right, rightScopes) = try bindItem(
+      join.right, behind: visible + leftScopes, at: &width,
+      isOptional: isOptional || join.kind == .left || join.kind == .full)
     try Self.requireDistinctNames(leftScopes, rightScopes)
     if join.kind == .right || join.kind == .full, right.reads(left) {
       throw SQLError(
@@ -432,5 +445,18 @@ extension BindingContext {
       table.columns.allSatisfy({ $0.domain == nil })
     else { return nil }
     return table.columns.filter { !$0.isHidden }.map { JSONRecords.Column($0.name, $0.type) }
+  }
+}
+
+extension RowSource {
+  /// The rows of a query with one more column, which is never NULL; nil for any other source.
+  fileprivate var withWitness: SelectPlan? {
+    switch self {
+    case .subquery, .common: break
+    default: return nil
+    }
+    var query = SelectPlan(allOf: self, (types + [.boolean]).map { ResultColumn(name: "?column?", type: $0) })
+    query.shape.projection[types.count] = .constant(.bool(true), .boolean)
+    return query
   }
 }

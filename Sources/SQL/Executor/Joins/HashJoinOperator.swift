@@ -28,8 +28,8 @@ final class HashJoinOperator: Operator {
   private let context: EvaluationContext
   private let demand: Demand
   private let memory: MemoryShare?
-  private var left: JoinSide
-  private var right: JoinSide?
+  private var left: BatchInput
+  private var right: BatchInput?
   /// The join of the left side with the current part of the right one.
   private var part: HashedPart?
   private var earlier: EarlierParts?
@@ -45,11 +45,11 @@ final class HashJoinOperator: Operator {
     self.run = run
     self.context = context
     self.demand = demand
-    self.left = JoinSide(left, at: 0..<plan.leftWidth, of: plan.types)
+    self.left = BatchInput(left, at: 0..<plan.leftWidth, of: plan.types)
     memory = run.executor.map { MemoryShare(of: $0.limits.memory) }
   }
 
-  private var bytesMax: Int { run.executor?.limits.memoryBytesMax ?? .max }
+  private var bytesMax: Int { run.limits?.memoryBytesMax ?? .max }
 
   func next() throws(SQLError) -> Step {
     while !isOver {
@@ -82,7 +82,7 @@ final class HashJoinOperator: Operator {
       if case .full = plan.join.type {} else { isOver = left.isOver && left.rowCount == 0 }
       if isOver { return nil }
       let own = Demand(takesColumns: true, sieves: try sieves())
-      right = JoinSide(
+      right = BatchInput(
         try plan.openRight(run, context, own), at: plan.leftWidth..<plan.leftWidth + plan.rightWidth, of: plan.types)
     }
     guard let right else { return nil }
@@ -101,7 +101,7 @@ final class HashJoinOperator: Operator {
     }
     if !right.isOver, earlier == nil {
       earlier = EarlierParts()
-      try left.keepForReplay(run.executor?.limits)
+      try left.keepForReplay(run.limits)
     }
     earlier?.isLastPart = right.isOver
     part = try HashedPart(plan.join, hashing: right, streaming: left, after: earlier, run, context)

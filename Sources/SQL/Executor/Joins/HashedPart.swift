@@ -18,7 +18,7 @@ final class EarlierParts {
 /// threads pair the next batches.
 final class HashedPart: Operator {
   private let type: JoinType
-  private let streamed: JoinSide
+  private let streamed: BatchInput
   private let prober: JoinProber
   private let earlier: EarlierParts?
   private let run: Run
@@ -39,7 +39,8 @@ final class HashedPart: Operator {
 
   /// - Parameter join: its left side is the streamed one.
   init(
-    _ join: HashJoin, hashing side: JoinSide, streaming streamed: JoinSide, after earlier: EarlierParts?, _ run: Run,
+    _ join: HashJoin, hashing side: BatchInput, streaming streamed: BatchInput, after earlier: EarlierParts?,
+    _ run: Run,
     _ context: EvaluationContext
   ) throws(SQLError) {
     type = join.type
@@ -83,15 +84,8 @@ final class HashedPart: Operator {
 
   private func beginBatches() throws(SQLError) -> Step? {
     let round = SharedBatches.Round(after: rowsBefore, among: threads)
-    if let step = try streamed.gather(while: { round.hasRoom(rows: $0.rowCount, bytes: $0.bytes) }) { return step }
-    var batches: [Batch] = []
-    var rows = 0
-    var bytes = 0
-    while batches.isEmpty || round.hasRoom(rows: rows, bytes: bytes), let batch = streamed.take() {
-      batches.append(batch)
-      rows += batch.count
-      bytes += batch.sizeEstimate
-    }
+    if let step = try streamed.gather(round) { return step }
+    let batches = streamed.take(round)
     guard let first = batches.first else { return lonelyHashedRows().map(Step.columns) ?? .end }
     guard batches.count > 1 else {
       ahead = [try prober.begin(first)]

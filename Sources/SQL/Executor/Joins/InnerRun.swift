@@ -16,6 +16,8 @@ final class InnerRun {
   /// The part of `bytes` that `KnownRuns` has counted.
   fileprivate var countedBytes = 0
   private(set) var isOver = false
+  /// Of `= ANY`: the values of its rows so far, which each outer row looks up.
+  var members = (values: Set<GroupKey>(), hasNull: false, rowCount: 0)
   /// What stopped it while it ran ahead of its turn.
   private var obstacle: Result<Step, SQLError>?
 

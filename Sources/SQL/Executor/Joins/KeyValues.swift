@@ -39,13 +39,14 @@ final class KeyValues {
   }
 
   /// `column IN (…)`; nil where there are too many values.
-  func list(for column: Expression) -> Expression? {
+  func list(for column: Expression, atMost wanted: Int = .max) -> Expression? {
+    guard set?.count ?? 0 <= wanted else { return nil }
     var index = KeyIndex(types: [type], nulls: .isValue)
     var constants: [Expression] = []
     for part in parts {
       let before = index.count
       let rows = index.insert([part], rowCount: part.count).firstRows(from: before)
-      if index.count > min(countMax, Self.listedMax) { return nil }
+      if index.count > min(countMax, wanted, Self.listedMax) { return nil }
       for row in rows {
         // Of integers, the other side's type may be narrower: what it cannot hold has no partner.
         guard let value = part.datum(Int(row), as: type).converted(from: type, to: column.type.kind) else { continue }

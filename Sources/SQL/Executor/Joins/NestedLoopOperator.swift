@@ -16,6 +16,8 @@ final class NestedLoopOperator: Operator {
     fileprivate let premise: CompiledExpression?
     /// Over the outer row, and behind it a partner.
     fileprivate let comparison: CompiledExpression?
+    /// Over the outer row, and over a partner.
+    fileprivate let key: (outer: CompiledExpression, inner: CompiledExpression)?
     /// Places in the outer row, and behind them those in the partner or the value.
     fileprivate let output: [Int]
     fileprivate let padding: Row
@@ -27,6 +29,7 @@ final class NestedLoopOperator: Operator {
       self.output = output
       self.comparison = comparison.map { CompiledExpression($0) }
       parameters = plan.parameters.map { CompiledExpression($0.value) }
+      key = plan.key.map { (CompiledExpression($0.left), CompiledExpression($0.right)) }
       premise = plan.premise.map { CompiledExpression($0) }
       padding = Row(repeating: .null, count: innerWidth)
     }
@@ -70,7 +73,7 @@ final class NestedLoopOperator: Operator {
     self.context = context
     stepRows = min(max(1, demand.expected ?? .max), Batch.usualCount)
     width = min(stepRows, Self.widthMax)
-    known = KnownRuns(loop.plan, run.executor?.limits)
+    known = KnownRuns(loop.plan, run.limits)
   }
 
   func next() throws(SQLError) -> Step {
@@ -195,6 +198,13 @@ final class NestedLoopOperator: Operator {
       if isOver { try append(turn.row, [turn.partners == nil ? .null : try array(of: turn.values, column.type)]) }
     case .quantified(_, _, let isAll):
       turn.position += rows.count
+      if let key = loop.key, let partners = turn.partners, partners.droppedCount == 0, !rows.isEmpty {
+        let found = try membership(of: turn.row, among: partners, by: key)
+        if found.isNull { turn.values = [.null] }
+        guard isOver || found.isIdentical(to: .bool(true)) else { return false }
+        try append(turn.row, [found])
+        return true
+      }
       try run.charge(rows.count / 8)
       // Kleene's OR over all rows, or AND.
       for partner in rows {
@@ -209,6 +219,23 @@ final class NestedLoopOperator: Operator {
       if isOver { try append(turn.row, turn.partners == nil || !turn.values.isEmpty ? [.null] : [.bool(isAll)]) }
     }
     return isOver
+  }
+
+  /// `= ANY` over the rows that a run has so far.
+  private func membership(
+    of row: Row, among partners: InnerRun, by key: (outer: CompiledExpression, inner: CompiledExpression)
+  ) throws(SQLError) -> Datum {
+    func hashed(_ value: Datum) -> GroupKey {
+      GroupKey([value.exactly(as: .int8)?.groupable(as: key.inner.type.kind) ?? value])
+    }
+    for partner in partners.rows(from: partners.members.rowCount) {
+      let value = try key.inner.evaluate(partner, context)
+      if value.isNull { partners.members.hasNull = true } else { partners.members.values.insert(hashed(value)) }
+    }
+    partners.members.rowCount = partners.count
+    let value = try key.outer.evaluate(row, context)
+    if !value.isNull, partners.members.values.contains(hashed(value)) { return .bool(true) }
+    return value.isNull || partners.members.hasNull ? .null : .bool(false)
   }
 
   private func array(of values: Row, _ type: SQLType) throws(SQLError) -> Datum {

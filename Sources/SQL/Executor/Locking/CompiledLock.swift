@@ -23,12 +23,12 @@ struct CompiledLock: Sendable {
     lockedScan = LockedScan(node)
   }
 
-  func open(_ executor: Executor, _ demand: Demand) async throws(SQLError) -> any RowCursor {
+  func open(_ executor: Executor, _ demand: Demand) async throws(SQLError) -> any Operator {
     let rows = try await lockedRows(executor, demand)
     return executor.rowLockFlag?.watching(rows) ?? rows
   }
 
-  private func lockedRows(_ executor: Executor, _ demand: Demand) async throws(SQLError) -> any RowCursor {
+  private func lockedRows(_ executor: Executor, _ demand: Demand) async throws(SQLError) -> any Operator {
     guard let transaction = executor.transaction else {
       throw SQLError(.internalError, "row locks without a transaction")
     }
@@ -39,9 +39,10 @@ struct CompiledLock: Sendable {
     if let locked = lockedScan, !hasWritten {
       let reader = executor.counting(locked.node)
       if mayStopEarly {
-        guard let locker = try await TableLocker(locked, reader) else { return ListCursor([]) }
-        return LockingCursor(
-          locker, locker.leaderChooses ? .chosenByLeader(executor.catalog.map) : batching(executor), wanted: wanted)
+        guard let locker = try await TableLocker(locked, reader) else { return ListedRows([]) }
+        return OrderedLocks(
+          locker, locker.leaderChooses ? .chosenByLeader(executor.catalog.map) : batching(executor), wanted: wanted
+        ).rows
       }
       // The tablets lock their rows side by side, each in the order of its keys.
       if plan.hasOrder && locked.locking.policy.waits ? try isInOrder(locked, executor) : true {
@@ -49,14 +50,13 @@ struct CompiledLock: Sendable {
         if let counters = executor.counters {
           rows = CountingOperator(rows, counters, locked.node, executor.evaluation.clock)
         }
-        if locked.sort.isEmpty { return Driver(rows) }
-        return Driver(
-          SortOperator(
-            rows, RowSorter(keys: locked.sort, types: locked.scan.output.expressions.map(\.type)), Run(executor)))
+        if locked.sort.isEmpty { return rows }
+        return SortOperator(
+          rows, RowSorter(keys: locked.sort, types: locked.scan.output.expressions.map(\.type)), Run(executor))
       }
     }
     try await transaction.takeSnapshot()
-    return LockingCursor(JoinLocker(self, mayStopEarly: mayStopEarly, executor), batching(executor), wanted: wanted)
+    return OrderedLocks(JoinLocker(self, mayStopEarly: mayStopEarly, executor), batching(executor), wanted: wanted).rows
   }
 
   /// Whether one tablet's scan meets the rows in the query's order.
@@ -67,7 +67,7 @@ struct CompiledLock: Sendable {
       ?? true
   }
 
-  private func batching(_ executor: Executor) -> LockingCursor.Batching {
+  private func batching(_ executor: Executor) -> OrderedLocks.Batching {
     guard executor.settings.optimizes, !plan.hasEffectsBehindSort else { return .single }
     guard plan.hasOrder, plan.locks.contains(where: \.locking.policy.waits) else { return .any }
     return plan.locks.count == 1 ? .ascending(executor.catalog.map) : .single

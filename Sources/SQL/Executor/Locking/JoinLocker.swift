@@ -15,7 +15,7 @@ final class JoinLocker: RowLocker {
   private let mayStopEarly: Bool
   private let executor: Executor
   private let beginning: SavepointMark?
-  private var found: (any RowCursor)?
+  private var found: (any Operator)?
 
   init(_ compiled: CompiledLock, mayStopEarly: Bool, _ executor: Executor) {
     self.compiled = compiled
@@ -28,10 +28,9 @@ final class JoinLocker: RowLocker {
 
   func candidates(_ count: Int) async throws(SQLError) -> [LockCandidate]? {
     if found == nil {
-      found = Driver(
-        try compiled.inputs[0](Run(executor), executor.evaluation, Demand(expected: mayStopEarly ? count : nil)))
+      found = try compiled.inputs[0](Run(executor), executor.evaluation, Demand(expected: mayStopEarly ? count : nil))
     }
-    return try await found?.next()?.map { row throws(SQLError) in
+    return try await found?.nextRows()?.map { row throws(SQLError) in
       LockCandidate(key: try key(of: plan.locks[0], in: compiled.source.map { row[$0] }), row: row)
     }
   }
@@ -70,7 +69,7 @@ final class JoinLocker: RowLocker {
     var parameters = executor.evaluation.parameters
     for (own, value) in zip(plan.source, source) { parameters[own.parameter] = value }
     let own = executor.with(parameters: parameters)
-    return try await Driver(compiled.inputs[isTested ? 2 : 1](Run(own), own.evaluation, .all)).next()?.first
+    return try await compiled.inputs[isTested ? 2 : 1](Run(own), own.evaluation, .all).nextRows()?.first
   }
 
   /// - Returns: the rows with the newest version of the table's part; none where that is deleted or skipped, or the

@@ -21,7 +21,7 @@ extension Executor {
     let table = plan.access.table
     let isSorted = locked.sort.isEmpty
     let direction = plan.direction ?? .forward
-    var rows: any RowCursor
+    var rows: any Operator
     switch plan.access {
     case .index(let path) where isSorted && path.isOneRead:
       try requireReadable(path.index)
@@ -47,17 +47,17 @@ extension Executor {
       if isSorted {
         return pages(of: table, selection, pipeline.filter, direction, leadingTo: table, by: table.keyPositions)
       }
-      rows = TabletCursor(try await read(tableRead(table, selection, pipeline, direction: plan.direction)))
+      rows = AwaitedRows(try await read(tableRead(table, selection, pipeline, direction: plan.direction)))
     case .indexOnly: throw SQLError(.internalError, "a scan of an index alone cannot lock rows")
     }
     if !isSorted, case .rows(let projection, _) = pipeline.output {
       // No LIMIT here: which of the first rows can be locked is not known yet.
-      rows = Driver(
-        SortOperator(AwaitedRows(rows), RowSorter(keys: locked.sort, types: projection.map(\.type)), Run(self)))
+      rows = SortOperator(rows, RowSorter(keys: locked.sort, types: projection.map(\.type)), Run(self))
     }
     let keyCount = table.keyPositions.count
     return { [rows] _ throws(SQLError) in
-      try await rows.next()?.map { row throws(SQLError) in try table.documentKey(keyValues: Array(row.suffix(keyCount)))
+      try await rows.nextRows()?.map { row throws(SQLError) in
+        try table.documentKey(keyValues: Array(row.suffix(keyCount)))
       }
     }
   }
@@ -73,14 +73,7 @@ extension Executor {
     return { count throws(SQLError) in
       guard let selection = rest.take(), selection.firstKey != nil else { return nil }
       let pipeline = RowPipeline(filter: filter, output: .rows(projection: projection, limit: count))
-      let read = self.tableRead(relation, selection, pipeline, direction: direction)
-      var rows: [Row] = []
-      if let found = self.readAtOnce(read) {
-        rows = found
-      } else {
-        let batches = try await self.read(read)
-        while let batch = try await batches.next() { rows += batch }
-      }
+      let rows = try await self.allRows(of: self.tableRead(relation, selection, pipeline, direction: direction))
       guard let last = rows.last else { return nil }
       if rows.count == count {
         let key = try relation.documentKey(keyValues: Array(last.dropFirst(positions.count)))

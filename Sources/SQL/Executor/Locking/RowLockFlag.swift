@@ -11,21 +11,11 @@ package final class RowLockFlag: Sendable {
   package var isSet: Bool { flag.load(ordering: .relaxed) }
 
   /// The same rows. The first one sets the flag.
-  func watching(_ lockedRows: any RowCursor) -> any RowCursor { Cursor(lockedRows, owner: self) }
-
-  private final class Cursor: RowCursor {
-    private let rows: any RowCursor
-    private let owner: RowLockFlag
-
-    init(_ rows: any RowCursor, owner: RowLockFlag) {
-      self.rows = rows
-      self.owner = owner
-    }
-
-    func next() async throws(SQLError) -> [Row]? {
-      let batch = try await rows.next()
-      if batch != nil { owner.flag.store(true, ordering: .relaxed) }
-      return batch
-    }
+  func watching(_ lockedRows: any Operator) -> any Operator {
+    AwaitedRows(rows: { () throws(SQLError) in
+      let rows = try await lockedRows.nextRows()
+      if rows != nil { self.flag.store(true, ordering: .relaxed) }
+      return rows
+    })
   }
 }

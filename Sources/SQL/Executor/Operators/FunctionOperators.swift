@@ -133,9 +133,11 @@ final class ExpandOperator: Operator {
       }
       var isOver = true
       for index in sets.indices {
-        let part = sets[index].next()
-        if part != nil { isOver = false }
-        row.append(part.map { calls[index].column < $0.count ? $0[calls[index].column] : .null } ?? .null)
+        let width = row.count
+        if sets[index].appendNext(to: &row) { isOver = false }
+        if row.count == width + 1, calls[index].column == 0 { continue }
+        let value = row.dropFirst(width + calls[index].column).first ?? .null
+        row.replaceSubrange(width..., with: CollectionOfOne(value))
       }
       if isOver { current = nil } else { made.append(row) }
     }

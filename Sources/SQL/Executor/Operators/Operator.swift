@@ -1,14 +1,15 @@
 import Batches
 import Expressions
+import Operations
 import Values
 
 /// One node of a plan while it runs. It never waits itself: it tells its caller what to wait for.
-protocol Operator: AnyObject {
+package protocol Operator: AnyObject {
   /// After `end`, every call yields `end`.
   func next() throws(SQLError) -> Step
 }
 
-enum Step {
+package enum Step {
   /// At least one.
   case rows([Row])
   /// The same, only for a caller whose demand `takesColumns`.
@@ -78,6 +79,18 @@ extension Operator {
     }
   }
 
+  /// The next rows, at least one, for a reader that may wait; nil at the end.
+  package func nextRows() async throws(SQLError) -> [Row]? {
+    if case .rows(let rows) = try await nextResult() { rows } else { nil }
+  }
+
+  /// Waits for the first rows.
+  /// - Returns: all rows, these among them.
+  package func started() async throws(SQLError) -> any Operator {
+    guard let first = try await nextRows() else { return ListedRows([]) }
+    return AppendOperator([ListedRows(first), self])
+  }
+
   /// The next rows at a leader; nil at the end.
   func nextWithoutWaiting() throws(SQLError) -> [Row]? {
     switch try next() {
@@ -88,48 +101,35 @@ extension Operator {
   }
 }
 
-/// The rows of an operator, for a reader that may wait.
-final class Driver: RowCursor {
-  private let root: any Operator
-
-  init(_ root: any Operator) { self.root = root }
-
-  func next() async throws(SQLError) -> [Row]? {
-    if case .rows(let rows) = try await root.nextResult() { rows } else { nil }
-  }
-}
-
 /// Rows that are there already.
-final class ListedRows: Operator {
+package final class ListedRows: Operator {
   private var rows: [Row]
 
-  init(_ rows: [Row]) { self.rows = rows }
+  package init(_ rows: [Row]) { self.rows = rows }
 
-  func next() -> Step { rows.isEmpty ? .end : .rows(exchange(&rows, with: [])) }
+  package func next() -> Step { rows.isEmpty ? .end : .rows(exchange(&rows, with: [])) }
 }
 
-/// Rows that have to be waited for.
-final class AwaitedRows: Operator {
-  private let fetch: () async throws(SQLError) -> Step
+/// Rows that have to be waited for: from tablets, from a file, or from another thread.
+package final class AwaitedRows: Operator {
+  /// Nil at the end, which frees the source.
+  private var fetch: (() async throws(SQLError) -> Step)?
   private var ready: Step?
 
   /// - Parameter fetch: yields rows, columns or the end.
   init(fetch: @escaping () async throws(SQLError) -> Step) { self.fetch = fetch }
 
-  /// The cursor is opened when its first rows are wanted.
-  convenience init(opening open: @escaping () async throws(SQLError) -> any RowCursor) {
-    var cursor: (any RowCursor)?
-    self.init(fetch: { () throws(SQLError) in
-      if cursor == nil { cursor = try await open() }
-      return try await cursor?.next().map(Step.rows) ?? .end
-    })
+  /// - Parameter rows: yields at least one row, or nil at the end.
+  package convenience init(rows: @escaping () async throws(SQLError) -> [Row]?) {
+    self.init(fetch: { () throws(SQLError) in try await rows().map(Step.rows) ?? .end })
   }
 
-  convenience init(_ cursor: any RowCursor) { self.init(opening: { cursor }) }
+  convenience init(_ batches: any RowBatches) { self.init(rows: { () throws(SQLError) in try await batches.next() }) }
 
-  func next() -> Step {
-    if case .end? = ready { return .end }
-    return ready.take() ?? .wait { () throws(SQLError) in self.ready = try await self.fetch() }
+  package func next() -> Step {
+    if case .end? = ready { fetch = nil }
+    guard let fetch else { return .end }
+    return ready.take() ?? .wait { () throws(SQLError) in self.ready = try await fetch() }
   }
 }
 

@@ -30,7 +30,8 @@ final class UniqueOperator: Operator {
   }
 }
 
-/// Gives each series of rows that tie in some keys to an operator of its own. So a sort or a grouping yields rows before it has read all.
+/// Cuts its input into series where some keys change, and gives each series to an operator of its own. So a sort or a grouping yields rows
+/// before it has read all.
 final class TiesOperator: Operator {
   final class Keys: Sendable {
     fileprivate let projection: Projection
@@ -48,7 +49,9 @@ final class TiesOperator: Operator {
     let keys: Keys
     let context: EvaluationContext
     var waiting: ArraySlice<Row> = []
-    /// Nil before the first row of a series.
+    /// The rows that the series takes whatever their keys are. An operator for each few rows would cost more than its work.
+    var freeCount = 0
+    /// The keys of its last rows; nil before the first of these.
     var current: Row?
 
     init(_ input: any Operator, _ keys: Keys, _ context: EvaluationContext) {
@@ -68,7 +71,9 @@ final class TiesOperator: Operator {
 
     func next() throws(SQLError) -> Step {
       if let step = try fill() { return step }
-      var rows: [Row] = []
+      var rows = Array(waiting.prefix(freeCount))
+      waiting = waiting.dropFirst(rows.count)
+      freeCount -= rows.count
       while let row = waiting.first {
         let own = try keys.projection.output(of: row, context)
         if let current, keys.sorter.compare(current, own) != 0 { break }
@@ -118,40 +123,60 @@ final class TiesOperator: Operator {
       }
       if let step = try series.fill() { return step }
       series.current = nil
+      series.freeCount = min(stepRows, series.waiting.count, 256) - 1
       current = open(series)
     }
   }
 }
 
-/// The rows of several sorted inputs, in that order.
+/// The rows of several sorted inputs, in that order. Of equal rows, those of earlier inputs come first.
 final class MergeOperator: Operator {
-  private var inputs: [(source: any Operator, waiting: ArraySlice<Row>)]
+  private let inputs: [any Operator]
   private let sorter: RowSorter
+  private var waiting: [ArraySlice<Row>]
+  /// The numbers of the inputs that have rows waiting. The one whose row comes next is the last.
+  private var ready: [Int] = []
+  /// Those of the others that have not ended.
+  private var drained: ArraySlice<Int>
 
   init(_ inputs: [any Operator], _ sorter: RowSorter) {
-    self.inputs = inputs.map { ($0, []) }
+    self.inputs = inputs
     self.sorter = sorter
+    waiting = inputs.map { _ in [] }
+    drained = ArraySlice(inputs.indices)
   }
 
   func next() throws(SQLError) -> Step {
-    while let place = inputs.firstIndex(where: \.waiting.isEmpty) {
-      switch try inputs[place].source.next() {
-      case .rows(let rows): inputs[place].waiting = rows[...]
-      case .end: inputs.remove(at: place)
+    while let number = drained.first {
+      switch try inputs[number].next() {
+      case .rows(let rows):
+        waiting[number] = rows[...]
+        insert(number)
+      case .end: break
       case let other: return other
       }
+      drained.removeFirst()
     }
-    if inputs.isEmpty { return .end }
     var rows: [Row] = []
-    while true {
-      var least = 0
-      for place in inputs.indices.dropFirst() where sorter.compare(head(place), head(least)) < 0 { least = place }
-      rows.append(inputs[least].waiting.removeFirst())
-      if inputs[least].waiting.isEmpty || rows.count == Batch.usualCount { return .rows(rows) }
+    while drained.isEmpty, rows.count < Batch.usualCount, let number = ready.popLast() {
+      rows.append(waiting[number].removeFirst())
+      if waiting[number].isEmpty { drained = [number] } else { insert(number) }
     }
+    return rows.isEmpty ? .end : .rows(rows)
   }
 
-  private func head(_ place: Int) -> Row { inputs[place].waiting[inputs[place].waiting.startIndex] }
+  private func insert(_ number: Int) {
+    var places = ready.indices
+    while !places.isEmpty {
+      let middle = (places.lowerBound + places.upperBound) / 2
+      let order = sorter.compare(head(number), head(ready[middle]))
+      let isBefore = order != 0 ? order < 0 : number < ready[middle]
+      places = isBefore ? middle + 1..<places.upperBound : places.lowerBound..<middle
+    }
+    ready.insert(number, at: places.lowerBound)
+  }
+
+  private func head(_ number: Int) -> Row { waiting[number][waiting[number].startIndex] }
 }
 
 extension RowSorter {

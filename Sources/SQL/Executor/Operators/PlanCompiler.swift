@@ -47,10 +47,10 @@ struct PlanCompiler {
       return Self.awaiting { executor, _ throws(SQLError) in try await executor.rows(of: call, arguments) }
     case .systemView(let view, let filter):
       return Self.awaiting { executor, demand in
-        ListCursor(await executor.rows(of: view, where: filter, as: node, demand))
+        ListedRows(await executor.rows(of: view, where: filter, as: node, demand))
       }
     case .common(let table):
-      let open = Self.awaiting { executor, _ throws(SQLError) in try await executor.open(table) }
+      let open = Self.awaiting { executor, demand throws(SQLError) in try await executor.open(table, demand) }
       return { run, context, demand throws(SQLError) in
         if case .memory(let rows)? = run.executor?.commonRows[table] { return ListedRows(rows) }
         return try open(run, context, demand)
@@ -114,11 +114,11 @@ struct PlanCompiler {
       }
     case .group(let grouping): return try opener(of: grouping, at: node, over: open, input)
     case .window(let calls):
-      let own = calls.map { $0.mapped(input.settled) }
-      return { run, context, _ throws(SQLError) in
-        AwaitedRows(
-          WindowStage(
-            Driver(try open(run, context, .all)), own, width: types.count, context, try run.executor(context).limits))
+      let window = try WindowOperator.Compiled(calls.map { $0.mapped(input.settled) }, over: types)
+      return { run, context, demand throws(SQLError) in
+        // Most functions look at the next row.
+        let below = Demand(expected: demand.expected.map { $0 + 1 })
+        return WindowOperator(try open(run, context, below), window, run, context, demand)
       }
     case .expand(let calls):
       let own = calls.map { (call: CompiledSetCall(input.settled($0.call)), column: $0.column) }
@@ -160,7 +160,11 @@ struct PlanCompiler {
       }
     case .readAhead:
       return { run, context, _ throws(SQLError) in
-        AwaitedRows(ReadAheadCursor(Driver(try open(run, context, .all)), try run.executor(context).limits))
+        let rows = try open(run, context, .all)
+        let limits = try run.executor(context).limits
+        return LateOperator { () throws(SQLError) in
+          try await rows.kept(by: "A query that calls a volatile function", limits).reader
+        }
       }
     default:
       return { run, context, demand throws(SQLError) in try open(run.part { $0 = $0.inPresent }, context, demand) }
@@ -215,20 +219,15 @@ struct PlanCompiler {
     }
     let types = node.inputs[0].types.map(\.kind)
     return { run, context, demand throws(SQLError) in
-      let executor = try run.executor(context)
-      let rows = BatchDriver(
-        try open(run, context, Demand(takesColumns: true, sieves: demand.sieves(through: passed))), types)
+      let below = Demand(takesColumns: true, sieves: demand.sieves(through: passed))
+      let rows = BatchInput(try open(run, context, below), at: types.indices, of: types)
       let own = keys.map { $0.foldConstants(context) }
       let calls = aggregates.map { $0.mapped { $0.foldConstants(context) } }
       if let sets = grouping.sets {
-        return AwaitedRows(try GroupingSetsStage(rows, sets, by: own, calls, context, executor.limits))
+        return try GroupingSetsOperator(rows, sets, by: own, calls, run, context)
       }
-      let groups = GroupStage(
-        rows, by: own, aggregates: calls, inRunsOf: grouping.presorted.first.map { own[$0] }, context, executor.limits,
-        threads: executor.threads)
-      return AwaitedRows(fetch: { () throws(SQLError) in
-        try await groups.next().map { demand.step($0, groups.types) } ?? .end
-      })
+      return try ColumnGroupOperator(
+        rows, by: own, calls, sortedBy: grouping.presorted.first.map { own[$0] }, run, context, demand)
     }
   }
 
@@ -279,6 +278,7 @@ struct PlanCompiler {
     var own = loop
     own.premise = loop.premise.map(pair.settled)
     for place in own.parameters.indices { own.parameters[place].value = pair.settled(loop.parameters[place].value) }
+    own.key = loop.key.map { JoinKey(left: pair.settled($0.left), right: Layout(inner.columns).settled($0.right)) }
     let output = try (loop.type.value.map { Layout(outer.columns + [$0]) } ?? pair).places(of: node.columns.map(\.id))
     let compiled = NestedLoopOperator.Compiled(
       own, comparison: loop.type.comparison.map(pair.settled), inner: openInner, innerWidth: inner.columns.count,
@@ -296,8 +296,10 @@ struct PlanCompiler {
     if !varying.isEmpty { varying.formUnion(parameters) }
     let inputs = try compileInputs(of: node)
     varying = around
-    let values = zip(parameters, inputs).map {
-      InitPlanOperator.Value(parameter: $0, open: $1, isReadForEachRow: rowParameters.contains($0))
+    let values = parameters.enumerated().map { place, parameter in
+      InitPlanOperator.Value(
+        parameter: parameter, open: inputs[place], isReadForEachRow: rowParameters.contains(parameter),
+        onlyReads: node.inputs[place].onlyReads)
     }
     return { run, context, demand in
       InitPlanOperator(values, run, context) { own throws(SQLError) in try inputs[parameters.count](run, own, demand) }
@@ -330,12 +332,12 @@ struct PlanCompiler {
   }
 
   /// For rows that the gateway has to wait for.
-  private static func awaiting(_ open: @escaping @Sendable (Executor, Demand) async throws(SQLError) -> any RowCursor)
+  private static func awaiting(_ open: @escaping @Sendable (Executor, Demand) async throws(SQLError) -> any Operator)
     -> Opener
   {
     { run, context, demand throws(SQLError) in
       let executor = try run.executor(context)
-      return AwaitedRows(opening: { () throws(SQLError) in try await open(executor, demand) })
+      return LateOperator { () throws(SQLError) in try await open(executor, demand) }
     }
   }
 }

@@ -92,7 +92,7 @@ final class ProjectOperator: Operator {
       if let batch = batches.popLast() {
         if let output = try output(of: batch) { return demand.step(output, overColumns.types) }
       } else if !waiting.isEmpty {
-        let rows = try nextRows()
+        let rows = try projectWaiting()
         if !rows.isEmpty { return .rows(rows) }
       } else {
         switch try input.next() {
@@ -105,7 +105,7 @@ final class ProjectOperator: Operator {
     return .end
   }
 
-  private func nextRows() throws(SQLError) -> [Row] {
+  private func projectWaiting() throws(SQLError) -> [Row] {
     if run.tablet == nil, rowCount < Self.foldedRowsMin, rowCount + waiting.count >= Self.foldedRowsMin {
       projection = projection.folded(context)
       rowCount = Self.foldedRowsMin

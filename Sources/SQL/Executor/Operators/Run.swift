@@ -9,6 +9,8 @@ final class Run {
   /// Set at the gateway.
   let executor: Executor?
   let counters: ExecutionCounters?
+  /// Nil at a leader, whose budget bounds the rows.
+  let limits: ExecutionLimits?
   private(set) lazy var lookups = Lookups()
   /// The document keys that a `nearest` operator proposes to the scan below it.
   var proposedKeys: [[UInt8]] = []
@@ -36,6 +38,7 @@ final class Run {
     self.context = context
     self.counters = counters
     executor = nil
+    limits = nil
     workLeft = Self.leaderWorkMax
     nextCheck = workLeft - Self.workBetweenChecks
   }
@@ -43,8 +46,19 @@ final class Run {
   init(_ executor: Executor) {
     self.executor = executor
     tablet = nil
+    limits = executor.limits
     context = executor.evaluation
     counters = executor.counters
+    workLeft = Self.workBetweenPauses
+  }
+
+  /// For a query inside of an expression. It reads no table, and has no files.
+  init(_ context: EvaluationContext) {
+    self.context = context
+    tablet = nil
+    executor = nil
+    counters = nil
+    limits = ExecutionLimits()
     workLeft = Self.workBetweenPauses
   }
 

@@ -14,10 +14,16 @@ final class AppendOperator: Operator {
     self.open = open
   }
 
+  convenience init(_ inputs: [any Operator]) {
+    var rest = Array(inputs.reversed())
+    self.init(count: inputs.count) { _ in rest.removeLast() }
+  }
+
   func next() throws(SQLError) -> Step {
     while true {
       switch try current?.next() ?? .end {
       case .end:
+        current = nil
         guard let number = numbers.popFirst() else { return .end }
         current = try open(number)
       case let step: return step

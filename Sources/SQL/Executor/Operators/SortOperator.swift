@@ -22,7 +22,7 @@ final class SortOperator: Operator {
     self.input = input
     self.sorter = sorter
     self.run = run
-    memory = run.executor?.limits.share()
+    memory = run.limits?.share()
     if let bound, bound <= Self.topRowsMax { top = TopRows(limit: bound, sorter: sorter) }
   }
 
@@ -32,7 +32,7 @@ final class SortOperator: Operator {
       case .rows(let more): if try !holds(more) { return .wait(spill) }
       case .end:
         if let runs {
-          sorted = AwaitedRows(opening: { runs.merged() })
+          sorted = LateOperator { runs.merged() }
           return .wait(spill)
         }
         if top == nil { sorter.sort(&rows) }
@@ -47,7 +47,7 @@ final class SortOperator: Operator {
   /// - Returns: false where the rows have to go to a file.
   private func holds(_ more: [Row]) throws(SQLError) -> Bool {
     if top == nil { rows += more } else { for row in more { top?.insert(row) } }
-    guard let memory, let limits = run.executor?.limits else { return true }
+    guard let memory, let limits = run.limits else { return true }
     size = top?.memoryEstimate ?? more.reduce(size) { $0 + $1.sizeEstimate }
     if memory.holds(size) { return true }
     guard let space = limits.spillSpace else { throw .tooMuchMemory("Sorting", memory) }

@@ -103,6 +103,7 @@ private final class KeyedRows: Operator {
     while true {
       if let lookup {
         guard lookup.isServed else { return .lookup(lookup) }
+        if let failure = lookup.failure { throw failure }
         self.lookup = nil
         ranges = lookup.rest
         if !lookup.rows.isEmpty { return .rows(lookup.rows) }

@@ -44,7 +44,7 @@ final class LookupSite: Sendable {
 }
 
 /// The rows that one run of a loop wants of a `LookupSite`.
-final class Lookup {
+package final class Lookup {
   enum Keys {
     /// The rows come in the order of this list.
     case points([[UInt8]])
@@ -59,6 +59,8 @@ final class Lookup {
   /// For EXPLAIN ANALYZE: they learn at which time `serve` began.
   var observers: [ObjectIdentifier: (Int64) -> Void] = [:]
   fileprivate(set) var isServed = false
+  /// An error of its rows' values, which its run has to raise.
+  fileprivate(set) var failure: SQLError?
   fileprivate(set) var rows: [Row] = []
   /// What is left of its ranges behind these rows.
   fileprivate(set) var rest: [KeyRange] = []
@@ -119,7 +121,11 @@ final class Lookups {
       if try await !read(group) { sites[id]?.countMax = max(1, group.count / 8) }
     } catch {
       // The row that fails may belong to a run that a limit spares.
-      guard group.count > 1, error.isOfValues else { throw error }
+      guard error.isOfValues else { throw error }
+      if group.count == 1 {
+        first.failure = error
+        first.isServed = true
+      }
       sites[id]?.countMax = 1
     }
     let rest = sites[id]?.waiting.drop { $0.lookup?.isServed ?? true } ?? []
@@ -181,7 +187,7 @@ final class Lookups {
     let keyCount = site.relation.keyPositions.count
     var found: [(key: [UInt8], row: Row)] = []
     var bytes = 0
-    while let rows = try await cursor.next() {
+    while let rows = try await cursor.nextRows() {
       await executor.budget?.charge(rows.count)
       for row in rows {
         found.append((try site.relation.documentKey(keyValues: Array(row.suffix(keyCount))), row))

@@ -14,17 +14,21 @@ final class TabletScan {
   private let pipeline: RowPipeline
   private let locking: RowLocking?
   private let proposed: KeySelection?
+  /// Set where a sieve lists few values of the first key column, and the scan would read all rows.
+  private var sievedKeys: KeyPlan?
   private var source: Source?
   /// The next one last.
   private var ready: [Batch] = []
 
   private enum Source {
-    case rows(any RowCursor)
+    case rows(any Operator)
     case blocks(any RowBatches)
   }
 
   /// What opening a relation counts as against a `RowBudget`, in rows.
   private static let openingCost = 10
+  /// A scan of cached columns reads so many rows in the time of one seek.
+  private static let rowsPerSeek = 200
   /// A wider row counts as several.
   private static let bytesPerRow = 4_096
 
@@ -67,7 +71,12 @@ final class TabletScan {
     if demand.sieves.isEmpty { sieved = [] }
     var filter = scan.filter?.foldConstants(context)
     for (id, value) in zip(columns, sieved) {
-      if case .column = value, let values = demand.sieves[id] { filter = values.narrowing(filter, by: value) }
+      guard case .column(let position, _) = value, let values = demand.sieves[id] else { continue }
+      filter = values.narrowing(filter, by: value)
+      guard case .table(let table, let keys) = scan.access, keys.isWhole, table.keyPositions.first == position,
+        let few = values.list(for: value, atMost: Int(scan.rowsLookedAt) / Self.rowsPerSeek)
+      else { continue }
+      sievedKeys = KeyPlanner(table: table).plan(few).keys
     }
     pipeline = RowPipeline(filter: filter, output: output)
   }
@@ -77,7 +86,7 @@ final class TabletScan {
     while ready.isEmpty {
       var rows: [Row]?
       switch source {
-      case .rows(let cursor): rows = try await cursor.next()
+      case .rows(let cursor): rows = try await cursor.nextRows()
       case .blocks(let blocks):
         switch try await blocks.nextBlock() {
         case .columns(let batches):
@@ -99,23 +108,32 @@ final class TabletScan {
 
   private func open() async throws(SQLError) -> Source {
     await executor.budget?.charge(Self.openingCost)
-    let nothing = Source.rows(ListCursor([]))
+    let nothing = Source.rows(ListedRows([]))
     if pipeline.filter?.isNeverTrue == true || proposed == .points([]) { return nothing }
     try executor.requireReadable(scan.access)
     let isOpenEnded = scan.direction != nil && locking == nil && demand.bound == nil
     let expected = isOpenEnded ? demand.expected.map { max($0, 8) } : nil
+    var (relation, keys) = scan.access.searches[0]
+    var listed = proposed
     if case .index(let path) = scan.access {
-      let rows = try await executor.open(
-        path, pipeline, direction: scan.direction, locking: locking, expecting: expected)
-      return rows.map(Source.rows) ?? nothing
+      guard let fallback = scan.fallback, locking == nil, executor.transaction != nil else {
+        let rows = try await executor.open(
+          path, pipeline, direction: scan.direction, locking: locking, expecting: expected)
+        return rows.map(Source.rows) ?? nothing
+      }
+      listed = try await executor.documentKeys(of: path, atMost: fallback.entriesMax).map(KeySelection.points)
+      if listed == .points([]) { return nothing }
+      relation = path.table
+      keys = fallback.keys
     }
-    let (relation, keys) = scan.access.searches[0]
-    guard
-      var read = try executor.tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: locking != nil)
-    else { return nothing }
-    read.selection = proposed ?? read.selection
+    let planned: TableRead? =
+      if let listed { executor.tableRead(relation, listed, pipeline, direction: scan.direction) } else {
+        try executor.tableRead(
+          relation, sievedKeys ?? keys, pipeline, direction: scan.direction, isLocking: locking != nil)
+      }
+    guard var read = planned else { return nothing }
     read.expectedRows = expected
-    if locking != nil || expected != nil { return .rows(TabletCursor(try await executor.read(read, locking: locking))) }
+    if locking != nil || expected != nil { return .rows(AwaitedRows(try await executor.read(read, locking: locking))) }
     // Few rows come sooner as rows.
     guard demand.takesColumns, case .ranges = read.selection, case .rows(_, nil) = pipeline.output, !relation.isIndex,
       scan.rowsPassing > Double(RowBudget.rowsMax)

@@ -14,10 +14,10 @@ package enum KeptRows: Sendable {
   }
 
   /// All of them, from the first on.
-  package var cursor: any RowCursor {
+  package var reader: any Operator {
     switch self {
-    case .memory(let rows): ListCursor(rows)
-    case .file(let file): FileCursor(file)
+    case .memory(let rows): ListedRows(rows)
+    case .file(let file): file.reader
     }
   }
 }
@@ -28,7 +28,7 @@ package struct RowKeeper {
   private let limits: ExecutionLimits
   private let memory: MemoryShare
   /// Those in memory: all, until they go to a file.
-  private(set) var rows: [Row] = []
+  private var rows: [Row] = []
   private var size = 0
   private var spilled: SpilledRows?
 
@@ -58,14 +58,12 @@ package struct RowKeeper {
   }
 }
 
-private final class FileCursor: RowCursor {
-  private let file: SpilledFile
-  private var piecesRead = 0
-  init(_ file: SpilledFile) { self.file = file }
-
-  func next() async throws(SQLError) -> [Row]? {
-    guard piecesRead < file.pieces.count else { return nil }
-    piecesRead += 1
-    return try await file.rows(of: file.pieces[piecesRead - 1])
+extension Operator {
+  /// Reads all rows that are left.
+  /// - Parameter what: reads them, for the error where there is no room for files.
+  func kept(by what: String, _ limits: ExecutionLimits) async throws(SQLError) -> KeptRows {
+    var keeper = RowKeeper(what, limits)
+    while let rows = try await nextRows() { try await keeper.append(rows) }
+    return try await keeper.finish()
   }
 }

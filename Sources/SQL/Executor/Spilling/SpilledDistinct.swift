@@ -13,7 +13,7 @@ final class SpilledDistinct {
   private let values: RowSorter
   private let runs: SortedRuns
   private let memoryMax: Int
-  private var merged: (any RowCursor)?
+  private var merged: (any Operator)?
   private var waiting: ArraySlice<Row> = []
 
   /// Nil for an aggregate that keeps no distinct values, or that takes them in another order than their own.
@@ -51,7 +51,7 @@ final class SpilledDistinct {
       if waiting.isEmpty {
         guard state.sizeEstimate <= memoryMax else { throw .tooMuchMemory("One group", memoryMax) }
         try await Pace.breathe()
-        waiting = (try await merged.next() ?? [])[...]
+        waiting = (try await merged.nextRows() ?? [])[...]
       }
       guard let row = waiting.first, groups.compare(row, group) == 0 else { return try state.finish() }
       waiting.removeFirst()

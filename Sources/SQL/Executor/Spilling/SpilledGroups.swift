@@ -3,14 +3,14 @@ import Values
 
 /// Groups that memory does not hold: what the aggregates have seen of each goes to files in the order of the keys, where the parts
 /// of one group meet again.
-final class SpilledGroups: RowCursor {
+final class SpilledGroups {
   private let keys: [Expression]
   private let aggregates: [AggregateCall]
   private let sorter: RowSorter
   private let runs: SortedRuns
   private let distinct: [SpilledDistinct]
   private let memoryMax: Int
-  private var merged: (any RowCursor)?
+  private var merged: (any Operator)?
   /// The key of the group that may go on.
   private var latest: Row?
   private var waiting: ArraySlice<Row> = []
@@ -38,8 +38,10 @@ final class SpilledGroups: RowCursor {
     try await runs.add(rows)
   }
 
-  /// The next groups: each one's key, then its results.
-  func next() async throws(SQLError) -> [Row]? {
+  /// Each group's key, then its results.
+  var groups: any Operator { AwaitedRows(rows: nextGroups) }
+
+  private func nextGroups() async throws(SQLError) -> [Row]? {
     guard var groups = try await nextMerged() else { return nil }
     if distinct.isEmpty { return groups }
     sorter.sort(&groups)
@@ -56,7 +58,7 @@ final class SpilledGroups: RowCursor {
     var isEmpty = true
     while true {
       if waiting.isEmpty {
-        guard let rows = try await merged.next() else { break }
+        guard let rows = try await merged.nextRows() else { break }
         waiting = rows[...]
       }
       while let row = waiting.first {

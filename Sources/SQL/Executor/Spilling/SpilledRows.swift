@@ -3,7 +3,7 @@ import Runtime
 import Values
 
 /// Writes rows to a file, which is then read in the same order, once or more. Letting go of it removes the file.
-final class SpilledRows: RowCursor {
+final class SpilledRows {
   private let space: SpillSpace
   private let path: String
   private let cipher = SpillCipher()
@@ -14,8 +14,7 @@ final class SpilledRows: RowCursor {
   private var (rowCount, byteCount) = (0, 0)
   private let pieceByteCount: Int
   /// What was written, once that has ended.
-  private var written: SpilledFile?
-  private var piecesRead = 0
+  private(set) var written: SpilledFile?
 
   /// - Parameter memoryMax: of the query; a piece takes a small part of it.
   init(in space: SpillSpace, memoryMax: Int) {
@@ -62,14 +61,6 @@ final class SpilledRows: RowCursor {
     return all
   }
 
-  /// Begins to read again.
-  func rewind() { piecesRead = 0 }
-
-  func next() async throws(SQLError) -> [Row]? {
-    guard let written, piecesRead < written.pieces.count else { return nil }
-    piecesRead += 1
-    return try await written.rows(of: written.pieces[piecesRead - 1])
-  }
 }
 
 /// Rows in a file, complete: for any number of readers. Letting go of it removes the file.
@@ -97,6 +88,15 @@ package final class SpilledFile: Sendable {
   }
 
   deinit { if let last = pieces.last { space.remove(path, byteCount: last.offset + last.byteCount) } }
+
+  /// All rows, from the first on.
+  var reader: any Operator {
+    var rest = pieces[...]
+    return AwaitedRows(rows: { () throws(SQLError) in
+      guard let piece = rest.popFirst() else { return nil }
+      return try await self.rows(of: piece)
+    })
+  }
 
   package func rows(of piece: Piece) async throws(SQLError) -> [Row] {
     let stored = try await space.read(path, offset: piece.offset, count: piece.byteCount)

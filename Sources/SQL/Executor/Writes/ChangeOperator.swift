@@ -34,7 +34,7 @@ final class ChangeOperator: WriteOperator {
 
   /// What the operator has once the search is open.
   private struct Run {
-    var search: any RowCursor
+    var search: any Operator
     var clauses: [Clause]
     var conditions: RowProgram
     var maker: RowMaker
@@ -66,7 +66,7 @@ final class ChangeOperator: WriteOperator {
       repeat {
         if waiting.isEmpty {
           try await Pace.breathe()
-          guard let rows = try await run.search.next() else {
+          guard let rows = try await run.search.nextRows() else {
             try await run.writer.finish()
             return false
           }

@@ -21,7 +21,7 @@ final class InsertOperator: WriteOperator {
   /// Rows that are admitted and not stored yet.
   private var window: [Row] = []
   private var values: ArraySlice<[ColumnSource]> = []
-  private var query: (any RowCursor)?
+  private var query: (any Operator)?
   private var inputs: ArraySlice<Row> = []
   private var isFirstWindow = true
   private var isAtEnd = false
@@ -132,7 +132,7 @@ final class InsertOperator: WriteOperator {
       return !proposed.isEmpty
     }
     if inputs.isEmpty {
-      guard let rows = try await query?.next() else {
+      guard let rows = try await query?.nextRows() else {
         query = nil
         return false
       }

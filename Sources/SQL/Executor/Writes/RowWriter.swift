@@ -242,10 +242,10 @@ final class RowWriter {
   func makeHeldClaims() async throws(SQLError) {
     try requireUndisturbed()
     if let later = held?.laterEvents { try await statement.queue.append(all: later) }
-    guard let cursor = try await held.take()?.rows.finish().cursor else { return }
+    guard let cursor = try await held.take()?.rows.finish().reader else { return }
     let width = table.columns.count
     let checks = Reaction.checks(of: table, skipsForeignKeys: executor.settings.isReplica)
-    while let rows = try await cursor.next() {
+    while let rows = try await cursor.nextRows() {
       let changes = rows.map { row -> RowChange in
         let isUpdate = if case .bool(true)? = row.last { true } else { false }
         return RowChange(old: isUpdate ? Array(row[width..<2 * width]) : nil, new: Array(row[..<width]))

@@ -35,7 +35,17 @@ final class WrittenRows {
     write = try executor.writeOperator(body, declined: nil, output: output)
   }
 
-  var cursor: any RowCursor { Reader(self) }
+  var reader: any Operator {
+    var position = 0
+    return AwaitedRows(rows: { [self] () throws(SQLError) in
+      while position == output.rows.count, write != nil { try await advance() }
+      guard position < output.rows.count else { return nil }
+      let rows = try await output.rows.rows(from: position)
+      position += rows.count
+      return rows
+    })
+  }
+
   var changedCount: Int { output.count }
 
   func complete() async throws(SQLError) {
@@ -52,20 +62,6 @@ final class WrittenRows {
     }
   }
 
-  private final class Reader: RowCursor {
-    private let part: WrittenRows
-    private var position = 0
-
-    init(_ part: WrittenRows) { self.part = part }
-
-    func next() async throws(SQLError) -> [Row]? {
-      while position == part.output.rows.count, part.write != nil { try await part.advance() }
-      guard position < part.output.rows.count else { return nil }
-      let rows = try await part.output.rows.rows(from: position)
-      position += rows.count
-      return rows
-    }
-  }
 }
 
 /// The keys that one command has changed in a table. A command changes a row once.

@@ -64,11 +64,11 @@ package final class WritingStatement: @unchecked Sendable {
   }
 
   /// The rows of a table of WITH that changes data. Reading them runs the change.
-  func rows(of table: CommonTable) throws(SQLError) -> any RowCursor {
+  func rows(of table: CommonTable) throws(SQLError) -> any Operator {
     guard let part = parts[ObjectIdentifier(table)] else {
       throw SQLError(.internalError, "WITH \(table.name) is read outside of its statement")
     }
-    return part.cursor
+    return part.reader
   }
 
   /// Runs the statement in PostgreSQL's order: its body, which pulls rows from the changes of WITH; the rest of these, the last one
@@ -94,7 +94,7 @@ package final class WritingStatement: @unchecked Sendable {
     let output = WriteOutput("RETURNING", limits)
     if case .select(let query) = plan.body {
       let cursor = try await executor.open(query)
-      while let rows = try await cursor.next() { try await output.append(rows, count: rows.count) }
+      while let rows = try await cursor.nextRows() { try await output.append(rows, count: rows.count) }
     } else {
       let body = try executor.writeOperator(plan.body, declined: declined, output: output)
       while try await body.advance() {}
@@ -114,7 +114,7 @@ package struct WriteOutcome: Sendable {
   package var countInWith: Int
   package var returned: [KeptRows]
 
-  package var cursor: any RowCursor { ChainedCursor(returned.map(\.cursor)) }
+  package var reader: any Operator { AppendOperator(returned.map(\.reader)) }
 }
 
 extension Executor {
@@ -166,19 +166,5 @@ extension Executor {
     case .change(let plan): return try ChangeOperator(plan, isDeclined: declined != nil, self, output)
     case .select, .explain, .utility, .routine: throw SQLError(.internalError, "a statement that changes no rows")
     }
-  }
-}
-
-private final class ChainedCursor: RowCursor {
-  private var cursors: ArraySlice<any RowCursor>
-
-  init(_ cursors: [any RowCursor]) { self.cursors = cursors[...] }
-
-  func next() async throws(SQLError) -> [Row]? {
-    while let first = cursors.first {
-      if let rows = try await first.next() { return rows }
-      cursors.removeFirst()
-    }
-    return nil
   }
 }

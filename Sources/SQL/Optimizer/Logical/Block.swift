@@ -32,6 +32,32 @@ struct Block {
     }
   }
 
+  /// The conditions under which `OR` and `AND` ask for the value of a subquery: no operand before it has decided.
+  func premises(of number: Int) -> [Expression] {
+    let value = Expression.column(SubqueryPlan.valueBase + number, .boolean)
+    var readers = query.ownExpressions + query.subqueries.flatMap(\.inputs)
+    // Each conjunct of a filter has a place of its own.
+    if let filter = query.filter { readers = readers.filter { !$0.isSame(as: filter) } + filter.conjuncts }
+    if case .joined(let tree) = query.source { readers += tree.conditions }
+    var premises: [Expression] = []
+    var parent: Expression?
+    while true {
+      let places = readers.indices.filter { readers[$0].contains(where: value.isSame) }
+      guard places.count == 1 else { return premises }
+      let earlier = readers[..<places[0]]
+      switch parent {
+      case .or?, .and?:
+        let isOr = if case .or? = parent { true } else { false }
+        guard earlier.allSatisfy({ knows($0) && !$0.isVolatile }) else { return premises }
+        premises += earlier.map { .not(.isBool($0, expected: isOr)) }
+      case .when?, .coalesce?: if !earlier.isEmpty { return premises }
+      default: break
+      }
+      parent = readers[places[0]]
+      readers = readers[places[0]].operands
+    }
+  }
+
   /// The output columns that are computed only for the rows that the limit leaves: costly ones without effects.
   var columnsBehindLimit: [Int] {
     guard query.limit != nil, !query.isDistinct, query.sets.isEmpty,

@@ -32,7 +32,28 @@ extension Expression {
   }
 
   /// Whether some row may make it raise an error.
-  var mayFail: Bool { !isLeakproof && !cannotFail }
+  var mayFail: Bool {
+    if isLeakproof || cannotFail { return false }
+    switch self {
+    case .and, .or, .not, .isNull, .isBool, .when, .coalesce, .inSession: break
+    case .call(let id, _, _) where Self.totalFunctions.contains(FunctionCatalog.function(id)?.name ?? ""): break
+    case .cast(let operand, .text, _) where KeyPlanner.hasExactKeys(operand.type.kind): break
+    // Only the pattern can be wrong.
+    case .call(let id, let own, _)
+    where FunctionCatalog.operatorName(of: id)?.contains("~~") == true && !own[1].readsColumns:
+      break
+    default: if !mapOperands({ .column(0, $0.type) }).isLeakproof || isVolatile { return true }
+    }
+    return operands.contains(where: \.mayFail)
+  }
+
+  /// They have a value for all arguments.
+  private static let totalFunctions: Set<String> = [
+    "lower", "upper", "btrim", "ltrim", "rtrim", "textcat", "left", "right", "starts_with", "char_length", "md5",
+    "cardinality",
+    "array_length", "jsonb_object_field", "jsonb_object_field_text", "jsonb_extract_path", "jsonb_extract_path_text",
+    "jsonb_contains", "jsonb_exists", "jsonb_typeof",
+  ]
 
   func putting(columns values: [Int: Expression]) -> Expression {
     values.isEmpty ? self : replacing { if case .column(let id, _) = $0 { values[id] } else { nil } }

@@ -211,6 +211,13 @@ final class Relation {
     return inputs.contains(where: \.isVolatile) || expressions.contains(where: \.isVolatile)
   }()
 
+  /// Whether it has no effects, and no row makes it fail. Then it may also run for rows that do not ask for it.
+  private(set) lazy var isHarmless: Bool = {
+    if case .join(let join) = operation, case .single = join.type { return false }
+    if case .source(let source) = operation, case .common = source.operation { return false }
+    return !isVolatile && !callsSession && !expressions.contains(where: \.mayFail) && inputs.allSatisfy(\.isHarmless)
+  }()
+
   private(set) lazy var callsSession: Bool = {
     if case .call = operation { return true }
     if case .source(let source) = operation, case .routine = source.operation { return true }
@@ -246,6 +253,14 @@ final class Relation {
     case .compute, .filter, .call, .expand, .unique, .limit, .barrier, .present, .readAhead, .initPlan: input.isSorted
     case .scan, .source, .group, .window, .setOperation: false
     }
+  }
+
+  /// Whether all its rows tie in a column.
+  func hasOneValue(in column: Int) -> Bool {
+    if case .compute(let computed) = operation, let value = computed.first(where: { $0.column.id == column })?.value {
+      return !value.readsColumns && !value.isVolatile
+    }
+    return fixedColumns[column] != nil
   }
 
   /// The equalities with fixed values that hold for all its rows, by their columns.

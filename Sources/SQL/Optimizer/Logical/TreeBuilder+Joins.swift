@@ -55,7 +55,8 @@ extension TreeBuilder {
     if !type.isInner {
       fixSubqueries(of: conditions, in: &block)
       conditions = addSubqueries(of: conditions, node, &left, &right, &join, in: &block)
-      join.conditions = conditions.flatMap { translated($0, in: block).conjuncts }
+      join.conditions = Simplifier(planning: planning).conditions(
+        conditions.flatMap { translated($0, in: block).conjuncts })
     }
     let places = node.right.places.sorted()
     let inner = Rows(relation: right, output: places.map { block.row[$0] })

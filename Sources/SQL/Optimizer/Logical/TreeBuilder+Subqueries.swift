@@ -1,12 +1,20 @@
 import Expressions
+import Keys
 import Plan
 import Values
 
 /// A subquery becomes a join with the rows that ask for its value, or else a parameter.
 extension TreeBuilder {
-  func filter(_ block: inout Block, by conditions: [Expression]) {
+  func filter(_ block: inout Block, by given: [Expression]) {
+    let conditions = simplified(given, in: block)
     fixSubqueries(of: conditions, in: &block)
     test(conditions, in: &block)
+  }
+
+  /// Leaves out the subqueries that a switch turns off, unless some have effects.
+  private func simplified(_ conditions: [Expression], in block: Block) -> [Expression] {
+    if block.query.subqueries.contains(where: \.hasEffects) { return conditions }
+    return conditions.flatMap { block.knows($0) ? [$0] : Simplifier(planning: planning).conditions([$0]) }
   }
 
   /// Tests conditions: first those without subqueries, and then each of the others as soon as its subqueries have run.
@@ -14,7 +22,8 @@ extension TreeBuilder {
     var untested = conditions
     func testKnown(_ block: inout Block) {
       let (ready, rest) = untested.divided(by: block.knows)
-      block.relation = block.relation.filtered(by: ready.flatMap { translated($0, in: block).conjuncts })
+      block.relation = block.relation.filtered(
+        by: Simplifier(planning: planning).conditions(ready.flatMap { translated($0, in: block).conjuncts }))
       untested = rest
     }
     testKnown(&block)
@@ -88,9 +97,17 @@ extension TreeBuilder {
 
   // MARK: Joins
 
+  /// Each one is computed a second time.
+  private static var premisesMax: Int { 16 }
+
   /// - Parameter awaited: see `Relation.Join.awaited`.
   func addSubquery(_ number: Int, isOfCondition: Bool, behind awaited: Set<Int> = [], to block: inout Block) {
-    let subquery = block.query.subqueries[number]
+    var subquery = block.query.subqueries[number]
+    if subquery.guards.isEmpty, !subquery.isCall {
+      // One side of an outer join may compute it, without the columns of the other.
+      let premises = block.premises(of: number).prefix { translated($0, in: block).reads(only: block.relation.ids) }
+      subquery.guards = Array(premises.prefix(Self.premisesMax))
+    }
     // A volatile function may write to the tables that its query reads.
     if subquery.hasEffects, subquery.routineCall != nil || !subquery.isOrderedCall, !block.isReadAhead,
       block.relation.readsStoredRows
@@ -174,7 +191,11 @@ extension TreeBuilder {
     if case .exists = subquery.kind { rows.output = rows.output.filter(\.isVolatile) }
     let isGuarded = !subquery.guards.isEmpty || subquery.isVolatile
     rows = placingInitValues(from: mark, over: materialized(rows)) { relation in
-      isGuarded || readsPresent || parameters.contains { relation.parameters.contains($0.parameter) }
+      // Further up it would run for rows that do not ask. An error can wait for its reader, and an effect cannot.
+      let wouldShow =
+        relation.isVolatile || relation.callsSession || planning.catalog.clusterVersion < ClusterVersion.physicalPlans
+      return isGuarded && wouldShow || readsPresent
+        || parameters.contains { relation.parameters.contains($0.parameter) }
     }
     if readsPresent { rows.relation = Relation(.present, [rows.relation]) }
     var join = Relation.Join(type: .inner, parameters: parameters)

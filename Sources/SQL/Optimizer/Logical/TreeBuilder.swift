@@ -79,6 +79,9 @@ final class TreeBuilder {
     if query.limit != nil { fixSubqueries(of: query.sort.map { output[$0.column] }, in: &block) }
     addValues(of: early.map { output[$0] }, at: .output, to: &block)
     var rows = Rows(relation: block.relation, output: early.map { translated(output[$0], in: block) })
+    for place in query.sort.compactMap({ early.firstIndex(of: $0.column) }) {
+      rows.output[place] = Simplifier(planning: planning).simplified(rows.output[place])
+    }
     if query.isDistinct { rows = distinct(rows) }
     let isCut = !query.sort.isEmpty || !query.distinctOn.isEmpty
     rows = materialized(rows) { isCut || $0.isVolatile || $0.isLarger(than: 200) }
@@ -242,7 +245,7 @@ final class TreeBuilder {
     guard let first = roots.first else { return rows(.common(planned), types, count: planned.changedRowCount ?? 10) }
     let count = first.estimate.rows + 10 * (roots.dropFirst().first?.estimate.rows ?? 0)
     let facts = first.columns.map { column in
-      var known = roots.count == 1 ? planning.facts[column.id] : ColumnFacts()
+      var known = roots.count == 1 ? planning.facts[column.id].detached : ColumnFacts()
       known.distinctCount = min(count, known.distinctCount ?? count)
       return known
     }

@@ -16,7 +16,7 @@ struct Decorrelation: RewriteRule {
     guard case .join(var join) = relation.operation else { return relation }
     var right = relation.inputs[1]
     switch join.type {
-    case .semi, .anti: if join.conditions.isEmpty { right = Self.forExistence(right) }
+    case .semi, .anti: if join.conditions.isEmpty { right = forExistence(right) }
     case .inner, .left: break
     case .full, .single, .exists, .array, .quantified: return relation
     }
@@ -29,11 +29,16 @@ struct Decorrelation: RewriteRule {
   }
 
   /// A relation that has a row if this one has.
-  private static func forExistence(_ relation: Relation) -> Relation {
+  private func forExistence(_ relation: Relation) -> Relation {
     switch relation.operation {
-    case .sort: return forExistence(relation.input)
+    case .sort, .unique: return forExistence(relation.input)
+    case .compute where !relation.isVolatile: return forExistence(relation.input)
+    case .group(let group) where !group.keys.isEmpty && group.sets == nil && !relation.isVolatile:
+      return forExistence(relation.input)
     case .limit(let limit):
-      guard limit.offset == nil, case .constant(let count, _)? = limit.limit?.withLiteralsFolded, count.integer ?? 0 > 0
+      guard limit.offset == nil, let count = limit.limit,
+        let isPositive = try? FunctionCatalog.bindOperator(">", left: count, right: .constant(.int8(0), .int8)),
+        case .bool(true)? = Simplifier(planning: planning).result(of: isPositive)
       else { return relation }
       return forExistence(relation.input)
     default: return relation
@@ -41,8 +46,9 @@ struct Decorrelation: RewriteRule {
   }
 
   /// The right side of a join without the conditions that read its parameters, and these conditions over the columns of both sides.
+  /// - Parameter withFailing: whether the conditions that may fail go, too.
   /// - Returns: nil where anything else reads a parameter.
-  private static func pulling(_ join: Relation.Join, outOf right: Relation) -> (
+  private static func pulling(_ join: Relation.Join, outOf right: Relation, withFailing: Bool = false) -> (
     relation: Relation, conditions: [Expression]
   )? {
     guard !join.runsForEachRow, join.premise == nil, !right.isVolatile, !right.readsVaryingTable,
@@ -51,12 +57,14 @@ struct Decorrelation: RewriteRule {
     let numbers = Set(join.parameters.map(\.parameter))
     var pulled: [Expression] = []
     func staying(_ conditions: [Expression]) -> [Expression] {
-      let (own, others) = conditions.divided { [$0].parametersUsed.isDisjoint(with: numbers) }
+      let (own, others) = conditions.divided {
+        [$0].parametersUsed.isDisjoint(with: numbers) && !(withFailing && $0.mayFail)
+      }
       pulled += others
       return own
     }
     func pull(_ relation: Relation) -> Relation {
-      if relation.parameters.isDisjoint(with: numbers) { return relation }
+      if relation.parameters.isDisjoint(with: numbers), !withFailing { return relation }
       switch relation.operation {
       case .scan(var scan):
         scan.conditions = staying(scan.conditions)
@@ -93,24 +101,45 @@ struct Decorrelation: RewriteRule {
 
   /// Nil where the join has no such form.
   func unnested(_ join: Relation.Join, _ right: Relation) -> Unnested? {
+
     guard planning.context.settings.disabledRule != Self.name, join.conditions.allSatisfy({ !$0.readsColumns }) else {
       return nil
     }
     // As in PostgreSQL, a subquery with a value fails only for rows that it is asked for.
-    if join.isOfSubquery, right.hasConditionThatMayFail { return nil }
+    var always = join
+    if join.isOfSubquery, join.premise?.isVolatile == false { always.premise = nil }
     switch join.type {
-    case .exists:
-      return Self.pulling(join, outOf: Self.forExistence(right)).map {
-        Unnested(type: join.type, right: $0.relation, conditions: $0.conditions)
+    case .exists: return paired(always, forExistence(right), under: join.premise)
+    case .single:
+      guard !right.hasConditionThatMayFail, join.conditions.isEmpty, let form = grouped(always, right) else {
+        return paired(always, right, under: join.premise)
       }
-    case .single, .left, .inner:
-      if join.conditions.isEmpty, let groups = grouped(join, right) { return groups }
-      guard case .single = join.type else { return nil }
-      return Self.pulling(join, outOf: right).map {
-        Unnested(type: .single, right: $0.relation, conditions: $0.conditions)
-      }
+      let mayFail =
+        !form.right.isHarmless || (form.conditions + form.computed.joined().map(\.value)).contains(where: \.mayFail)
+      return join.premise != nil && mayFail ? nil : form
+    case .left, .inner: return join.conditions.isEmpty ? grouped(join, right) : nil
     case .full, .semi, .anti, .array, .quantified: return nil
     }
+  }
+
+  /// A join that tests what may fail only for the pairs whose keys agree. A row that fails the premise has NULL keys, and so no pairs.
+  private func paired(_ join: Relation.Join, _ right: Relation, under premise: Expression?) -> Unnested? {
+    guard let plain = Self.pulling(join, outOf: right, withFailing: true), !plain.relation.hasConditionThatMayFail,
+      premise == nil || plain.relation.isHarmless
+    else { return nil }
+    let ids = plain.relation.ids
+    let conditions = plain.conditions.map { condition -> Expression in
+      let key = JoinKey(condition, isOfRight: ids.contains)
+      guard let key, case .call = condition, !key.right.mayFail || plain.conditions.count == 1 && premise == nil else {
+        return key == nil && premise == nil
+          ? condition : condition.guarded(by: premise ?? .constant(.bool(true), .boolean))
+      }
+      guard let premise else { return condition }
+      return condition.mapOperands { side in
+        side.reads(only: ids) ? side : .when([WhenClause(condition: premise, result: side)], otherwise: nil, side.type)
+      }
+    }
+    return conditions.isEmpty ? nil : Unnested(type: join.type, right: plain.relation, conditions: conditions)
   }
 
   /// `(SELECT sum(a) FROM i WHERE i.k = o.x)` as a left join with `SELECT k, sum(a) FROM i GROUP BY k`.

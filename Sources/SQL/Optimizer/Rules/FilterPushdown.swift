@@ -5,7 +5,8 @@ import Values
 
 /// Brings each condition as near to the rows as its meaning allows.
 ///
-/// On the way an outer join becomes an inner one where a condition rejects its rows of NULLs, and `a = b AND a = 1` gives the other
+/// On the way an outer join becomes an inner one where a condition rejects its rows of NULLs, or an anti join where it takes only these.
+/// And `a = b AND a = 1` gives the other
 /// side of a join `b = 1`.
 struct FilterPushdown: RewriteRule {
   static let name = PlanSettings.Rule.filterPushdown
@@ -69,7 +70,12 @@ struct FilterPushdown: RewriteRule {
         return passes && (!isBehindOther || condition.isLeakproof) ? condition.putting(columns: keys) : nil
       }
     case .setOperation(let operation):
-      let passes = operation.kind == .union && !operation.branches.joined().contains(where: \.isVolatile)
+      // Other conditions could tell equal values apart, as 1.0 and 1.00.
+      let treatsEqualsAlike =
+        conditions.allSatisfy { $0.fixedColumn != nil }
+        && operation.columns.allSatisfy { KeyPlanner.hasExactKeys($0.type.kind) }
+      let passes =
+        (operation.kind == .union || treatsEqualsAlike) && !operation.branches.joined().contains(where: \.isVolatile)
       let inputs = zip(relation.inputs, operation.branches).map { input, branch in
         let values = Dictionary(uniqueKeysWithValues: zip(operation.columns.map(\.id), branch))
         return push(passes ? conditions.map { $0.putting(columns: values) } : [], into: input, everywhere: everywhere)
@@ -110,6 +116,14 @@ struct FilterPushdown: RewriteRule {
     if case .left = join.type, rejectsNulls(of: rightIDs) {
       join.type = .inner
       join.conditions += join.premise.take()?.conjuncts ?? []
+    }
+    if case .left = join.type,
+      let place = conditions.firstIndex(where: { join.lacksPartner(where: $0, relation.inputs[1]) })
+    {
+      join.type = .anti
+      let nulls = relation.inputs[1].columns.map { Relation.Computed(column: $0, value: .constant(.null, $0.type)) }
+      let others = Array(conditions[..<place] + conditions[(place + 1)...])
+      return push(others, into: Relation(.join(join), relation.inputs).computing(nulls), everywhere: everywhere)
     }
     var above: [Expression] = []
     var toLeft: [Expression] = []
@@ -160,5 +174,17 @@ extension Expression {
     isLarger(than: 10_000) && !before.isLarger(than: 1_000)
       || isLarger(than: 200_000) && !before.isLarger(than: 200_000)
       || isDeeper(than: Self.depthMax / 2) && !before.isDeeper(than: Self.depthMax / 2)
+  }
+}
+
+extension Relation.Join {
+  /// Of a left join: whether a condition holds for just the rows without a partner.
+  fileprivate func lacksPartner(where condition: Expression, _ right: Relation) -> Bool {
+    guard case .isNull(.column(let id, _)) = condition, right.ids.contains(id), !right.isVolatile,
+      !conditions.contains(where: \.isVolatile)
+    else { return false }
+    if conditions.contains(where: { $0.rejectsNulls(of: [id]) }) { return true }
+    guard case .scan(let scan) = right.operation else { return false }
+    return scan.table.keyPositions.contains(id - scan.firstID)
   }
 }

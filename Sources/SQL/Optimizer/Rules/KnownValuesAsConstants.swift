@@ -4,7 +4,7 @@ import Schema
 import SessionState
 
 /// Writes the values of an execution into the conditions whose form they decide, so that these can choose keys: `k LIKE $1`,
-/// `$1 IS NULL OR k = $1`, and a condition that may imply the predicate of an index. Such a plan serves that execution alone.
+/// and a condition that may imply the predicate of an index. Such a plan serves that execution alone.
 struct KnownValuesAsConstants: RewriteRule {
   static let name = PlanSettings.Rule.knownValues
   private let planning: Planning
@@ -17,7 +17,7 @@ struct KnownValuesAsConstants: RewriteRule {
       guard !scan.findsOneRow(in: planning.catalog) else { return root }
       let onTable = scan.conditionsOnTable
       let mayChooseIndex = scan.table.parametersMayChooseIndex(for: .conjunction(onTable))
-      let chosen = onTable.map { mayChooseIndex || $0.isOptional || $0.matchesKey(of: scan.table) }
+      let chosen = onTable.map { mayChooseIndex || $0.matchesKey(of: scan.table) }
       guard chosen.contains(true) else { return root }
       scan.conditions = zip(scan.conditions, chosen).flatMap { $1 ? folded($0) : [$0] }
       return Relation(.scan(scan))
@@ -44,17 +44,4 @@ extension Expression {
     }
   }
 
-  /// Whether a value can turn it off, as in `$1 IS NULL OR id = $1` and `id = coalesce($1, id)`.
-  fileprivate var isOptional: Bool {
-    func isSwitch(_ value: Expression) -> Bool { !value.readsColumns && !value.isVolatile }
-    func isChosen(_ value: Expression) -> Bool {
-      switch value {
-      case .or(let branches): value.readsColumns && branches.contains(where: isSwitch)
-      case .coalesce(let values, _): value.readsColumns && isSwitch(values[0])
-      case .when(let clauses, _, _): value.readsColumns && clauses.allSatisfy { isSwitch($0.condition) }
-      default: false
-      }
-    }
-    return isChosen(self) || operands.contains(where: isChosen)
-  }
 }

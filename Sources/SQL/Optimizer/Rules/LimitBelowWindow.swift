@@ -24,17 +24,20 @@ struct LimitBelowWindow: RewriteRule {
     guard case .window(let calls) = window.operation, !window.isVolatile,
       let less = FunctionCatalog.comparison("<", of: .int8)
     else { return nil }
-    let numbers = calls.filter { $0.call.function == .rowNumber && $0.call.partition.isEmpty }.map(\.column.value)
+    let numbers = calls.filter { [.rowNumber, .rank].contains($0.call.function) && $0.call.partition.isEmpty }
     for case .call(let function, let operands, _) in conditions
     where [.less, .lessOrEqual, .equal].contains(Comparison(function)) {
-      guard numbers.contains(where: operands[0].isSame), !operands[1].readsColumns,
+      guard let number = numbers.first(where: { $0.column.value.isSame(as: operands[0]) }), !operands[1].readsColumns,
         [.int4, .int8].contains(operands[1].type.kind)
       else { continue }
       let count = Expression.cast(operands[1], to: .int8, isExplicit: false)
       let zero = Expression.constant(.int8(0), .int8)
-      return RowLimit(
+      var limit = RowLimit(
         limit: .when(
           [WhenClause(condition: .call(less, [zero, count], .boolean), result: count)], otherwise: zero, .int8))
+      // The peers of the last row have its rank.
+      if number.call.function == .rank { limit.ties = [] }
+      return limit
     }
     return nil
   }
@@ -56,13 +59,10 @@ struct LimitBelowWindow: RewriteRule {
     of input: Relation, for calls: [(column: PlanColumn, call: WindowCall)], _ given: RowLimit, _ wanted: [OrderKey]
   ) -> Relation? {
     let first = calls[0].call
-    let reaches = calls.compactMap { Reach($0.call) }
+    let reaches = calls.compactMap(\.call.reach)
     guard reaches.count == calls.count, calls.allSatisfy({ $0.call.hasWindow(of: first) }) else { return nil }
-    // Partitions may come in any order, so they take that of the query.
-    let partition = first.partition.enumerated().map { place, value in
-      place < wanted.count && wanted[place].value.isSame(as: value) ? wanted[place] : OrderKey(value)
-    }
-    var own = partition + first.order.map { OrderKey($0.value, descending: $0.isDescending, nullsFirst: $0.nullsFirst) }
+    var own = first.inputOrder(toward: wanted)
+    let partition = Array(own.prefix(first.partition.count))
     var order = wanted
     if partition.isEmpty, let key = wanted.first, !key.descending,
       calls.contains(where: { $0.call.ranks && $0.column.value.isSame(as: key.value) })
@@ -70,7 +70,7 @@ struct LimitBelowWindow: RewriteRule {
       order = own + (wanted.count > 1 ? [key] : [])
     }
     // More rows tie in fewer keys.
-    if given.ties != nil, order.count < own.count { return nil }
+    if given.ties?.isEmpty == false, order.count < own.count { return nil }
     let readsPartition = reaches.contains(.partition)
     if readsPartition { own = partition }
     guard zip(own, order).allSatisfy({ $0.isSame(as: $1) }) else { return nil }
@@ -90,46 +90,8 @@ struct LimitBelowWindow: RewriteRule {
     return Relation(.limit(limit), [Relation(.sort(sort), [input.computing(keys)])])
   }
 
-  /// How far behind a row a window function looks.
-  private enum Reach: Equatable {
-    case rows(Int)
-    case peers
-    case partition
-
-    var rowsAhead: Int { if case .rows(let count) = self { count } else { 0 } }
-
-    init?(_ call: WindowCall) {
-      func count(_ value: Expression?) -> Int? {
-        guard let value else { return 1 }
-        guard case .constant(let datum, _) = value.withLiteralsFolded, let count = datum.integer,
-          (0...10_000).contains(count)
-        else { return nil }
-        return Int(count)
-      }
-      switch call.function {
-      case .rowNumber, .rank, .denseRank: self = .rows(0)
-      case .percentRank, .cumulativeDistribution, .tile: self = .partition
-      case .lag, .lead:
-        guard let offset = count(call.arguments.dropFirst().first) else { return nil }
-        self = .rows(call.function == .lead ? offset : 0)
-      case .firstValue, .lastValue, .nthValue, .aggregate:
-        switch call.end {
-        case .currentRow, .offset(_, isPreceding: true): self = call.countsRows ? .rows(0) : .peers
-        case .offset(let value, _) where call.countsRows: self = count(value).map(Reach.rows) ?? .partition
-        case .offset, .distance, .unbounded: self = .partition
-        }
-      }
-    }
-  }
 }
 
 extension WindowCall {
   fileprivate var ranks: Bool { [.rowNumber, .rank, .denseRank].contains(function) }
-
-  fileprivate func hasWindow(of other: WindowCall) -> Bool {
-    partition.elementsEqual(other.partition) { $0.isSame(as: $1) }
-      && order.elementsEqual(other.order) {
-        $0.value.isSame(as: $1.value) && $0.isDescending == $1.isDescending && $0.nullsFirst == $1.nullsFirst
-      }
-  }
 }

@@ -36,6 +36,14 @@ struct OrderKey {
   }
 }
 
+extension Relation {
+  /// Of a sort: how many of the first keys of an order it gives its rows. 0 for any other relation.
+  func sortedCount(of order: [OrderKey]) -> Int {
+    guard case .sort(let keys) = operation else { return 0 }
+    return zip(keys, order).prefix { OrderKey($0, in: self).isSame(as: $1) }.count
+  }
+}
+
 /// What the reader of a relation wants of it.
 struct Goal {
   /// A plan may yield more.
@@ -111,7 +119,7 @@ extension PlanNode {
       Cost.of(values.filter { !$0.operands.isEmpty } + (filter?.conjuncts ?? [])) + (filter == nil ? 0 : Cost.passed)
     let estimate = estimate.streamed(adding: estimate.rows * perRow, rows: rows)
     switch operation {
-    case .scan(var scan) where filter == nil && fuses:
+    case .scan(var scan) where filter == nil && fuses && !values.contains(where: \.mayNeedCatalog):
       guard case .rows(let projection) = scan.output, let below = plainColumns(projection) else { break }
       scan.output = .rows(values.map { $0.putting(columns: below) })
       return PlanNode(.scan(scan), columns: own, estimate)

@@ -50,6 +50,7 @@ struct GroupPaths {
     let count = input.estimate.rows
     let penalty = group.keys.isEmpty ? 0 : planning.penalty(.hashAggregate)
     if var scan = input.scan, scan.direction == nil, group.sets == nil, planning.context.optimizes,
+      !relation.expressions.contains(where: \.mayNeedCatalog),
       case .rows(let projection) = scan.output, let below = input.plainColumns(projection)
     {
       let keys = grouping.keys.map { $0.putting(columns: below) }

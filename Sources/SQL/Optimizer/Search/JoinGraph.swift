@@ -126,6 +126,18 @@ struct JoinGraph {
 
   func mask(of columns: Set<Int>) -> Units { columns.reduce(0) { $0 | (unitOfColumn[$1].map { 1 << $0 } ?? 0) } }
 
+  /// A column of a relation that has a value in all joined rows; the value itself where there is none.
+  func equal(to value: Expression, in relation: Relation) -> Expression {
+    guard case .column(let id, let type) = value, !relation.ids.contains(id), planning.column(value) != nil else {
+      return value
+    }
+    for (a, b) in conditions.compactMap(\.value.equalColumns) where a == id || b == id {
+      let other = Expression.column(a == id ? b : a, type)
+      if other.reads(only: relation.ids), planning.column(other) != nil { return other }
+    }
+    return value
+  }
+
   /// Of `a = b` and `b = c` follows `a = c`, which may be the better way.
   private mutating func addEqualityClasses() {
     var classes: [(members: [Int], conditions: [Int])] = []
@@ -247,7 +259,7 @@ struct JoinGraph {
   }
 
   /// Of the pairs.
-  private func fraction(of conditions: [Expression], joining number: Int) -> Double {
+  func fraction(of conditions: [Expression], joining number: Int) -> Double {
     let own = units[number]
     var others: [Expression] = []
     var equal = 1.0

@@ -28,6 +28,10 @@ extension JoinKey {
   private static func overOneType(_ condition: Expression) -> Expression? {
     // The gateway computes the keys, in the statement's session.
     if case .inSession(let session, let inner) = condition { return session.isFixed ? nil : overOneType(inner) }
+    if condition.isEquality, Set(condition.operands.map(\.type.kind)) == [.float4, .float8] {
+      let wide = condition.operands.map { $0.type.kind == .float8 ? $0 : .cast($0, to: .float8, isExplicit: false) }
+      return try? FunctionCatalog.bindOperator("=", left: wide[0], right: wide[1])
+    }
     let kinds: [TypeKind] = [.timestampTZ, .timestamp, .date]
     guard case .call(let function, let operands, _) = condition, operands.count == 2, Comparison(function) == .equal,
       let a = kinds.firstIndex(of: operands[0].type.kind), let b = kinds.firstIndex(of: operands[1].type.kind), a != b,

@@ -47,6 +47,7 @@ final class JoinSearch {
   private var unnested: [Int: Decorrelation.Unnested?] = [:]
 
   private static let exhaustiveMax = 8
+  private static let wholeScansMin = 2.0
   /// Under a limit, a hash join gathers no more left rows before it opens its right side.
   private static let firstRowsMax = 4_096.0
 
@@ -100,9 +101,12 @@ final class JoinSearch {
   }
 
   private func first(_ number: Int) -> Way? {
-    guard let step = graph.step(adding: number, to: 0), var own = goal.ordered(within: step.relation.ids) else {
-      return nil
+    guard let step = graph.step(adding: number, to: 0) else { return nil }
+    var wanted = goal
+    for place in goal.order.indices {
+      wanted.order[place].value = graph.equal(to: goal.order[place].value, in: step.relation)
     }
+    guard var own = wanted.ordered(within: step.relation.ids) else { return nil }
     own.columns = columns(of: number)
     guard let path = search.any(step.relation, own) else { return nil }
     return Way(nil, step, .first(path), path.node.estimate, rows: graph.rows(after: step, of: 1).passing)
@@ -128,7 +132,8 @@ final class JoinSearch {
       guard let own = unnested[step.unit] ?? nil, step.join.conditions.isEmpty else { return nil }
       form = own
     } else {
-      guard step.join.premise == nil, !step.join.runsForEachRow else { return nil }
+      let isHarmless = step.join.type.comparison?.mayFail == false && step.relation.isHarmless
+      guard step.join.premise == nil || isHarmless, !step.join.runsForEachRow else { return nil }
       switch step.join.type {
       // The loop runs such a subquery once, and only when a row asks for it.
       case .array, .exists, .single: return nil
@@ -164,7 +169,11 @@ final class JoinSearch {
     let build =
       delay + right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable
       + (form.type.comparison == nil ? planning.penalty(.hashJoin) : 0)
-    let pairs = join.keys.isEmpty ? way.rows * count : rows
+    var pairs = join.keys.isEmpty ? way.rows * count : rows
+    if !others.isEmpty, !join.keys.isEmpty, step.join.parameters.isEmpty {
+      let equalities = form.conditions.filter { condition in !others.contains(where: condition.isSame) }
+      pairs = max(rows, way.rows * count * graph.fraction(of: equalities, joining: step.unit))
+    }
     let probe = way.rows * Cost.hashed + pairs * (Cost.passed + Cost.of(others)) + rows * Cost.passed
     let startup = (gathers ? way.estimate.total : way.estimate.startup) + build
     return (
@@ -218,13 +227,19 @@ final class JoinSearch {
     if loop.repetition == .shared || loop.repetition == .sharedInTurn {
       runs = min(runs, loop.parameters.reduce(1) { $0 * graph.distinctCount(of: $1.value) })
     }
+    // The left rows may be more than expected, and each would read the whole table.
+    if isOptional, !loop.parameters.isEmpty, let scan = inner.scan,
+      scan.access.searches[0].keys.isWhole(of: scan.access.table)
+    {
+      runs = max(runs, Self.wholeScansMin)
+    }
     let run = inner.estimate.cost(of: loop.type.partnersWanted.map { Double($0) / inner.estimate.rows } ?? 1) + Cost.run
     // A scan takes the columns of a key to be independent. The join's estimate knows better.
     let unexpected =
       loop.type.partnersWanted == nil && inner.scan?.access.searches[0].keys.isPoints == false
       ? max(0, rows - way.rows * inner.estimate.rows) : 0
     var perRow = Cost.looped + unexpected / way.rows * (Cost.scanned + Cost.fetch)
-    if loop.type.comparison != nil { perRow += inner.estimate.rows * Cost.passed }
+    if loop.type.comparison != nil, loop.key == nil { perRow += inner.estimate.rows * Cost.passed }
     // The runs of a batch of rows wait for their reads together.
     let wait = (goal.isRepeated || !step.relation.readsTable ? 0 : Cost.read) + planning.penalty(.nestedLoop)
     let total = way.estimate.total + wait + runs * run + way.rows * perRow + rows * Cost.looped
@@ -255,6 +270,9 @@ final class JoinSearch {
       own.share = min(0.99, Search.orderRisk * Double(wanted) / search.estimator.rows(of: relation))
     }
     let inner = step.join.element.map { search.plan(relation, yielding: [$0], own) } ?? search.plan(relation, own)
+    if case .quantified(_, let comparison, isAll: false) = loop.type, loop.parameters.isEmpty {
+      loop.key = JoinKey(comparison, isOfRight: step.relation.ids.contains)
+    }
     if step.join.runsForEachRow || !volatile.isEmpty {
       loop.repetition = .inTurn
     } else if relation.callsSession || relation.isVolatile {
@@ -286,6 +304,7 @@ final class JoinSearch {
     case .loop(let inner, let loop):
       path = joined(
         .nestedLoop(loop), inner, loop.type, reading: PlanNode(.nestedLoop(loop), columns: []).expressions, for: tested)
+      if planning.context.optimizes { path.node = path.node.asExpansion ?? path.node }
     case .hash(let right, let join, let computed):
       let wanted = tested.union(computed.joined().map(\.value).columnsUsed)
       path = joined(
@@ -295,5 +314,31 @@ final class JoinSearch {
     guard let filter = Expression.conjunction(way.step.filter) else { return path }
     path.node = path.node.yielding(path.node.kept(needed), where: filter, rows: way.rows)
     return path
+  }
+}
+
+extension PlanNode {
+  /// A loop that calls one function of one column for each row, without a run for each; nil for any other.
+  fileprivate var asExpansion: PlanNode? {
+    guard case .nestedLoop(let loop) = operation, loop.type.isInner, loop.repetition == .each, loop.premise == nil,
+      loop.parameters.allSatisfy(\.value.operands.isEmpty)
+    else { return nil }
+    var source = inputs[1]
+    var filter: Expression?
+    var values: [Int: Expression] = [:]
+    if case .project(let own, let output) = source.operation {
+      filter = own
+      values = Dictionary(zip(source.columns.map(\.id), output)) { first, _ in first }
+      source = source.inputs[0]
+    }
+    guard case .functions(let functions, hasOrdinality: false) = source.operation, functions.count == 1,
+      source.columns.count == 1
+    else { return nil }
+    let call = SetCall(call: functions[0].call.putting(parameters: loop.parameters), column: 0, type: source.types[0])
+    let output = columns.map {
+      Relation.Computed(column: $0, value: values[$0.id]?.putting(parameters: loop.parameters) ?? $0.value)
+    }
+    return PlanNode(.expand([call]), [inputs[0]], columns: inputs[0].columns + source.columns, estimate)
+      .yielding(output, where: filter?.putting(parameters: loop.parameters))
   }
 }

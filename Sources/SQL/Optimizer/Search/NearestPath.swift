@@ -28,7 +28,7 @@ struct NearestPath {
     let table = scan.table
     let operand = scan.onTable(operands[side])
     let conditions = scan.conditionsOnTable
-    let pruned = PartitionPruning(table: table, catalog: planning.catalog)(.conjunction(conditions))
+    let pruned = PartitionPruning(of: table, planning)(.conjunction(conditions))
     let serving = table.indexes.filter { index in
       guard index.nearest?.orderingOperator == FunctionCatalog.operatorName(of: function),
         planning.catalog.canRead(index),
@@ -45,6 +45,7 @@ struct NearestPath {
     plan.order = keys
     plan.rowCount = scan.facts.rowCount
     plan.mayDropRows = !conditions.isEmpty || sorted.input.scannedTable == nil || sorted.input.hasFilter
+    plan.isMeasuredAbove = sorted.input.tests(operands[side].columnsUsed)
     let indexed = Selectivity(columns: scan.facts.columns, values: planning.values).fraction(
       of: table.predicateParts(of: index))
     let passing = min(plan.rowCount, search.estimator.rows(of: sorted) / indexed)
@@ -108,6 +109,15 @@ extension Relation {
       )
     }
     return nil
+  }
+
+  /// Whether a condition above the scans reads one of some columns.
+  fileprivate func tests(_ columns: Set<Int>) -> Bool {
+    switch operation {
+    case .filter, .join: if !expressions.map(expanded).columnsUsed.isDisjoint(with: columns) { return true }
+    default: break
+    }
+    return inputs.contains { $0.tests(columns) }
   }
 
   fileprivate var hasFilter: Bool { if case .filter = operation { true } else { inputs.contains(where: \.hasFilter) } }

@@ -14,11 +14,14 @@ import Values
 struct PartitionPruning {
   let table: TableDescriptor
   let catalog: CatalogSnapshot
+  private let isOn: Bool
   /// The columns and expressions by which the rows are divided, at all levels.
   private var keys: [Expression] = []
 
-  init(table: TableDescriptor, catalog: CatalogSnapshot) {
-    (self.table, self.catalog) = (table, catalog)
+  init(of table: TableDescriptor, _ planning: Planning) {
+    self.table = table
+    catalog = planning.catalog
+    isOn = planning.context.settings.prunesPartitions
     guard table.partitioning != nil else { return }
     for key in catalog.partitionings(below: table).flatMap({ table.keys(of: $0) })
     where !keys.contains(where: key.expression.isKey) { keys.append(key.expression) }
@@ -37,7 +40,7 @@ struct PartitionPruning {
     if leavesLiveRows { return condition }
     // This runs on the session's loop. The costly calls of a condition are left to the execution.
     let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { condition?.isCheap == false })
-    let numbers = (numbersOfEqualities(conjuncts) ?? possibleNumbers(conjuncts)).map {
+    let numbers = (isOn ? numbersOfEqualities(conjuncts) ?? possibleNumbers(conjuncts) : possibleNumbers([])).map {
       $0.foldConstants(context, includingStable: false)
     }
     let type = Partitioning.columnType

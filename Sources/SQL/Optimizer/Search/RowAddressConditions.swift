@@ -5,33 +5,28 @@ import Values
 extension Expression {
   /// What `ctid = …` and `ctid IN (…)` say of the key's columns, so that the rows are looked up.
   var conditionsOnKey: [Expression] {
-    var (operand, listed): (Expression, [Datum])
+    guard let tested = operands.first(where: { if case .call(.rowAddress, _, _) = $0 { true } else { false } }),
+      case let others = operands.filter({ !$0.readsColumns && !$0.isVolatile }), others.count == operands.count - 1,
+      let texts = TypeKind.text.array
+    else { return [] }
+    let addresses: Expression
     switch self {
-    case .inList(let tested, let values):
-      guard case .call(.rowAddress, _, _) = tested, values.allSatisfy(\.isConstant) else { return [] }
-      (operand, listed) = (tested, [])
-      for case .constant(let value, _) in values { listed.append(value) }
-    case .quantified(let function, let tested, .constant(.array(let array), _), false)
-    where Comparison(function) == .equal:
-      (operand, listed) = (tested, array.elements)
-    case .call(let function, let operands, _) where operands.count == 2:
-      guard case .call(.rowAddress, _, _) = operands[0], case .constant(let value, _) = operands[1],
-        Comparison(function) == .equal
-      else { return [] }
-      (operand, listed) = (operands[0], [value])
+    case .quantified(let function, _, let array, isAll: false) where Comparison(function) == .equal: addresses = array
+    case .inList(let operand, _) where operand.readsColumns: addresses = .call(.array, others, SQLType(texts))
+    case .call where isEquality: addresses = others[0]
     default: return []
     }
-    guard case .call(.rowAddress, let parts, _) = operand else { return [] }
-    let columns = parts.dropLast()
-    var keys: [[Datum]] = []
-    for case .text(let text) in listed {
-      guard let key = RowAddress.key(of: text, types: columns.map(\.type)) else { return [] }
-      keys.append(key)
-    }
-    return columns.enumerated().map { place, column in
-      var seen: Set<GroupKey> = []
-      let values = keys.map { $0[place] }.filter { seen.insert(GroupKey([$0])).inserted }
-      return .inList(column, values.map { .constant($0, SQLType(column.type.kind)) })
+    let columns = tested.operands.dropLast()
+    let types = columns.map { Expression.constant(.null, $0.type) }
+    return columns.enumerated().compactMap { place, column in
+      let kind = column.type.kind
+      let position = Expression.constant(.int4(Int32(place)), .int4)
+      if isEquality { return .inList(column, [.call(.keyOfAddress, [addresses, position] + types, SQLType(kind))]) }
+      guard kind.element == nil, let array = kind.array, let equals = FunctionCatalog.comparison("=", of: kind) else {
+        return nil
+      }
+      return .quantified(
+        equals, column, .call(.keyOfAddress, [addresses, position] + types, SQLType(array)), isAll: false)
     }
   }
 }

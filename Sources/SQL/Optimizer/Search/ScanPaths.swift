@@ -49,6 +49,7 @@ struct ScanPaths {
     }
     var read = TableScan(way.access, filter: way.filter, output: .rows(output), direction: way.direction)
     read.alias = scan.alias
+    read.fallback = way.fallback
     read.isProposed = scan.proposedCount != nil
     read.rowsLookedAt = way.rowsLookedAt
     read.rowsPassing = rows
@@ -67,7 +68,7 @@ struct ScanPaths {
       all.append([conditions + [.not(.isNull(first))], conditions + [.isNull(first)]])
     }
     if table.partitioning != nil,
-      let pruned = PartitionPruning(table: table, catalog: planning.catalog)(.conjunction(conditions))?.conjuncts,
+      let pruned = PartitionPruning(of: table, planning)(.conjunction(conditions))?.conjuncts,
       let listed = pruned.first(where: { table.partitions(leftBy: $0) != nil })
     {
       let others = pruned.filter { !$0.isSame(as: listed) }

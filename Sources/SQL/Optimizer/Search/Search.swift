@@ -68,6 +68,12 @@ final class Search {
       return Path(node: node, sortedCount: input.sortedCount)
     }
     switch relation.operation {
+    case .scan(var scan) where scan.conditions.contains(where: \.mayNeedCatalog):
+      // Only the gateway knows the names of a session's catalog. Such a condition may keep a later one from failing.
+      let first = scan.conditions.prefix { !$0.mayNeedCatalog }
+      let (safe, above) = Array(scan.conditions[first.count...]).divided { !$0.mayNeedCatalog && !$0.mayFail }
+      scan.conditions = first + safe
+      return path(Relation(.scan(scan)).filtered(by: above), goal)
     case .scan(let scan): return ScanPaths(scan, rows: rows, planning).best(for: goal)
     case .source(let source): return isOrdered ? nil : Path(node: node(of: source, where: []))
     case .filter(let conditions): return path(ofFilter: relation, conditions, goal)
@@ -92,20 +98,17 @@ final class Search {
         node: PlanNode(operation, first + [body.node], columns: body.node.columns, estimate),
         sortedCount: body.sortedCount)
     case .group(let group): return GroupPaths(relation, group, self).best(for: goal)
-    case .window(let calls):
-      if isOrdered { return nil }
-      let input = plan(relation.input, goal.all(goal.columns.union(relation.columnsRead)))
-      let cost = Double(calls.count) * (Cost.sort(of: rows, keeping: rows) + rows * Cost.looped)
-      let columns = input.columns + calls.map(\.column)
-      return Path(
-        node: PlanNode(.window(calls.map(\.call)), [input], columns: columns, input.estimate.gathered(adding: cost)))
+    case .window(let calls): return WindowPaths(calls, over: relation.input, self).best(for: goal)
     // An aggregate or DISTINCT ON above may rely on this order among the rows that tie in its own.
     case .sort(let keys):
-      let count = zip(keys, goal.order).prefix { OrderKey($0, in: relation).isSame(as: $1) }.count
+      let count = relation.sortedCount(of: goal.order)
       return isOrdered && count == 0 ? nil : Path(node: sorted(relation.input, by: keys, goal), sortedCount: count)
     case .unique(let columns):
-      return isOrdered ? nil : over(input(of: relation, goal), .unique(columns), cost: Cost.passed)
-    case .limit(let limit): return isOrdered ? nil : Path(node: node(of: relation, limit, goal))
+      if isOrdered, relation.input.sortedCount(of: goal.order) == 0 { return nil }
+      return over(input(of: relation, goal), .unique(columns), cost: Cost.passed)
+    case .limit(let limit):
+      let count = relation.input.sortedCount(of: goal.order)
+      return isOrdered && count == 0 ? nil : Path(node: node(of: relation, limit, goal.unordered), sortedCount: count)
     case .setOperation(let operation): return path(of: relation, operation, goal)
     case .lock(let lock, let rechecked):
       if isOrdered { return nil }
@@ -191,7 +194,7 @@ final class Search {
   func sorted(_ relation: Relation, by given: [SortKey], _ goal: Goal) -> PlanNode {
     var own = goal.unordered.adding(Set(given.map(\.column)))
     var seen: Set<Int> = []
-    let keys = given.filter { seen.insert($0.column).inserted && relation.fixedColumns[$0.column] == nil }
+    let keys = given.filter { seen.insert($0.column).inserted && !relation.hasOneValue(in: $0.column) }
     if keys.isEmpty { return plan(relation, own) }
     let rows = estimator.rows(of: relation)
     var input = plan(relation, own.all(own.columns))
@@ -232,10 +235,12 @@ final class Search {
     var own = goal.adding(relation.columnsRead)
     // With a limit the share stays below 1, as the estimate of the rows may be too low.
     if limit.limit != nil { own.share = min(0.99, estimator.rowsRead(by: limit, of: all) / all) }
+    let share = limit.limit == nil ? 1 : own.share
+    if limit.limit != nil, limit.offset == nil { own.share *= goal.share }
     var input = plan(relation.input, own)
     if let nearest = NearestPath(relation.input, limit, self)?.node(for: own, otherwise: input) { input = nearest }
     let estimate = Estimate(
-      rows: estimator.rows(of: relation), startup: input.estimate.startup, total: input.estimate.cost(of: own.share))
+      rows: estimator.rows(of: relation), startup: input.estimate.startup, total: input.estimate.cost(of: share))
     return PlanNode(.limit(limit), [input], columns: input.columns, estimate)
   }
 

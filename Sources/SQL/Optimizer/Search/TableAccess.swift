@@ -19,6 +19,10 @@ struct TableAccess {
     var estimate: Estimate
     /// Whether its keys leave out no row, but those of other partitions.
     var isWhole: Bool
+    /// Of an index: whether the statistics cannot tell how many entries its keys select.
+    var isGuess = false
+    /// As `TableScan.fallback`.
+    var fallback: (entriesMax: Int, keys: KeyPlan)?
   }
 
   private let table: TableDescriptor
@@ -34,6 +38,9 @@ struct TableAccess {
 
   /// So many rows may come before a table is analyzed again.
   private static let unseenRows = 250.0
+  /// A scan reads so many rows in the time that one entry takes with its row. The keys of all entries lie in memory.
+  private static let rowsPerHedgedEntry = 20.0
+  private static let hedgedEntriesMax = 100_000.0
   /// Each branch of an OR by an index is a request of its own.
   private static let branchesMax = 200
   /// The longest OR whose branches become keys.
@@ -48,7 +55,7 @@ struct TableAccess {
     selectivity = Selectivity(columns: scan.facts.columns, values: planning.values)
     written = given
     let known = Expression.conjunction(given.flatMap(\.conditionsOnKey) + given)
-    conditions = PartitionPruning(table: scan.table, catalog: planning.catalog)(known)?.conjuncts ?? []
+    conditions = PartitionPruning(of: scan.table, planning)(known)?.conjuncts ?? []
   }
 
   private var catalog: CatalogSnapshot { planning.catalog }
@@ -87,7 +94,7 @@ struct TableAccess {
   private func best(where conditions: [Expression], for goal: Goal) -> Way? {
     let primary = byPrimaryKey(conditions, goal)
     if case .table(_, let keys) = primary.access, keys.isPoints, keys.candidates.allSatisfy(\.isOneValue),
-      planning.penalty(.indexScan) == 0
+      planning.penalty(.indexScan) == 0, table.indexes.isEmpty || !planning.isDistant(table)
     {
       return primary
     }
@@ -97,7 +104,24 @@ struct TableAccess {
       let way = index.isInverted ? byTerms(index, relation, conditions, goal) : by(index, relation, conditions, goal)
       if let way { ways.append(way) }
     }
-    return cheapest(ways, goal)
+    return cheapest(ways, goal).map { hedged($0, among: ways, goal) }
+  }
+
+  /// An index is ruinous for many rows, and a scan for few. Where their number is a guess, the read begins with the index, and turns to the
+  /// table if the entries are many.
+  private func hedged(_ best: Way, among ways: [Way], _ goal: Goal) -> Way {
+    let entriesMax = min(Self.hedgedEntriesMax, ways[0].rowsLookedAt / Self.rowsPerHedgedEntry)
+    guard facts.isAnalyzed, entriesMax >= 100, goal.order.isEmpty, goal.share >= 1, !goal.isRepeated, !isLocked,
+      planning.context.settings.disabledMethods.isEmpty, case .table(_, let keys) = ways[0].access
+    else { return best }
+    let candidate: Way? =
+      if case .table = best.access { cheapest(ways.filter(\.isGuess), goal) } else {
+        best.rowsLookedAt < entriesMax ? best : nil
+      }
+    guard var way = candidate, way.isGuess else { return best }
+    way.estimate = best.estimate
+    way.fallback = (Int(entriesMax), keys)
+    return way
   }
 
   // MARK: One key
@@ -125,7 +149,7 @@ struct TableAccess {
     let penalty = planning.penalty(isWhole && order.count == 0 ? .sequentialScan : .indexScan)
     return Way(
       access: .table(table, keys), filter: filter, direction: order.direction, sortedCount: order.count,
-      rowsLookedAt: lookedAt, estimate: estimate.delayed(by: penalty), isWhole: isWhole)
+      rowsLookedAt: lookedAt, estimate: estimate.delayed(by: penalty + distance(of: [table], goal)), isWhole: isWhole)
   }
 
   private func by(_ index: IndexDescriptor, _ relation: TableDescriptor, _ conditions: [Expression], _ goal: Goal)
@@ -164,11 +188,19 @@ struct TableAccess {
     let perFetch = covers ? 0 : Cost.fetch + Cost.of(written)
     let work = lookedAt * Cost.scanned * order.factor + fetched * perFetch + min(rows, lookedAt) * Cost.row
     // The primary key wins a tie, and a unique index one with another index.
-    let before = (covers ? 0 : Cost.repeatedRead) + (index.isUnique ? 0.01 : 0.02) + planning.penalty(.indexScan)
+    let before =
+      (covers ? 0 : Cost.repeatedRead) + (index.isUnique ? 0.01 : 0.02)
+      + distance(of: covers ? [relation] : [relation, table], goal) + planning.penalty(.indexScan)
     return Way(
       access: covers ? .indexOnly(path) : .index(path), filter: covers ? filter : .conjunction(written),
       direction: order.direction, sortedCount: order.count, rowsLookedAt: lookedAt,
-      estimate: estimate(seeks: seekCount(of: keys), work: work, goal).delayed(by: before), isWhole: isWhole)
+      estimate: estimate(seeks: seekCount(of: keys), work: work, goal).delayed(by: before), isWhole: isWhole,
+      isGuess: !covers && !keys.isPoints && !chosen.allSatisfy(selectivity.knows))
+  }
+
+  /// Of ways that are about equal, the one within the gateway's region wins.
+  private func distance(of relations: [TableDescriptor], _ goal: Goal) -> Double {
+    relations.contains(where: planning.isDistant) ? (goal.isRepeated ? Cost.repeatedRead : Cost.read) : 0
   }
 
   /// The rows or entries that some keys select.
@@ -258,7 +290,9 @@ struct TableAccess {
     var path = IndexPath(table: table, index: index, relation: relation, keys: keys, isWholeCondition: false)
     path.termCondition = .conjunction(served)
     // Without a sample, a term is taken to be rare.
-    let isSampled = served.columnsUsed.allSatisfy { facts.columns[$0].statistics != nil }
+    let isSampled =
+      served.columnsUsed.allSatisfy { facts.columns[$0].statistics != nil }
+      || served.contains { selectivity.fraction(ofSearch: $0) != nil }
     let found = facts.rowCount * min(isSampled ? 1 : Selectivity.equality, selectivity.fraction(of: served))
     return gathering(path, entries: found, seeks: 2 * Double(served.count), goal)
   }

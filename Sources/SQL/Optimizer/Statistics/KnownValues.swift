@@ -13,9 +13,8 @@ struct KnownValues {
   /// - Parameter isGeneric: whether to ignore the values of all parameters.
   init(_ context: EvaluationContext, of statement: StatementPlan, isGeneric: Bool) {
     self.context = context
-    let ofSlots = statement.slots.map { if case .outerColumn = $0 { false } else { true } }
-    let all = Array(repeating: true, count: statement.userParameterCount) + ofSlots
-    isKnown = isGeneric ? [] : Array(all.prefix(context.parameters.count))
+
+    isKnown = isGeneric ? [] : Array(statement.parametersKnownAtStart.prefix(context.parameters.count))
   }
 
   func knows(parameter number: Int) -> Bool { number < isKnown.count && isKnown[number] }
@@ -70,10 +69,20 @@ struct KnownValues {
   }
 }
 
-/// One estimate of a plan, as a function of an execution's values. Executions for which all probes are alike share a plan.
+/// Something that a plan relies on, as a function of an execution's values. Executions for which all probes are alike share a plan.
 struct ValueProbe: Sendable {
-  let rows: @Sendable (KnownValues) -> Double
+  let outcome: @Sendable (KnownValues) -> Int
 
-  /// Estimates within a factor of four mostly have the same class, and so have all that are small.
-  func sizeClass(_ values: KnownValues) -> Int { Int(max(8, rows(values)).exponent + 1) / 2 }
+  /// Estimates within a factor of four mostly have the same outcome, and so have all that are small.
+  init(rows: @escaping @Sendable (KnownValues) -> Double) { outcome = { Int(max(8, rows($0)).exponent + 1) / 2 } }
+
+  init(resultOf test: Expression) {
+    outcome = { values in
+      switch values.value(of: test) {
+      case .bool(let holds)?: holds ? 1 : 0
+      case .some: 2
+      case nil: 3
+      }
+    }
+  }
 }

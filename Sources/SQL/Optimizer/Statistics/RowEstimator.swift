@@ -60,7 +60,17 @@ struct RowEstimator {
   /// Different combinations of some values among so many rows.
   func groupCount(_ keys: [Expression], of rows: Double) -> Double {
     let selectivity = planning.selectivity
-    return keys.reduce(1) { min(rows, $0 * (selectivity.distinctCount(of: $1) ?? Self.unknownDistinct)) }
+    var count = 1.0
+    var plain: [(column: Int, fraction: Double)] = []
+    for key in keys {
+      let own = selectivity.distinctCount(of: key) ?? Self.unknownDistinct
+      if let column = key.plainColumn {
+        plain.append((column, 1 / max(1, own)))
+      } else {
+        count = min(rows, count * own)
+      }
+    }
+    return max(1, min(rows, count / selectivity.fraction(ofEqualities: plain)))
   }
 
   /// Of a function in FROM.

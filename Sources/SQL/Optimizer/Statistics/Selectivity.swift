@@ -8,6 +8,13 @@ struct ColumnFacts: Sendable {
   var statistics: ColumnStatistics?
   /// Nil where nothing is known.
   var distinctCount: Double?
+  /// Those of the expressions that read no earlier column of its table.
+  var expressions: [ExpressionStatistics] = []
+  /// How far other columns of its table determine it, by their distances from it.
+  var dependencies: [Int: Double] = [:]
+
+  /// For a column with the same values and other neighbours.
+  var detached: ColumnFacts { ColumnFacts(statistics: statistics, distinctCount: distinctCount) }
 }
 
 /// Estimates which part of a relation's rows a condition lets through, by the statistics of its columns.
@@ -39,14 +46,62 @@ struct Selectivity {
         fraction *= part(condition)
       }
     }
-    for (_, own) in byColumn.sorted(by: { $0.key < $1.key }) { fraction *= part(onOneColumn: own) }
-    return min(1, max(fraction, 1e-9))
+    var fixed: [(column: Int, fraction: Double)] = []
+    for (column, own) in byColumn.sorted(by: { $0.key < $1.key }) {
+      let part = part(onOneColumn: own)
+      if byColumn.count > 1, own.contains(where: { $0.fixedColumn != nil }) {
+        fixed.append((column, part))
+      } else {
+        fraction *= part
+      }
+    }
+    return min(1, max(fraction * self.fraction(ofEqualities: fixed), 1e-9))
+  }
+
+  /// Of equalities on several columns, each with its own part. One on a column that a more selective one determines leaves out less.
+  func fraction(ofEqualities given: [(column: Int, fraction: Double)]) -> Double {
+    let all = given.count > 1 ? given.sorted { $0.fraction < $1.fraction } : given
+    return all.indices.reduce(1) { product, place in
+      let own = all[place]
+      let degree = all[..<place].reduce(0) { max($0, columns[own.column].dependencies[$1.column - own.column] ?? 0) }
+      return product * (degree + (1 - degree) * own.fraction)
+    }
+  }
+
+  /// Whether its estimate of a condition on a key rests on sampled values, and on those of the execution.
+  func knows(_ condition: Expression) -> Bool {
+    if case .isNull = condition { return true }
+    return condition.operands.allSatisfy { operand in
+      operand.readsColumns ? statistics(of: operand)?.withholdsValues == false : values.value(of: operand) != nil
+    }
+  }
+
+  /// Of a column, or of an indexed expression.
+  func statistics(of value: Expression) -> ColumnStatistics? {
+    value.plainColumn.flatMap { columns[$0].statistics } ?? described(value)?.values
+  }
+
+  private func described(_ value: Expression) -> ExpressionStatistics? {
+    guard let first = value.columnsUsed.min() else { return nil }
+    return columns[first].expressions.first { own in
+      guard own.expression.type.kind == value.type.kind, let position = own.expression.columnsUsed.min() else {
+        return false
+      }
+      return own.expression.isEquivalent(to: values.put(into: value).mapColumns { $0 - first + position })
+    }
+  }
+
+  /// Of a search such as `tags @> $1`, by the common terms of its subject; nil for any other condition.
+  func fraction(ofSearch condition: Expression) -> Double? {
+    guard let search = TermCondition(condition), let known = described(search.subject) else { return nil }
+    return search.fraction(by: known, values)
   }
 
   /// Nil where nothing is known.
   func distinctCount(of value: Expression) -> Double? {
     let used = value.columnsUsed
     if value.type.kind == .boolean { return 2 }
+    if !value.operands.isEmpty, let known = described(value) { return max(1, known.values.distinctCount) }
     guard used.count == 1, let place = used.first else { return used.isEmpty ? 1 : nil }
     return columns[place].distinctCount
   }
@@ -63,6 +118,7 @@ struct Selectivity {
       guard let value = values.value(of: condition) else { return 1 }
       return if case .bool(true) = value { 1 } else { 0 }
     }
+    if let found = fraction(ofSearch: condition) { return found }
     switch condition {
     case .and(let operands): return fraction(of: operands)
     case .or(let operands):
@@ -84,14 +140,14 @@ struct Selectivity {
         break
       }
       if let bound = Bound(condition) { return part(within: [bound]) }
-      let isPlain = operands[1 - fixed].plainColumn != nil
+      let isPlain = statistics(of: operands[1 - fixed]) != nil
       if comparison == .equal, !isPlain, let tried = tried(condition) {
         return tried.isRare ? equality(operands[1 - fixed], nil) : tried.fraction
       }
       if comparison == .equal { return equality(operands[1 - fixed], values.value(of: operands[fixed])) }
       if comparison == .notEqual { return 1 - equality(operands[1 - fixed], values.value(of: operands[fixed])) }
     case .isNull(let operand):
-      if let known = operand.plainColumn.flatMap({ columns[$0].statistics }) { return known.nullFraction }
+      if let known = statistics(of: operand) { return known.nullFraction }
     case .not(let operand): return tried(condition)?.fraction ?? 1 - part(operand)
     default: break
     }
@@ -106,7 +162,7 @@ struct Selectivity {
   private func equality(_ operand: Expression, _ value: Datum?) -> Double {
     if value?.isNull == true { return 0 }
     let mean = distinctCount(of: operand).map { 1 / max(1, $0) } ?? Self.equality
-    guard let column = operand.plainColumn.flatMap({ columns[$0].statistics }) else { return mean }
+    guard let column = statistics(of: operand) else { return mean }
     guard let value, !column.withholdsValues, operand.type.kind == column.type || operand.isWidening else {
       return (1 - column.nullFraction) * mean
     }
@@ -138,8 +194,9 @@ struct Selectivity {
   private func part(within bounds: [Bound]) -> Double {
     let hasBothEnds = Set(bounds.map(\.comparison.isLowerBound)).count == 2
     let guess = hasBothEnds ? Self.equality : Self.inequality
-    guard let column = bounds[0].operand.plainColumn.flatMap({ columns[$0].statistics }),
+    guard let column = statistics(of: bounds[0].operand),
       bounds.allSatisfy({ $0.operand.plainColumn != nil })
+        || bounds.allSatisfy({ $0.operand.isSame(as: bounds[0].operand) })
     else { return Expression.conjunction(bounds.map(\.condition)).flatMap(tried)?.fraction ?? guess }
     if column.withholdsValues { return guess }
     var lower = 0.0
@@ -235,7 +292,7 @@ extension ColumnStatistics {
 
 extension Expression {
   /// The column that it is, also behind a conversion that keeps the order.
-  fileprivate var plainColumn: Int? {
+  var plainColumn: Int? {
     if case .column(let place, _) = self { return place }
     if case .cast(.column(let place, _), _, _) = self, isWidening { return place }
     return nil

@@ -14,11 +14,12 @@ struct TableFacts: Sendable {
   let columns: [ColumnFacts]
 
   init(_ table: TableDescriptor, in catalog: CatalogSnapshot) {
-    let statistics = catalog.statistics(of: table)
+    // ANALYZE sees no rows of an open transaction, so a table that it found empty may have any number.
+    let statistics = catalog.statistics(of: table).flatMap { $0.rowCount > 0 ? $0 : nil }
     let rowCount = statistics.map { max(1, $0.rowCount) } ?? Self.unknownRows
     self.rowCount = rowCount
     isAnalyzed = statistics != nil
-    columns = table.columns.enumerated().map { position, column in
+    var columns: [ColumnFacts] = table.columns.enumerated().map { position, column in
       if position == table.partitionPosition {
         var known = statistics?.columns[TableStatistics.partitionsID]
         let listed = known?.common.count ?? 1
@@ -30,6 +31,17 @@ struct TableFacts: Sendable {
       }
       return ColumnFacts(statistics: known, distinctCount: max(1, known.distinctCount))
     }
+    for own in statistics?.expressions ?? [] {
+      guard let first = own.expression.columnsUsed.min(), first < columns.count else { continue }
+      columns[first].expressions.append(own)
+    }
+    for own in statistics?.dependencies ?? [] {
+      guard let determining = table.columns.firstIndex(where: { $0.id == own.determining }),
+        let dependent = table.columns.firstIndex(where: { $0.id == own.dependent })
+      else { continue }
+      columns[dependent].dependencies[determining - dependent] = own.degree
+    }
+    self.columns = columns
   }
 }
 

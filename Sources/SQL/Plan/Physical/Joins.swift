@@ -96,6 +96,8 @@ package struct NestedLoop: Sendable {
   /// A row for which it is not true has no run: no partner, and NULL as the value of an `array` or a `quantified` loop.
   package var premise: Expression?
   package var repetition = Repetition.shared
+  /// Set where the comparison of a `quantified` loop is `= ANY` of these two values.
+  package var key: JoinKey?
 
   package init(_ type: JoinType, _ parameters: [OuterValue], premise: Expression? = nil) {
     self.type = type

@@ -61,8 +61,9 @@ package final class PlanNode: Sendable {
     case initPlan(parameters: [Int])
     /// Yields the keys of each group, and then its aggregates.
     case group(Grouping)
-    /// These two add a column for each call.
+    /// Adds a column for each call. The calls share one window, whose keys are columns, and the input has its order.
     case window([WindowCall])
+    /// Adds a column for each call.
     case expand([SetCall])
     /// The input has the order of the first `presortedCount` keys already.
     case sort([SortKey], presortedCount: Int)
@@ -109,6 +110,16 @@ package final class PlanNode: Sendable {
     return found
   }
 
+  /// Whether it locks nothing, and calls no function of the session.
+  package var onlyReads: Bool {
+    switch operation {
+    case .call, .routine, .lock: false
+    case .common(let table):
+      if case .change = table.rows { false } else { table.queries.allSatisfy { $0.tree?.root.onlyReads == true } }
+    default: inputs.allSatisfy(\.onlyReads)
+    }
+  }
+
   package var scan: TableScan? { if case .scan(let scan) = operation { scan } else { nil } }
 
   /// What it computes itself.
@@ -133,6 +144,7 @@ package final class PlanNode: Sendable {
 
   package var aggregates: [AggregateCall] {
     if case .group(let grouping) = operation { return grouping.aggregates }
+    if case .window(let calls) = operation { return calls.compactMap(\.aggregate) }
     if case .groups(_, let calls)? = scan?.output { return calls }
     return []
   }
@@ -195,6 +207,8 @@ package struct NearestScan: Sendable {
   /// The share of the table's rows that is expected to reach the result.
   package var share = 1.0
   package var mayDropRows = true
+  /// Whether a join or a filter above the scan tests the vector. It may reject just the nearest rows.
+  package var isMeasuredAbove = false
 
   package init(
     _ table: TableDescriptor, _ index: IndexDescriptor, distance: Expression, of operand: Expression,

@@ -2,6 +2,7 @@ import Coding
 import Expressions
 import Keys
 import Schema
+import Syntax
 import Values
 
 /// The binary form of a tree that a leader can run. It names relations by id and version, and leaves out estimates.
@@ -38,8 +39,7 @@ extension ByteWriter {
     writeArray(node.columns) { $0.write($1) }
     writeArray(node.inputs) { $0.write($1) }
     switch node.operation {
-    case .functions, .routine, .systemView, .common, .call, .window, .expand, .setOperation, .lock, .nearest,
-      .readAhead, .present:
+    case .routine, .systemView, .common, .call, .lock, .nearest, .readAhead, .present:
       write(UInt8(0))
     case .scan(let scan):
       write(UInt8(1))
@@ -90,6 +90,27 @@ extension ByteWriter {
         writer.write(key.right)
       }
       write(optional: join.condition)
+    case .setOperation(let kind, let isAll):
+      write(UInt8(12))
+      write(kind == .except)
+      write(isAll)
+    case .functions(let functions, let hasOrdinality):
+      write(UInt8(13))
+      writeArray(functions) { writer, function in
+        writer.write(function.call)
+        writer.writeArray(function.types) { $0.write($1) }
+      }
+      write(hasOrdinality)
+    case .expand(let calls):
+      write(UInt8(14))
+      writeArray(calls) { writer, own in
+        writer.write(own.call)
+        writer.writeVarint(UInt64(own.column))
+        writer.write(own.type)
+      }
+    case .window(let calls):
+      write(UInt8(15))
+      writeArray(calls) { $1.write(to: &$0) }
     }
   }
 
@@ -255,6 +276,25 @@ private struct PlanDecoder {
         JoinKey(left: try decoder.reader.readExpression(), right: try decoder.reader.readExpression())
       }
       return .hashJoin(HashJoin(type, keys: keys, condition: try optional()))
+    case (12, 2...): return .setOperation(try reader.readBool() ? .except : .intersect, isAll: try reader.readBool())
+    case (13, 0):
+      let functions = try list { decoder throws(CodingError) in
+        FunctionSource(
+          call: try decoder.reader.readExpression(),
+          types: try decoder.reader.readArray { reader throws(CodingError) in try reader.readSQLType() }, name: "")
+      }
+      return .functions(functions, hasOrdinality: try reader.readBool())
+    case (14, 1):
+      return .expand(
+        try list { decoder throws(CodingError) in
+          SetCall(
+            call: try decoder.reader.readExpression(), column: try decoder.number(),
+            type: try decoder.reader.readSQLType())
+        })
+    case (15, 1):
+      let calls = try list { decoder throws(CodingError) in try WindowCall(from: &decoder.reader) }
+      guard !calls.isEmpty else { throw .malformed(what: "window of a plan") }
+      return .window(calls)
     default: throw .malformed(what: "operator of a plan")
     }
   }

@@ -60,7 +60,7 @@ extension SQLSession {
     executor.transaction = try dataTransaction(
       for: slots.isEmpty ? planned.rowAccess : .several, writes: false, query: plan)
     executor.transaction?.beginStatement()
-    let cursor = QueryThreadCursor(planned, executor, on: queryLoop)
+    let cursor = QueryDriver(planned, executor, on: queryLoop).rows
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
     var header: [UInt8] = []
     if options.header != .none || options.format == .binary { try writer.writeHeader(into: &header) }
@@ -70,7 +70,7 @@ extension SQLSession {
       header = []
     }
     var count = 0
-    while let rows = try await cursor.next() {
+    while let rows = try await cursor.nextRows() {
       if rows.isEmpty { continue }
       var bytes = exchange(&header, with: [])
       var ends: [Int] = []

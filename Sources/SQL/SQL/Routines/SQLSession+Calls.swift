@@ -26,7 +26,7 @@ extension SQLSession {
       if !routines.keepsSnapshot { data.beginStatement() }
       executor.transaction = data
       arguments =
-        try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call")
+        try await executor.all(of: QueryDriver(plan.arguments, executor, on: queryLoop).rows, "A call")
         .first ?? []
     }
     let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
@@ -39,7 +39,7 @@ extension SQLSession {
     }
     if transaction?.data != nil { transaction?.statementCount += 1 }
     guard let columns = execution.plan.columns else { return .command(tag: "CALL") }
-    return .rows(rows.cursor, columns: columns, function.traits.isProcedure ? .call : .select, count: nil)
+    return .rows(rows.reader, columns: columns, function.traits.isProcedure ? .call : .select, count: nil)
   }
 
   /// `DO`.
@@ -60,7 +60,7 @@ extension SQLSession {
     let function = routine.function
     var results: [Datum] = []
     if let builtIn = ReplicationFunction(routine.id) {
-      let cursor = try await rows(of: builtIn, routine, arguments) { [$0] }.cursor
+      let cursor = try await rows(of: builtIn, routine, arguments) { [$0] }.reader
       results = try await executor(parameters: []).all(of: cursor, "A set in the select list").map { $0[0] }
     } else {
       let frame = try await call(routine, arguments, from: caller, mayEndTransaction: false, sink: sink) {

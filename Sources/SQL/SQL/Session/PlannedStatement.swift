@@ -34,12 +34,12 @@ final class PlannedStatement: Sendable {
     leaderQuery = LeaderQuery(tree, place, in: context.catalog)
   }
 
-  /// The keys that an execution can read (`ReadScope`). Unless the plan reads partitions, they are the same for all.
+  /// The keys that an execution can read (`ReadScope`).
   func keys(in catalog: CatalogSnapshot, _ context: EvaluationContext) -> [KeyRange] {
     if let last = knownKeys.withLock({ $0 }), last.catalogVersion == catalog.version { return last.keys }
     let scope = ReadScope(of: plan, in: catalog, context)
     let keys = scope.keys
-    if scope.tables.allSatisfy({ $0.partitioning == nil }) { knownKeys.withLock { $0 = (catalog.version, keys) } }
+    if scope.isFixed { knownKeys.withLock { $0 = (catalog.version, keys) } }
     return keys
   }
 

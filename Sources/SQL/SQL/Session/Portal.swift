@@ -54,6 +54,16 @@ final class Portal {
   /// The text as the client sent it.
   var clientText: String { comment?.sent ?? sentText ?? statement.text }
 
+  /// The rows of `FETCH FORWARD`.
+  func next(_ count: Int) -> any Operator {
+    var remaining = count
+    return AwaitedRows(rows: { () throws(SQLError) in
+      guard remaining > 0, let rows = try await self.take(remaining) else { return nil }
+      remaining -= rows.count
+      return rows
+    })
+  }
+
   /// At most `count` more rows, as the client sees them; nil at the end.
   func take(_ count: Int) async throws(SQLError) -> [Row]? {
     let taken = if let scrolled { try await scrolled.advance(count) } else { try await rows?.take(count) }
@@ -64,8 +74,8 @@ final class Portal {
 
 /// Rows that a portal has yet to send, in pieces as the client asks for them.
 final class PortalRows {
-  private let cursor: any RowCursor
-  private let transaction: (any Transaction)?
+  private var cursor: any Operator
+  private var transaction: (any Transaction)?
   /// Gives the transaction the query's snapshot back. In `READ COMMITTED`, other statements take their own between two fetches.
   private var resumeQuery: (@Sendable () -> Void)?
   private var waiting: ArraySlice<Row> = []
@@ -74,47 +84,54 @@ final class PortalRows {
   /// Whether its query is computing rows.
   private(set) var isFetching = false
   private(set) var takenCount = 0
-  /// An estimate of what `keepAll` has fetched.
-  private(set) var keptBytes = 0
-  private let memory: MemoryShare
+  /// Nil where it has no rows to keep.
+  let limits: ExecutionLimits?
   let tagName: CommandTag
   /// Where it is not the number of rows sent.
   let count: Int?
 
   /// - Parameters:
-  ///   - memory: for rows that it has to keep.
+  ///   - limits: for rows that it has to keep.
   ///   - transaction: the one in which the query has just begun.
   init(
-    cursor: any RowCursor, tagName: CommandTag, count: Int?, memory: MemoryBudget?,
+    cursor: any Operator, tagName: CommandTag, count: Int?, limits: ExecutionLimits?,
     in transaction: (any Transaction)? = nil
   ) {
     self.transaction = transaction
     resumeQuery = transaction?.suspendStatement()
     self.cursor = cursor
-    self.memory = MemoryShare(of: memory)
+    self.limits = limits
     self.tagName = tagName
     self.count = count
   }
 
   /// Fetches all that is left, so that nothing that happens from now on can show in it.
-  /// - Returns: false where that takes more memory. The rows are all there then, too.
-  func keepAll(bytesMax: Int) async throws(SQLError) -> Bool {
-    while !isWhole {
-      guard keptBytes <= bytesMax, memory.holds(keptBytes) else { return false }
-      guard let rows = try await next() else {
-        isWhole = true
-        break
-      }
-      for row in rows { keptBytes += row.sizeEstimate }
-      waiting += rows
+  /// What `work_mem` does not hold goes to files.
+  func keepAll() async throws(SQLError) {
+    guard !isWhole, let limits else { return }
+    let kept = GrowingRows("A cursor", limits)
+    do throws(SQLError) {
+      while let rows = try await next() { try await kept.append(rows) }
+    } catch {
+      hasFailed = true
+      throw error
     }
-    return true
+    var position = 0
+    cursor = AwaitedRows(rows: { () throws(SQLError) in
+      guard position < kept.count else { return nil }
+      let rows = try await kept.rows(from: position)
+      position += rows.count
+      return rows
+    })
+    isWhole = true
+    transaction = nil
+    resumeQuery = nil
   }
 
   /// At most `count` rows; nil at the end.
   func take(_ count: Int) async throws(SQLError) -> [Row]? {
     if waiting.isEmpty {
-      guard !isWhole, let rows = try await next() else { return nil }
+      guard let rows = try await next() else { return nil }
       if rows.count <= count {
         takenCount += rows.count
         return rows
@@ -142,7 +159,7 @@ final class PortalRows {
       isFetching = false
     }
     do {
-      return try await cursor.next()
+      return try await cursor.nextRows()
     } catch {
       hasFailed = true
       throw error

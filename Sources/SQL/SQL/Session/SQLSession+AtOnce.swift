@@ -179,7 +179,7 @@ extension SQLSession {
       if transaction != nil {
         transaction?.statementCount += 1
         // Another Execute of it has nothing left to yield.
-        portal.rows = PortalRows(cursor: ListCursor([]), tagName: .select, count: nil, memory: nil)
+        portal.rows = PortalRows(cursor: ListedRows([]), tagName: .select, count: nil, limits: nil)
       } else {
         counts.commits += 1
       }
@@ -210,7 +210,7 @@ extension SQLSession {
     }
     transaction.statementCount += 1
     if plan.tag == .select {
-      portal.rows = PortalRows(cursor: ListCursor([]), tagName: .select, count: nil, memory: nil)
+      portal.rows = PortalRows(cursor: ListedRows([]), tagName: .select, count: nil, limits: nil)
     } else {
       portal.isDone = true
       transaction.rowsChanged[plan.table.id, default: RowChanges()].add(result.affectedCount, by: plan.tag)

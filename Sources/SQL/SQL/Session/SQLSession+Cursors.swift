@@ -48,24 +48,18 @@ extension SQLSession {
     (portal.current, portal.isBinary) = (current, cursor.isBinary)
     portal.readsInSteps = begun.statement.readsInSteps
     let portalRows = PortalRows(
-      cursor: rows, tagName: .select, count: nil, memory: limits.execution.memory, in: transaction?.data)
+      cursor: rows, tagName: .select, count: nil, limits: begun.executor.limits, in: transaction?.data)
     portal.rows = portalRows
     portal.scrolled = ScrolledRows(
-      portalRows, history: history, memory: limits.execution.memory, bytesMax: limits.execution.memoryBytesMax)
+      portalRows, history: history)
     if cursor.isHeld { portal.hold = .wanted }
     add(portal, as: cursor.name)
   }
 
   /// Before a commit: cursors that outlive it get all of their rows.
   func holdCursors() async throws(SQLError) {
-    for (name, portal) in portals where portal.hold == .wanted {
-      guard try await portal.rows?.keepAll(bytesMax: limits.execution.memoryBytesMax) ?? true else {
-        throw SQLError(
-          .outOfMemory, "out of memory",
-          detail: "The rows of cursor \"\(name)\", which is to outlive its transaction, take more than "
-            + "\(limits.execution.memoryBytesMax >> 20) MiB.",
-          hint: "Declare it WITHOUT HOLD, and read it in its transaction.")
-      }
+    for portal in portals.values where portal.hold == .wanted {
+      try await portal.rows?.keepAll()
       portal.hold = .held
     }
   }
@@ -91,16 +85,16 @@ extension SQLSession {
     guard let rows = portal.rows else {
       throw SQLError(.objectNotInPrerequisiteState, "portal \"\(fetch.cursor)\" cannot be run")
     }
-    let scrolled = portal.scrolled ?? ScrolledRows(rows, history: .none, memory: nil, bytesMax: 0)
+    let scrolled = portal.scrolled ?? ScrolledRows(rows, history: .none)
     portal.scrolled = scrolled
-    let cursor: any RowCursor
+    let cursor: any Operator
     switch fetch.motion {
     case .forward(0) where fetch.isMove, .backward(0) where fetch.isMove, .relative(0) where fetch.isMove:
       return .command(tag: "MOVE \(scrolled.isOnRow ? 1 : 0)")
-    case .forward(let count) where count ?? 1 > 0: cursor = FetchCursor(portal, count: count ?? .max)
-    case .backward(let count?) where count < 0: cursor = FetchCursor(portal, count: -max(count, -Int.max))
+    case .forward(let count) where count ?? 1 > 0: cursor = portal.next(count ?? .max)
+    case .backward(let count?) where count < 0: cursor = portal.next(-max(count, -Int.max))
     default:
-      cursor = ListCursor(portal.shown(try await scrolled.go(fetch.motion)))
+      cursor = ListedRows(portal.shown(try await scrolled.go(fetch.motion)))
       if !scrolled.isOnRow { _ = portal.shown([]) }
     }
     guard fetch.isMove else {
@@ -108,7 +102,7 @@ extension SQLSession {
         cursor, columns: try portal.columns?.formatted([portal.isBinary ? .binary : .text]), .fetch, count: nil)
     }
     var moved = 0
-    while let batch = try await cursor.next() { moved += batch.count }
+    while let batch = try await cursor.nextRows() { moved += batch.count }
     return .command(tag: "MOVE \(moved)")
   }
 }
@@ -131,21 +125,12 @@ extension SQLSession {
     guard let data = transaction?.data, portals.values.contains(where: { $0.rows != nil }),
       Rule.cursorsAreSnapshots.holds
     else { return }
-    let memoryMax = limits.execution.memoryBytesMax
-    var size = 0
-    for (name, portal) in portals.sorted(by: { $0.value.number < $1.value.number }) {
+    for portal in portals.values.sorted(by: { $0.number < $1.number }) {
       // The running statement may be that of a function which the portal is calling.
       guard let rows = portal.rows, !rows.isFetching else { continue }
       if writing || (portal.readsInSteps && data.options.isolation == .readCommitted) {
-        guard try await rows.keepAll(bytesMax: memoryMax - size) else {
-          throw SQLError(
-            .outOfMemory, "out of memory",
-            detail: "The rows that cursor \"\(name)\" has yet to yield must be kept as they are, and take more than "
-              + "\(memoryMax >> 20) MiB.",
-            hint: "Fetch them, or close the cursor, before the transaction goes on.")
-        }
+        try await rows.keepAll()
       }
-      size += rows.keptBytes
     }
   }
 }
@@ -164,22 +149,5 @@ extension DeclareCursorSyntax {
     let joins = select.from.count > 1 || select.from.contains { if case .join = $0 { true } else { false } }
     let readsNothing = select.from.isEmpty && select.values.isEmpty && select.setOperation == nil
     return locks || (select.orderBy.isEmpty && (joins || readsNothing || !select.groupBy.isEmpty)) ? .none : .recent
-  }
-}
-
-/// The next rows of a portal.
-final class FetchCursor: RowCursor {
-  private let portal: Portal
-  private var remaining: Int
-
-  init(_ portal: Portal, count: Int) {
-    self.portal = portal
-    remaining = count
-  }
-
-  func next() async throws(SQLError) -> [Row]? {
-    guard remaining > 0, let batch = try await portal.take(remaining) else { return nil }
-    remaining -= batch.count
-    return batch
   }
 }

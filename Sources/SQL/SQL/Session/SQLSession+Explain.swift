@@ -89,19 +89,19 @@ extension SQLSession {
   )
     async throws(SQLError) -> Int
   {
-    let cursor: any RowCursor
+    let cursor: any Operator
     if plan.changesRows {
       try requireWritable(plan.body.command)
       let outcome = try await execute(plan, executor, isCheap: false, within: planned, sink: sink)
       transaction?.noteWrite(of: outcome.affectedCount, inWith: outcome.countInWith, by: plan)
-      cursor = outcome.cursor
+      cursor = outcome.reader
     } else if case .select(let select) = plan.body {
-      cursor = QueryThreadCursor(select, executor, on: queryLoop)
+      cursor = QueryDriver(select, executor, on: queryLoop).rows
     } else {
       return 0
     }
     var count = 0
-    while let rows = try await cursor.next() { count += rows.count }
+    while let rows = try await cursor.nextRows() { count += rows.count }
     return count
   }
 }

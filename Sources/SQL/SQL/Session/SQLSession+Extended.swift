@@ -231,7 +231,7 @@ extension SQLSession {
     if portal.rows == nil, let tag = try await start(portal, sink: sink) { return .complete(tag: tag) }
     guard let rows = portal.rows else { throw SQLError(.internalError, "a portal without rows") }
     // FETCH moves its cursor all the way, however few of its rows the client asks for.
-    if maxRows > 0, rows.tagName == .fetch { _ = try await rows.keepAll(bytesMax: limits.execution.memoryBytesMax) }
+    if maxRows > 0, rows.tagName == .fetch { try await rows.keepAll() }
     let limit = maxRows > 0 ? maxRows : .max
     var sent = 0
     while sent < limit {
@@ -261,7 +261,7 @@ extension SQLSession {
       return tag
     case .rows(let cursor, let columns, let tagName, let count):
       portal.rows = PortalRows(
-        cursor: cursor, tagName: tagName, count: count, memory: limits.execution.memory, in: transaction?.data)
+        cursor: cursor, tagName: tagName, count: count, limits: execution.executor.limits, in: transaction?.data)
       portal.readsInSteps = execution.statement.readsInSteps
       if portal.columns == nil { portal.columns = columns }
       return nil

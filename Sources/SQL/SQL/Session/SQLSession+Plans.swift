@@ -1,17 +1,21 @@
 import Executor
 import Expressions
+import Operations
 import Optimizer
 import Plan
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// Finds or makes the plan of a bound statement for the values of one execution.
 extension SQLSession {
   private var planningContext: PlanningContext {
     let readsPast = readTime != nil || settings.stalenessMilliseconds > 0 || transaction?.data?.options.readTime != nil
-    return PlanningContext(
+    var context = PlanningContext(
       catalog: catalog, settings: settings.planning, optimizes: settings.optimizes, readsPast: readsPast)
+    context.node = ProcessID.node(of: facts.processID)
+    return context
   }
 
   /// A long statement is planned on a query thread.

@@ -31,7 +31,7 @@ extension SQLSession {
     var planned = try await optimize(&execution)
     try await keepOpenRows(from: execution.plan)
     if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(execution) {
-      return .rows(ListCursor(rows), columns: execution.plan.columns, .select, count: nil)
+      return .rows(ListedRows(rows), columns: execution.plan.columns, .select, count: nil)
     }
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
@@ -169,30 +169,6 @@ extension StatementResult {
   /// The same, with the first rows fetched.
   func withFirstRows() async throws(SQLError) -> StatementResult {
     guard case .rows(let cursor, let columns, let tag, let count) = self, tag == .select else { return self }
-    let first = try await cursor.next()
-    return .rows(FetchedCursor(first, then: cursor), columns: columns, tag, count: count)
-  }
-}
-
-/// Rows whose first batch was fetched already.
-final class FetchedCursor: RowCursor {
-  private var first: [Row]?
-  private var rest: (any RowCursor)?
-
-  init(_ first: [Row]?, then rest: any RowCursor) {
-    self.first = first
-    self.rest = first == nil ? nil : rest
-  }
-
-  func next() async throws(SQLError) -> [Row]? {
-    if let rows = first {
-      first = nil
-      return rows
-    }
-    guard let rows = try await rest?.next() else {
-      rest = nil
-      return nil
-    }
-    return rows
+    return .rows(try await cursor.started(), columns: columns, tag, count: count)
   }
 }

@@ -23,7 +23,7 @@ struct Execution {
 enum StatementResult {
   case command(tag: String)
   /// `count` where the tag's number is not that of the rows.
-  case rows(any RowCursor, columns: [ResultColumn]?, CommandTag, count: Int?)
+  case rows(any Operator, columns: [ResultColumn]?, CommandTag, count: Int?)
 }
 
 /// What `formatSettings` gave last, and what that hangs on.
@@ -270,10 +270,10 @@ extension SQLSession {
     case .select(let plan):
       let locking = plan.innermostLocking
       if let locking { try requireWritable("SELECT \(locking.strength.clause)") }
-      let rows: any RowCursor
+      let rows: any Operator
       if case .done(let locked) = try await send(execution) {
         transaction?.noteWrite(of: locked.returned.count)
-        rows = ListCursor(locked.returned)
+        rows = ListedRows(locked.returned)
       } else if locking != nil {
         transaction?.noteWrite(of: 0)
         transaction?.watchLocks(of: &execution.executor)
@@ -284,7 +284,7 @@ extension SQLSession {
       return .rows(rows, columns: execution.plan.columns, .select, count: nil)
     case .explain(let plan):
       let lines = try await explain(plan, execution, sink: sink)
-      return .rows(ListCursor(lines), columns: execution.plan.columns, .explain, count: nil)
+      return .rows(ListedRows(lines), columns: execution.plan.columns, .explain, count: nil)
     case .insert, .change, .utility, .routine: throw SQLError(.internalError, "a statement that is no query")
     }
   }
@@ -308,16 +308,16 @@ extension SQLSession {
   }
 
   /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
-  private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
-    if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListCursor(rows) }
+  private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any Operator {
+    if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListedRows(rows) }
     if execution.planned?.isLookup == true { return try await execution.executor.open(plan) }
     guard let planned = execution.planned, planned.beginsShort(execution.executor.evaluation) else {
-      return QueryThreadCursor(plan, execution.executor, on: queryLoop)
+      return QueryDriver(plan, execution.executor, on: queryLoop).rows
     }
-    let cursor = ShortQueryCursor(plan, execution.executor, on: loop, then: queryLoop)
-    let first = try await cursor.next()
-    if cursor.hasMoved { planned.wasLong() }
-    return FetchedCursor(first, then: cursor)
+    let driver = QueryDriver(plan, execution.executor, on: queryLoop, beginningOn: loop)
+    let rows = try await driver.rows.started()
+    if driver.isOnThread { planned.wasLong() }
+    return rows
   }
 
   /// The value of an expression that reads no row.

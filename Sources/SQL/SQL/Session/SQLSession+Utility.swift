@@ -39,7 +39,7 @@ extension SQLSession {
       return .command(tag: set.isReset ? "RESET" : "SET")
     case .show(let name):
       return .rows(
-        ListCursor(try show(name)), columns: Settings.columns(ofShow: name), .show, count: nil)
+        ListedRows(try show(name)), columns: Settings.columns(ofShow: name), .show, count: nil)
     case .prepare(let name, let types, let inner):
       try prepare(name: name, types: types, inner, execution)
       return .command(tag: "PREPARE")

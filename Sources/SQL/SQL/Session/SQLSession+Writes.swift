@@ -14,10 +14,10 @@ extension SQLSession {
   func write(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     let plan = execution.plan
     try requireWritable(plan.body.command)
-    let (count, rows): (Int, any RowCursor)
+    let (count, rows): (Int, any Operator)
     var countInWith = 0
     switch try await send(execution) {
-    case .done(let result): (count, rows) = (result.affectedCount, ListCursor(result.returned))
+    case .done(let result): (count, rows) = (result.affectedCount, ListedRows(result.returned))
     case .declined(let declined):
       var executor = execution.executor
       // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
@@ -29,7 +29,7 @@ extension SQLSession {
       let outcome = try await execute(
         plan, executor, declined: declined, isCheap: execution.planned?.isCheap ?? false, within: execution.planned,
         sink: sink)
-      (count, countInWith, rows) = (outcome.affectedCount, outcome.countInWith, outcome.cursor)
+      (count, countInWith, rows) = (outcome.affectedCount, outcome.countInWith, outcome.reader)
     }
     transaction?.noteWrite(of: count, inWith: countInWith, by: plan)
     guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }

@@ -201,13 +201,13 @@ package actor SQLSession: Session {
     case .command(let done): tag = done
     case .rows(let cursor, let columns, let tagName, let count):
       // The first rows before their description: what fails at once is an error without a result.
-      var next = try await cursor.next()
+      var next = try await cursor.nextRows()
       if let columns { try await sink.columns(columns) }
       var sent = 0
       while let rows = next {
         sent += rows.count
         try await sink.rows(rows, columns: columns ?? [], settings: formatSettings)
-        next = try await cursor.next()
+        next = try await cursor.nextRows()
       }
       tag = tagName.tag(count: count ?? sent)
     }

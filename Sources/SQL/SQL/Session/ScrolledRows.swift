@@ -1,3 +1,4 @@
+import Executor
 import Runtime
 import Syntax
 import Values
@@ -18,34 +19,51 @@ final class ScrolledRows {
 
   let history: History
   private let rows: PortalRows
-  /// The last of the rows that were taken so far.
+  /// With `SCROLL`: the rows that were taken so far.
+  private let all: GrowingRows?
+  /// Otherwise the last of them.
   private var kept: [Row] = []
   private var keptBytes = 0
   /// Of the row that was fetched last; 0 before the first, and one more than there are behind the last.
   private var position: Int
   private var isWhole = false
   private let memory: MemoryShare
-  private let bytesMax: Int
 
-  init(_ rows: PortalRows, history: History, memory: MemoryBudget?, bytesMax: Int) {
+  init(_ rows: PortalRows, history: History) {
     self.rows = rows
     self.history = history
-    self.memory = MemoryShare(of: memory)
-    self.bytesMax = bytesMax
+    memory = MemoryShare(of: rows.limits?.memory)
+    all = history == .all ? rows.limits.map { GrowingRows("A cursor", $0) } : nil
     position = rows.takenCount
   }
 
   var isOnRow: Bool { position > 0 && position <= rows.takenCount }
-  private var forgottenCount: Int { rows.takenCount - kept.count }
+  private var forgottenCount: Int { rows.takenCount - (all?.count ?? kept.count) }
+
+  /// Rows that it has passed, counted from 0.
+  private func passedRows(_ places: Range<Int>) async throws(SQLError) -> [Row] {
+    guard let all else { return Array(kept[(places.lowerBound - forgottenCount)...].prefix(places.count)) }
+    var found: [Row] = []
+    var bytes = 0
+    let memory = MemoryShare(of: rows.limits?.memory)
+    while found.count < places.count {
+      let more = try await all.rows(from: places.lowerBound + found.count, atMost: places.count - found.count)
+      for row in more { bytes += row.sizeEstimate }
+      guard memory.holds(bytes) else { throw .tooMuchMemory("FETCH", memory) }
+      found += more
+    }
+    return found
+  }
 
   /// Moves forward by at most `count` rows, which is at least 1.
   /// - Returns: these rows; nil at the end.
   func advance(_ count: Int) async throws(SQLError) -> [Row]? {
     let passed: [Row]
     if position < rows.takenCount {
-      passed = Array(kept[(position - forgottenCount)...].prefix(min(count, Self.batchRowsMax)))
+      passed = try await passedRows((position..<rows.takenCount).prefix(min(count, Self.batchRowsMax)))
     } else if !isWhole, let more = try await rows.take(history == .none ? count : min(count, Self.batchRowsMax)) {
-      try keep(more)
+      try await all?.append(more)
+      if history == .recent { keepRecent(more) }
       passed = more
     } else {
       (isWhole, position) = (true, rows.takenCount + 1)
@@ -60,8 +78,8 @@ final class ScrolledRows {
   func go(_ motion: CursorMotion) async throws(SQLError) -> [Row] {
     switch motion {
     case .forward(0), .backward(0), .relative(0): return isOnRow ? try await stand(on: position) : []
-    case .forward(let count): return try goBack(-max(count ?? 0, -Int.max))
-    case .backward(let count): return try goBack(count ?? .max)
+    case .forward(let count): return try await goBack(-max(count ?? 0, -Int.max))
+    case .backward(let count): return try await goBack(count ?? .max)
     case .absolute(0) where position == 0: return []
     case .absolute(let place) where place < 0:
       try requireHistory(from: nil)
@@ -74,18 +92,18 @@ final class ScrolledRows {
     }
   }
 
-  private func goBack(_ count: Int) throws(SQLError) -> [Row] {
+  private func goBack(_ count: Int) async throws(SQLError) -> [Row] {
     let (last, place) = (position - 1, max(0, position - count))
     try requireHistory(from: place)
     position = place
-    return last > 0 ? Array(kept[(max(0, place - 1) - forgottenCount)..<(last - forgottenCount)].reversed()) : []
+    return last > 0 ? try await passedRows(max(0, place - 1)..<last).reversed() : []
   }
 
   private func stand(on place: Int) async throws(SQLError) -> [Row] {
     guard place > position else {
       try requireHistory(from: place)
       position = place
-      return isOnRow ? [kept[place - 1 - forgottenCount]] : []
+      return isOnRow ? try await passedRows(place - 1..<place) : []
     }
     var last: Row?
     while position < place, let passed = try await advance(place - position) { last = passed.last }
@@ -99,17 +117,11 @@ final class ScrolledRows {
     throw .unsupported("going back this far in a cursor without SCROLL", hint: hint)
   }
 
-  private func keep(_ more: [Row]) throws(SQLError) {
-    if history == .none { return }
+  private func keepRecent(_ more: [Row]) {
     for row in more { keptBytes += row.sizeEstimate }
     kept += more
-    while keptBytes > (history == .all ? bytesMax : Self.recentBytesMax) || !memory.holds(keptBytes), !kept.isEmpty {
-      guard history == .recent else {
-        throw SQLError(
-          .outOfMemory, "out of memory",
-          detail: "The rows that the cursor has passed take more than \(bytesMax >> 20) MiB.",
-          hint: "Declare it with NO SCROLL, and read it forward.")
-      }
+    while keptBytes > Self.recentBytesMax || !memory.holds(keptBytes), !kept.isEmpty {
+
       let older = kept.prefix((kept.count + 1) / 2)
       for row in older { keptBytes -= row.sizeEstimate }
       kept = Array(kept[older.endIndex...])

@@ -435,7 +435,7 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) EXECUTE optional (7);
 ----
 QUERY PLAN:text
 Index Scan using posts_pkey on posts (actual rows=1 loops=1)
-  Index Cond: (id = 7)
+  Index Cond: (id = $1)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
   Storage Rows Read: 1

@@ -28,6 +28,7 @@ EXPLAIN (GENERIC_PLAN, COSTS OFF) SELECT row_number() OVER () FROM a JOIN b ON a
 ----
 QUERY PLAN:text
 WindowAgg
+  Runs At: leader of tablet 1000
   ->  Nested Loop
         ->  Index Scan using a_pkey on a
               Index Cond: (id = $1)

@@ -43,7 +43,7 @@ final class StatementEvents {
 final class AfterQueue {
   /// The events that were queued together: first those that are kept as rows, then the others.
   struct Level {
-    fileprivate var kept: (any RowCursor)?
+    fileprivate var kept: (any Operator)?
     fileprivate var recent: [AfterEvent]
   }
 
@@ -104,12 +104,12 @@ final class AfterQueue {
     if isEmpty { return nil }
     let events = recent
     (recent, recentBytes) = ([], 0)
-    return Level(kept: try await kept.take()?.finish().cursor, recent: events)
+    return Level(kept: try await kept.take()?.finish().reader, recent: events)
   }
 
   /// The next events of a level; nil at its end.
   func next(of level: inout Level) async throws(SQLError) -> [AfterEvent]? {
-    if let rows = try await level.kept?.next() { return rows.map(event(of:)) }
+    if let rows = try await level.kept?.nextRows() { return rows.map(event(of:)) }
     defer { level = Level(kept: nil, recent: []) }
     return level.recent.isEmpty ? nil : level.recent
   }

@@ -54,7 +54,8 @@ extension Interpreter {
     let portal = Portal(statement: prepared.statement, parameters: [], columns: columns)
     portal.readsInSteps = prepared.statement.readsInSteps
     portal.rows = PortalRows(
-      cursor: rows, tagName: .select, count: nil, memory: session.limits.execution.memory, in: session.transaction?.data
+      cursor: rows, tagName: .select, count: nil, limits: session.executor(parameters: []).limits,
+      in: session.transaction?.data
     )
     let name = unusedPortalName(session)
     session.add(portal, as: name)
@@ -83,7 +84,7 @@ extension Interpreter {
   func fetchRows(of loop: RowLoop, _ session: isolated SQLSession) async throws(SQLError) {
     if let (_, portal, count) = loop.portal, let rows = try await portal.take(count) { return loop.take(rows) }
     while loop.portal == nil {
-      if let rows = try await loop.cursor?.next() { return loop.take(rows) }
+      if let rows = try await loop.cursor?.nextRows() { return loop.take(rows) }
       guard let next = loop.statements.popFirst() else { break }
       let started = try await rows(of: next, session)
       (loop.cursor, loop.fields) = (started?.cursor, started?.fields ?? [])
@@ -123,7 +124,7 @@ extension Interpreter {
     {
     case .command(let tag): frame.rowCount = CommandTag.count(in: tag)
     case .rows(let cursor, let columns, _, _):
-      let row = try await cursor.next()?.first
+      let row = try await cursor.nextRows()?.first
       // Another function may have opened the cursor.
       let fields = (columns ?? []).enumerated().map { place, column in
         RecordValue.Field(name: column.name, type: frame.routine.type(of: row?[place] ?? .null, column.type))

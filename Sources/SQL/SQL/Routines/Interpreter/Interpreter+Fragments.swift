@@ -21,8 +21,8 @@ extension Interpreter {
       throw SQLError(.syntaxError, "query returned \(plan.columns?.count ?? 0) columns")
     }
     var value = Datum.null
-    if case .rows(let cursor, _, _, _) = try await start(prepared, session), let rows = try await cursor.next() {
-      guard rows.count == 1, try await cursor.next() == nil else {
+    if case .rows(let cursor, _, _, _) = try await start(prepared, session), let rows = try await cursor.nextRows() {
+      guard rows.count == 1, try await cursor.nextRows() == nil else {
         throw SQLError(.cardinalityViolation, "query returned more than one row")
       }
       value = rows[0][0]
@@ -137,14 +137,14 @@ extension Interpreter {
   func perform(_ query: Fragment, _ session: isolated SQLSession) async throws(SQLError) {
     var count = 0
     if let (cursor, _) = try await rows(of: prepare(query, session), session) {
-      while let rows = try await cursor.next() { count += rows.count }
+      while let rows = try await cursor.nextRows() { count += rows.count }
     }
     frame.note(rowCount: count)
   }
 
   /// - Returns: nil for a statement without rows, which only a function in SQL may have in the place of a query.
   func rows(of prepared: Prepared, _ session: isolated SQLSession) async throws(SQLError)
-    -> (cursor: any RowCursor, fields: [RecordValue.Field])?
+    -> (cursor: any Operator, fields: [RecordValue.Field])?
   {
     if case .rows(let cursor, let columns, _, _) = try await start(prepared, session) {
       return (cursor, (columns ?? []).map(\.field))
@@ -170,7 +170,7 @@ extension Interpreter {
         var (rows, seen): ([Row], Int) = ([], 0)
         // INTO needs the first row, and STRICT has to know of a second one. EXECUTE runs to its end.
         let readsAll = targets.isEmpty || !isWritten
-        while readsAll || rows.count < (isStrict ? 2 : 1), let batch = try await cursor.next() {
+        while readsAll || rows.count < (isStrict ? 2 : 1), let batch = try await cursor.nextRows() {
           rows += batch.prefix(2 - min(2, rows.count))
           seen += batch.count
         }

@@ -85,7 +85,7 @@ final class RowLoop {
   var restored: (variable: Int, value: Datum)?
   /// Of the other uses: the statements that have yet to start, and the rows of the one that runs.
   var statements: ArraySlice<Interpreter.Prepared> = []
-  var cursor: (any RowCursor)?
+  var cursor: (any Operator)?
   var fields: [RecordValue.Field] = []
   var domains: [DeclaredType?] = []
   var isOver = false

@@ -1,6 +1,8 @@
+import CatalogChanges
 import Expressions
 import Keys
 import Operations
+import PlacementRules
 import Schema
 import Values
 
@@ -22,56 +24,86 @@ package struct TableAnalysis: Sendable {
 
   /// Rows of each tablet from which it draws its conclusions.
   private static let sampleSize = 10_000
+  /// Documents are large, and expressions take time.
+  private static let expressionSampleSize = 1_500
 
   /// Does nothing for a table that was dropped, or that only a transaction sees.
   package func run(_ id: TableID) async throws(SQLError) {
     guard let table = dataPlane.catalog.tables[id], table.isTable else { return }
-    let statistics = try await sample(table)
+    let statistics = try await describe(table, in: [table.wholeRange])
     let isConfined = dataPlane.catalog.isConfined(table)
     _ = try await dataPlane.change(
       .describe(table.id, isConfined ? statistics.withoutValues : statistics), deadline: deadline)
-    if isConfined { keepValues(of: statistics, for: id) }
+    if isConfined, holdableRanges(of: table) == [table.wholeRange] {
+      keepValues(of: statistics, in: [table.wholeRange], for: id)
+    }
   }
 
-  /// Samples the confined tables of which this node may hold the rows and has no values yet, and forgets those of the others.
+  /// Samples the confined tables of which this node may hold rows and has no values yet, and forgets those of the others.
   package func completeConfinedTables() async throws(SQLError) {
     for id in dataPlane.catalog.statistics.keys.sorted() {
       let catalog = dataPlane.catalog
       guard let table = catalog.tables[id], let known = catalog.statistics[id], known.storage == table.storage,
         known.columns.values.contains(where: \.withholdsValues)
       else { continue }
-      if !mayHold(table, catalog) {
-        known.local.columns = nil
-      } else if known.local.columns == nil {
-        keepValues(of: try await sample(table), for: id)
-      }
+      let ranges = holdableRanges(of: table)
+      if known.local.sampled?.ranges == ranges { continue }
+      known.local.sampled = nil
+      if !ranges.isEmpty { keepValues(of: try await describe(table, in: ranges), in: ranges, for: id) }
     }
   }
 
-  private func mayHold(_ table: TableDescriptor, _ catalog: CatalogSnapshot) -> Bool {
-    !catalog.forbiddenNodes(of: table).contains(node)
-  }
-
-  private func keepValues(of statistics: TableStatistics, for id: TableID) {
+  /// The keys of the rows that the rules allow on this node. Of a table that is partitioned by region, these are its region's.
+  private func holdableRanges(of table: TableDescriptor) -> [KeyRange] {
     let catalog = dataPlane.catalog
-    guard let table = catalog.tables[id], mayHold(table, catalog), let known = catalog.statistics[id],
-      known.storage == statistics.storage
-    else { return }
-    known.local.columns = statistics.columns
+    guard catalog.forbiddenNodes(of: table).contains(node) else { return [table.wholeRange] }
+    guard table.partitioning != nil, let place = catalog.nodes[node]?.place else { return [] }
+    return catalog.partitions(of: table).compactMap { object in
+      guard !object.isDivided, let number = object.partition?.number,
+        catalog.tablespaces[object.tablespace]?.rule.forbids(place) != true
+      else { return nil }
+      return try? table.keyRange(prefix: [.int2(number)], lower: nil, upper: nil)
+    }.merged
   }
 
-  private func sample(_ table: TableDescriptor) async throws(SQLError) -> TableStatistics {
+  private func keepValues(of sampled: TableStatistics, in ranges: [KeyRange], for id: TableID) {
+    let catalog = dataPlane.catalog
+    guard let table = catalog.tables[id], holdableRanges(of: table) == ranges, let known = catalog.statistics[id],
+      known.storage == sampled.storage
+    else { return }
+    var statistics = sampled
+    if ranges != [table.wholeRange] {
+      // Some partitions stand for all, except in the columns that divide them.
+      let keys = catalog.partitionings(below: table).flatMap { table.keys(of: $0) }
+      let dividing =
+        keys.flatMap(\.expression.columnsUsed).map { table.columns[$0].id } + [TableStatistics.partitionsID]
+      for (id, all) in known.columns {
+        if dividing.contains(id) || sampled.rowCount == 0 { statistics.columns[id] = all }
+        statistics.columns[id]?.distinctCount = all.distinctCount
+      }
+    }
+    known.local.sampled = (statistics, ranges)
+  }
+
+  private func sample(_ projection: [Expression], of table: TableDescriptor, in ranges: [KeyRange], size: Int)
+    async throws(SQLError) -> TableSample
+  {
+    let rows = try await dataPlane.read(
+      TableRead(
+        table: table.id, schemaVersion: table.version, selection: .ranges(ranges),
+        pipeline: RowPipeline(filter: nil, output: .sample(projection: projection, size: size)),
+        isOrdered: false), deadline: deadline)
+    var sample = TableSample()
+    while let batch = try await rows.next() { sample.add(batch) }
+    return sample
+  }
+
+  private func describe(_ table: TableDescriptor, in ranges: [KeyRange]) async throws(SQLError) -> TableStatistics {
     let positions = table.columns.indices.filter { table.columns[$0].isAnalyzed }
     let projection = (positions + (table.partitionPosition.map { [$0] } ?? [])).map {
       Expression.column($0, table.columns[$0].type)
     }
-    let rows = try await dataPlane.read(
-      TableRead(
-        table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
-        pipeline: RowPipeline(filter: nil, output: .sample(projection: projection, size: Self.sampleSize)),
-        isOrdered: false), deadline: deadline)
-    var sample = TableSample()
-    while let batch = try await rows.next() { sample.add(batch) }
+    let sample = try await self.sample(projection, of: table, in: ranges, size: Self.sampleSize)
     let (kept, rowCount) = sample.even()
     var statistics = TableStatistics(storage: table.storage, rowCount: rowCount, columns: [:])
     if table.partitioning != nil {
@@ -84,7 +116,27 @@ package struct TableAnalysis: Sendable {
         kept.map { $0[place] }, of: table.columns[position].type, rowCount: rowCount,
         isUnique: table.isUnique(position))
     }
+    guard dataPlane.catalog.clusterVersion >= ClusterVersion.derivedStatistics, !kept.isEmpty else { return statistics }
+    let repeating = positions.enumerated().map { (place: $0, id: table.columns[$1].id) }.filter {
+      statistics.columns[$0.id].map { $0.distinctCount > 1 && $0.distinctCount < rowCount / 2 } == true
+    }
+    statistics.dependencies = ColumnDependency.all(among: repeating, in: kept)
+    statistics.expressions = try await describeExpressions(of: table, in: ranges)
     return statistics
+  }
+
+  private func describeExpressions(of table: TableDescriptor, in ranges: [KeyRange]) async throws(SQLError)
+    -> [ExpressionStatistics]
+  {
+    let subjects = table.describedExpressions
+    if subjects.isEmpty { return [] }
+    let (rows, rowCount) = try await sample(subjects, of: table, in: ranges, size: Self.expressionSampleSize).even()
+    var all: [ExpressionStatistics] = []
+    for (place, subject) in subjects.enumerated() {
+      try await Pace.breathe()
+      all.append(ExpressionStatistics(subject, sample: rows.map { $0[place] }, rowCount: rowCount))
+    }
+    return all
   }
 }
 
@@ -141,8 +193,6 @@ package struct TableSample {
 }
 
 extension ColumnDescriptor {
-  /// Conditions are seldom on whole documents, arrays and vectors, which may be large; a dropped column is read by no query.
-  fileprivate var isAnalyzed: Bool {
-    !isHidden && type.kind != .json && type.kind != .jsonb && type.kind.element == nil && !type.kind.isFloatVector
-  }
+  /// No query reads a dropped column.
+  fileprivate var isAnalyzed: Bool { !isHidden && type.hasHistogram }
 }

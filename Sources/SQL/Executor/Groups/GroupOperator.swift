@@ -36,7 +36,7 @@ final class GroupOperator: Operator {
     self.run = run
     self.context = context
     table = grouping.empty
-    memory = run.executor?.limits.share()
+    memory = run.limits?.share()
   }
 
   func next() throws(SQLError) -> Step {
@@ -50,7 +50,7 @@ final class GroupOperator: Operator {
             groups = ListedRows(try table.takeResults())
             continue
           }
-          groups = AwaitedRows(spilled)
+          groups = spilled.groups
           return .wait(spill)
         case let other: return other
         }
@@ -60,7 +60,7 @@ final class GroupOperator: Operator {
       while table.memoryEstimate <= bytesMax, let row = waiting.popFirst() {
         if grouping.merges { try table.merge(row) } else { try table.add(row, context) }
       }
-      guard let memory, let limits = run.executor?.limits else { continue }
+      guard let memory, let limits = run.limits else { continue }
       try run.charge((count - waiting.count) / 2)
       if memory.holds(table.memoryEstimate) { continue }
       if spilled == nil { spilled = try SpilledGroups(by: grouping.keys, aggregates: grouping.aggregates, limits) }

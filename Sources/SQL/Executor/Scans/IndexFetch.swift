@@ -12,7 +12,7 @@ import Values
 ///
 /// Of an ordered read the rows come in the order of the entries: they carry their primary key behind the query's columns
 /// until they are in place.
-final class IndexCursor: RowCursor {
+final class IndexFetch {
   private let transaction: any Transaction
   /// Nil where all keys are known from the start.
   private let entries: (any RowBatches)?
@@ -66,7 +66,9 @@ final class IndexCursor: RowCursor {
     self.pipeline = pipeline
   }
 
-  func next() async throws(SQLError) -> [Row]? {
+  var found: any Operator { AwaitedRows(rows: fetch) }
+
+  private func fetch() async throws(SQLError) -> [Row]? {
     while !isFinished, left > 0 {
       if pending.isEmpty {
         guard let batch = try await entries?.next() else { break }
@@ -151,7 +153,7 @@ extension Executor {
   func open(
     _ path: IndexPath, _ pipeline: RowPipeline, direction: ScanDirection?, locking: RowLocking? = nil,
     expecting expected: Int? = nil
-  ) async throws(SQLError) -> (any RowCursor)? {
+  ) async throws(SQLError) -> (any Operator)? {
     try requireReadable(path.index)
     let selection = try path.isOneRead ? path.keys.selection(in: path.relation, evaluation) : entriesOfOneTerm(path)
     if selection == nil, path.isOneRead { return nil }
@@ -184,9 +186,10 @@ extension Executor {
     }
     var table = path.table
     table.version = version(of: table.id, planned: table.version)
-    return IndexCursor(
+    return IndexFetch(
       keys, then: entries, of: table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
-      locking: locking, deadline: deadline, meter: meter, ownWritesThrough: beginning)
+      locking: locking, deadline: deadline, meter: meter, ownWritesThrough: beginning
+    ).found
   }
 
   /// The keys of the rows that an index leads to; nil where there are none. Their rows may have changed when they are
@@ -194,6 +197,14 @@ extension Executor {
   package func keys(of path: IndexPath) async throws(SQLError) -> KeySelection? {
     guard let keys = try await documentKeys(of: path) else { return try selection(of: .whole, in: path.table) }
     return keys.isEmpty ? nil : .points(keys)
+  }
+
+  /// The sorted keys of the rows that one read of an index leads to; nil where they are too many.
+  func documentKeys(of path: IndexPath, atMost countMax: Int) async throws(SQLError) -> [[UInt8]]? {
+    guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return [] }
+    let entries = try await allRows(of: entryRead(path, selection, limit: countMax + 1, direction: nil))
+    await budget?.charge(entries.count)
+    return entries.count > countMax ? nil : try path.table.documentKeys(entries).sorted(by: KeyRange.isLess)
   }
 
   /// Of an inverted index that looks for a single term: its entries, which have each row once.
@@ -224,7 +235,7 @@ extension Executor {
       }
       guard let read = try keyRead(way, of: path.table) else { continue }
       let entries = try await rows(of: read)
-      while let batch = try await entries.next() {
+      while let batch = try await entries.nextRows() {
         await budget?.charge(batch.count)
         keys += try path.table.documentKeys(batch)
         size += batch.reduce(0) { $0 + $1.sizeEstimate }

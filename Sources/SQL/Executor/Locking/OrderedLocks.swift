@@ -23,7 +23,7 @@ protocol RowLocker: AnyObject {
 
 /// Locks a query's rows above its sort and below its limit, as PostgreSQL's `LockRows` does. So a query locks no row behind its
 /// last one, and waits for rows in the order of ORDER BY.
-final class LockingCursor: RowCursor {
+final class OrderedLocks {
   /// Which candidates one request may name.
   enum Batching {
     /// Any: the request does not wait, or the query has no order.
@@ -51,7 +51,9 @@ final class LockingCursor: RowCursor {
     (self.locker, self.batching, self.wanted) = (locker, batching, wanted)
   }
 
-  func next() async throws(SQLError) -> [Row]? {
+  var rows: any Operator { AwaitedRows(rows: lockNext) }
+
+  private func lockNext() async throws(SQLError) -> [Row]? {
     var (locked, isFirst): ([Row], Bool) = ([], true)
     while !isOver, locked.isEmpty || wanted > 0 && locked.count < Self.batchCount {
       if !exchange(&isFirst, with: false) { try await Pace.breathe() }

@@ -1,8 +1,8 @@
 import Batches
 import Values
 
-/// One input of a hash join, as batches of the wide row.
-final class JoinSide {
+/// An input of a hash join or a grouping, as batches. Its columns have their places in a row that may be wider.
+final class BatchInput {
   private let input: any Operator
   let places: Range<Int>
   let types: [TypeKind]
@@ -29,7 +29,7 @@ final class JoinSide {
 
   /// Reads at least one batch, and more while a condition holds.
   /// - Returns: what it has to wait for first.
-  func gather(while hasRoom: (JoinSide) -> Bool) throws(SQLError) -> Step? {
+  func gather(while hasRoom: (BatchInput) -> Bool) throws(SQLError) -> Step? {
     while !isOver, batches.isEmpty || hasRoom(self) {
       if case .file(let file, false)? = copy, !unwritten.isEmpty {
         return .wait { [rows = exchange(&unwritten, with: [])] () throws(SQLError) in try await file.append(rows) }
@@ -63,6 +63,22 @@ final class JoinSide {
     return batch
   }
 
+  /// Several batches where threads are to share them, and otherwise one; none at the end. `gather` has to come first.
+  func take(_ round: SharedBatches.Round) -> [Batch] {
+    let before = (rowCount: rowCount, bytes: bytes)
+    var taken: [Batch] = []
+    while taken.isEmpty || round.hasRoom(rows: before.rowCount - rowCount, bytes: before.bytes - bytes),
+      let batch = take()
+    {
+      taken.append(batch)
+    }
+    return taken
+  }
+
+  func gather(_ round: SharedBatches.Round) throws(SQLError) -> Step? {
+    try gather { round.hasRoom(rows: $0.rowCount, bytes: $0.bytes) }
+  }
+
   /// The batches that it has, as one.
   func takeAll() -> Batch {
     var all: [Batch] = []
@@ -82,11 +98,11 @@ final class JoinSide {
   }
 
   /// The same rows from the first on.
-  func replayed() -> JoinSide {
+  func replayed() -> BatchInput {
     switch copy {
     case .file(let file, _)?:
-      file.rewind()
-      let side = JoinSide(AwaitedRows(file), at: places, of: types)
+
+      let side = BatchInput(file.written?.reader ?? ListedRows([]), at: places, of: types)
       side.copy = .file(file, isWhole: true)
       return side
     case .memory(let all)?:

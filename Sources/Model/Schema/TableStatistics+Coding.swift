@@ -1,0 +1,94 @@
+import Coding
+import Expressions
+import Keys
+import Values
+
+/// Set in the version of statistics that have expressions or dependencies behind their columns.
+private let derivedFlag: UInt8 = 0x80
+
+extension ByteWriter {
+  package mutating func write(_ statistics: TableStatistics) {
+    let hasDerived = !statistics.expressions.isEmpty || !statistics.dependencies.isEmpty
+    write(SchemaFormat.version | (hasDerived ? derivedFlag : 0))
+    write(statistics.storage)
+    write(statistics.rowCount)
+    writeArray(statistics.columns.sorted { $0.key < $1.key }) { writer, column in
+      writer.writeVarint(UInt64(column.key))
+      writer.write(values: column.value)
+    }
+    guard hasDerived else { return }
+    writeArray(statistics.expressions) { writer, own in
+      writer.write(own.expression)
+      writer.write(values: own.values)
+      writer.write(own.termKind?.rawValue ?? 0)
+      writer.writeArray(own.terms.sorted { KeyRange.isLess($0.key, $1.key) }) { writer, term in
+        writer.write(Datum.bytes(term.key))
+        writer.write(term.value)
+      }
+      writer.write(own.rareTermFraction)
+    }
+    writeArray(statistics.dependencies) { writer, own in
+      writer.writeVarint(UInt64(own.dependent))
+      writer.writeVarint(UInt64(own.determining))
+      writer.write(own.degree)
+    }
+  }
+
+  private mutating func write(values: ColumnStatistics) {
+    write(values.type)
+    write(values.nullFraction)
+    write(values.averageWidth)
+    write(values.distinctCount)
+    writeArray(values.common) { writer, common in
+      writer.write(common.value)
+      writer.write(common.fraction)
+    }
+    writeArray(values.bounds) { $0.write($1) }
+  }
+}
+
+extension ByteReader {
+  package mutating func readTableStatistics() throws(CodingError) -> TableStatistics {
+    let version = try readByte()
+    guard version & ~derivedFlag == SchemaFormat.version else {
+      throw .malformed(what: "format version of table statistics")
+    }
+    var statistics = TableStatistics(storage: try readStorageID(), rowCount: try readFigure(), columns: [:])
+    for _ in 0..<(try readCount()) {
+      let id: UInt16 = try readNarrow()
+      statistics.columns[id] = try readColumnStatistics()
+    }
+    guard version & derivedFlag != 0 else { return statistics }
+    statistics.expressions = try readArray { reader throws(CodingError) in try reader.readExpressionStatistics() }
+    statistics.dependencies = try readArray { reader throws(CodingError) in
+      ColumnDependency(of: try reader.readNarrow(), on: try reader.readNarrow(), degree: try reader.readFigure())
+    }
+    return statistics
+  }
+
+  private mutating func readExpressionStatistics() throws(CodingError) -> ExpressionStatistics {
+    var own = ExpressionStatistics(try readExpression(), values: try readColumnStatistics())
+    own.termKind = TermKind(rawValue: try readByte())
+    for _ in 0..<(try readCount()) {
+      guard case .bytes(let term) = try readDatum() else { throw .malformed(what: "term of table statistics") }
+      own.terms[term] = try readFigure()
+    }
+    own.rareTermFraction = try readFigure()
+    return own
+  }
+
+  private mutating func readColumnStatistics() throws(CodingError) -> ColumnStatistics {
+    ColumnStatistics(
+      type: try readTypeKind(), nullFraction: try readFigure(), averageWidth: try readFigure(),
+      distinctCount: try readFigure(),
+      common: try readArray(minimumSize: 9) { reader throws(CodingError) in
+        ColumnStatistics.CommonValue(value: try reader.readDatum(), fraction: try reader.readDouble())
+      }, bounds: try readArray { reader throws(CodingError) in try reader.readDatum() })
+  }
+
+  private mutating func readFigure() throws(CodingError) -> Double {
+    let figure = try readDouble()
+    guard figure.isFinite, figure >= 0 else { throw .malformed(what: "table statistics") }
+    return figure
+  }
+}
