@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Schema
 import Values
 

@@ -1,6 +1,9 @@
 import Expressions
 import Keys
+import Operations
 import Plan
+import Schema
+import SessionState
 import Values
 
 /// The subqueries of a write that are the same for all rows. They run before the write, so that their values can go to the tablets.

@@ -3,6 +3,7 @@ import KeyValueLayer
 import Keys
 import Operations
 import Plan
+import Runtime
 import Schema
 import SessionState
 import Values

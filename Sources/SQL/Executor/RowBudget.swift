@@ -1,3 +1,4 @@
+import Expressions
 import Operations
 import Plan
 import Runtime

@@ -2,6 +2,7 @@ import Coding
 import Expressions
 import Plan
 import Runtime
+import SessionState
 import Values
 
 /// A function of the session, or a query in an expression of a write, as its values are asked for row by row. What depends on the same values of the outer row is

@@ -212,7 +212,7 @@ final class TreeDescriber {
       var append = union(order.isEmpty ? "Append" : "Merge Append", plan)
       if !order.isEmpty { append.details = [.init(name: "Sort Key", value: .list(texts(of: order) { names[$0] }))] }
       return append
-    case .setOperation(let kind, let isAll):
+    case .setOperation(let isExcept, let isAll):
       var operation = union("SetOp", plan)
       let command = (kind == .intersect ? "Intersect" : "Except") + (isAll ? " All" : "")
       operation.title = "HashSetOp \(command)"

@@ -92,6 +92,10 @@ package struct WindowCall: Sendable {
     self.type = type
   }
 
+  /// What `EXCLUDE` takes out of a frame: the current row, and the other rows that are equal to it in the order.
+  package var excludesRow: Bool { exclusion == .currentRow || exclusion == .group }
+  package var excludesPeers: Bool { exclusion == .ties || exclusion == .group }
+
   /// All that it computes over its input's row.
   package var expressions: [Expression] {
     arguments + partition + order.map(\.value) + (aggregate.map { $0.arguments + ($0.filter.map { [$0] } ?? []) } ?? [])

@@ -153,6 +153,18 @@ extension Sample {
       ("balance", .balance(isOn: false)), ("cluster version", .clusterVersion(11)),
       ("spent token", .spentToken(7, by: [1, 2])), ("backup note", .note(.status, [1, 2])),
       ("tablet that awaits a link", .tablet(linking)),
+      ("derived statistics", .statistics(plain.id, derivedStatistics(of: plain, column))),
     ]
+  }
+
+  private static func derivedStatistics(of table: TableDescriptor, _ column: ColumnStatistics) -> TableStatistics {
+    var described = ExpressionStatistics(.column(0, .int4), values: column)
+    described.termKind = .elements
+    described.terms = [[1, 2]: 0.5, [3]: 0.25]
+    described.rareTermFraction = 0.125
+    var statistics = TableStatistics(storage: table.storage, rowCount: 100, columns: [1: column])
+    statistics.expressions = [described]
+    statistics.dependencies = [ColumnDependency(of: 2, on: 1, degree: 0.75)]
+    return statistics
   }
 }

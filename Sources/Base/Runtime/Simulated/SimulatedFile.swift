@@ -70,7 +70,7 @@ final class SimulatedFile {
     if size < content.count {
       content.removeLast(content.count - size)
     } else {
-      content.append(contentsOf: repeatElement(0, count: size - content.count))
+      content += [UInt8](repeating: 0, count: size - content.count)
     }
     durable = content
     dirtyFrom = nil

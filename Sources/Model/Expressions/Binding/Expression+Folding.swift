@@ -40,13 +40,19 @@ extension Expression {
     }
     guard folded.ownVolatility <= limit, !folded.operands.isEmpty || folded.isCall else { return folded }
     var unfolded: Expression { folded.ownVolatility == .stable ? .inSession(context.session, folded) : folded }
-    guard folded.operands.allSatisfy(\.isConstant) else { return unfolded }
+    let hasFailure = folded.operands.contains(where: \.isFailure)
+    guard
+      folded.operands.allSatisfy({ $0.isConstant || $0.isFailure })
+        || folded.ownVolatility == .stable && folded.columnsUsed.isEmpty && !folded.containsParameter
+          && folded.volatility == .stable && unfolded.needsCatalog
+    else { return unfolded }
     do throws(SQLError) {
       let value = try folded.evaluate(row: [], context)
       return folded.grows(into: value) ? unfolded : .constant(value, folded.type)
     } catch {
       // A tablet could not meet this error again.
-      return error.state != .queryCanceled && unfolded.needsCatalog ? .raising(error, as: folded.type) : unfolded
+      return error.state != .queryCanceled && (hasFailure || unfolded.needsCatalog)
+        ? .raising(error, as: folded.type) : unfolded
     }
   }
 
@@ -62,6 +68,7 @@ extension Expression {
 
   package var isConstant: Bool { if case .constant = self { true } else { false } }
   private var isNullConstant: Bool { if case .constant(.null, _) = self { true } else { false } }
+  private var isFailure: Bool { if case .call(.failure, _, _) = self { true } else { false } }
   private var isCall: Bool { if case .call = self { true } else { false } }
 
   /// Operands behind one that decides are not even looked at: they may take long to compute.

@@ -1,3 +1,4 @@
+import CatalogChanges
 import Coding
 import Expressions
 import KeyValueLayer

@@ -1,5 +1,6 @@
 import Batches
 import Expressions
+import Plan
 import Values
 
 /// The keys of a join's left side, as a condition on a column of its right side. The tablets then send no other rows.

@@ -1,7 +1,9 @@
 import Expressions
 import Keys
+import Operations
 import Plan
 import Schema
+import SessionState
 import Values
 
 /// The `lock` operator of a query with `FOR UPDATE` or its kin. Each execution chooses how it locks its rows.

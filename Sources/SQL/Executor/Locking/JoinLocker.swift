@@ -1,6 +1,7 @@
 import Expressions
 import KeyValueLayer
 import Keys
+import Operations
 import Plan
 import Schema
 import Values

@@ -59,10 +59,10 @@ struct PlanCompiler {
     case .nestedLoop(let loop): return try opener(of: loop, at: node)
     case .initPlan(let parameters): return try opener(of: node, setting: parameters)
     case .append(let order): return try opener(ofAppend: node, order: order)
-    case .setOperation(let kind, let isAll):
+    case .setOperation(let isExcept, let isAll):
       let open = try compile(SetOperator.counting(node))
       return { run, context, _ throws(SQLError) in
-        SetOperator(try open(run, context, .all), isExcept: kind == .except, isAll: isAll, of: node)
+        SetOperator(try open(run, context, .all), isExcept: isExcept, isAll: isAll, of: node)
       }
     case .lock(let plan):
       let lock = try CompiledLock(plan, at: node, inputs: compileInputs(of: node))

@@ -144,9 +144,13 @@ final class Lookups {
     var byPiece = [[(key: [UInt8], row: Row)]](repeating: [], count: pieces.count)
     for entry in found { byPiece[pieces.count(endingBy: entry.key)].append(entry) }
     for lookup in group {
-      let numbers = lookup.ranges.flatMap { pieces.count(endingBy: $0.lower)..<pieces.count(endingBy: $0.upper) }
+      let numbers = (isBackward ? lookup.ranges.reversed() : lookup.ranges).map { range in
+        let first = pieces.count(endingBy: range.lower)
+        let last = pieces.count(endingBy: range.upper) - 1
+        return isBackward ? stride(from: last, through: first, by: -1) : stride(from: first, through: last, by: 1)
+      }
       // Behind so many rows of a piece, some may be missing.
-      for entry in (isBackward ? numbers.reversed() : numbers).lazy.flatMap({ byPiece[$0] }) {
+      for entry in numbers.joined().lazy.flatMap({ byPiece[$0] }) {
         lookup.rows.append(entry.row)
         guard lookup.rows.count == rowsMax else { continue }
         lookup.rest = ScanEnd(stop: entry.key, versionCount: 0).rest(of: lookup.ranges, isBackward: isBackward)

@@ -1,3 +1,4 @@
+import Expressions
 import Runtime
 import Values
 

@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Plan
 import Schema
 import Values
 

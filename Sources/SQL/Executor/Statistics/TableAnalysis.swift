@@ -3,6 +3,7 @@ import Expressions
 import Keys
 import Operations
 import PlacementRules
+import Plan
 import Schema
 import Values
 

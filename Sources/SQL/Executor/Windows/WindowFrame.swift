@@ -105,10 +105,10 @@ final class WindowFrame {
   /// What `EXCLUDE` leaves of them.
   func parts(for row: Row, at place: Int) throws -> [Range<Int>] {
     let frame = try places(for: row, at: place)
-    guard let exclusion = compiled.call.exclusion else { return frame.isEmpty ? [] : [frame] }
+    guard compiled.call.exclusion != nil else { return frame.isEmpty ? [] : [frame] }
     let own = place..<place + 1
-    let excluded = try exclusion == .currentRow ? own : firstPeer(of: place)..<endOfPeers(of: place)
-    let kept = [0..<excluded.lowerBound, exclusion == .ties ? own : 0..<0, excluded.upperBound..<Int.max]
+    let excluded = try compiled.call.excludesPeers ? firstPeer(of: place)..<endOfPeers(of: place) : own
+    let kept = [0..<excluded.lowerBound, compiled.call.excludesRow ? 0..<0 : own, excluded.upperBound..<Int.max]
     return kept.map { $0.clamped(to: frame) }.filter { !$0.isEmpty }
   }
 

@@ -1,5 +1,6 @@
 import KeyValueLayer
 import Keys
+import Operations
 import Plan
 import Schema
 import Values

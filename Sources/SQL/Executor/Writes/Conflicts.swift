@@ -1,5 +1,6 @@
 import Keys
 import Mutants
+import Operations
 import Plan
 import Schema
 import Values

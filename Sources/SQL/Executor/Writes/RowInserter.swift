@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import Plan
 import Schema

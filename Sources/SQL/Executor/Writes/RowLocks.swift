@@ -1,5 +1,6 @@
 import KeyValueLayer
 import Schema
+import SessionState
 import Values
 
 /// Locks the rows that a command is about to change. The rule that looks ahead locks the next ones in the same request.

@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Mutants
+import Operations
 import Plan
 import Schema
 import SessionState

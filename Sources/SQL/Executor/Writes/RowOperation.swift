@@ -1,8 +1,10 @@
 import Expressions
 import Keys
 import MVCC
+import Operations
 import Plan
 import Schema
+import SessionState
 import Values
 
 /// One kind of change of one table: what happens to each row before it is stored, in the order of PostgreSQL's `nodeModifyTable.c`.

@@ -1,7 +1,10 @@
+import Expressions
 import KeyValueLayer
 import Keys
+import Operations
 import Plan
 import Schema
+import SessionState
 import Values
 
 /// Stores the admitted rows of one command, and does what follows for each: AFTER events, check options and RETURNING.

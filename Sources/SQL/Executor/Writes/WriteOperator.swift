@@ -1,3 +1,4 @@
+import Expressions
 import Plan
 import Runtime
 import Values

@@ -3,6 +3,7 @@ import Operations
 import Plan
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// The session, as a statement that changes rows needs it.

@@ -268,7 +268,9 @@ final class Search {
     if isUnion { return Path(node: all, sortedCount: order.count) }
     let estimate = all.estimate.gathered(adding: all.estimate.rows * Cost.looped, rows: estimator.rows(of: relation))
     return Path(
-      node: PlanNode(.setOperation(operation.kind, isAll: operation.isAll), branches, columns: columns, estimate))
+      node: PlanNode(
+        .setOperation(isExcept: operation.kind == .except, isAll: operation.isAll), branches, columns: columns, estimate
+      ))
   }
 }
 

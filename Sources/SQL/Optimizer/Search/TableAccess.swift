@@ -99,7 +99,13 @@ struct TableAccess {
       return primary
     }
     var ways = [primary]
+    let named = (conditions + goal.order.map(\.value)).columnsUsed
     for index in table.indexes where planning.context.optimizes && catalog.canRead(index) {
+      if !index.isInverted, index.predicate == nil, planning.penalty(.sequentialScan) == 0,
+        let first = index.keys.dropFirst(index.leadingKeyCount).first?.column, !named.contains(first)
+      {
+        continue
+      }
       guard let relation = catalog.tables[index.relation], table.index(index, hasRowsOf: conditions) else { continue }
       let way = index.isInverted ? byTerms(index, relation, conditions, goal) : by(index, relation, conditions, goal)
       if let way { ways.append(way) }

@@ -108,7 +108,11 @@ struct Selectivity {
 
   private func part(onOneColumn conditions: [Expression]) -> Double {
     let bounds = conditions.compactMap(Bound.init)
-    let others = conditions.filter { Bound($0) == nil }.map(part)
+    var rest = conditions.filter { Bound($0) == nil }
+    if rest.count > 1, rest.contains(where: { $0.fixedColumn != nil && !values.lacksParameter(of: $0) }) {
+      rest.removeAll { $0.fixedColumn != nil && values.lacksParameter(of: $0) }
+    }
+    let others = rest.map(part)
     // Two equalities on one column mostly name the same value.
     return (bounds.isEmpty ? 1 : part(within: bounds)) * (others.min() ?? 1)
   }

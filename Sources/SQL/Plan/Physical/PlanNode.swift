@@ -1,6 +1,5 @@
 import Expressions
 import Schema
-import Syntax
 import Values
 
 /// A column of a plan. Its id names it in all expressions of the statement's trees, wherever it stands in a row.
@@ -73,7 +72,7 @@ package final class PlanNode: Sendable {
     /// The rows of all inputs, whose columns match by position. With an order, each input has it, and the rows are merged.
     case append(order: [SortKey])
     /// `INTERSECT` or `EXCEPT` of all inputs.
-    case setOperation(SetOperationSyntax.Kind, isAll: Bool)
+    case setOperation(isExcept: Bool, isAll: Bool)
     case lock(LockPlan)
     /// The first input runs over the rows that an index proposes. The second one is the whole query, for when that fails.
     case nearest(NearestScan)

@@ -2,7 +2,6 @@ import Coding
 import Expressions
 import Keys
 import Schema
-import Syntax
 import Values
 
 /// The binary form of a tree that a leader can run. It names relations by id and version, and leaves out estimates.
@@ -90,9 +89,9 @@ extension ByteWriter {
         writer.write(key.right)
       }
       write(optional: join.condition)
-    case .setOperation(let kind, let isAll):
+    case .setOperation(let isExcept, let isAll):
       write(UInt8(12))
-      write(kind == .except)
+      write(isExcept)
       write(isAll)
     case .functions(let functions, let hasOrdinality):
       write(UInt8(13))
@@ -276,7 +275,7 @@ private struct PlanDecoder {
         JoinKey(left: try decoder.reader.readExpression(), right: try decoder.reader.readExpression())
       }
       return .hashJoin(HashJoin(type, keys: keys, condition: try optional()))
-    case (12, 2...): return .setOperation(try reader.readBool() ? .except : .intersect, isAll: try reader.readBool())
+    case (12, 2...): return .setOperation(isExcept: try reader.readBool(), isAll: try reader.readBool())
     case (13, 0):
       let functions = try list { decoder throws(CodingError) in
         FunctionSource(

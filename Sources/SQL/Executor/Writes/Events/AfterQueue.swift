@@ -1,4 +1,6 @@
+import Expressions
 import Keys
+import Plan
 import Runtime
 import Schema
 import Values

@@ -1,7 +1,9 @@
 import KeyValueLayer
 import Keys
 import Operations
+import Plan
 import Schema
+import SessionState
 import Values
 
 /// Runs AFTER events in their order. The actions of foreign keys add their own events to the same queue, behind all that are there.

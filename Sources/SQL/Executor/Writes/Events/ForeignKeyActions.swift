@@ -4,6 +4,7 @@ import Keys
 import Operations
 import Plan
 import Schema
+import SessionState
 import Values
 
 /// `CASCADE`, `SET NULL` and `SET DEFAULT`. Each is an UPDATE or a DELETE of the referring rows, with a snapshot of its own.

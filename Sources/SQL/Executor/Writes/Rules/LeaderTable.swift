@@ -2,6 +2,7 @@ import Expressions
 import KeyValueLayer
 import Keys
 import Operations
+import Plan
 import Schema
 import Values
 

@@ -4,6 +4,7 @@ import Keys
 import Operations
 import Plan
 import Schema
+import SessionState
 import Values
 
 /// The rule that lets the tablets find, lock and change the rows of an UPDATE or a DELETE (`ChangePlan.Direct`).

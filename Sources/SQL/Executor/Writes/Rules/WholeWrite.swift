@@ -1,6 +1,8 @@
 import Keys
 import Operations
 import Schema
+import SessionState
+import Synchronization
 import Values
 
 /// A statement on one table with all of its values, which may become one request to a leader.
