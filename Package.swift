@@ -30,6 +30,9 @@ let cold = lessOptimized("-Onone")
 /// the specializer off would gain more, but Swift 6.3.1 then crashes on some asynchronous functions.
 let compact = lessOptimized("-Osize")
 
+/// For modules that must not use what their dependencies depend on: a file sees only the members of the modules that it imports.
+let sealed = strict + [.enableUpcomingFeature("MemberImportVisibility")]
+
 /// Settings of targets that hold raw pointers: each use of one must say `unsafe`, and exclusive access is always checked.
 let strictMemory: [SwiftSetting] =
   common + [
@@ -151,13 +154,13 @@ let modules: [Target] = [
   module("KeyValue/Transport", ["CISAL", "Coding", "Keys", "Mutants", "Runtime", "Traces", nio, deque, logging]),
   module(
     "KeyValue/MVCC",
-    ["Batches", "CXXHash", "Coding", "Expressions", "Keys", "Operations", "Schema", "Storage", "Values", deque]),
+    ["Batches", "CXXHash", "Coding", "Keys", "Operations", "Schema", "Storage", "Values", deque], settings: sealed),
   module(
     "KeyValue/Tablet",
     [
       "Batches", "CatalogChanges", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Operations", "PlacementRules",
       "Raft", "Runtime", "Schema", "Storage", "Traces", "Transport", "Values", "WriteAheadLog", nio, deque, logging,
-    ]),
+    ], settings: sealed),
   module(
     "KeyValue/Catalog",
     [
@@ -169,7 +172,10 @@ let modules: [Target] = [
     [
       "Batches", "Catalog", "CatalogChanges", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Operations",
       "Runtime", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
-    ]),
+    ], settings: sealed),
+  module(
+    "KeyValue/Pushdown",
+    ["Batches", "Coding", "Expressions", "Keys", "MVCC", "Operations", "Schema", "Storage", "Tablet", "Values"]),
   module(
     "KeyValue/Encryption",
     ["COpenSSL", "Coding", "Passwords", "Runtime", "Security", "Storage", "WriteAheadLog", logging], settings: compact),
@@ -231,8 +237,8 @@ let modules: [Target] = [
   module(
     "Cluster/Node",
     [
-      "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Raft", "Runtime", "Schema",
-      "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+      "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Pushdown", "Raft",
+      "Runtime", "Schema", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ], settings: compact),
   module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
   module(
@@ -343,13 +349,16 @@ let suites: [Target] = [
   suite("KeyValue/TransportTests", ["Keys", "Runtime", "Transport"]),
   suite(
     "KeyValue/MVCCTests",
-    ["Batches", "Coding", "Expressions", "Keys", "MVCC", "Operations", "Schema", "Storage", "TestSupport", "Values"],
+    [
+      "Batches", "Coding", "Expressions", "Keys", "MVCC", "Operations", "Pushdown", "Schema", "Storage", "Tablet",
+      "TestSupport", "Values",
+    ],
     settings: strict
   ),
   suite(
     "KeyValue/TabletTests",
     [
-      "Coding", "Keys", "MVCC", "Operations", "Raft", "Runtime", "Schema", "Storage", "Tablet", "Values",
+      "Coding", "Keys", "MVCC", "Operations", "Pushdown", "Raft", "Runtime", "Schema", "Storage", "Tablet", "Values",
       "WriteAheadLog",
     ]),
   suite(

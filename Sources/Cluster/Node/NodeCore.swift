@@ -4,6 +4,7 @@ import Keys
 import Logging
 import Mutants
 import PlacementRules
+import Pushdown
 import Raft
 import Runtime
 import Schema
@@ -192,12 +193,16 @@ package final class NodeCore: Sendable {
     let compactor = Compactor(runtime: runtime)
     self.compactor = compactor
     rowCache = engine.rows
+    let evaluator = NodeEvaluator(
+      random: { [random = runtime.random] in random.next() },
+      wallMicroseconds: { [clock = runtime.clock] in clock.wallMicroseconds() })
     let hosts = runtime.loops.enumerated().map { number, loop in
       TabletHost(
         environment: TabletEnvironment(
           node: configuration.node, runtime: runtime, loop: loop, clock: clock, log: log,
           reachedTime: reachedTime, engine: engine, compactor: compactor,
-          directory: tabletDirectory, catalog: catalog, settings: configuration.tablets, logger: logger, fatal: fatal,
+          directory: tabletDirectory, catalog: catalog, settings: configuration.tablets, evaluator: evaluator,
+          logger: logger, fatal: fatal,
           post: { transport.post($1, channel: NodeChannel.raft.rawValue, to: $0) },
           call: { node, service, payload, timeout in
             try await transport.call(service.rawValue, payload, to: node, timeoutNanoseconds: timeout)

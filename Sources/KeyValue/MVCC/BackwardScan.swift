@@ -6,7 +6,7 @@ import Values
 ///
 /// Going backward, a cursor meets the versions of a document oldest first, so the last one that is not too new counts. A document
 /// with many versions, an intent or a write of the reading transaction is looked up by its key instead.
-struct BackwardScan: ~Copyable {
+package struct BackwardScan: ~Copyable {
   private static let stepsBeforeLookup = 4
 
   private let reader: RowReader
@@ -18,9 +18,9 @@ struct BackwardScan: ~Copyable {
   /// Nil where the read must not use the store's caches.
   private var dead: DeadRun?
   /// Versions looked at, for budgets.
-  private(set) var versionCount = 0
+  package private(set) var versionCount = 0
 
-  init(_ reader: RowReader, _ range: KeyRange, at time: HybridTime) throws(MVCCError) {
+  package init(_ reader: RowReader, _ range: KeyRange, at time: HybridTime) throws(MVCCError) {
     // First the intents: a write that is resolved in between is then met twice, never missed.
     let intents = reader.overlay?.hasIntents == true ? try Place.lastIntent(in: range, reader.store) : nil
     let versions = try Place.last(of: RowScan.versions(reader.store, range, at: time, reader.overlay))
@@ -35,8 +35,9 @@ struct BackwardScan: ~Copyable {
   }
 
   /// Moves to the previous document, and unpacks its row if the read sees one. Nil at the start of the range.
-  mutating func previous(columns: [Int], into row: inout Row) throws(MVCCError) -> (documentKey: [UInt8], isRow: Bool)?
-  {
+  package mutating func previous(columns: [Int], into row: inout Row) throws(MVCCError) -> (
+    documentKey: [UInt8], isRow: Bool
+  )? {
     let overlaid = Self.greater(ownWrites.last?.documentKey, intents?.document)
     guard let key = Self.greater(overlaid, versions.document) else { return nil }
     let isRow = try leave(key, isOverlaid: key == overlaid, columns: columns, into: &row)

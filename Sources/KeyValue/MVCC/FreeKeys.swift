@@ -4,6 +4,9 @@ import Storage
 /// Keys between two stored documents: the store has nothing of them. Rows that are inserted in key order mostly lie between the
 /// same two, so one search serves many of them.
 struct FreeKeys {
+  /// Fewer keys are looked up one by one.
+  static let keysMin = 32
+
   private var known = KeyRange(lower: [], upper: [])
   /// Where the search ends.
   private let end: [UInt8]

@@ -1,5 +1,5 @@
-import Expressions
 import Keys
+import Operations
 import Schema
 import Values
 
@@ -35,9 +35,6 @@ package protocol Ingester: Sendable {
 }
 
 extension RowCodec {
-  /// Checks domains, NOT NULL and CHECK, as a tablet does for a new row.
-  package func check(new row: Row, _ context: EvaluationContext) throws(SQLError) { try rules.check(row, context) }
-
   /// The error of an insert of this row where another one has its key.
   package func uniqueViolation(by row: Row, _ settings: FormatSettings) -> SQLError {
     table.uniqueViolation(by: row, settings)

@@ -1,3 +1,5 @@
+import Coding
+import Schema
 import Storage
 import Values
 
@@ -22,6 +24,10 @@ extension SQLError {
 
 extension MVCCError {
   /// A read has reached `BatchLimits.versionsInAllMax`.
-  static let tooManyVersions = MVCCError.statement(
+  package static let tooManyVersions = MVCCError.statement(
     SQLError(.programLimitExceeded, "a read had more to look at than it was allowed to"))
+
+  package static func unreadableRow(of codec: RowCodec, _ error: CodingError) -> MVCCError {
+    .storage(.corrupt("a row of table \"\(codec.table.name)\" cannot be read: \(error)"))
+  }
 }

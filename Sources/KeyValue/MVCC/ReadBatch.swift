@@ -35,18 +35,18 @@ package struct BatchLimits: Sendable {
   /// What a sort or a grouping may keep in memory.
   package var memoryMax = 64 << 20
   /// Asked now and then; the read ends with 57014 once it is true.
-  package var isCanceled: @Sendable () -> Bool = { false }
+  package var isCanceled: (@Sendable () -> Bool)?
   package init() {}
 
   /// Whether the read runs on an event loop.
-  var isShort: Bool { versionsInAllMax < .max }
+  package var isShort: Bool { versionsInAllMax < .max }
 }
 
 /// What a resume token holds: the key between what was read and what is left, and how many rows the read has given.
 package struct ResumeToken {
   private static let format = Format.resumeToken.version
-  var key: [UInt8]
-  var rowCount: Int
+  package var key: [UInt8]
+  package var rowCount: Int
 
   package var encoded: [UInt8] {
     var writer = ByteWriter(reservingCapacity: key.count + 8)

@@ -14,25 +14,24 @@ package final class RowCodec: Sendable {
   /// What a row has in each column that it was written without.
   let missingValues: [Datum]
   private let header: [UInt8]
-  /// Made here, since this is what is kept for as long as the table stays as it is.
-  let rules: RowRules
   /// The storages that partitions have of their own, in key order, and the codec for the rows of each.
   private let storages: [StorageID]
   private let partitions: [RowCodec]
 
   package convenience init(table: TableDescriptor) {
-    let (rules, types, storages) = (RowRules(table), table.types, table.partitionStorages)
+    let types = table.types
+    let storages = table.partitionStorages
     let partitions = storages.ids.compactMap(storages.number).map {
-      RowCodec(table, rules, types, table.storedColumns(ofPartition: $0), partitions: [])
+      RowCodec(table, types, table.storedColumns(ofPartition: $0), partitions: [])
     }
     let columns = table.columns.map { StoredColumn(id: $0.id, missingValue: $0.missingValue) }
-    self.init(table, rules, types, columns, partitions: partitions)
+    self.init(table, types, columns, partitions: partitions)
   }
 
-  private init(
-    _ table: TableDescriptor, _ rules: RowRules, _ types: [SQLType], _ columns: [StoredColumn], partitions: [RowCodec]
-  ) {
-    (self.table, self.rules, self.types, self.partitions) = (table, rules, types, partitions)
+  private init(_ table: TableDescriptor, _ types: [SQLType], _ columns: [StoredColumn], partitions: [RowCodec]) {
+    self.table = table
+    self.types = types
+    self.partitions = partitions
     storages = partitions.isEmpty ? [] : table.partitionStorages.ids
     ids = columns.map(\.id)
     missingValues = columns.map { $0.missingValue ?? .null }

@@ -20,7 +20,7 @@ package struct RowReader: Sendable {
   }
 
   /// - Throws: "snapshot too old" (72000) if a read at this time could miss what history collection took.
-  func requireHistory(at time: HybridTime) throws(MVCCError) {
+  package func requireHistory(at time: HybridTime) throws(MVCCError) {
     guard time >= historyCutoff else { throw .statement(.snapshotTooOld) }
   }
 
@@ -74,7 +74,7 @@ package struct RowReader: Sendable {
   }
 
   /// Cursors for the `get` of one document after the other.
-  func documentCursor() throws(MVCCError) -> DocumentCursor {
+  package func documentCursor() throws(MVCCError) -> DocumentCursor {
     do throws(StorageError) {
       // First the intents: what is resolved in between is met twice then, never missed.
       return DocumentCursor(intents: overlay?.hasIntents == true ? try store.documentCursor(.intents) : nil)
@@ -83,8 +83,30 @@ package struct RowReader: Sendable {
     }
   }
 
+  /// The same for these ascending keys.
+  package func documentCursor(over keys: [[UInt8]]) throws(MVCCError) -> DocumentCursor {
+    var cursor = try documentCursor()
+    if keys.count >= RowSweep.keysMin {
+      do { try cursor.beginSweep(over: keys, in: store) } catch { throw .storage(error) }
+    }
+    return cursor
+  }
+
+  /// The same for the keys of new rows, most of which have no document.
+  package func documentCursor(forNewRows count: Int, from firstKey: [UInt8]?, before end: [UInt8]) throws(MVCCError)
+    -> DocumentCursor
+  {
+    var cursor = try documentCursor()
+    if count >= FreeKeys.keysMin {
+      var free = FreeKeys(before: end)
+      do { if let firstKey { _ = try free.contains(firstKey, in: store) } } catch { throw .storage(error) }
+      cursor.free = free
+    }
+    return cursor
+  }
+
   /// As the other `get`, by a cursor that has been at other documents before and can go to more of them.
-  func get(
+  package func get(
     _ documentKey: [UInt8], by cursor: inout DocumentCursor, at time: HybridTime, columns: [Int]?,
     into row: inout Row
   ) throws(MVCCError) -> Bool {
@@ -159,7 +181,7 @@ extension RowCache.Answer {
 }
 
 /// Goes from document to document: among what is stored, and among the intents.
-struct DocumentCursor: ~Copyable {
+package struct DocumentCursor: ~Copyable {
   /// Nil until it is needed: often the row cache has all.
   fileprivate var versions: Cursor?
   /// Nil where the read looks for none.

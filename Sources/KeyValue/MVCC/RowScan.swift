@@ -7,7 +7,7 @@ import Values
 ///
 /// Versions of a document lie newest first. Those too new are stepped over, and so are those behind the one that was
 /// found; a long chain of them is jumped over by a seek.
-struct RowScan: ~Copyable {
+package struct RowScan: ~Copyable {
   /// How many versions are stepped over before a seek, which costs about as much as ten steps.
   private static let stepsBeforeSeek = 8
   /// Rows that are changed often lie next to each other. Behind one whose old versions took a seek, so many are left by a
@@ -43,12 +43,12 @@ struct RowScan: ~Copyable {
   /// Set before the first row of a read through committed intents.
   private var lead: DeletedLead?
   /// Versions looked at, for budgets.
-  private(set) var versionCount = 0
+  package private(set) var versionCount = 0
   /// The first documents that it has met with a version later than its time, as many as are wanted.
   private(set) var newer: [[UInt8]] = []
   var newerWanted = 0
 
-  init(
+  package init(
     _ store: any Store, _ range: KeyRange, at time: HybridTime, overlay: OverlayView? = nil, versionsMax: Int = .max
   ) throws(MVCCError) {
     var range = range
@@ -90,10 +90,10 @@ struct RowScan: ~Copyable {
   }
 
   /// The document of the last step.
-  var documentKey: [UInt8] { ownHere?.documentKey ?? storedKey }
+  package var documentKey: [UInt8] { ownHere?.documentKey ?? storedKey }
 
   /// Moves to the next document that is there at the read's time; false at the end. Own writes stand in for what is stored.
-  mutating func next() throws(MVCCError) -> Bool {
+  package mutating func next() throws(MVCCError) -> Bool {
     if !hasOwn { return try nextStored() }
     let isRow = try nextMerged()
     lead.take()?.end(before: isRow ? documentKey : range.upper, count: documentCount)
@@ -164,7 +164,7 @@ struct RowScan: ~Copyable {
   }
 
   /// Unpacks the row that `next` stopped at.
-  func unpack(_ codec: RowCodec, columns: [Int]?, into row: inout Row) throws(MVCCError) {
+  package func unpack(_ codec: RowCodec, columns: [Int]?, into row: inout Row) throws(MVCCError) {
     if let ownHere {
       _ = try codec.unpack(ownHere, columns: columns, into: &row)
       return
@@ -173,7 +173,7 @@ struct RowScan: ~Copyable {
   }
 
   /// Goes on with another part of the range, behind the ones before it. Not for a transaction's own writes.
-  mutating func restrict(to part: KeyRange) throws(MVCCError) {
+  package mutating func restrict(to part: KeyRange) throws(MVCCError) {
     precondition(!hasOwn, "a scan over own writes has one range")
     isInsideDocument = false
     end = part.upper
@@ -182,7 +182,7 @@ struct RowScan: ~Copyable {
   }
 
   /// Copies the row that `next` stopped at, as it is stored.
-  func copy(to rows: inout PackedRows) throws(MVCCError) {
+  package func copy(to rows: inout PackedRows) throws(MVCCError) {
     if rows.hasPartitions { rows.enter(storageOf: documentKey) }
     do throws(CodingError) {
       if let ownHere {

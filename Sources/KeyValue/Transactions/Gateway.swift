@@ -16,7 +16,6 @@ package final class Gateway: DataPlane, Sendable {
   let router: Router
   let clock: HybridClock
   let services: GatewayServices
-  let evaluation: NodeEvaluation
   let sequences: SequenceCache
   /// Statements that wait for this node's catalog lease.
   let leaseWaiterCount = Atomic(0)
@@ -38,7 +37,6 @@ package final class Gateway: DataPlane, Sendable {
     self.router = router
     self.clock = clock
     self.services = services
-    evaluation = NodeEvaluation(router.runtime)
     sequences = SequenceCache()
     transactions = ActiveTransactions()
     commits.install { [weak self] in await self?.requireCatalog($0) }
@@ -105,10 +103,7 @@ package final class Gateway: DataPlane, Sendable {
   package func read(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
     let catalog = self.catalog
     let table = try table(read.table, version: read.schemaVersion, in: catalog)
-    if read.pipeline.needsCatalog {
-      let rows = try await self.read(read.forTablets(of: table), deadline: deadline)
-      return try GatewayPipeline(read.pipeline, over: rows, evaluation.context)
-    }
+    guard !read.needsCatalog else { throw .catalogAtTablet }
     let shares =
       if case .points(let keys) = read.selection, keys.count == 1, let tablet = catalog.tablet(of: keys[0]) {
         [(tablet: tablet, selection: read.selection)]
@@ -296,4 +291,8 @@ package struct GatewayServices: Sendable {
     self.catalogReached = catalogReached
     self.clusterStatus = clusterStatus
   }
+}
+
+extension SQLError {
+  static let catalogAtTablet = SQLError(.internalError, "a tablet cannot evaluate what needs the catalog")
 }

@@ -369,18 +369,14 @@ extension GatewayTransaction {
   /// - Throws: also 40001 where the read needs a column that was filled after the snapshot.
   func table(of read: TableRead) throws(SQLError) -> TableDescriptor {
     let table = try table(read.table, version: read.schemaVersion)
-    try requireSnapshot(has: read.pipeline.columnsUsed, of: table)
+    try requireSnapshot(has: read.columnsUsed, of: table)
     return table
   }
 
   /// The same for the condition by which a change finds its rows. A row that was filled since cannot be changed anyway.
   func table(of mutation: TableMutation) throws(SQLError) -> TableDescriptor {
     let table = try table(mutation.table, version: mutation.schemaVersion)
-    switch mutation.mutation {
-    case .update(_, let filter?, _), .delete(_, let filter?):
-      try requireSnapshot(has: filter.columnsUsed.sorted(), of: table)
-    case .insert, .update, .delete: break
-    }
+    try requireSnapshot(has: mutation.filterColumns, of: table)
     return table
   }
 

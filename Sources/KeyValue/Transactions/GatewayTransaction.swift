@@ -191,9 +191,7 @@ package final class GatewayTransaction: Transaction {
     var read = locking == nil ? continued(read) : read
     let table = if locking == nil, let index = droppedIndex(of: read) { index } else { try table(of: read) }
     read.schemaVersion = table.version
-    if read.pipeline.needsCatalog {
-      return try await readThroughGateway(read, of: table, locking: locking, at: time, deadline: deadline)
-    }
+    guard !read.needsCatalog else { throw .catalogAtTablet }
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
     try requireAtHome(shares.lazy.map(\.tablet), of: table)
@@ -322,9 +320,7 @@ package final class GatewayTransaction: Transaction {
     try await gateway.awaitWritable(given.table, for: self, deadline: deadline)
     let table = try table(of: given)
     let mutation = gateway.sendable(given, of: table)
-    guard !mutation.needsCatalog else {
-      throw SQLError(.internalError, "a tablet cannot evaluate what needs the catalog")
-    }
+    guard !mutation.needsCatalog else { throw .catalogAtTablet }
     state.withLock { $0.note(writing: table) }
     let shares = TabletShares(of: table, in: catalog)
     switch mutation.mutation {

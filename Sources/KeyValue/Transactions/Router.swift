@@ -343,7 +343,7 @@ package final class Router: Sendable {
   ) async throws(SQLError) -> TabletAnswer<ReadAnswer> {
     try await ask(
       tablet.id, members: tablet.members, deadline: deadline,
-      isLong: request.read.selection.isRange || !request.read.pipeline.isCheap
+      isLong: request.read.selection.isRange || !request.read.isCheap
     ) { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).read(request)) }
       return await self.remote(node, leading: tablet.id, .read, request.encoded(), timeout: timeout) {

@@ -73,9 +73,7 @@ actor TableReader: RowBatches {
   func next() async throws(SQLError) -> [Row]? {
     switch try await nextBlock() {
     case .rows(let rows): return rows
-    case let block?:
-      guard case .rows(let projection, _) = read.pipeline.output else { return [] }
-      return block.rows(types: projection.map(\.type.kind))
+    case let block?: return read.rowTypes.map { block.rows(types: $0) } ?? []
     case nil: return nil
     }
   }
@@ -130,7 +128,7 @@ actor TableReader: RowBatches {
     // Columns take little room, and each request compiles the pipeline anew.
     let settings = gateway.router.settings
     // A tablet filters on several threads only as long as all that passes fits into its first answer.
-    let isReport = read.wantsColumns && read.usesColumnCache && read.pipeline.filter != nil
+    let isReport = read.wantsColumns && read.usesColumnCache && read.filter != nil
     let rowsMax = min(
       settings.batchRowsMax * (isReport ? 64 : read.wantsColumns ? 8 : 1), left, read.expectedRows ?? .max)
     return ReadRequest(
@@ -219,7 +217,7 @@ actor TableReader: RowBatches {
     await gateway.awaitMove(from: share.tablet)
     let catalog = transaction?.catalog ?? gateway.catalog
     // Groups and first rows are made of a share as a whole, so these can only begin anew.
-    let canGoOn = if case .rows = read.pipeline.output { true } else { share.resume == nil }
+    let canGoOn = share.resume == nil || read.rowTypes != nil
     guard canGoOn, let newest = catalog.tables[table.id],
       table.readsAlike(in: newest)
         || time.map({ gateway.catalog.letsRead(newest, plannedAt: table.version, asOf: $0) }) == true

@@ -29,7 +29,7 @@ struct WriteRoute {
       if mutation.movesRows || mutation.needsCatalog { return nil }
       (payload, id, version) = (.rows(mutation), mutation.table, mutation.schemaVersion)
     case .lock(let read, let locking):
-      if read.pipeline.needsCatalog { return nil }
+      if read.needsCatalog { return nil }
       (payload, id, version) = (.lock(read, locking), read.table, read.schemaVersion)
     case .hold(let held): (payload, id, version) = (.hold(held), held.table, held.schemaVersion)
     }
@@ -37,7 +37,7 @@ struct WriteRoute {
       let tablet = placed.tablet ?? (write.keySource == nil ? payload.tablet(in: catalog, placed.relation) : nil),
       payload.selection.map(placed.relation.isStraddled) != true
     else { return nil }
-    if let source = write.keySource, source.selection.tablet(in: catalog) != tablet || source.pipeline.needsCatalog {
+    if let source = write.keySource, source.selection.tablet(in: catalog) != tablet || source.needsCatalog {
       return nil
     }
     var uses: [Use] = []

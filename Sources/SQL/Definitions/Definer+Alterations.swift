@@ -209,7 +209,9 @@ extension Definer {
     var error = SQLError(
       .checkViolation, "check constraint \"\(check.name)\" of relation \"\(table.name)\" is violated by some row")
     (error.schema, error.table, error.constraint) = (table.schema, table.name, check.name)
-    if let condition = check.expression.conditionForSession {
+    let forTablets = check.expression.conditionForSession == nil ? try await folded(check.expression) : nil
+    guard let forTablets, !forTablets.needsCatalog else {
+      let condition = check.expression.conditionForSession ?? check.expression
       var executor = executor
       executor.transaction = changes.transaction
       let rows = try await changes.read(table.read(of: nil))
@@ -222,7 +224,7 @@ extension Definer {
       TableRead(
         table: table.id, schemaVersion: table.version, selection: .ranges([table.range(of: table.scope(of: check))]),
         pipeline: RowPipeline(
-          filter: .isBool(try await folded(check.expression), expected: false),
+          filter: .isBool(forTablets, expected: false),
           output: .rows(projection: [], limit: 1)), isOrdered: false))
     guard try await rows.next() == nil else { throw error }
   }

@@ -148,7 +148,8 @@ extension Definer {
     var executor = executor
     executor.transaction = changes.transaction
     let isTestedHere = rule.isForElements || rule.conditionForSession != nil
-    let suspect = isTestedHere ? nil : rule.violation(by: value).foldConstants(executor.evaluation)
+    var suspect = isTestedHere ? nil : rule.violation(by: value).foldConstants(executor.evaluation)
+    if suspect?.needsCatalog == true { suspect = nil }
     let rows = try await changes.read(
       TableRead(
         table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),

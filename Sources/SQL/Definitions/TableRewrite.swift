@@ -57,9 +57,16 @@ struct TableRewrite {
     changes.catalog.table(schema: replacement.name.schema, name: replacement.name.name)
   }
 
+  /// Over an old row.
+  private var newValues: [Expression] {
+    table.columns.indices.filter { !hidden.contains($0) }.map { converted[$0] ?? .column($0, table.columns[$0].type) }
+  }
+
+  /// Whether the tablets send the old rows, as they lack the catalog that a conversion needs.
+  private var convertsHere: Bool { converted.values.contains(where: \.needsCatalog) }
+
   private func copyRows(of table: TableDescriptor, to target: TableDescriptor) async throws(SQLError) {
-    let kept = table.columns.indices.filter { !hidden.contains($0) }
-    let projection = kept.map { converted[$0] ?? .column($0, table.columns[$0].type) }
+    let projection = convertsHere ? table.columns.enumerated().map { Expression.column($0, $1.type) } : newValues
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
       pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: number != nil)
@@ -106,7 +113,7 @@ struct TableRewrite {
   ) async throws(SQLError) {
     changes.limits.spillSpace?.sources?.add(table.allKeys, in: changes.catalog)
     let writer = BulkWriter(for: target, in: changes.catalog, limits: changes.limits, loop: changes.loop)
-    let rules = RowCodec(table: withoutRulesOfKeptValues(target))
+    let rules = RowRules(withoutRulesOfKeptValues(target))
     writer.sent = changes.activity.wrote
     func ingest() async throws(SQLError) {
       guard
@@ -117,7 +124,7 @@ struct TableRewrite {
     while let block = try await rows.nextBlock() {
       try await Pace.breathe()
       for row in try await made(of: block.rows(types: types), for: target) {
-        try rules.check(new: row, evaluation)
+        try rules.check(row, evaluation)
         try writer.add(row)
       }
       changes.activity.read(block.count)
@@ -148,6 +155,13 @@ struct TableRewrite {
   /// The rows as the replacement has them.
   private func made(of rows: [Row], for target: TableDescriptor) async throws(SQLError) -> [Row] {
     var rows = rows
+    if convertsHere {
+      let values = newValues.map { CompiledExpression($0) }
+      let context = evaluation.stopping { Task.isCancelled }
+      rows = try rows.map { row throws(SQLError) in
+        try values.map { value throws(SQLError) in try value.evaluate(row, context) }
+      }
+    }
     if let number { rows = try await number(rows) }
     if let rowID { for index in rows.indices { rows[index].append(rowID()) } }
     for row in rows { try checkKey(row, target) }

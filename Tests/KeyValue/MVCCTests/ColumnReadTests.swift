@@ -3,6 +3,7 @@ import Expressions
 import Keys
 import MVCC
 import Operations
+import Pushdown
 import Schema
 import Storage
 import Synchronization

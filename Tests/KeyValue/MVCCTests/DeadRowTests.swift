@@ -2,8 +2,10 @@ import Expressions
 import Keys
 import MVCC
 import Operations
+import Pushdown
 import Schema
 import Storage
+import Tablet
 import TestSupport
 import Testing
 import Values
@@ -149,9 +151,9 @@ struct DeadRowTests {
       let mutation = TableMutation(
         table: table.id, schemaVersion: table.version, mutation: .delete(.points(keys), filter: nil),
         returning: [Make.a])
-      let evaluator = MutationEvaluator(
-        codec: RowCodec(table: table), bounds: [table.wholeRange], context: Make.context)
-      let deleted = try evaluator.evaluate(mutation, reading: store).result.returned
+      let target = WriteTarget(
+        codec: RowCodec(table: table), bounds: [table.wholeRange], evaluator: Make.evaluator.prepare(table))
+      let deleted = try target.evaluate(mutation, reading: store).result.returned
       #expect(show(deleted) == named.filter { (0..<2_000).contains($0) && $0 % 7 > 0 }.map(String.init))
     }
   }

@@ -2,6 +2,7 @@ import Coding
 import Expressions
 import Keys
 import MVCC
+import Pushdown
 import Schema
 import Storage
 import Values
@@ -28,6 +29,7 @@ enum Make {
     [.int4(a), b.map { .text($0) } ?? .null, c.map { .int4($0) } ?? .null]
   }
 
+  static let evaluator = NodeEvaluator(random: { 0 }, wallMicroseconds: { 0 })
   static let context = EvaluationContext(statementTime: 0, transactionTime: 0)
 
   static func store() throws -> any Store {

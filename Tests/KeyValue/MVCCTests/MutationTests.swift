@@ -5,6 +5,7 @@ import MVCC
 import Operations
 import Schema
 import Storage
+import Tablet
 import Testing
 import Values
 
@@ -19,9 +20,10 @@ import Values
     try store.commit([Make.row(1, "one", 10), Make.row(2, "two", 20)], of: table, at: 1)
   }
 
-  private func evaluator(bounds: KeyRange? = nil, limits: MutationLimits = MutationLimits()) -> MutationEvaluator {
-    MutationEvaluator(
-      codec: RowCodec(table: table), bounds: [bounds ?? table.wholeRange], context: Make.context, limits: limits)
+  private func target(bounds: KeyRange? = nil, limits: MutationLimits = MutationLimits()) -> WriteTarget {
+    WriteTarget(
+      codec: RowCodec(table: table), bounds: [bounds ?? table.wholeRange], evaluator: Make.evaluator.prepare(table),
+      limits: limits)
   }
 
   private func mutation(_ mutation: Mutation, returning: [Expression]? = nil) -> TableMutation {
@@ -32,7 +34,7 @@ import Values
 
   /// What the mutation writes, as `key row` or `key deleted`.
   private func writes(_ mutation: Mutation, bounds: KeyRange? = nil) throws -> [String] {
-    let evaluated = try evaluator(bounds: bounds).evaluate(self.mutation(mutation), reading: store)
+    let evaluated = try target(bounds: bounds).evaluate(self.mutation(mutation), reading: store)
     return try evaluated.writes.map { write in
       let key = show([try table.keyValues(of: write.documentKey)])[0]
       guard let packed = write.packedRow else { return "\(key) deleted" }
@@ -58,7 +60,7 @@ import Values
   @Test("New rows are written, counted and returned in their order")
   func insert() throws {
     let rows = [Make.row(5, "five", 50), Make.row(3, nil, nil)]
-    let evaluated = try evaluator().evaluate(
+    let evaluated = try target().evaluate(
       mutation(.insert(rows: rows, onConflict: .fail), returning: [Make.c, Make.a]), reading: store)
     #expect(try writes(.insert(rows: rows, onConflict: .fail)) == ["5 five 50", "3 - -"])
     #expect(evaluated.result.affectedCount == 2)
@@ -90,7 +92,7 @@ import Values
   @Test("DO NOTHING skips rows that conflict, with stored ones or with each other")
   func doNothing() throws {
     let rows = [Make.row(1, "x", 1), Make.row(7, "a", 1), Make.row(7, "b", 2)]
-    let evaluated = try evaluator().evaluate(
+    let evaluated = try target().evaluate(
       mutation(.insert(rows: rows, onConflict: .doNothing), returning: [Make.a]), reading: store)
     #expect(evaluated.result.affectedCount == 1)
     #expect(show(evaluated.result.returned) == ["7"])
@@ -101,7 +103,7 @@ import Values
   func manyRows(step: Int) throws {
     try store.commit((1...100).map { Make.row(Int32($0 * 3), "old", 1) }, of: table, at: 3)
     let keys = (0..<300).map { Int32($0 * step % 307 + 1) }
-    let evaluated = try evaluator().evaluate(
+    let evaluated = try target().evaluate(
       mutation(.insert(rows: keys.map { Make.row($0, "new", 1) }, onConflict: .doNothing), returning: [Make.a]),
       reading: store)
     let free = keys.filter { $0 > 2 && ($0 % 3 != 0 || $0 > 300) }
@@ -157,7 +159,7 @@ import Values
   func updatePoint() throws {
     let update = Mutation.update(
       .points([try key(1), try key(99)]), filter: nil, [Assignment(column: 2, value: Make.c + .int(5))])
-    let evaluated = try evaluator().evaluate(mutation(update, returning: [Make.a, Make.c]), reading: store)
+    let evaluated = try target().evaluate(mutation(update, returning: [Make.a, Make.c]), reading: store)
     #expect(try writes(update) == ["1 one 15"])
     #expect(evaluated.result.affectedCount == 1)
     #expect(show(evaluated.result.returned) == ["1 15"])
@@ -172,7 +174,7 @@ import Values
   @Test("A delete writes tombstones and returns the old rows")
   func delete() throws {
     let delete = Mutation.delete(everything, filter: Make.a < 2)
-    let evaluated = try evaluator().evaluate(mutation(delete, returning: [Make.b]), reading: store)
+    let evaluated = try target().evaluate(mutation(delete, returning: [Make.b]), reading: store)
     #expect(try writes(delete) == ["1 deleted"])
     #expect(evaluated.result.affectedCount == 1)
     #expect(show(evaluated.result.returned) == ["one"])
@@ -181,7 +183,7 @@ import Values
 
   @Test("What a mutation writes can be read at its time, and not before")
   func roundTrip() throws {
-    let evaluated = try evaluator().evaluate(
+    let evaluated = try target().evaluate(
       mutation(.update(everything, filter: nil, [Assignment(column: 2, value: Make.c + .int(1))])), reading: store)
     let time = HybridTime(microseconds: 50)
     try store.commit(evaluated.writes, at: time)
@@ -198,15 +200,15 @@ import Values
   func lockScope() throws {
     let rows = [Make.row(5, "x", 1), Make.row(3, "y", 1), Make.row(5, "z", 1)]
     #expect(
-      try evaluator().lockScope(of: mutation(.insert(rows: rows, onConflict: .doNothing)))
+      try target().lockScope(of: mutation(.insert(rows: rows, onConflict: .doNothing)))
         == .keys([try key(3), try key(5)]))
     #expect(
-      try evaluator().lockScope(of: mutation(.delete(.points([try key(1)]), filter: nil))) == .keys([try key(1)]))
+      try target().lockScope(of: mutation(.delete(.points([try key(1)]), filter: nil))) == .keys([try key(1)]))
     #expect(
-      try evaluator().lockScope(of: mutation(.delete(everything, filter: nil))) == .ranges([table.wholeRange]))
+      try target().lockScope(of: mutation(.delete(everything, filter: nil))) == .ranges([table.wholeRange]))
     // A row that moves to another key comes as a delete and an insert.
     let move = Mutation.update(.points([try key(1)]), filter: nil, [Assignment(column: 0, value: .int(8))])
-    #expect(throws: MVCCError.self) { try evaluator().lockScope(of: mutation(move)) }
+    #expect(throws: MVCCError.self) { try target().lockScope(of: mutation(move)) }
   }
 
   @Test("Keys of another tablet are sent back")
@@ -231,13 +233,13 @@ import Values
     var limits = MutationLimits()
     limits.writesMax = 1
     #expect(throws: MVCCError.self) {
-      _ = try evaluator(limits: limits).evaluate(mutation(.delete(everything, filter: nil)), reading: store)
+      _ = try target(limits: limits).evaluate(mutation(.delete(everything, filter: nil)), reading: store)
     }
     limits = MutationLimits()
     limits.bytesMax = 100
     let rows = [Make.row(9, String(repeating: "x", count: 200), 1), Make.row(10, "y", 1)]
     #expect(throws: MVCCError.self) {
-      _ = try evaluator(limits: limits).evaluate(mutation(.insert(rows: rows, onConflict: .fail)), reading: store)
+      _ = try target(limits: limits).evaluate(mutation(.insert(rows: rows, onConflict: .fail)), reading: store)
     }
   }
 
@@ -246,8 +248,8 @@ import Values
     let rows = (0..<200).map { Make.row(Int32($0 * 7919 % 1_000), "x", 1) }
     let action = ConflictAction.update([Assignment(column: 1, value: Make.excludedB)], filter: nil)
     let insert = mutation(.insert(rows: rows, onConflict: action))
-    let first = try evaluator().evaluate(insert, reading: store).writes
-    for _ in 0..<5 { #expect(try evaluator().evaluate(insert, reading: store).writes == first) }
+    let first = try target().evaluate(insert, reading: store).writes
+    for _ in 0..<5 { #expect(try target().evaluate(insert, reading: store).writes == first) }
     #expect(first.map(\.documentKey) == (try rows.map { try table.documentKey(for: $0) }))
   }
 

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import MVCC
 import Operations
+import Pushdown
 import Schema
 import Storage
 import TestSupport

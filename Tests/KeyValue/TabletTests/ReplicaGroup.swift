@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Logging
 import Operations
+import Pushdown
 import Raft
 import Runtime
 import Schema
@@ -61,6 +62,7 @@ final class ReplicaGroup {
         node: member.node, runtime: runtime, loop: loop, clock: clock, log: log,
         reachedTime: try ReachedTime(directory: "/wal", files: runtime.files), engine: MemoryStorageEngine(),
         compactor: Compactor(runtime: runtime), directory: "/", catalog: catalog, settings: settings,
+        evaluator: NodeEvaluator(random: { 0 }, wallMicroseconds: { 0 }),
         logger: Logger(label: "story") { _ in SwiftLogNoOpLogHandler() }, fatal: { preconditionFailure($0) },
         post: { _, _ in }, call: { _, _, _, _ in [] }, peers: TransactionPeers(), nodes: { [] },
         processorTimes: { ProcessorTimes() })

@@ -56,6 +56,13 @@ struct RepositoryTests {
     }
   }
 
+  @Test("the modules that store and route rows cannot see expressions", arguments: ["MVCC", "Tablet", "Transactions"])
+  func storageEvaluatesNothing(module: String) {
+    let files = Self.files(under: "Sources/KeyValue/\(module)")
+    #expect(!files.isEmpty)
+    #expect(files.filter { $0.has("import Expressions") }.map(\.path) == [])
+  }
+
   @Test("the modules of a group stand together, so the groups are layers too")
   func groups() throws {
     let groups = try Self.modules().map { $0.prefix { $0 != "/" } }

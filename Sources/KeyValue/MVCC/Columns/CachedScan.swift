@@ -5,8 +5,8 @@ import Storage
 
 /// Leads a scan through the `ColumnCache`: it says which of the next keys are in columns and which the store has to give, and makes the
 /// columns that the cache wants.
-struct CachedScan {
-  enum Step {
+package struct CachedScan {
+  package enum Step {
     /// - Parameter isFirst: whether the cache wants to hear of the rows (`scanned`). It is one range then.
     case stored(ArraySlice<KeyRange>, isFirst: Bool)
     /// - Parameter isKept: whether the cache has the segment.
@@ -37,7 +37,7 @@ struct CachedScan {
   /// Nil where the read has to go past the cache.
   /// - Parameter ranges: sorted and disjoint, none of them empty.
   /// - Parameter bounds: the tablet's keys.
-  init?(
+  package init?(
     _ reader: RowReader, _ ranges: [KeyRange], within bounds: [KeyRange], columns positions: [Int], at time: HybridTime,
     isShort: Bool
   ) {
@@ -51,7 +51,7 @@ struct CachedScan {
   }
 
   /// Where the next step begins; nil at the end.
-  var nextKey: [UInt8]? {
+  package var nextKey: [UInt8]? {
     switch steps.first {
     case .stored(let ranges, _): ranges.first?.lower
     case .columns(let segment, let rows, _): segment.keys[Int(rows[0])]
@@ -60,13 +60,13 @@ struct CachedScan {
   }
 
   /// Nil where the next keys have no row; there may be further ones.
-  mutating func next() throws(MVCCError) -> Step? {
+  package mutating func next() throws(MVCCError) -> Step? {
     if steps.isEmpty, let first = ranges.first { try plan(from: first) }
     return steps.popFirst()
   }
 
   /// Tells the cache what a step from the store has met.
-  func scanned(_ range: KeyRange, rowCount: Int) { cache.scanned(range, rowCount: rowCount, at: time) }
+  package func scanned(_ range: KeyRange, rowCount: Int) { cache.scanned(range, rowCount: rowCount, at: time) }
 
   private mutating func plan(from first: KeyRange) throws(MVCCError) {
     let stretch = cache.stretch(from: first.lower, of: allRanges, at: time)

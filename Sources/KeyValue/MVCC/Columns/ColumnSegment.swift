@@ -1,22 +1,21 @@
 import Batches
 import Coding
-import Expressions
 import Keys
 import Storage
 
 /// Rows of which columns are made one at a time.
-protocol ColumnSource {
+package protocol ColumnSource {
   /// The values of one column in these rows, which are ascending.
   /// - Parameter position: in the table's list.
   func column(_ position: Int, of rows: [Int32]) throws(CodingError) -> Column
 }
 
 /// The rows of one span of the `ColumnCache`: their keys, and those of their columns that scans have read.
-final class ColumnSegment: ColumnSource, Sendable {
+package final class ColumnSegment: ColumnSource, Sendable {
   /// The columns are those of this codec alone. A version's number may be given again after a rollback.
   let codec: RowCodec
   private let columns: [CompactColumn?]
-  let keys: SegmentKeys
+  package let keys: SegmentKeys
 
   init(_ rows: PackedRows, keys: SegmentKeys, positions: [Int], _ codec: RowCodec) throws(CodingError) {
     var columns = [CompactColumn?](repeating: nil, count: codec.columnCount)
@@ -29,7 +28,7 @@ final class ColumnSegment: ColumnSource, Sendable {
 
   var positions: [Int] { columns.indices.filter { columns[$0] != nil } }
 
-  var byteCount: Int {
+  package var byteCount: Int {
     columns.reduce(keys.byteCount) { $0 + MemoryLayout<CompactColumn?>.stride + ($1?.byteCount ?? 0) }
   }
 
@@ -37,16 +36,21 @@ final class ColumnSegment: ColumnSource, Sendable {
     codec === self.codec && positions.allSatisfy { columns[$0] != nil }
   }
 
-  func column(_ position: Int, of rows: [Int32]) -> Column {
+  package func column(_ position: Int, of rows: [Int32]) -> Column {
     guard let column = columns[position] else { preconditionFailure("a scan reads a column that it did not ask for") }
     return column.taking(rows)
   }
 
-  func mayHold(_ range: ValueRange, at position: Int) -> Bool { columns[position]?.mayHold(range) ?? true }
+  /// False where a column of numbers has only NULLs, or where `admits` rejects its bounds.
+  package func mayHaveValue(at position: Int, where admits: (_ bounds: ClosedRange<Int64>, _ scale: Int) -> Bool)
+    -> Bool
+  {
+    columns[position]?.mayHaveValue(where: admits) ?? true
+  }
 }
 
 /// Ascending document keys, without the bytes with which all of them begin.
-struct SegmentKeys: Sendable {
+package struct SegmentKeys: Sendable {
   private let prefix: [UInt8]
   private let endings: [UInt8]
   private let ends: [UInt32]
@@ -68,10 +72,10 @@ struct SegmentKeys: Sendable {
     keys.count == 0 ? [] : keys.withUTF8(of: row) { Array($0) }
   }
 
-  var count: Int { ends.count }
+  package var count: Int { ends.count }
   var byteCount: Int { 128 + prefix.count + endings.count + 4 * ends.count }
 
-  subscript(row: Int) -> [UInt8] { prefix + endings[ending(of: row)] }
+  package subscript(row: Int) -> [UInt8] { prefix + endings[ending(of: row)] }
 
   /// The rows whose keys lie in a range.
   func rows(in range: KeyRange) -> Range<Int> {

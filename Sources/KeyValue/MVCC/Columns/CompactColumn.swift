@@ -1,5 +1,4 @@
 import Batches
-import Expressions
 import Values
 
 /// A column as the cache keeps it. Integers are their distances from the least one, in as few bytes as the greatest needs. Short texts that
@@ -38,12 +37,8 @@ struct CompactColumn: Sendable {
   }
 
   private static func dictionary(of texts: Texts, _ nulls: Nulls) -> Form? {
-    guard texts.areShort else { return nil }
-    var index = KeyIndex(types: [.text], nulls: .isValue)
-    let codes = index.insert([.texts(texts, Nulls())], rowCount: texts.count)
-    guard 2 * index.count <= texts.count else { return nil }
-    return .dictionary(
-      texts.taking(codes.firstRows()), codes: NarrowIntegers(codes.mapped { Int64($0) }, Nulls()), nulls)
+    guard texts.areShort, let found = RepeatedTexts(texts) else { return nil }
+    return .dictionary(texts.taking(found.firstRows), codes: NarrowIntegers(found.codes, Nulls()), nulls)
   }
 
   /// - Parameter rows: ascending.
@@ -58,10 +53,10 @@ struct CompactColumn: Sendable {
     }
   }
 
-  /// False where its least and its greatest value show that the condition is true for no row.
-  func mayHold(_ range: ValueRange) -> Bool {
+  /// False where it is a column of numbers that has only NULLs, or whose bounds `admits` rejects.
+  func mayHaveValue(where admits: (_ bounds: ClosedRange<Int64>, _ scale: Int) -> Bool) -> Bool {
     guard case .integers(let values, let scale, _) = form else { return true }
-    return values.bounds.map { range.mayHold(within: $0, scale: scale ?? 0) } ?? false
+    return values.bounds.map { admits($0, scale ?? 0) } ?? false
   }
 }
 

@@ -4,7 +4,7 @@ import Values
 
 /// Stored rows of one table, end to end. Columns are made of them one at a time, and only for the rows that are still
 /// wanted: what a filter leaves out is not unpacked.
-struct PackedRows: ColumnSource {
+package struct PackedRows: ColumnSource {
   /// What rows that begin with the same bytes have in common: format, schema version, column count and ids.
   private struct Shape {
     let header: [UInt8]
@@ -47,12 +47,12 @@ struct PackedRows: ColumnSource {
   /// Numbers are read as whole words that end with them, so something must lie before the first.
   private static let front = [UInt8](repeating: 0, count: 8)
 
-  init(_ codec: RowCodec) { (self.codec, current, hasPartitions) = (codec, codec, codec.hasPartitions) }
+  package init(_ codec: RowCodec) { (self.codec, current, hasPartitions) = (codec, codec, codec.hasPartitions) }
 
   var count: Int { places.count }
-  var byteCount: Int { bytes.count }
+  package var byteCount: Int { bytes.count }
 
-  mutating func removeAll() {
+  package mutating func removeAll() {
     places.removeAll(keepingCapacity: true)
     bytes.removeLast(bytes.count - Self.front.count)
     // No later row is of the partitions that a scan has left.
@@ -96,7 +96,7 @@ struct PackedRows: ColumnSource {
   // MARK: - Columns
 
   /// - Throws: on bytes that no `encode` wrote.
-  func column(_ position: Int, of rows: [Int32]) throws(CodingError) -> Column {
+  package func column(_ position: Int, of rows: [Int32]) throws(CodingError) -> Column {
     let type = codec.types[position]
     let finders = shapes.map {
       Finder(

@@ -11,6 +11,7 @@ import Transport
 /// The tablet hosts of a node, one for each loop, and how requests from other nodes reach them.
 package struct TabletDirectory: Sendable {
   package let hosts: [TabletHost]
+  package var evaluator: any Evaluator { hosts[0].environment.evaluator }
   private let programs = Programs()
 
   private final class Programs: Sendable {

@@ -38,12 +38,12 @@ package final class TabletEnvironment: Sendable {
   package let counters = TabletCounters()
   let history = NeededHistoryBox()
   let offers = ReadOffers()
-  let evaluation: NodeEvaluation
+  let evaluator: any Evaluator
 
   package init(
     node: NodeID, runtime: Runtime, loop: any Loop, clock: HybridClock, log: WriteAheadLog, reachedTime: ReachedTime,
     engine: any StorageEngine, compactor: Compactor, directory: String, catalog: CatalogBox, settings: TabletSettings,
-    logger: Logger,
+    evaluator: any Evaluator, logger: Logger,
     fatal: @escaping @Sendable (String) -> Void, post: @escaping @Sendable (NodeID, [UInt8]) -> Void,
     call: @escaping @Sendable (NodeID, NodeService, [UInt8], UInt64) async throws -> [UInt8], peers: TransactionPeers,
     nodes: @escaping @Sendable () -> [NodeID], processorTimes: @escaping @Sendable () -> ProcessorTimes
@@ -66,14 +66,7 @@ package final class TabletEnvironment: Sendable {
     self.fatal = fatal
     self.post = post
     self.call = call
-    evaluation = NodeEvaluation(runtime)
-  }
-}
-
-extension NodeEvaluation {
-  package init(_ runtime: Runtime) {
-    let (random, clock) = (runtime.random, runtime.clock)
-    self.init(random: { random.next() }, wallMicroseconds: { clock.wallMicroseconds() })
+    self.evaluator = evaluator
   }
 }
 

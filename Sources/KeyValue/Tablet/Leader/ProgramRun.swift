@@ -19,7 +19,7 @@ final class ProgramRun: LocalTransaction {
   /// The keys that it locks for their own sake.
   private var locked: [[UInt8]] = []
   private var written: [RowCodec] = []
-  private var lastEvaluator: MutationEvaluator?
+  private var lastTarget: WriteTarget?
 
   private static let (bytesMax, writesMax, fewWrites) = (1 << 20, 10_000, 16)
 
@@ -36,11 +36,11 @@ final class ProgramRun: LocalTransaction {
   func lock(_ keys: [[UInt8]], in relation: TableDescriptor, _ locking: RowLocking, columns: [Int]?) throws(SQLError)
     -> [Row?]
   {
-    let evaluator = try evaluator(of: relation.id, version: relation.version)
-    try require(KeySelection.points(keys).isWithin(evaluator.bounds))
+    let target = try target(of: relation.id, version: relation.version)
+    try require(KeySelection.points(keys).isWithin(target.bounds))
     try claim(keys, locking.strength)
-    try requireUnchanged(keys, evaluator)
-    let rows = try rows(at: keys, evaluator.codec, columns: columns)
+    try requireUnchanged(keys, target)
+    let rows = try rows(at: keys, target.codec, columns: columns)
     // A serializable transaction's locks stand for what it has read.
     let held =
       context?.isolation == .serializable
@@ -61,7 +61,7 @@ final class ProgramRun: LocalTransaction {
   }
 
   func write(_ mutation: TableMutation) throws(SQLError) {
-    let evaluator = try evaluator(of: mutation.table, version: mutation.schemaVersion)
+    let target = try target(of: mutation.table, version: mutation.schemaVersion)
     var blind = mutation
     blind.isBlind = true
     var skipsTaken = false
@@ -72,15 +72,15 @@ final class ProgramRun: LocalTransaction {
     case .insert, .update, .delete: throw .needsSteps
     }
     // A row that is written twice counts twice.
-    guard let made = try? evaluator.evaluate(blind, reading: store), made.writes.count == made.result.affectedCount
+    guard let made = try? target.evaluate(blind, reading: store), made.writes.count == made.result.affectedCount
     else {
       throw .needsSteps
     }
     var (documents, keys) = (made.writes, made.writes.map(\.documentKey))
     try claim(keys, mutation.lockStrength)
     if !mutation.isBlind {
-      try requireUnchanged(keys, evaluator)
-      let taken = try rows(at: keys, evaluator.codec, columns: [])
+      try requireUnchanged(keys, target)
+      let taken = try rows(at: keys, target.codec, columns: [])
       if taken.contains(where: { $0 != nil }) {
         try require(skipsTaken)
         documents = zip(documents, taken).compactMap { $1 == nil ? $0 : nil }
@@ -90,7 +90,7 @@ final class ProgramRun: LocalTransaction {
     wishes.append(LockTable.Wish(keys: keys, strength: mutation.lockStrength))
     if mutation.table == operation.request.table?.id { try require(operation.documents.isEmpty) }
     let mayRepeat = written.contains { $0.table.id == mutation.table }
-    if !mayRepeat, !documents.isEmpty { written.append(evaluator.codec) }
+    if !mayRepeat, !documents.isEmpty { written.append(target.codec) }
     for document in documents { add(document, mayRepeat: mayRepeat) }
     try require(byteCount <= Self.bytesMax && writes.count <= Self.writesMax)
   }
@@ -153,11 +153,11 @@ final class ProgramRun: LocalTransaction {
 
   // MARK: Declining
 
-  private func evaluator(of id: TableID, version: UInt32) throws(SQLError) -> MutationEvaluator {
-    if let last = lastEvaluator, last.codec.table.id == id, last.codec.table.version == version { return last }
-    guard case .success(let found) = leader.evaluator(of: id, version: version, in: context, after: lastEvaluator)
+  private func target(of id: TableID, version: UInt32) throws(SQLError) -> WriteTarget {
+    if let last = lastTarget, last.codec.table.id == id, last.codec.table.version == version { return last }
+    guard case .success(let found) = leader.target(of: id, version: version, in: context)
     else { throw .needsSteps }
-    lastEvaluator = found
+    lastTarget = found
     return found
   }
 
@@ -171,10 +171,10 @@ final class ProgramRun: LocalTransaction {
   }
 
   /// Above `READ COMMITTED`, the newest versions have to be those of the snapshot.
-  private func requireUnchanged(_ keys: [[UInt8]], _ evaluator: MutationEvaluator) throws(SQLError) {
+  private func requireUnchanged(_ keys: [[UInt8]], _ target: WriteTarget) throws(SQLError) {
     guard let context, context.isolation > .readCommitted else { return }
     guard let snapshot = context.readTime,
-      (try? leader.keys(keys, changedSince: snapshot, for: operation, evaluator, store))?.isEmpty == true
+      (try? leader.keys(keys, changedSince: snapshot, for: operation, target, store))?.isEmpty == true
     else { throw .needsSteps }
   }
 

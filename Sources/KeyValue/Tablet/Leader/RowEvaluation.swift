@@ -9,7 +9,7 @@ import Values
 struct RowEvaluation: Sendable {
   var payload: MutateRequest.Payload
   var keys: [[UInt8]]
-  var evaluator: MutationEvaluator
+  var target: WriteTarget
   var store: any Store
   var overlay: OverlayView?
   /// As `WriteOperation` has them.
@@ -25,22 +25,22 @@ struct RowEvaluation: Sendable {
     var snapshot: HybridTime
 
     /// - Throws: 40001 where the snapshot has one of them as the mutation's condition says.
-    func requireUnmatched(by mutation: TableMutation, _ evaluator: MutationEvaluator) throws(MVCCError) {
-      let found = try evaluator.findKeys(of: mutation.restricted(to: keys), reading: reader, at: snapshot)
+    func requireUnmatched(by mutation: TableMutation, _ target: WriteTarget) throws(MVCCError) {
+      let found = try target.findKeys(of: mutation.restricted(to: keys), reading: reader, at: snapshot)
       try reader.requireUncollected(at: snapshot)
-      guard found.keys.isEmpty else { throw .statement(.writeConflict(evaluator.codec.table.name)) }
+      guard found.keys.isEmpty else { throw .statement(.writeConflict(target.codec.table.name)) }
     }
   }
 
   /// Whether an event loop may run it.
-  var isCheap: Bool { if case .rows(let mutation) = payload { evaluator.isCheap(mutation) } else { payload.isCheap } }
+  var isCheap: Bool { if case .rows(let mutation) = payload { target.isCheap(mutation) } else { payload.isCheap } }
 
   func run() throws(MVCCError) -> EvaluatedMutation {
     switch payload {
     case .documents, .entries, .hold, .run: return EvaluatedMutation(writes: [], result: .none)
     case .rows(let mutation):
-      try changedRows?.requireUnmatched(by: mutation, evaluator)
-      return try evaluator.evaluate(
+      try changedRows?.requireUnmatched(by: mutation, target)
+      return try target.evaluate(
         mutation.restricted(to: keys), reading: store, overlay: overlay, firstKey: keys.first)
     case .lock(let read, _):
       guard let versions else { return EvaluatedMutation(writes: [], result: try rows(of: read, at: keys)) }
@@ -56,7 +56,7 @@ struct RowEvaluation: Sendable {
   }
 
   private func rows(of read: TableRead, at keys: [[UInt8]]) throws(MVCCError) -> MutationResult {
-    try evaluator.readLocked(read, keys: keys, reading: store, overlay: overlay, at: readTime ?? .max)
+    try target.readLocked(read, keys: keys, reading: store, overlay: overlay, at: readTime ?? .max)
   }
 }
 
@@ -66,7 +66,7 @@ extension MutateRequest.Payload {
     switch self {
     case .documents, .entries, .hold, .run: true
     case .rows(let mutation): mutation.isCheap
-    case .lock(let read, _): read.pipeline.isCheap
+    case .lock(let read, _): read.isCheap
     }
   }
 }

@@ -32,7 +32,7 @@ extension TabletLeader {
     var costly = CostlyEvaluation(
       tablet: id, request: operation.request.id, transaction: operation.transaction?.id,
       changeCount: operation.transaction?.changeCount, rows: rows)
-    costly.rows.evaluator.stop { [mark = costly.mark] in mark.isSet }
+    costly.rows.target.isCanceled = { [mark = costly.mark] in mark.isSet }
     operation.computing = costly.mark
     turns.add(.evaluate(costly))
     return nil

@@ -9,13 +9,13 @@ import Values
 extension TabletLeader {
   func ingest(_ ingestion: Ingestion, for operation: WriteOperation) {
     let span = ingestion.run.span
-    switch evaluator(of: ingestion.relation, version: ingestion.version, in: nil) {
+    switch target(of: ingestion.relation, version: ingestion.version, in: nil) {
     case .failure(let refused): return complete(operation, refused.answer)
-    case .success(let evaluator):
+    case .success(let target):
       if tablet.hasGivenAway(.points([ingestion.run.lastKey])) {
         return complete(operation, tablet.answerToGivenAway())
       }
-      guard evaluator.bounds.contains(where: { $0.contains(span.lower) && $0.contains(ingestion.run.lastKey) }) else {
+      guard target.bounds.contains(where: { $0.contains(span.lower) && $0.contains(ingestion.run.lastKey) }) else {
         return complete(operation, .moved)
       }
     }

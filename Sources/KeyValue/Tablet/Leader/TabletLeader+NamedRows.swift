@@ -75,18 +75,18 @@ extension TabletLeader {
     guard locked.count <= Self.inspectedKeysMax,
       locked.allSatisfy({ isHeldByOpen($0, wish.strength, operation.owner) }),
       tablet.blocker(of: .points(locked), at: snapshot ?? .max, except: operation.transaction?.id) == nil,
-      case .success(let evaluator) = evaluator(
+      case .success(let target) = target(
         of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction)
     else { return }
     let seen =
       snapshot == nil
       ? overlay(over: locked, of: operation.transaction)
       : operation.transaction.map { view(of: $0, scanning: .points([])) }
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: seen)
+    let reader = RowReader(store: store, codec: target.codec, historyCutoff: .zero, overlay: seen)
     let search = mutation.cheapSearch(among: locked)
     // What fails here fails again when the row is evaluated.
     guard
-      let found = try? evaluator.findKeys(of: search, reading: reader, at: snapshot ?? .max).keys,
+      let found = try? target.findKeys(of: search, reading: reader, at: snapshot ?? .max).keys,
       found.count < locked.count
     else { return }
     probe("a statement does not wait for rows that it would not change")
@@ -109,18 +109,18 @@ extension TabletLeader {
     guard case .rows(var mutation) = operation.request.payload, case .insert(let rows, .fail) = mutation.mutation,
       !mutation.isBlind, id != .catalog, rows.count <= environment.settings.slicedKeysMax,
       !locks.isFree(wish, for: operation.owner), let store = tablet.store, tablet.refusal(MutateAnswer.self) == nil,
-      case .success(let evaluator) = evaluator(
+      case .success(let target) = target(
         of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction),
-      evaluator.isCheap(mutation)
+      target.isCheap(mutation)
     else { return nil }
     let first = rows.prefix { row in
-      (try? evaluator.codec.table.documentKey(for: row)).map { !isWritten($0, against: .update, for: operation.owner) }
+      (try? target.codec.table.documentKey(for: row)).map { !isWritten($0, against: .update, for: operation.owner) }
         ?? false
     }
     if first.isEmpty { return nil }
     mutation.mutation = .insert(rows: Array(first), onConflict: .fail)
     do throws(MVCCError) {
-      _ = try evaluator.evaluate(mutation, reading: store, overlay: overlay(over: wish.keys, of: operation.transaction))
+      _ = try target.evaluate(mutation, reading: store, overlay: overlay(over: wish.keys, of: operation.transaction))
       return nil
     } catch {
       probe("an insert fails without waiting for a lock")

@@ -34,13 +34,13 @@ extension TabletLeader {
   private func stillPasses(_ key: [UInt8], _ read: TableRead, for operation: WriteOperation) -> Bool {
     let context = operation.request.transaction
     guard context?.isolation == .readCommitted, let store = tablet.store,
-      case .success(let evaluator) = evaluator(of: read.table, version: read.schemaVersion, in: context)
+      case .success(let target) = target(of: read.table, version: read.schemaVersion, in: context)
     else { return true }
     let reader = RowReader(
-      store: store, codec: evaluator.codec, historyCutoff: .zero,
+      store: store, codec: target.codec, historyCutoff: .zero,
       overlay: overlay(over: [key], of: operation.transaction))
     var one = read
     one.selection = .points([key])
-    return (try? evaluator.findKeys(of: one, reading: reader, at: .max, limited: false))?.keys.isEmpty != true
+    return (try? target.findKeys(of: one, reading: reader, at: .max, limited: false))?.keys.isEmpty != true
   }
 }

@@ -18,7 +18,7 @@ extension TabletLeader {
   func runProgram(of operation: WriteOperation, reading store: any Store) -> Bool {
     guard let program = operation.request.whole?.program else { return true }
     guard let run = ProgramRun(operation, at: self, reading: store),
-      let result = try? program.run(after: operation.result ?? .none, over: run, environment.evaluation.context)
+      let result = try? environment.evaluator.run(program, after: operation.result ?? .none, over: run)
     else { return false }
     probe("a leader runs a program")
     run.keep()
@@ -76,11 +76,10 @@ extension TabletLeader {
 
   /// The rows of a read, if the loop can find them all in a moment.
   func fewRows(of read: TableRead, at time: HybridTime, in context: TransactionContext?) -> [Row]? {
-    guard case .success(let evaluator) = evaluator(of: read.table, version: read.schemaVersion, in: context),
-      read.selection.isWithin(evaluator.bounds), !tablet.hasGivenAway(read.selection),
-      let reader = reader(of: read.selection, evaluator.codec, at: time, for: context)
+    guard case .success(let target) = target(of: read.table, version: read.schemaVersion, in: context),
+      read.selection.isWithin(target.bounds), !tablet.hasGivenAway(read.selection),
+      let reader = reader(of: read.selection, target.codec, at: time, for: context)
     else { return nil }
-    return ReadExecutor(reader: reader, bounds: evaluator.bounds, context: evaluator.context)
-      .fewRows(of: read, at: time, rowsMax: LeaderWrite.rowsMax)
+    return target.fewRows(of: read, reading: reader, at: time)
   }
 }

@@ -163,10 +163,10 @@ extension TabletLeader {
       case .rows(let mutation):
         let strength = mutation.lockStrength
         if let found { return .success(LockTable.Wish(keys: found, strength: strength)) }
-        switch evaluator(of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction) {
+        switch target(of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction) {
         case .failure(let refused): return .failure(refused)
-        case .success(let evaluator):
-          guard case .keys(let keys) = try evaluator.lockScope(of: mutation) else {
+        case .success(let target):
+          guard case .keys(let keys) = try target.lockScope(of: mutation) else {
             return .failure(Refused(answer: .notReady))
           }
           return .success(LockTable.Wish(keys: keys, strength: strength))
@@ -187,16 +187,16 @@ extension TabletLeader {
   /// The search for the rows that a request does not name. It can run on any thread.
   func search(for request: MutateRequest, at time: HybridTime) -> Result<RowSearch, Refused> {
     guard let table = request.table else { return .failure(Refused(answer: .notReady)) }
-    switch evaluator(of: table.id, version: table.version, in: request.transaction) {
+    switch target(of: table.id, version: table.version, in: request.transaction) {
     case .failure(let refused): return .failure(refused)
-    case .success(let evaluator):
+    case .success(let target):
       let selection = request.searchedSelection ?? .points([])
-      guard let reader = reader(of: selection, evaluator.codec, at: time, for: request.transaction) else {
+      guard let reader = reader(of: selection, target.codec, at: time, for: request.transaction) else {
         return .failure(Refused(answer: .notReady))
       }
       return .success(
         RowSearch(
-          request: request, evaluator: evaluator, reader: reader, time: time,
+          request: request, target: target, reader: reader, time: time,
           countMax: environment.settings.searchedKeysMax))
     }
   }
@@ -214,11 +214,10 @@ extension TabletLeader {
     return RowReader(store: store, codec: codec, historyCutoff: tablet.historyCutoff, overlay: overlay)
   }
 
-  /// What evaluates mutations of a relation, if the request and this node mean the same version of it.
-  /// - Parameter earlier: an evaluator of the same request, whose context it shares.
-  func evaluator(
-    of id: TableID, version: UInt32, in transaction: TransactionContext?, after earlier: MutationEvaluator? = nil
-  ) -> Result<MutationEvaluator, Refused> {
+  /// This tablet's rows of a relation, if the request and this node mean the same version of it.
+  func target(
+    of id: TableID, version: UInt32, in transaction: TransactionContext?
+  ) -> Result<WriteTarget, Refused> {
     let catalog = environment.catalog.current
     guard let table = catalog.table(id, version: version) else {
       return .failure(Refused(answer: tablet.mismatch(id)))
@@ -235,10 +234,9 @@ extension TabletLeader {
     guard let held = tablet.held(table) else { return .failure(Refused(answer: tablet.answerToUnheld(table))) }
     guard !table.isFrozen else { return .failure(Refused(answer: .failed(.beingRewritten(table.name)))) }
     return .success(
-      MutationEvaluator(
-        codec: held.codec, bounds: held.bounds, context: earlier?.context ?? environment.evaluation.context,
-        limits: transaction == nil ? MutationLimits() : .ofTransaction,
-        clusterVersion: catalog.clusterVersion, catalog: catalog))
+      WriteTarget(
+        codec: held.codec, bounds: held.bounds, evaluator: held.evaluator,
+        limits: transaction == nil ? MutationLimits() : .ofTransaction, catalog: catalog))
   }
 
   // MARK: With the locks
@@ -262,18 +260,18 @@ extension TabletLeader {
       } else if operation.onlyHolds {
         operation.evaluatedKeys = operation.keys
       } else if let table = operation.request.table {
-        switch evaluator(of: table.id, version: table.version, in: operation.request.transaction) {
+        switch target(of: table.id, version: table.version, in: operation.request.transaction) {
         case .failure(let refused): return complete(operation, refused.answer)
-        case .success(let evaluator):
+        case .success(let target):
           if !operation.isInsert {
-            try requireSnapshot(operation, evaluator, store)
+            try requireSnapshot(operation, target, store)
             if isSliced(operation) {
-              return evaluateInSlices(operation, evaluator)
+              return evaluateInSlices(operation, target)
             }
           }
-          guard try evaluate(operation, keys: operation.keys, evaluator, store) else { return }
+          guard try evaluate(operation, keys: operation.keys, target, store) else { return }
           // A key that is taken is said to be, also where it was taken after the snapshot.
-          if operation.isInsert { try requireSnapshot(operation, evaluator, store) }
+          if operation.isInsert { try requireSnapshot(operation, target, store) }
         }
       }
     } catch {
@@ -289,7 +287,7 @@ extension TabletLeader {
 
   /// - Returns: false where a thread has begun to evaluate the rows.
   private func evaluate(
-    _ operation: WriteOperation, keys: [[UInt8]], _ evaluator: MutationEvaluator, _ store: any Store
+    _ operation: WriteOperation, keys: [[UInt8]], _ target: WriteTarget, _ store: any Store
   ) throws(MVCCError) -> Bool {
     let overlay: OverlayView? =
       if operation.isBlind {
@@ -299,17 +297,17 @@ extension TabletLeader {
       } else {
         operation.transaction.map { view(of: $0, scanning: .points([])) }
       }
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
-    let found = FoundRowCheck(operation, of: evaluator.codec.table, reading: reader, at: self)
+    let reader = RowReader(store: store, codec: target.codec, historyCutoff: .zero, overlay: overlay)
+    let found = FoundRowCheck(operation, of: target.codec.table, reading: reader, at: self)
     let present = try found.remaining(of: keys)
     let rows = RowEvaluation(
-      payload: operation.request.payload, keys: present, evaluator: evaluator, store: store, overlay: overlay,
+      payload: operation.request.payload, keys: present, target: target, store: store, overlay: overlay,
       readTime: operation.readTime, changedRows: operation.changedRows,
-      versions: try versions(of: present, for: operation, evaluator, reader))
+      versions: try versions(of: present, for: operation, target, reader))
     guard let evaluated = try result(of: rows, for: operation) else { return false }
     operation.changedRows = nil
     operation.evaluatedKeys = keys
-    operation.storage = evaluator.codec.table.storage
+    operation.storage = target.codec.table.storage
     operation.documents = evaluated.writes
     operation.add(evaluated.result)
     let missesRows =
@@ -325,7 +323,7 @@ extension TabletLeader {
 
   /// - Returns: nil unless the request asks for the versions of its rows.
   private func versions(
-    of keys: [[UInt8]], for operation: WriteOperation, _ evaluator: MutationEvaluator, _ reader: RowReader
+    of keys: [[UInt8]], for operation: WriteOperation, _ target: WriteTarget, _ reader: RowReader
   ) throws(MVCCError) -> [RowVersion: [[UInt8]]]? {
     guard case .lock(_, let locking) = operation.request.payload, let mark = locking.tellsVersionsSince else {
       return nil
@@ -334,7 +332,7 @@ extension TabletLeader {
     // Above READ COMMITTED, `requireSnapshot` has dealt with newer rows.
     if let context = operation.request.transaction, context.isolation == .readCommitted, let snapshot = context.readTime
     {
-      newer = Set(try self.keys(keys, changedSince: snapshot, for: operation, evaluator, reader.store))
+      newer = Set(try self.keys(keys, changedSince: snapshot, for: operation, target, reader.store))
     }
     var versions: [RowVersion: [[UInt8]]] = [:]
     for key in keys {
@@ -352,19 +350,19 @@ extension TabletLeader {
 
   /// A statement of many rows, some with each turn: in between, the loop sees to everything else. The rows are locked, so
   /// they do not change meanwhile.
-  private func evaluateInSlices(_ operation: WriteOperation, _ evaluator: MutationEvaluator) {
+  private func evaluateInSlices(_ operation: WriteOperation, _ target: WriteTarget) {
     // What is more than one entry of the log should take is done as a transaction, says the gateway.
     guard let transaction = operation.transaction else {
-      return complete(operation, .failed(evaluator.limits.error))
+      return complete(operation, .failed(target.limits.error))
     }
     // A fence that comes before the first slice has to end it, too.
-    let table = evaluator.codec.table
+    let table = target.codec.table
     if case .rows = operation.request.payload {
       transaction.note(
         writing: table.id, version: table.version, in: table.storage,
         statement: operation.request.transaction?.statement ?? 0)
     }
-    slicing.append((operation, evaluator))
+    slicing.append((operation, target))
     turns.mark(tablet)
   }
 
@@ -373,7 +371,7 @@ extension TabletLeader {
     if slicing.isEmpty { return }
     let all = slicing
     slicing = []
-    for (operation, evaluator) in all {
+    for (operation, target) in all {
       // It may have been taken back, or its transaction is over.
       guard let transaction = operation.transaction, transaction.running[operation.request.id] === operation else {
         continue
@@ -386,14 +384,14 @@ extension TabletLeader {
       guard operation.computing == nil, tablet.refusal(Void.self) == nil, let store = tablet.store,
         !mustWaitForSpill(transaction), !outrunsSpill(transaction)
       else {
-        slicing.append((operation, evaluator))
+        slicing.append((operation, target))
         continue
       }
       let end = min(operation.evaluatedCount + environment.settings.slicedKeysMax, operation.keys.count)
       do throws(MVCCError) {
         let slice = Array(operation.keys[operation.evaluatedCount..<end])
-        guard try evaluate(operation, keys: slice, evaluator, store) else {
-          slicing.append((operation, evaluator))
+        guard try evaluate(operation, keys: slice, target, store) else {
+          slicing.append((operation, target))
           continue
         }
       } catch {
@@ -402,12 +400,12 @@ extension TabletLeader {
       }
       operation.evaluatedCount = end
       if operation.resultBytes > environment.settings.answerBytes || splitting != nil { operation.leaveRest() }
-      if operation.resultBytes > 2 * evaluator.limits.memoryMax {
-        completeInOrder(operation, .failed(evaluator.limits.error))
+      if operation.resultBytes > 2 * target.limits.memoryMax {
+        completeInOrder(operation, .failed(target.limits.error))
       } else if end == operation.keys.count {
         keep(operation, in: transaction)
       } else if put(operation, into: transaction) {
-        slicing.append((operation, evaluator))
+        slicing.append((operation, target))
         turns.mark(tablet)
       }
     }
@@ -415,12 +413,12 @@ extension TabletLeader {
 
   /// Those of some keys that another transaction has written after a snapshot.
   func keys(
-    _ keys: [[UInt8]], changedSince snapshot: HybridTime, for operation: WriteOperation, _ evaluator: MutationEvaluator,
+    _ keys: [[UInt8]], changedSince snapshot: HybridTime, for operation: WriteOperation, _ target: WriteTarget,
     _ store: any Store
   ) throws(MVCCError) -> [[UInt8]] {
     // What was deleted after such a snapshot may have left no trace.
     guard snapshot >= tablet.historyCutoff else { throw .statement(.snapshotTooOld) }
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)
+    let reader = RowReader(store: store, codec: target.codec, historyCutoff: tablet.historyCutoff)
     var changed: [[UInt8]] = []
     for key in keys {
       let newest = if let time = unapplied.time(of: key) { time } else { try reader.newestTime(of: key) ?? .zero }
@@ -433,16 +431,16 @@ extension TabletLeader {
 
   /// `REPEATABLE READ` and above: what is changed or locked must not have changed since the snapshot.
   private func requireSnapshot(
-    _ operation: WriteOperation, _ evaluator: MutationEvaluator, _ store: any Store
+    _ operation: WriteOperation, _ target: WriteTarget, _ store: any Store
   ) throws(MVCCError) {
     guard let context = operation.request.transaction, context.isolation > .readCommitted,
       let snapshot = context.readTime
     else { return }
     // The entry's row was compared with the snapshot. A build may have written the entry itself later.
     if operation.isBlind, isOfIndex(operation) { return }
-    let changed = try keys(operation.keys, changedSince: snapshot, for: operation, evaluator, store)
+    let changed = try keys(operation.keys, changedSince: snapshot, for: operation, target, store)
     if changed.isEmpty { return }
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)
+    let reader = RowReader(store: store, codec: target.codec, historyCutoff: tablet.historyCutoff)
     if operation.isInsert {
       let unapplied = unapplied.documents(among: changed)
       var isThere = false
@@ -452,7 +450,7 @@ extension TabletLeader {
       }
       // A row that is gone is in the way of none that takes its key. But a new entry would hide the snapshot's row from its index.
       if !isThere, !isOfIndex(operation) { return }
-      if !isThere { throw .statement(.keyInSnapshot(evaluator.codec.table.name)) }
+      if !isThere { throw .statement(.keyInSnapshot(target.codec.table.name)) }
     }
     // Rows that the statement names and its snapshot does not have, or not as its condition says, are none of its own.
     if meansRows(operation), context.isolation != .serializable {
@@ -471,7 +469,7 @@ extension TabletLeader {
         return
       }
     }
-    throw .statement(.writeConflict(evaluator.codec.table.name))
+    throw .statement(.writeConflict(target.codec.table.name))
   }
 
   /// Answers an operation and lets its locks go, which lets others run.

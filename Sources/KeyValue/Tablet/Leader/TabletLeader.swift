@@ -53,7 +53,7 @@ final class TabletLeader {
   var recovering: Set<TransactionID> = []
 
   /// Statements of many rows, which are evaluated in slices.
-  var slicing: [(WriteOperation, MutationEvaluator)] = []
+  var slicing: [(WriteOperation, WriteTarget)] = []
   /// Evaluated, to be proposed at the end of the turn.
   var queue: [LoggedOperation] = []
   var inFlight: Deque<InFlightEntry> = []

@@ -265,7 +265,7 @@ final class NodeRows: LeaderRows {
       guard let held = replica.held(known.relation) else { throw refuse(.moved) }
       (bounds, end) = (held.bounds, replica.cuts.last?.key)
     case .offer(let view, _):
-      guard let (_, held) = view.reader(of: use.table, version: use.version) else {
+      guard let held = view.reader(of: use.table, version: use.version)?.held.bounds else {
         throw wait(for: .points([]), in: id)
       }
       (bounds, end) = (held, view.offer.end)

@@ -12,11 +12,11 @@ struct OfferedView {
   var rewriteCount: UInt64
 
   /// Nil unless the relation is current, and the leader has served it under this catalog.
-  func reader(of table: TableID, version: UInt32) -> (reader: RowReader, bounds: [KeyRange])? {
+  func reader(of table: TableID, version: UInt32) -> (reader: RowReader, held: TabletReplica.HeldRelation)? {
     guard let held = offer.relations[table], held.catalogVersion == catalog.version,
       held.codec.table.version == version,
       catalog.readableRelation(table, version: version)?.until == .max
     else { return nil }
-    return (RowReader(store: offer.store, codec: held.codec, historyCutoff: offer.historyCutoff), held.bounds)
+    return (RowReader(store: offer.store, codec: held.codec, historyCutoff: offer.historyCutoff), held)
   }
 }

@@ -103,9 +103,9 @@ extension TabletHost {
 
   private nonisolated func readOffered(_ request: ReadRequest, from origin: NodeID?) -> ReadAnswer? {
     guard request.transaction == nil, let view = view(of: request.tablet, at: request.time, from: origin),
-      let (reader, bounds) = view.reader(of: request.read.table, version: request.read.schemaVersion),
+      let (reader, held) = view.reader(of: request.read.table, version: request.read.schemaVersion),
       view.offer.has(request.read.selection),
-      let batch = shortBatch(request, by: reader, within: bounds, at: view.time),
+      let batch = shortBatch(request, by: reader, held, at: view.time),
       isIntact(view)
     else { return nil }
     return ReadAnswer(batch, at: view.time, on: environment.node)

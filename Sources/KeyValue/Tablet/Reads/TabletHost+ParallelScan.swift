@@ -36,7 +36,7 @@ extension TabletHost {
 
   /// Parts of about equal size, in key order; none where the read runs as a whole.
   private func parts(of slice: ReadSlice) async throws -> [ReadSlice] {
-    let (read, store) = (slice.request.read, slice.executor.reader.store)
+    let (read, store) = (slice.request.read, slice.reader.store)
     guard slice.request.resume == nil, !read.isBackward, read.reducesRows, readers.idleScanCount > 1,
       case .ranges(let ranges) = read.selection, ranges.count == 1
     else { return [] }

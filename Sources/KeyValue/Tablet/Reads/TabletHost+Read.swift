@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import Operations
 import Runtime
 import Schema
 import Storage
@@ -45,14 +46,14 @@ extension TabletHost {
     switch Self.reader(for: request, of: known, held, at: time, by: replica) {
     case .failure(let refusal): return refusal.answer
     case .success(let reader):
-      let slice = ReadSlice(request, by: reader, held, at: time, of: replica)
+      let slice = ReadSlice(request: request, reader: reader, held: held, time: time)
       if case .points(let keys) = request.read.selection, keys.count <= Self.inlinePointsMax,
-        request.read.pipeline.isCheap
+        request.read.isCheap
       {
         return finish(slice.run(), of: slice, at: replica)
       }
       if let limit = request.read.rowLimit, limit <= Self.inlinePointsMax, request.resume == nil,
-        let batch = shortBatch(request, by: reader, within: held.bounds, at: time)
+        let batch = shortBatch(request, by: reader, held, at: time)
       {
         return finish(.success(batch), of: slice, at: replica)
       }
@@ -114,7 +115,7 @@ extension TabletHost {
       let known = environment.catalog.current.readableRelation(request.read.table, version: request.read.schemaVersion),
       let held = replica.held(known.relation),
       case .success(let reader) = Self.reader(for: request, of: known, held, at: time, by: replica),
-      let batch = shortBatch(request, by: reader, within: held.bounds, at: time)
+      let batch = shortBatch(request, by: reader, held, at: time)
     else { return nil }
     replica.origins.count(origin ?? environment.node)
     sample(request)
@@ -123,20 +124,17 @@ extension TabletHost {
 
   /// All rows of a read that is short enough for an event loop; nil for any other, and on any error.
   nonisolated func shortBatch(
-    _ request: ReadRequest, by reader: RowReader, within bounds: [KeyRange], at time: HybridTime
+    _ request: ReadRequest, by reader: RowReader, _ held: TabletReplica.HeldRelation, at time: HybridTime
   ) -> ReadBatch? {
     if case .points(let keys) = request.read.selection, keys.count > Self.inlinePointsMax { return nil }
     do throws(MVCCError) {
-      if request.resume == nil, let found = try reader.lookUp(request.read, within: bounds, at: time) {
+      if request.resume == nil, let found = try reader.lookUp(request.read, within: held.bounds, at: time) {
         try reader.requireUncollected(at: time)
         return found
       }
-      guard request.read.pipeline.isCheap else { return nil }
-      let executor = ReadExecutor(
-        reader: reader, bounds: bounds, context: environment.evaluation.context)
-      let batch = try ReadSlice(executor: executor, request: request, time: time).run(
-        versionsMax: Self.inlineVersionsMax
-      ).get()
+      guard request.read.isCheap else { return nil }
+      let slice = ReadSlice(request: request, reader: reader, held: held, time: time)
+      let batch = try slice.run(versionsMax: Self.inlineVersionsMax).get()
       return batch.resume == nil ? batch : nil
     } catch {
       return nil
@@ -164,8 +162,9 @@ extension TabletHost {
 
 /// One batch of a read, ready to run on any thread: what it sees is fixed by its time.
 struct ReadSlice: Sendable {
-  var executor: ReadExecutor
   var request: ReadRequest
+  var reader: RowReader
+  var held: TabletReplica.HeldRelation
   var time: HybridTime
   /// The number of parts that its read runs in, on as many threads (`TabletHost+ParallelScan`).
   var partCount = 1
@@ -175,34 +174,19 @@ struct ReadSlice: Sendable {
     versionsMax: Int = .max, until mark: CancellationMark? = nil
   ) -> Result<ReadBatch, MVCCError> {
     var limits = BatchLimits()
-    var executor = executor
-    if let mark {
-      limits.isCanceled = { mark.isSet }
-      executor.context = executor.context.stopping(when: limits.isCanceled)
-    }
+    if let mark { limits.isCanceled = { mark.isSet } }
     limits.versionsInAllMax = versionsMax
     limits.rowsMax = max(1, request.maxRows / partCount)
     limits.bytesMax = max(1, request.maxBytes / partCount)
     limits.memoryMax /= partCount
     if partCount > 1 { limits.versionsMax = .max }
     do throws(MVCCError) {
-      let outcome = try executor.execute(request.read, at: time, resume: request.resume, limits: limits)
-      try executor.reader.requireUncollected(at: time)
+      let outcome = try held.evaluator.batch(
+        of: request.read, by: reader, within: held.bounds, at: time, resume: request.resume, limits: limits)
+      try reader.requireUncollected(at: time)
       return .success(outcome)
     } catch {
       return .failure(error)
     }
-  }
-}
-
-extension ReadSlice {
-  fileprivate init(
-    _ request: ReadRequest, by reader: RowReader, _ held: TabletReplica.HeldRelation, at time: HybridTime,
-    of replica: TabletReplica
-  ) {
-    self.init(
-      executor: ReadExecutor(reader: reader, bounds: held.bounds, context: replica.environment.evaluation.context),
-      request: request,
-      time: time)
   }
 }

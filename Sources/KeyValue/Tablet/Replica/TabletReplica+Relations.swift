@@ -9,6 +9,7 @@ extension TabletReplica {
   /// A version of a relation, ready for requests.
   struct HeldRelation {
     var codec: RowCodec
+    var evaluator: any RelationEvaluator
     /// The relation's keys that this tablet has, in order. They are several ranges where partitions have storages or
     /// tablets of their own.
     var bounds: [KeyRange]
@@ -26,7 +27,9 @@ extension TabletReplica {
     // Those in use are there again soon.
     if relations.count >= Self.relationsMax { relations.removeAll() }
     let held = HeldRelation(
-      codec: known?.codec ?? RowCodec(table: table), bounds: bounds, catalogVersion: catalog.version)
+      codec: known?.codec ?? RowCodec(table: table),
+      evaluator: known?.evaluator ?? environment.evaluator.prepare(table), bounds: bounds,
+      catalogVersion: catalog.version)
     relations[table.id] = held
     return held
   }

@@ -16,7 +16,7 @@ package struct FoundRows: Sendable {
 /// is fixed by its time.
 struct RowSearch: Sendable {
   var request: MutateRequest
-  var evaluator: MutationEvaluator
+  var target: WriteTarget
   var reader: RowReader
   var time: HybridTime
   /// A statement of a transaction changes so many rows at a time; the gateway asks for the rest.
@@ -24,45 +24,44 @@ struct RowSearch: Sendable {
 
   /// The rows, if the loop finds them sooner than another thread would begin.
   func runBriefly() throws(MVCCError) -> FoundRows? {
-    let table = evaluator.codec.table
+    let table = target.codec.table
     if case .lock(let read, let locking) = request.payload, case .points(let keys) = read.selection {
       // The leader tests each of these rows before it chooses it (`firstFreeRows`), and needs few of them.
       if !locking.order.isEmpty, request.transaction?.isolation == .readCommitted,
-        read.selection.isWithin(evaluator.bounds)
+        read.selection.isWithin(target.bounds)
       {
         return FoundRows(keys: keys, time: time)
       }
-      return keys.count <= 32 && read.pipeline.isCheap ? try run() : nil
+      return keys.count <= 32 && read.isCheap ? try run() : nil
     }
     // Other requests of transactions come for statements that have many rows.
     guard request.whole != nil || request.transaction == nil, let selection = request.searchedSelection,
-      selection.isWithin(evaluator.bounds)
+      selection.isWithin(target.bounds)
     else { return nil }
     let search: TableRead
     switch request.payload {
     case .lock(let read, let locking):
       let limit = locking.policy == .skipLocked ? nil : read.rowLimit
-      search = table.read(table.keyPositions, of: selection, where: read.pipeline.filter, limit: limit)
+      search = table.read(table.keyPositions, of: selection, where: read.filter, limit: limit)
     case .rows(let mutation): search = table.read(table.keyPositions, of: selection, where: mutation.filter)
     case .documents, .entries, .hold, .run: return nil
     }
-    let rows = ReadExecutor(reader: reader, bounds: evaluator.bounds, context: evaluator.context)
-      .fewRows(of: search, at: time, rowsMax: LeaderWrite.rowsMax)
+    let rows = target.fewRows(of: search, reading: reader, at: time)
     let keys = try? rows?.map { try table.documentKey(keyValues: $0) }
     return keys.map { FoundRows(keys: $0, time: time) }
   }
 
   func run(until mark: CancellationMark? = nil) throws(MVCCError) -> FoundRows {
-    var evaluator = evaluator
-    if let mark { evaluator.stop { mark.isSet } }
+    var target = target
+    if let mark { target.isCanceled = { mark.isSet } }
     let found: FoundKeys =
       switch request.payload {
       case .documents, .entries, .hold, .run: FoundKeys(keys: [])
       case .rows(let mutation):
-        try evaluator.findKeys(
+        try target.findKeys(
           of: mutation, reading: reader, at: time, countMax: request.transaction == nil ? .max : countMax)
       case .lock(let read, let locking):
-        try evaluator.findKeys(of: read, reading: reader, at: time, limited: locking.policy != .skipLocked)
+        try target.findKeys(of: read, reading: reader, at: time, limited: locking.policy != .skipLocked)
       }
     try reader.requireUncollected(at: time)
     // A limit of `FOR UPDATE` ends the search for good.

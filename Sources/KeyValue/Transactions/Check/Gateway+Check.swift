@@ -40,7 +40,8 @@ private struct TableCheck {
         while let more = try await batches.next() { entries += more }
         return entries
       }
-      indexes.append(IndexComparison(of: index, relation: relation, on: table, models: models))
+      indexes.append(
+        IndexComparison(of: index, relation: relation, on: table, models: models, by: gateway.router.tablets.evaluator))
     }
     var found = try await compareReplicas(of: table) { rows throws(SQLError) in
       for place in indexes.indices { try indexes[place].expect(entriesOf: rows) }

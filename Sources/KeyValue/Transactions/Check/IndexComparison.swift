@@ -1,12 +1,16 @@
 import MVCC
 import Schema
+import Tablet
 import Values
 
 /// Whether an index has exactly the entries that its table's rows call for. The two come in different orders, so a first pass only
 /// sums hashes in buckets. If a bucket's sums differ, a second pass keeps that bucket's entries, to name one.
 struct IndexComparison {
   let relation: TableDescriptor
-  private var maker: IndexEntries
+  private let index: IndexDescriptor
+  private let table: TableDescriptor
+  private let models: IndexModels
+  private let evaluator: any RelationEvaluator
   private let codec: RowCodec
   /// The hashes of expected entries, less those of found ones.
   private var sums = [UInt](repeating: 0, count: 4_096)
@@ -16,16 +20,24 @@ struct IndexComparison {
   private var missing: [[UInt8]: Row] = [:]
   private var surplus: Row?
 
-  init(of index: IndexDescriptor, relation: TableDescriptor, on table: TableDescriptor, models: IndexModels) {
+  /// A row may have thousands of entries in an inverted index.
+  private static let rowsAtOnce = 64
+
+  init(
+    of index: IndexDescriptor, relation: TableDescriptor, on table: TableDescriptor, models: IndexModels,
+    by evaluator: any Evaluator
+  ) {
     self.relation = relation
-    maker = IndexEntries(of: index, on: table)
-    maker.models = models
+    self.index = index
+    self.table = table
+    self.models = models
+    self.evaluator = evaluator.prepare(table)
     codec = RowCodec(table: relation)
   }
 
   mutating func expect(entriesOf rows: [Row]) throws(SQLError) {
-    for row in rows {
-      for entry in try maker.entries(for: row) {
+    for start in stride(from: 0, to: rows.count, by: Self.rowsAtOnce) {
+      for entry in try evaluator.entries(of: Array(rows[start...].prefix(Self.rowsAtOnce)), in: index, by: models) {
         let (bytes, hash, bucket) = try digest(entry)
         if focus == nil {
           sums[bucket] &+= hash
@@ -39,7 +51,8 @@ struct IndexComparison {
 
   /// Comes after all rows of the table.
   mutating func find(_ entries: [Row]) throws(SQLError) {
-    for entry in entries where !(maker.hasModels && IndexModels.isPart(entry, in: maker.index)) {
+    let hasModels = index.nearest != nil
+    for entry in entries where !(hasModels && IndexModels.isPart(entry, in: index)) {
       let (bytes, hash, bucket) = try digest(entry)
       if focus == nil {
         sums[bucket] &-= hash
@@ -59,14 +72,14 @@ struct IndexComparison {
 
   /// After the second pass.
   func finding(in catalog: CatalogSnapshot) -> String {
-    let positions = maker.index.layout(of: maker.table).primaryKeyPositions
+    let positions = index.layout(of: table).primaryKeyPositions
     func key(_ entry: Row) -> String {
-      maker.table.shownKey(maker.table.keyPositions, Array(entry[positions]), in: catalog)
+      table.shownKey(table.keyPositions, Array(entry[positions]), in: catalog)
     }
     let example =
       missing.values.map(key).min().map { " \($0) lacks its entry." }
       ?? surplus.map { " \(key($0)) has an entry that no row calls for." }
-    return "index \"\(maker.index.name)\" differs from its table: it has \(foundCount) entries, and the rows call for "
+    return "index \"\(index.name)\" differs from its table: it has \(foundCount) entries, and the rows call for "
       + "\(expectedCount).\(example ?? "")"
   }
 

@@ -1,5 +1,5 @@
 import Expressions
-import MVCC
+import Operations
 import Schema
 import Values
 

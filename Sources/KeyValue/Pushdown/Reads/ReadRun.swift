@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import MVCC
 import Operations
 import Schema
 import Values
@@ -166,7 +167,7 @@ struct ReadRun {
     checksUntilCancellation -= 1
     guard checksUntilCancellation <= 0 else { return }
     checksUntilCancellation = 256
-    if limits.isCanceled() {
+    if limits.isCanceled?() == true {
       throw .statement(SQLError(.queryCanceled, "canceling statement due to user request"))
     }
   }

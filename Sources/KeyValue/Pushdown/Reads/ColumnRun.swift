@@ -1,6 +1,7 @@
 import Batches
 import Expressions
 import Keys
+import MVCC
 import Operations
 import Schema
 import Storage
@@ -207,6 +208,8 @@ struct ColumnRun {
   private var hasSeenEnough: Bool { versionCount >= limits.versionsMax && pipeline.yieldsRowsAsTheyCome }
 
   private func checkCancellation() throws(MVCCError) {
-    if limits.isCanceled() { throw .statement(SQLError(.queryCanceled, "canceling statement due to user request")) }
+    if limits.isCanceled?() == true {
+      throw .statement(SQLError(.queryCanceled, "canceling statement due to user request"))
+    }
   }
 }

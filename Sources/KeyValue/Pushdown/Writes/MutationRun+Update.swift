@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import MVCC
 import Operations
 import Schema
 import Values
@@ -17,7 +18,7 @@ extension MutationRun {
     try forEachRow(of: selection, filter: filter) { (run, key, row) throws(MVCCError) in
       let new = try Self.checking { () throws(SQLError) in
         let new = try assignments.apply(to: row, seeing: row, run.context)
-        try run.evaluator.rules.check(new, replacing: row, run.checkContext, in: run.evaluator.catalog)
+        try run.rules.check(new, replacing: row, run.checkContext, in: run.target.catalog)
         try run.keep(new)
         return new
       }

@@ -1,3 +1,4 @@
+import MVCC
 import Schema
 import Values
 
@@ -5,22 +6,18 @@ extension MutationRun {
   /// Inserts rows in order. Each sees the rows before it, so the same key twice in one mutation is taken, too.
   /// - Parameter skipsTaken: whether a row whose key is taken is left out. Otherwise it is error 23505.
   mutating func insert(_ rows: [Row], skipsTaken: Bool, firstKey: [UInt8]?) throws(MVCCError) {
-    var lookup = try reader.documentCursor()
-    if rows.count >= Self.manyRows {
-      var free = FreeKeys(before: evaluator.bounds.last?.upper ?? [])
-      do { if let firstKey { _ = try free.contains(firstKey, in: reader.store) } } catch { throw .storage(error) }
-      lookup.free = free
-    }
+    var lookup = try reader.documentCursor(
+      forNewRows: rows.count, from: firstKey, before: target.bounds.last?.upper ?? [])
     for row in rows {
       // The rules come before the key, as in PostgreSQL: a bad row fails even where it would be skipped.
-      try Self.checking { () throws(SQLError) in try evaluator.rules.check(row, checkContext, in: evaluator.catalog) }
+      try Self.checking { () throws(SQLError) in try rules.check(row, checkContext, in: target.catalog) }
       let key = try key(of: row)
       var isTaken = pending[key] != nil
       if !isTaken { isTaken = try (rows.count == 1 ? storedRow(at: key) : storedRow(at: key, by: &lookup)) != nil }
       if !isTaken {
         try put(row, at: key, replacing: nil)
       } else if !skipsTaken {
-        throw .statement(table.uniqueViolation(by: row, evaluator.catalog.labeling()))
+        throw .statement(table.uniqueViolation(by: row, target.catalog.labeling()))
       }
     }
   }
@@ -32,9 +29,7 @@ extension MutationRun {
 
   func key(of row: Row) throws(MVCCError) -> [UInt8] {
     let key = try Self.checking { () throws(SQLError) in try table.documentKey(for: row) }
-    guard evaluator.bounds.contains(key) else { throw .wrongTablet }
+    guard target.bounds.contains(key) else { throw .wrongTablet }
     return key
   }
-
-  private static let manyRows = 32
 }

@@ -1,4 +1,5 @@
 import Expressions
+import MVCC
 import Operations
 import Schema
 import Values
@@ -10,8 +11,8 @@ extension MutationRun {
     let assignments = try Self.checking { () throws(SQLError) in
       try RowAssignments(assigned, columnCount: table.columns.count)
     }
-    let (condition, rules, context) = (filter.map { CompiledExpression($0) }, evaluator.rules, context)
-    let catalog = evaluator.catalog
+    let condition = filter.map { CompiledExpression($0) }
+    let catalog = target.catalog
     for row in rows {
       // A row that replaces another may keep a value that a domain has refused since.
       try Self.checking { () throws(SQLError) in try rules.check(row, replacing: row, context, in: catalog) }

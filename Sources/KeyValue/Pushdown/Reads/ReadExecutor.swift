@@ -1,6 +1,7 @@
 import Coding
 import Expressions
 import Keys
+import MVCC
 import Operations
 import Schema
 import Storage
@@ -11,7 +12,7 @@ package struct ReadExecutor: Sendable {
   package let reader: RowReader
   /// The tablet's keys, in order: what lies outside of them is not looked at.
   package let bounds: [KeyRange]
-  package var context: EvaluationContext
+  let context: EvaluationContext
 
   package init(reader: RowReader, bounds: [KeyRange], context: EvaluationContext) {
     self.reader = reader
@@ -54,26 +55,5 @@ package struct ReadExecutor: Sendable {
     case .ranges(let ranges): try run.visit(ranges: ranges.flatMap { bounds.intersection(rest.intersection($0)) })
     }
     return run.finish()
-  }
-}
-
-extension RowReader {
-  /// Plain columns of the row at one key, which is what most reads want; nil for any other read.
-  package func lookUp(_ read: TableRead, within bounds: [KeyRange], at time: HybridTime) throws(MVCCError) -> ReadBatch?
-  {
-    guard case .points(let keys) = read.selection, keys.count == 1, read.pipeline.filter == nil,
-      case .rows(let projection, nil) = read.pipeline.output
-    else { return nil }
-    var positions: [Int] = []
-    positions.reserveCapacity(projection.count)
-    for expression in projection {
-      guard case .column(let position, _) = expression, position < codec.columnCount else { return nil }
-      positions.append(position)
-    }
-    guard bounds.contains(keys[0]),
-      let row = try get(
-        keys[0], at: time, columns: positions.count == 1 ? positions : read.pipeline.columnsUsed)
-    else { return ReadBatch(rows: [], resume: nil, rowsRead: 0) }
-    return ReadBatch(rows: [positions.map { row[$0] }], resume: nil, rowsRead: 1)
   }
 }

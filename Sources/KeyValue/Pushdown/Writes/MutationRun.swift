@@ -1,17 +1,19 @@
 import Expressions
 import Keys
+import MVCC
 import Operations
 import Schema
-import Storage
+import Tablet
 import Values
 
 /// One mutation under evaluation.
 struct MutationRun {
-  let evaluator: MutationEvaluator
+  let target: WriteTarget
+  let rules: RowRules
+  let context: EvaluationContext
   let reader: RowReader
   /// What the table's checks see.
   let checkContext: EvaluationContext
-  private let time: HybridTime
   private let returning: [CompiledExpression]?
   private(set) var pending: PendingWrites
   private var memoryEstimate = 0
@@ -22,19 +24,22 @@ struct MutationRun {
   private let wantsChanges: Bool
   private let movesRows: Bool
 
-  init(_ evaluator: MutationEvaluator, _ mutation: TableMutation, reading reader: RowReader, at time: HybridTime) {
-    self.evaluator = evaluator
+  init(
+    _ mutation: TableMutation, reading reader: RowReader, in target: WriteTarget, _ rules: RowRules,
+    _ context: EvaluationContext
+  ) {
+    self.target = target
     self.reader = reader
-    self.time = time
-    checkContext = evaluator.context.of(mutation.session)
+    self.rules = rules
+    self.context = context
+    checkContext = context.of(mutation.session)
     returning = mutation.returning?.map { CompiledExpression($0) }
     wantsChanges = mutation.wantsChanges
     movesRows = mutation.movesRows
-    pending = PendingWrites(limits: evaluator.limits)
+    pending = PendingWrites(limits: target.limits)
   }
 
-  var table: TableDescriptor { evaluator.table }
-  var context: EvaluationContext { evaluator.context }
+  var table: TableDescriptor { target.codec.table }
 
   func finish() -> EvaluatedMutation { EvaluatedMutation(writes: pending.writes, result: result) }
 
@@ -42,14 +47,13 @@ struct MutationRun {
 
   /// The row at a key as the mutation sees it: as committed. What it wrote itself is in `pending`.
   func storedRow(at key: [UInt8]) throws(MVCCError) -> Row? {
-    try reader.get(key, at: time)
+    try reader.get(key, at: .max)
   }
 
   /// As `storedRow(at:)`, by a cursor that serves many of them.
   func storedRow(at key: [UInt8], by cursor: inout DocumentCursor) throws(MVCCError) -> Row? {
-    try reader.requireHistory(at: time)
-    var row = Row(repeating: .null, count: evaluator.codec.columnCount)
-    return try reader.get(key, by: &cursor, at: time, columns: nil, into: &row) ? row : nil
+    var row = Row(repeating: .null, count: target.codec.columnCount)
+    return try reader.get(key, by: &cursor, at: .max, columns: nil, into: &row) ? row : nil
   }
 
   /// Calls `body` with each stored row of the selection for which `filter` is true.
@@ -64,10 +68,7 @@ struct MutationRun {
       try countRow()
       try body(&self, keys[0], row)
     case .points(let keys):
-      var cursor = try reader.documentCursor()
-      if keys.count >= RowSweep.keysMin {
-        do { try cursor.beginSweep(over: keys, in: reader.store) } catch { throw .storage(error) }
-      }
+      var cursor = try reader.documentCursor(over: keys)
       for key in keys {
         guard let row = try storedRow(at: key, by: &cursor), try passes(row, filter) else { continue }
         try countRow()
@@ -76,9 +77,9 @@ struct MutationRun {
     case .ranges(let ranges):
       var row = Row(repeating: .null, count: table.columns.count)
       for range in ranges where !range.isEmpty {
-        var scan = try RowScan(reader.store, range, at: time, overlay: reader.overlay)
+        var scan = try RowScan(reader.store, range, at: .max, overlay: reader.overlay)
         while try scan.next() {
-          try scan.unpack(evaluator.codec, columns: nil, into: &row)
+          try scan.unpack(target.codec, columns: nil, into: &row)
           guard try passes(row, filter) else { continue }
           try countRow()
           try body(&self, scan.documentKey, row)
@@ -89,7 +90,7 @@ struct MutationRun {
 
   private mutating func countRow() throws(MVCCError) {
     rowCount += 1
-    guard rowCount <= evaluator.limits.writesMax else { throw .statement(evaluator.limits.error) }
+    guard rowCount <= target.limits.writesMax else { throw .statement(target.limits.error) }
   }
 
   private func passes(_ row: Row, _ filter: CompiledExpression?) throws(MVCCError) -> Bool {
@@ -103,7 +104,7 @@ struct MutationRun {
   mutating func put(_ row: Row, at key: [UInt8], replacing old: Row?) throws(MVCCError) {
     try Self.checking { () throws(SQLError) in
       var packed: [UInt8] = []
-      try evaluator.codec.encode(row, into: &packed, clusterVersion: evaluator.clusterVersion)
+      try target.codec.encode(row, into: &packed, clusterVersion: target.catalog.clusterVersion)
       try pending.put(DocumentWrite(documentKey: key, packedRow: packed))
       try affected(row, RowChange(old: old, new: row))
     }
@@ -134,7 +135,7 @@ struct MutationRun {
     for expression in returning { returned.append(try expression.evaluate(row, context)) }
     try keep(returned)
     returnedBytes += returned.sizeEstimate
-    guard returnedBytes <= evaluator.limits.resultBytesMax else { throw evaluator.limits.error }
+    guard returnedBytes <= target.limits.resultBytesMax else { throw target.limits.error }
     result.returned.append(returned)
   }
 
@@ -142,7 +143,7 @@ struct MutationRun {
   /// - Throws: 54000 beyond the limit.
   mutating func keep(_ row: Row) throws(SQLError) {
     memoryEstimate += row.sizeEstimate
-    guard memoryEstimate <= evaluator.limits.memoryMax else { throw evaluator.limits.error }
+    guard memoryEstimate <= target.limits.memoryMax else { throw target.limits.error }
   }
 
   // MARK: - Errors

@@ -32,7 +32,7 @@ extension TableDescriptor {
   }
 
   /// A second row with the key of this one.
-  func uniqueViolation(by row: Row, _ settings: FormatSettings) -> SQLError {
+  package func uniqueViolation(by row: Row, _ settings: FormatSettings) -> SQLError {
     var error = violation(
       .uniqueViolation, "duplicate key value violates unique constraint \"\(primaryKey.constraintName)\"", by: row)
     // What only tells entries of an index apart is hidden, and so is the number of a partition.

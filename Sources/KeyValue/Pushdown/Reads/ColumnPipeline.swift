@@ -1,6 +1,7 @@
 import Batches
 import Coding
 import Expressions
+import MVCC
 import Schema
 import Values
 
@@ -78,7 +79,9 @@ struct ColumnPipeline {
   var heldBytes: Int? { grouping?.memoryEstimate ?? top?.memoryEstimate }
 
   /// False where the least and the greatest values of a segment show that no row of it passes.
-  func mayTake(from segment: ColumnSegment) -> Bool { ranges.allSatisfy { segment.mayHold($1, at: $0) } }
+  func mayTake(from segment: ColumnSegment) -> Bool {
+    ranges.allSatisfy { position, range in segment.mayHaveValue(at: position) { range.mayHold(within: $0, scale: $1) } }
+  }
 
   /// Has filter and output look at some rows.
   mutating func push(_ rows: [Int32], of source: some ColumnSource) throws(MVCCError) {
@@ -133,11 +136,5 @@ struct ColumnPipeline {
       count = 0
     }
     return ([], batches)
-  }
-}
-
-extension MVCCError {
-  static func unreadableRow(of codec: RowCodec, _ error: CodingError) -> MVCCError {
-    .storage(.corrupt("a row of table \"\(codec.table.name)\" cannot be read: \(error)"))
   }
 }

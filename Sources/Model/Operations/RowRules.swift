@@ -9,7 +9,7 @@ package struct RowRules: Sendable {
   private let domains: [(position: Int, domain: ColumnDomain)]
   private let checks: [(constraint: CheckConstraint, condition: CompiledExpression)]
   /// Whether an event loop may check them.
-  let areCheap: Bool
+  package let areCheap: Bool
 
   package init(_ table: TableDescriptor) {
     var budget = CostBudget()

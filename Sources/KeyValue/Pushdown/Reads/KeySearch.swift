@@ -1,19 +1,9 @@
 import Expressions
 import Keys
+import MVCC
 import Schema
+import Tablet
 import Values
-
-/// Rows that a statement is about.
-package struct FoundKeys: Sendable {
-  /// Sorted.
-  package var keys: [[UInt8]]
-  /// Where more of them may be, behind these.
-  package var rest: [KeyRange]
-  package init(keys: [[UInt8]], rest: [KeyRange] = []) {
-    self.keys = keys
-    self.rest = rest
-  }
-}
 
 /// Finds the keys of the rows of a selection that pass a filter, as of a time.
 struct KeySearch {
@@ -22,7 +12,7 @@ struct KeySearch {
   let context: EvaluationContext
   let limits: MutationLimits
   /// The search ends with so many keys.
-  var countMax = Int.max
+  let countMax: Int
 
   func keys(_ selection: KeySelection, _ condition: Expression?) throws(MVCCError) -> FoundKeys {
     let filter = condition.map { CompiledExpression($0) }

@@ -1,21 +1,9 @@
-import Expressions
 import Keys
+import MVCC
 import Operations
 import Schema
 import Storage
 import Values
-
-/// What a mutation comes to: the documents it writes, and the answer for the client once they are committed.
-package struct EvaluatedMutation: Sendable {
-  /// Each document once. Empty if no row was affected; then there is nothing to propose.
-  package var writes: [DocumentWrite]
-  package var result: MutationResult
-
-  package init(writes: [DocumentWrite], result: MutationResult) {
-    self.writes = writes
-    self.result = result
-  }
-}
 
 /// What must be locked before a mutation is evaluated, so that what it reads stays the newest.
 package enum LockScope: Hashable, Sendable {
@@ -25,42 +13,36 @@ package enum LockScope: Hashable, Sendable {
   case ranges([KeyRange])
 }
 
-/// Turns mutations of one tablet's rows into writes. It decides nothing about time: the caller holds the locks of
-/// `lockScope`, picks the commit time afterwards and proposes the writes.
-package struct MutationEvaluator: Sendable {
+/// The rows that a tablet has of one relation, as one request may lock and change them. It refuses what names other keys or another
+/// version, and hands the rest to the relation's evaluator.
+///
+/// It decides nothing about time: the leader holds the locks of `lockScope`, picks the commit time afterwards and proposes the writes.
+package struct WriteTarget: Sendable {
   package let codec: RowCodec
   /// The tablet's keys, in order.
   package let bounds: [KeyRange]
-  package private(set) var context: EvaluationContext
   package let limits: MutationLimits
-  let clusterVersion: UInt32
-  /// Has the labels of the enumerations that errors quote.
-  let catalog: CatalogSnapshot
+  /// Has the cluster version, and the labels of the enumerations that errors quote.
+  package let catalog: CatalogSnapshot
+  /// A call that may take long fails once this is true.
+  package var isCanceled: (@Sendable () -> Bool)?
+  private let evaluator: any RelationEvaluator
 
   package init(
-    codec: RowCodec, bounds: [KeyRange], context: EvaluationContext, limits: MutationLimits = MutationLimits(),
-    clusterVersion: UInt32 = ClusterVersion.initial, catalog: CatalogSnapshot = .empty
+    codec: RowCodec, bounds: [KeyRange], evaluator: any RelationEvaluator, limits: MutationLimits = MutationLimits(),
+    catalog: CatalogSnapshot = .empty
   ) {
-    self.catalog = catalog
-    self.clusterVersion = clusterVersion
     self.codec = codec
     self.bounds = bounds
-    self.context = context
+    self.evaluator = evaluator
     self.limits = limits
+    self.catalog = catalog
   }
 
-  var table: TableDescriptor { codec.table }
-  var rules: RowRules { codec.rules }
+  private var table: TableDescriptor { codec.table }
 
   /// Whether an event loop may evaluate a mutation.
-  package func isCheap(_ mutation: TableMutation) -> Bool {
-    mutation.isBlind || codec.rules.areCheap && mutation.isCheap
-  }
-
-  /// From here on, a call that may take long fails once the condition holds.
-  package mutating func stop(when isCanceled: @escaping @Sendable () -> Bool) {
-    context = context.stopping(when: isCanceled)
-  }
+  func isCheap(_ mutation: TableMutation) -> Bool { mutation.isBlind || evaluator.hasCheapChecks && mutation.isCheap }
 
   // MARK: - Locks
 
@@ -76,7 +58,8 @@ package struct MutationEvaluator: Sendable {
       keys.reserveCapacity(rows.count)
       var isSorted = true
       for row in rows {
-        let key = try MutationRun.checking { () throws(SQLError) in try table.documentKey(for: row) }
+        let key: [UInt8]
+        do { key = try table.documentKey(for: row) } catch { throw .statement(error) }
         if let last = keys.last, !KeyRange.isLess(last, key) { isSorted = false }
         keys.append(key)
       }
@@ -110,32 +93,17 @@ package struct MutationEvaluator: Sendable {
   // MARK: - Evaluation
 
   /// Evaluates the mutation over the newest versions. The store is not changed.
-  /// - Parameters:
-  ///   - overlay: what the mutation's transaction has written before.
-  ///   - firstKey: of an insert of many rows, the first in key order: behind it there is often nothing.
-  /// - Throws: `statement` for rows that break a rule of the table (class 23), and for errors of the expressions.
+  /// - Parameter overlay: what the mutation's transaction has written before.
   package func evaluate(
     _ mutation: TableMutation, reading store: any Store, overlay: OverlayView? = nil, firstKey: [UInt8]? = nil
   ) throws(MVCCError) -> EvaluatedMutation {
     try requireMatch(mutation)
     let reader = RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay)
-    var run = MutationRun(self, mutation, reading: reader, at: .max)
     switch mutation.mutation {
-    case .insert(let rows, _) where mutation.isBlind: try run.replace(rows)
-    case .insert(let rows, .fail): try run.insert(rows, skipsTaken: false, firstKey: firstKey)
-    case .insert(let rows, .doNothing): try run.insert(rows, skipsTaken: true, firstKey: firstKey)
-    case .insert(let rows, .update(let assignments, let filter)): try run.upsert(rows, assignments, where: filter)
-    case .delete(.points(let keys), _) where mutation.isBlind:
-      try requireInside(.points(keys))
-      try run.erase(keys)
-    case .update(let selection, let filter, let assignments):
-      try requireInside(selection)
-      try run.update(selection, filter: filter, assignments)
-    case .delete(let selection, let filter):
-      try requireInside(selection)
-      try run.delete(selection, filter: filter)
+    case .insert: break
+    case .update(let selection, _, _), .delete(let selection, _): try requireInside(selection)
     }
-    return run.finish()
+    return try evaluator.writes(of: mutation, firstKey: firstKey, by: reader, in: self)
   }
 
   /// The keys of the rows that the mutation would change as of a time, sorted: what has to be locked before it is
@@ -145,17 +113,13 @@ package struct MutationEvaluator: Sendable {
     of mutation: TableMutation, reading reader: RowReader, at time: HybridTime, countMax: Int = .max
   ) throws(MVCCError) -> FoundKeys {
     try requireMatch(mutation)
-    let selection: KeySelection
-    let filter: Expression?
     switch mutation.mutation {
     case .insert: return FoundKeys(keys: [])
-    case .update(let all, let condition, _): (selection, filter) = (all, condition)
-    case .delete(let all, let condition): (selection, filter) = (all, condition)
+    case .update(let selection, let filter, _), .delete(let selection, let filter):
+      try requireInside(selection)
+      let search = table.read([], of: selection, where: filter)
+      return try evaluator.keys(of: search, countMax: countMax, by: reader, at: time, in: self)
     }
-    try requireInside(selection)
-    var search = KeySearch(reader: reader, time: time, context: context, limits: limits)
-    search.countMax = countMax
-    return try search.keys(selection, filter)
   }
 
   /// The keys of the rows that a read yields as of a time, sorted: what `FOR UPDATE` has to lock.
@@ -166,9 +130,20 @@ package struct MutationEvaluator: Sendable {
     guard read.table == table.id else { throw .wrongTablet }
     guard read.schemaVersion == table.version else { throw .schemaChanged(current: table.version) }
     try requireInside(read.selection)
-    var search = KeySearch(reader: reader, time: time, context: context, limits: limits)
-    if limited, case .rows(_, let limit?) = read.pipeline.output { search.countMax = limit }
-    return try search.keys(read.selection, read.pipeline.filter)
+    return try evaluator.keys(
+      of: read, countMax: limited ? read.rowLimit ?? .max : .max, by: reader, at: time, in: self)
+  }
+
+  /// A search that an event loop may run. Nil where the read has more rows, looks at many versions, is costly, or fails.
+  func fewRows(of read: TableRead, reading reader: RowReader, at time: HybridTime) -> [Row]? {
+    var limits = BatchLimits()
+    limits.rowsMax = LeaderWrite.rowsMax
+    limits.versionsInAllMax = 2_000
+    guard read.isCheap,
+      let batch = try? evaluator.batch(of: read, by: reader, within: bounds, at: time, resume: nil, limits: limits),
+      batch.resume == nil, (try? reader.requireUncollected(at: time)) != nil
+    else { return nil }
+    return batch.rows
   }
 
   /// The rows at locked keys through the read's pipeline, in their newest versions, or as of a time.
@@ -181,8 +156,8 @@ package struct MutationEvaluator: Sendable {
     var batchLimits = BatchLimits()
     batchLimits.rowsMax = limits.writesMax
     batchLimits.bytesMax = limits.memoryMax
-    let executor = ReadExecutor(reader: reader, bounds: bounds, context: context)
-    let batch = try executor.execute(read, at: time, limits: batchLimits)
+    batchLimits.isCanceled = isCanceled
+    let batch = try evaluator.batch(of: read, by: reader, within: bounds, at: time, resume: nil, limits: batchLimits)
     guard batch.resume == nil else { throw .statement(limits.error) }
     return MutationResult(affectedCount: batch.rows.count, returned: batch.rows)
   }
@@ -199,19 +174,5 @@ package struct MutationEvaluator: Sendable {
       case .ranges(let ranges): ranges.allSatisfy { $0.isEmpty || bounds.intersection($0) == [$0] }
       }
     guard isInside else { throw .wrongTablet }
-  }
-}
-
-extension TableMutation {
-  /// The same, for just these rows: of those that were found and locked.
-  package func restricted(to keys: [[UInt8]]) -> TableMutation {
-    var restricted = self
-    switch mutation {
-    case .insert: break
-    case .update(_, let filter, let assignments):
-      restricted.mutation = .update(.points(keys), filter: filter, assignments)
-    case .delete(_, let filter): restricted.mutation = .delete(.points(keys), filter: filter)
-    }
-    return restricted
   }
 }

@@ -1,0 +1,66 @@
+import Expressions
+import Keys
+import MVCC
+import Operations
+import Schema
+import Tablet
+import Values
+
+/// One version of a relation with its compiled checks. It starts a run for each request.
+final class PreparedRelation: RelationEvaluator {
+  private let table: TableDescriptor
+  private let rules: RowRules
+  private let node: NodeEvaluator
+  /// Blind writes evaluate nothing, so they share a context.
+  private let blindContext: EvaluationContext
+
+  init(_ table: TableDescriptor, on node: NodeEvaluator) {
+    self.table = table
+    self.node = node
+    rules = RowRules(table)
+    blindContext = node.context(until: nil)
+  }
+
+  var hasCheapChecks: Bool { rules.areCheap }
+
+  func batch(
+    of read: TableRead, by reader: RowReader, within bounds: [KeyRange], at time: HybridTime, resume: [UInt8]?,
+    limits: BatchLimits
+  ) throws(MVCCError) -> ReadBatch {
+    try ReadExecutor(reader: reader, bounds: bounds, context: node.context(until: limits.isCanceled))
+      .execute(read, at: time, resume: resume, limits: limits)
+  }
+
+  func keys(of read: TableRead, countMax: Int, by reader: RowReader, at time: HybridTime, in target: WriteTarget)
+    throws(MVCCError) -> FoundKeys
+  {
+    let context = node.context(until: target.isCanceled)
+    return try KeySearch(reader: reader, time: time, context: context, limits: target.limits, countMax: countMax)
+      .keys(read.selection, read.filter)
+  }
+
+  func writes(of mutation: TableMutation, firstKey: [UInt8]?, by reader: RowReader, in target: WriteTarget)
+    throws(MVCCError) -> EvaluatedMutation
+  {
+    let context = mutation.isBlind ? blindContext : node.context(until: target.isCanceled)
+    var run = MutationRun(mutation, reading: reader, in: target, rules, context)
+    switch mutation.mutation {
+    case .insert(let rows, _) where mutation.isBlind: try run.replace(rows)
+    case .insert(let rows, .fail): try run.insert(rows, skipsTaken: false, firstKey: firstKey)
+    case .insert(let rows, .doNothing): try run.insert(rows, skipsTaken: true, firstKey: firstKey)
+    case .insert(let rows, .update(let assignments, let filter)): try run.upsert(rows, assignments, where: filter)
+    case .update(let selection, let filter, let assignments): try run.update(selection, filter: filter, assignments)
+    case .delete(.points(let keys), _) where mutation.isBlind: try run.erase(keys)
+    case .delete(let selection, let filter): try run.delete(selection, filter: filter)
+    }
+    return run.finish()
+  }
+
+  func entries(of rows: [Row], in index: IndexDescriptor, by models: IndexModels) throws(SQLError) -> [Row] {
+    var maker = IndexEntries(of: index, on: table)
+    maker.models = models
+    var entries: [Row] = []
+    for row in rows { entries += try maker.entries(for: row) }
+    return entries
+  }
+}

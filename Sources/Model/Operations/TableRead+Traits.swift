@@ -1,0 +1,33 @@
+import Expressions
+import Values
+
+/// What routers and tablets need to know of a read, whose expressions they cannot look into.
+extension TableRead {
+  package var filter: Expression? { pipeline.filter }
+
+  /// Whether an event loop may evaluate its expressions.
+  package var isCheap: Bool { pipeline.isCheap }
+
+  /// Whether it has an expression that only a session can evaluate.
+  package var needsCatalog: Bool { pipeline.needsCatalog }
+
+  /// Positions in the table, ascending.
+  package var columnsUsed: [Int] { pipeline.columnsUsed }
+
+  /// The types of the rows that it yields one by one; nil for first rows, groups and a sample.
+  package var rowTypes: [TypeKind]? {
+    if case .rows(let projection, _) = pipeline.output { projection.map(\.type.kind) } else { nil }
+  }
+
+  /// The positions that it yields, where it has no filter and no limit, and computes nothing.
+  package var plainColumns: [Int]? {
+    guard pipeline.filter == nil, case .rows(let projection, nil) = pipeline.output else { return nil }
+    var positions: [Int] = []
+    positions.reserveCapacity(projection.count)
+    for expression in projection {
+      guard case .column(let position, _) = expression else { return nil }
+      positions.append(position)
+    }
+    return positions
+  }
+}
