@@ -31,6 +31,8 @@ package final class CatalogSnapshot: Sendable {
   package let clusterVersion: UInt32
   /// Set for the snapshots of a replica.
   let views: TransactionViews?
+  /// Set in a copy that logs its look-ups: the catalog whose derived partitions it shares.
+  private let original: CatalogSnapshot?
   package let derived = DerivedValues()
   private let knownFewestVoters = Mutex<Int?>(nil)
   private let knownPartitions = Mutex<[TableID: Partitions]>([:])
@@ -64,6 +66,7 @@ package final class CatalogSnapshot: Sendable {
     clusterVersion: UInt32 = ClusterVersion.initial, revisions: Revisions = Revisions(), incomplete: Set<TableID> = [],
     views: TransactionViews? = nil
   ) {
+    original = nil
     self.views = views
     self.incomplete = incomplete
     self.revisions = revisions
@@ -86,6 +89,35 @@ package final class CatalogSnapshot: Sendable {
     map = TabletMap(tablets.values)
   }
 
+  /// An equal catalog that logs each look-up of an object.
+  init(_ original: CatalogSnapshot, log: LookupLog) {
+    var tables = original.tables
+    tables.log = log
+    self.tables = tables
+    self.original = original
+    views = nil
+    version = original.version
+    tablets = original.tablets
+    nodes = original.nodes
+    tablespaces = original.tablespaces
+    pending = original.pending
+    retired = original.retired
+    statistics = original.statistics
+    lastRetired = original.lastRetired
+    incomplete = original.incomplete
+    drawn = original.drawn
+    revisions = original.revisions
+    map = original.map
+    isBalancing = original.isBalancing
+    clusterVersion = original.clusterVersion
+  }
+
+  /// The catalog that derives the partitions of a table for this one. A dependency on the table covers them.
+  private func original(for table: TableID) -> CatalogSnapshot? {
+    tables.log?.note(table)
+    return original
+  }
+
   /// Voters of the tablet that has the fewest, among those that a new snapshot can read.
   package var fewestVoters: Int {
     knownFewestVoters.withLock { known in
@@ -105,6 +137,7 @@ package final class CatalogSnapshot: Sendable {
   }
 
   private func known(partitionsOf table: TableID) -> Partitions {
+    if let original = original(for: table) { return original.known(partitionsOf: table) }
     if let known = knownPartitions.withLock({ $0[table] }) { return known }
     let objects = tables.objects(.partition(of: table))
     let made = (objects, TriggerDescriptor.ofPartitions(objects))
@@ -127,6 +160,8 @@ package final class CatalogSnapshot: Sendable {
 
   /// The indexes and constraints of all partitions of this database, derived once.
   package var partitionPartIndex: PartitionPartIndex {
+    tables.log?.noteAll()
+    if let original { return original.partitionPartIndex }
     if let known = knownPartitionParts.withLock({ $0 }) { return known }
     let made = PartitionPartIndex(self)
     knownPartitionParts.withLock { $0 = made }
@@ -135,6 +170,7 @@ package final class CatalogSnapshot: Sendable {
 
   /// What the partitions of a table have, derived once.
   func heldParts(of table: TableID, derive: () -> [TableID: [HeldPart]]) -> [TableID: [HeldPart]] {
+    if let original = original(for: table) { return original.heldParts(of: table, derive: derive) }
     if let known = knownHeldParts.withLock({ $0[table] }) { return known }
     let derived = derive()
     knownHeldParts.withLock { $0[table] = derived }
@@ -143,6 +179,7 @@ package final class CatalogSnapshot: Sendable {
 
   /// The numbers that a version of a table has lost, derived once.
   func deadNumbers(of table: TableID, version: UInt32, derive: () -> [ClosedRange<Int16>]) -> [ClosedRange<Int16>] {
+    if let original = original(for: table) { return original.deadNumbers(of: table, version: version, derive: derive) }
     if let known = knownDeadNumbers.withLock({ $0[table] }), known.version == version { return known.numbers }
     let derived = derive()
     knownDeadNumbers.withLock { $0[table] = (version, derived) }

@@ -32,6 +32,12 @@ package final class CatalogNames: ObjectNames.Source {
     self.facts = facts
   }
 
+  /// The same session's names in another catalog.
+  package func with(_ other: CatalogSnapshot) -> CatalogNames {
+    CatalogNames(
+      catalog: other, searchPath: searchPath, facts: facts, roles: roles, isForDump: isForDump, databases: databases)
+  }
+
   /// The table or partition of an index, a constraint or another part that has no descriptor of its own.
   func owner(of oid: UInt32) -> TableDescriptor? {
     // A table has the ids of what its partitions have of their own, too.

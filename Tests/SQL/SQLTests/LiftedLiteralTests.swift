@@ -1,4 +1,5 @@
 import Foundation
+import Keys
 import SQL
 import SessionState
 import TestSupport
@@ -39,6 +40,30 @@ import Testing
       liftedRuns += node.liftedRuns
     }
     #expect(liftedRuns > 10)
+  }
+
+  @Test(
+    "A plan outlives the changes of other objects, and no change of its own",
+    arguments: [
+      ("CREATE TABLE third (id int)", true), ("ALTER TABLE other ADD n int", true), ("DROP TABLE other", true),
+      ("ANALYZE other", true), ("CREATE INDEX ON other (id)", true), ("CREATE ROLE guest", true),
+      ("CREATE VIEW seen AS TABLE other", true), ("CREATE TEMP TABLE own (id int)", true),
+      ("ANALYZE own", false), ("CREATE INDEX ON own (n)", false), ("GRANT SELECT ON own TO PUBLIC", false),
+      ("ALTER TABLE other ADD FOREIGN KEY (id) REFERENCES own", false),
+      ("CREATE FUNCTION abs(text) RETURNS int RETURN 1", false),
+    ])
+  func keptPlan(change: String, keepsPlan: Bool) async throws {
+    let node = Node(.whenRepeated)
+    node.plane.begin(atClusterVersion: ClusterVersion.known.upperBound)
+    let reader = try await node.session()
+    let definer = try await node.session(43)
+    _ = await definer.transcript("CREATE TABLE own (id int PRIMARY KEY, n int); CREATE TABLE other (id int)")
+    for id in 1...2 { _ = await reader.transcript("SELECT abs(n) FROM own WHERE id = \(id)") }
+    #expect(await !definer.transcript(change).contains("ERROR"))
+    // A shape without a plan is lifted only when it comes for the second time.
+    let before = node.liftedRuns
+    _ = await reader.transcript("SELECT abs(n) FROM own WHERE id = 3")
+    #expect(node.liftedRuns - before == (keepsPlan ? 1 : 0))
   }
 
   private static let schema = """

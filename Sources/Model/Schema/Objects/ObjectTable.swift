@@ -8,6 +8,8 @@ package struct ObjectTable: Sendable {
   /// Each list is sorted.
   private var tagged = ShardedMap<ObjectTag, [TableID]>()
   package private(set) var count = 0
+  /// Set in a copy whose look-ups become `CatalogDependencies`.
+  var log: LookupLog?
 
   package init(_ objects: some Sequence<TableDescriptor>) {
     // In this order each id goes to the end of its lists.
@@ -15,7 +17,10 @@ package struct ObjectTable: Sendable {
   }
 
   package subscript(id: TableID) -> TableDescriptor? {
-    get { objects[id] }
+    get {
+      log?.note(id)
+      return objects[id]
+    }
     set {
       let old = objects[id]
       let (before, after) = (old?.tags ?? [], newValue?.tags ?? [])
@@ -27,17 +32,24 @@ package struct ObjectTable: Sendable {
   }
 
   /// All objects, in no order. A statement that is about some of them finds these by a tag.
-  package var values: [TableDescriptor] { objects.values }
+  package var values: [TableDescriptor] {
+    log?.noteAll()
+    return objects.values
+  }
 
   /// Ascending.
-  package func ids(_ tag: ObjectTag) -> [TableID] { tagged[tag] ?? [] }
+  package func ids(_ tag: ObjectTag) -> [TableID] {
+    log?.note(tag)
+    return tagged[tag] ?? []
+  }
 
   /// By id.
-  package func objects(_ tag: ObjectTag) -> [TableDescriptor] { ids(tag).compactMap { objects[$0] } }
+  package func objects(_ tag: ObjectTag) -> [TableDescriptor] { ids(tag).compactMap { self[$0] } }
 
   /// The objects that were assigned or removed since another table, in no order. Cheap where this one was made from that.
   package func ids(changedSince earlier: ObjectTable) -> [TableID] {
-    objects.keys(differingFrom: earlier.objects) { $0.isUnchangedCopy(of: $1) }
+    log?.noteAll()
+    return objects.keys(differingFrom: earlier.objects) { $0.isUnchangedCopy(of: $1) }
   }
 
   private static func insert(_ id: TableID, into list: inout [TableID]?) {

@@ -41,7 +41,9 @@ final class CachedStatement {
   var callCount = 0
   /// Whether it is the whole text of a Parse message.
   var isOfParse = false
-  private var catalogVersion: UInt64 = 0
+  /// Of the last catalog for which its plan is known to hold.
+  var catalogVersion: UInt64 = 0
+  private(set) var basis: PlanBasis?
   /// Whether the types of its parameters are those of an older catalog, or of other settings.
   private var keepsOldTypes = false
   private var viewOf: TransactionID?
@@ -54,10 +56,19 @@ final class CachedStatement {
     kind = StatementKind(statement.syntax)
   }
 
-  convenience init(_ lifted: LiftedPlan, in catalog: CatalogSnapshot, settingsGeneration: Int) {
+  convenience init(_ lifted: LiftedPlan, basis: PlanBasis?, catalogVersion: UInt64, settingsGeneration: Int) {
     self.init(lifted.statement, text: lifted.statement.text)
     self.lifted = lifted
-    keep(lifted.plan, catalog, nil, settingsGeneration, nanoseconds: 0)
+    keep(BoundPlan(plan: lifted.plan, basis: basis), catalogVersion, nil, settingsGeneration, nanoseconds: 0)
+  }
+
+  /// Whether it is a client's query or write. Other statements are bound anew after each change of the catalog.
+  var mayOutliveCatalog: Bool {
+    switch statement.syntax {
+    case .select, .insert, .update, .delete, .merge:
+      arguments == nil && stored == nil && catalogBeforeTable == nil && statement.readTime == nil
+    default: false
+    }
   }
 
   /// The plan for this catalog and these settings, made anew if it is not.
@@ -69,7 +80,7 @@ final class CachedStatement {
   func plan(
     in context: @autoclosure () -> BindingContext, catalogVersion: UInt64, viewOf: TransactionID?,
     settingsGeneration: Int, clock: any Clock,
-    by make: (_ given: [SQLType], BindingContext) throws(SQLError) -> StatementPlan
+    by make: (_ given: [SQLType], BindingContext) throws(SQLError) -> BoundPlan
   ) throws(SQLError) -> StatementPlan {
     if let plan, lifted != nil || isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
     let start = clock.monotonicNanoseconds()
@@ -83,15 +94,15 @@ final class CachedStatement {
       given = Array(plan.parameterTypes.prefix(plan.userParameterCount))
       keepsOldTypes = keepsOldTypes || !isOf(catalogVersion, settingsGeneration)
     }
-    let made: StatementPlan
+    let made: BoundPlan
     do {
       made = try make(given, context)
     } catch { throw error.located(in: text) }
-    if isPrepared, let plan, !plan.yieldsSameColumns(as: made) {
+    if isPrepared, let plan, !plan.yieldsSameColumns(as: made.plan) {
       throw .changedResult
     }
-    keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
-    return made
+    keep(made, context.catalog.version, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+    return made.plan
   }
 
   /// Makes the first plan of a client's statement on another thread.
@@ -99,12 +110,12 @@ final class CachedStatement {
     on thread: any Loop, in context: BindingContext, viewOf: TransactionID?, settingsGeneration: Int, clock: any Clock
   ) async throws(SQLError) {
     let start = clock.monotonicNanoseconds()
-    let made = try await thread.compute { [statement, given, text] () throws(SQLError) -> StatementPlan in
+    let made = try await thread.compute { [statement, given, text] () throws(SQLError) -> BoundPlan in
       do throws(SQLError) {
-        return try Self.bind(statement, given: given, context: context)
+        return BoundPlan(plan: try Self.bind(statement, given: given, context: context))
       } catch { throw error.located(in: text) }
     }
-    keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+    keep(made, context.catalog.version, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
   }
 
   static func bind(_ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext)
@@ -129,13 +140,14 @@ final class CachedStatement {
   }
 
   private func keep(
-    _ made: StatementPlan, _ catalog: CatalogSnapshot, _ viewOf: TransactionID?, _ settingsGeneration: Int,
+    _ made: BoundPlan, _ catalogVersion: UInt64, _ viewOf: TransactionID?, _ settingsGeneration: Int,
     nanoseconds: UInt64
   ) {
-    plan = made
+    plan = made.plan
+    basis = viewOf == nil ? made.basis : nil
     bindingNanoseconds = nanoseconds
     plans = PlanCache()
-    catalogVersion = catalog.version
+    self.catalogVersion = catalogVersion
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
   }
@@ -157,7 +169,7 @@ final class CachedStatement {
   }
 
   /// Whether a text that is sent anew may be this one: who has prepared it before keeps its types and its result.
-  fileprivate func isAsNew(_ catalogVersion: UInt64, _ settingsGeneration: Int) -> Bool {
+  func isAsNew(_ catalogVersion: UInt64, _ settingsGeneration: Int) -> Bool {
     !isPrepared || isOf(catalogVersion, settingsGeneration) && !keepsOldTypes
   }
 
@@ -182,19 +194,8 @@ struct StatementCache {
 
   init(countMax: Int) { self.countMax = countMax }
 
-  /// Who sends a text anew takes its result and its parameters as they are now; those who have prepared it under another
-  /// catalog, or other settings, keep theirs.
-  mutating func statements(
-    of text: String, catalogVersion: UInt64, settingsGeneration: Int
-  ) throws(SQLError) -> [CachedStatement] {
-    if let known = known(text, catalogVersion: catalogVersion, settingsGeneration: settingsGeneration) { return known }
-    return add(try SQLParser.parse(text), of: text)
-  }
-
-  func known(_ text: String, catalogVersion: UInt64, settingsGeneration: Int) -> [CachedStatement]? {
-    guard let known = entries[text], known.first?.text.utf8.elementsEqual(text.utf8) ?? true,
-      known.allSatisfy({ $0.isAsNew(catalogVersion, settingsGeneration) })
-    else { return nil }
+  subscript(text: String) -> [CachedStatement]? {
+    guard let known = entries[text], known.first?.text.utf8.elementsEqual(text.utf8) ?? true else { return nil }
     return known
   }
 

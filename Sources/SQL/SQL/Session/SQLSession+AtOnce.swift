@@ -122,8 +122,7 @@ extension SQLSession {
     guard statement.plan?.mayRunAtOnce == true, statement.statement.readTime == nil, readsThePresent,
       !settings.isHomeRegionOnly, settings.optimizes, transaction?.lockedNames.isEmpty != false
     else { return false }
-    let data = transaction?.data
-    return statement.isCurrent(catalog.version, data?.seesOwnCatalog == true ? data?.id : nil, planGeneration)
+    return isCurrent(statement)
   }
 
   private func lookUp(

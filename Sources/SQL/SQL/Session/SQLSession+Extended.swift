@@ -70,8 +70,8 @@ extension SQLSession {
   }
 
   private func soleCachedStatement(of sql: String) throws(SQLError) -> CachedStatement? {
-    let statements = try cache.statements(
-      of: sql, catalogVersion: catalog.version, settingsGeneration: planGeneration)
+    let statements =
+      if let known = knownStatements(of: sql) { known } else { cache.add(try SQLParser.parse(sql), of: sql) }
     guard statements.count <= 1 else {
       throw SQLError(.syntaxError, "cannot insert multiple commands into a prepared statement")
     }
@@ -251,7 +251,7 @@ extension SQLSession {
     try await requireCurrentCatalog(for: portal.statement)
     var execution = try begin(portal.statement, parameters: portal.parameters)
     if portal.sentText != nil,
-      !mayUseLiftedPlans || !portal.statement.isCurrent(catalog.version, nil, planGeneration)
+      !mayUseLiftedPlans || !isCurrent(portal.statement)
     {
       execution = try replanned(execution, of: portal)
     }

@@ -95,8 +95,9 @@ extension SQLSession {
     return context
   }
 
-  /// The statement's plan; made anew if the catalog or the settings have changed.
+  /// The statement's plan; made anew if its basis or the settings have changed.
   func plan(of statement: CachedStatement) throws(SQLError) -> StatementPlan {
+    carryOver(statement)
     let data = transaction?.data
     return try statement.plan(
       in: bindingContext(), catalogVersion: catalog.version,

@@ -6,14 +6,19 @@ import SessionState
 import Syntax
 import Values
 
-/// The lifted plans that a session has used, for one catalog and its settings.
+/// The lifted plans that a session has used, under its present settings.
 struct LiftedStatements {
   final class Shape {
     let mask: [Bool]?
+    /// Of the catalog for which the mask and the statements hold.
+    var catalogVersion: UInt64
     /// By the literals that are not lifted.
     var statements: [HashedKey: CachedStatement] = [:]
 
-    init(mask: [Bool]?) { self.mask = mask }
+    init(mask: [Bool]?, catalogVersion: UInt64) {
+      self.mask = mask
+      self.catalogVersion = catalogVersion
+    }
   }
 
   var shapes: RecentValues<HashedKey, Shape>
@@ -37,8 +42,16 @@ extension SQLSession {
     return portals
   }
 
+  /// A client that sends a text anew gets its result and its parameters as they are now. A statement that was prepared under other
+  /// definitions or settings keeps its own, so it does not count.
+  func knownStatements(of sql: String) -> [CachedStatement]? {
+    guard let known = cache[sql] else { return nil }
+    for statement in known where statement.isPrepared { carryOver(statement) }
+    return known.allSatisfy { $0.isAsNew(catalog.version, planGeneration) } ? known : nil
+  }
+
   private func statements(ofPlain sql: String) throws(SQLError) -> [Portal] {
-    let known = cache.known(sql, catalogVersion: catalog.version, settingsGeneration: planGeneration)
+    let known = knownStatements(of: sql)
     var script: ParsedScript?
     if known == nil, let portal = try lifted(sql, script: &script) { return [portal] }
     if known == nil, script == nil { script = try SQLParser.parse(sql) }
@@ -49,7 +62,7 @@ extension SQLSession {
   /// Parse of the unnamed statement without parameters, as which some drivers send their texts.
   /// - Returns: false where the text has no lifted plan.
   func prepareLifted(_ sql: String) throws(SQLError) -> Bool {
-    guard cache.known(sql, catalogVersion: catalog.version, settingsGeneration: planGeneration) == nil else {
+    guard knownStatements(of: sql) == nil else {
       return false
     }
     statementTime = now()
@@ -73,7 +86,7 @@ extension SQLSession {
       return (statement, nil)
     }
     // A literal such as 'now' is of the time when it was read.
-    if mayUseLiftedPlans, statement.isCurrent(catalog.version, nil, planGeneration),
+    if mayUseLiftedPlans, isCurrent(statement),
       time == transaction?.startTime ?? statementTime
     {
       return (statement, (sql, values))
@@ -99,10 +112,11 @@ extension SQLSession {
     let fixed = HashedKey(text.fixedLiterals(besides: mask))
     var found = shape.statements[fixed]
     if found == nil,
-      let lifted = try plan(of: text, mask, as: .init(scope: scope, shape: text.key, fixed: fixed), parsed)
+      let (lifted, basis) = try plan(of: text, mask, as: .init(scope: scope, shape: text.key, fixed: fixed), parsed)
     {
       if shape.statements.count >= LiftedStatements.statementsPerShapeMax { shape.statements = [:] }
-      found = CachedStatement(lifted, in: catalog, settingsGeneration: planGeneration)
+      found = CachedStatement(
+        lifted, basis: basis, catalogVersion: scope.catalogVersion, settingsGeneration: planGeneration)
       shape.statements[fixed] = found
       liftedStatements.shapes.set(shape, of: text.key, weight: shape.statements.count)
     }
@@ -118,19 +132,28 @@ extension SQLSession {
   /// The plan of a statement. One that a client sends with parameters is made once for all sessions of the node, as long as the catalog stays.
   func sharedPlan(
     of statement: CachedStatement, given: [SQLType], in context: BindingContext
-  ) throws(SQLError) -> StatementPlan {
+  ) throws(SQLError) -> BoundPlan {
     let (written, began) = (statement.statement, statement.kind == .transaction ? nil : trace?.now)
     defer { trace?.planned(since: began) }
+    func bind() throws(SQLError) -> BoundPlan {
+      guard statement.mayOutliveCatalog else {
+        return BoundPlan(plan: try CachedStatement.bind(written, given: given, context: context))
+      }
+      let (plan, basis) = try withBasis(in: context.catalog) { logging throws(SQLError) in
+        try CachedStatement.bind(written, given: given, context: logging(context))
+      }
+      return BoundPlan(plan: plan, basis: basis)
+    }
     guard statement.isOfParse, written.parameterCount > 0, written.readTime == nil, routines.frames.isEmpty,
       mayUseLiftedPlans,
       statement.text.utf8.count <= StatementCache.textBytesMax, case let scope = currentScope(),
       scope.catalogVersion == context.catalog.version
-    else { return try CachedStatement.bind(written, given: given, context: context) }
+    else { return try bind() }
     let key = SharedPlans.Key(scope: scope, shape: HashedKey(Array(statement.text.utf8)), types: given)
     if case .prepared(let plan)? = sharedPlans.entry(of: key) { return plan }
-    let plan = try CachedStatement.bind(written, given: given, context: context)
-    if plan.isShareable, !context.sessionUse.isNoted { sharedPlans.keep(.prepared(plan), as: key) }
-    return plan
+    let bound = try bind()
+    if bound.plan.isShareable, !context.sessionUse.isNoted { sharedPlans.keep(.prepared(bound), as: key) }
+    return bound
   }
 
   /// Whether names mean what they mean for every other session with these settings.
@@ -139,7 +162,7 @@ extension SQLSession {
       && dataPlane.catalogIsCurrent && settings.optimizes
   }
 
-  /// Forgets the plans of another catalog or of other settings.
+  /// Forgets the plans of other settings.
   private func currentScope() -> SharedPlans.Scope {
     let version = catalog.version
     if let scope = liftedStatements.scope, scope.catalogVersion == version,
@@ -150,7 +173,9 @@ extension SQLSession {
     let names =
       [facts.database, facts.user, temporarySchema ?? "", seededRandom == nil ? "" : "seeded"] + settings.planningValues
     let scope = SharedPlans.Scope(catalogVersion: version, session: HashedKey(names.flatMap { Array($0.utf8) + [0] }))
-    liftedStatements.shapes.removeAll()
+    if liftedStatements.scope?.session != scope.session || liftedStatements.settingsGeneration != planGeneration {
+      liftedStatements.shapes.removeAll()
+    }
     (liftedStatements.scope, liftedStatements.settingsGeneration) = (scope, planGeneration)
     return scope
   }
@@ -158,7 +183,15 @@ extension SQLSession {
   private func shape(
     of text: TextShape, in scope: SharedPlans.Scope, _ parsed: () throws(SQLError) -> ParsedScript.Statement?
   ) throws(SQLError) -> LiftedStatements.Shape {
-    if let known = liftedStatements.shapes.value(of: text.key) { return known }
+    if let known = liftedStatements.shapes.value(of: text.key) {
+      if known.catalogVersion == scope.catalogVersion { return known }
+      known.statements = known.statements.filter { isCurrent($0.value) }
+      // The basis of each plan covers the choice of its literals.
+      if !known.statements.isEmpty {
+        known.catalogVersion = scope.catalogVersion
+        return known
+      }
+    }
     let key = SharedPlans.Key(scope: scope, shape: text.key)
     let mask: [Bool]?
     if case .shape(let known)? = sharedPlans.entry(of: key) {
@@ -168,7 +201,7 @@ extension SQLSession {
       mask = try parsed().flatMap { lifter.lift($0) }.map { _ in lifter.mask }
       sharedPlans.keep(.shape(mask: mask), as: key)
     }
-    let shape = LiftedStatements.Shape(mask: mask)
+    let shape = LiftedStatements.Shape(mask: mask, catalogVersion: scope.catalogVersion)
     liftedStatements.shapes.set(shape, of: text.key, weight: 1)
     return shape
   }
@@ -177,9 +210,9 @@ extension SQLSession {
   private func plan(
     of text: TextShape, _ mask: [Bool], as key: SharedPlans.Key,
     _ parsed: () throws(SQLError) -> ParsedScript.Statement?
-  ) throws(SQLError) -> LiftedPlan? {
+  ) throws(SQLError) -> (LiftedPlan, PlanBasis?)? {
     switch sharedPlans.entry(of: key) {
-    case .lifted(let lifted): return lifted
+    case .lifted(let lifted, let basis): return (lifted, basis)
     case .unlifted, .shape, .prepared: return nil
     case nil where limits.lifting == .whenRepeated:
       sharedPlans.keep(.seen, as: key)
@@ -189,7 +222,10 @@ extension SQLSession {
     let began = trace?.now
     defer { trace?.planned(since: began) }
     guard let written = try parsed() else { return nil }
-    switch LiftedPlan.make(written, text, mask: mask, context: bindingContext) {
+    let (outcome, basis) = try withBasis(in: catalog) { logging in
+      LiftedPlan.make(written, text, mask: mask) { logging(bindingContext()) }
+    }
+    switch outcome {
     // Another literal may be right.
     case .fails: return nil
     case .isWorse:
@@ -198,8 +234,8 @@ extension SQLSession {
     case .made(let lifted):
       // The catalog may have changed while it was bound.
       guard catalog.version == key.scope.catalogVersion else { return nil }
-      if lifted.isShareable { sharedPlans.keep(.lifted(lifted), as: key) }
-      return lifted
+      if lifted.isShareable { sharedPlans.keep(.lifted(lifted, basis), as: key) }
+      return (lifted, basis)
     }
   }
 

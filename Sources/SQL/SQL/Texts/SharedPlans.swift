@@ -17,10 +17,10 @@ final class SharedPlans: Sendable {
     case shape(mask: [Bool]?)
     /// Of a shape with its other literals.
     case seen
-    case lifted(LiftedPlan)
+    case lifted(LiftedPlan, PlanBasis?)
     case unlifted
     /// Of a text with parameters.
-    case prepared(StatementPlan)
+    case prepared(BoundPlan)
   }
 
   /// Its bytes are hashed once: a growing table hashes all keys again, on an event loop.
@@ -41,7 +41,7 @@ final class SharedPlans: Sendable {
 
   func keep(_ entry: Entry, as key: Key) {
     var weight = 200 + key.scope.session.bytes.count + key.shape.bytes.count + (key.fixed?.bytes.count ?? 0)
-    if case .lifted(let lifted) = entry { weight += 2_000 + 32 * lifted.statement.text.utf8.count }
+    if case .lifted(let lifted, _) = entry { weight += 2_000 + 32 * lifted.statement.text.utf8.count }
     if case .prepared = entry { weight += 2_000 + 32 * key.shape.bytes.count }
     entries.withLock { [weight] in $0.set(entry, of: key, weight: weight) }
   }

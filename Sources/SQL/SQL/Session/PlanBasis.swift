@@ -1,0 +1,60 @@
+import Binder
+import Plan
+import Schema
+import SessionState
+import SystemCatalog
+import Values
+
+/// What a plan was made from, besides its text and the session's settings. The plan outlives each change of the catalog that leaves this alone.
+struct PlanBasis: Sendable {
+  fileprivate let dependencies: CatalogDependencies
+  /// It follows from the role's name and privileges, and from the session's temporary schema.
+  fileprivate let searchPath: SearchPath
+}
+
+/// A plan as the binder has made it.
+struct BoundPlan: Sendable {
+  let plan: StatementPlan
+  /// Nil where it holds for one version of the catalog.
+  var basis: PlanBasis?
+}
+
+extension SQLSession {
+  /// Binds with a catalog that logs its look-ups.
+  /// - Parameter bind: gets a function that makes a context use this catalog.
+  func withBasis<Value>(
+    in catalog: CatalogSnapshot, _ bind: ((BindingContext) -> BindingContext) throws(SQLError) -> Value
+  )
+    throws(SQLError) -> (value: Value, basis: PlanBasis?)
+  {
+    let names = names
+    let (value, dependencies) = try CatalogDependencies.record(in: catalog) { logging throws(SQLError) in
+      try bind { given in
+        var context = given
+        context.catalog = logging
+        context.searchPath = names.searchPath
+        context.shapes = given.shapes.with(logging)
+        context.format.names = ObjectNames(SessionNames(names.with(logging), settings: settings))
+        return context
+      }
+    }
+    return (value, dependencies.map { PlanBasis(dependencies: $0, searchPath: names.searchPath) })
+  }
+
+  /// Carries a statement's plans over to the present catalog, if their basis is unchanged there.
+  func carryOver(_ statement: CachedStatement) {
+    guard let basis = statement.basis, case let catalog = catalog, statement.catalogVersion != catalog.version,
+      transaction?.data?.seesOwnCatalog != true, basis.dependencies.hold(in: catalog), basis.searchPath == searchPath
+    else { return }
+    statement.catalogVersion = catalog.version
+  }
+
+  /// Whether the session may run a statement's plan now.
+  func isCurrent(_ statement: CachedStatement) -> Bool {
+    let data = transaction?.data
+    let viewOf = data?.seesOwnCatalog == true ? data?.id : nil
+    if statement.isCurrent(catalog.version, viewOf, planGeneration) { return true }
+    carryOver(statement)
+    return statement.isCurrent(catalog.version, viewOf, planGeneration)
+  }
+}
