@@ -57,6 +57,8 @@ package enum ClusterVersion {
   package static let vectors: UInt32 = 12
   /// From here on a new model of a vector index may give vectors of zeros an entry.
   package static let zeroVectors: UInt32 = 13
+  /// From here on a new model of a vector index says how far its rows lie from their centers.
+  package static let vectorRadius: UInt32 = 13
   /// From here on a grant may have the privilege `MAINTAIN`.
   package static let maintainPrivilege: UInt32 = 12
   /// From here on the catalog may hold publications, subscriptions and slots, and an export may ask for the versions before.

@@ -26,10 +26,13 @@ struct ListRanking: Ranking {
   private let probe: Datum
   /// Of the query.
   private let square: Double
+  /// Times the usual lists. Rows that lie far from all centers scatter over many lists, so a query among them reads more.
+  private let widening: Double
 
   /// The lists that hold the nearest rows grow about so with the number of these.
   private static let growth = 0.3
   private static let listsMin = 3.0
+  private static let wideningMax = 8.0
 
   init(near query: Point, in space: Space, by model: Model, _ effort: Effort) {
     let areProducts = space.metric == .innerProduct
@@ -37,6 +40,12 @@ struct ListRanking: Ranking {
     var probe = [UInt8](repeating: 0, count: vectors_probe_size(space.width, scores.count))
     model.centers.withPoints(0..<scores.count) {
       vectors_prepare(point, $0, scores, unit, effort.confidence, areProducts, &probe)
+    }
+    // The query of an inner product may have any length, so its distance says nothing.
+    if let radiusSquare = model.radiusSquare, !areProducts, let nearest = scores.min(), nearest > radiusSquare {
+      widening = min(Self.wideningMax, pow(nearest / radiusSquare, 3))
+    } else {
+      widening = 1
     }
     (self.model, metric, self.effort) = (model, space.metric, effort)
     (self.scores, self.probe, square) = (scores, .bytes(probe), query.dot(query))
@@ -48,7 +57,7 @@ struct ListRanking: Ranking {
     let all = Double(termCount)
     let measured = max(Self.listsMin, Double(model.probeCount)) * effort.factor * pow(max(1, count / 10), Self.growth)
     let holding = 4 * count * all / Double(max(1, model.rowCount))
-    return Int(min(all, max(1, measured, holding, effort.shareMin * all).rounded(.up)))
+    return Int(min(all, max(1, measured * widening, holding, effort.shareMin * all).rounded(.up)))
   }
 
   func terms(first count: Int) -> [TermRange] {

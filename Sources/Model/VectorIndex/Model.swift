@@ -12,12 +12,18 @@ final class Model: IndexModel {
   let probeCount: Int
   /// Whether vectors of zeros have entries although they have no angle.
   let keepsZeros: Bool
+  /// Nearly all rows of the training lie within this squared distance of a center. Nil in a model from before cluster version 13.
+  let radiusSquare: Double?
 
   /// So a term never begins as that of a model does.
   static let listsMax = 16_384
   static let termOfZeros = term(ofList: listsMax)
 
-  init(mean: Point, centers: NarrowPoints, rowCount: Int, probeCount: Int, keepsZeros: Bool = false) {
+  init(
+    mean: Point, centers: NarrowPoints, rowCount: Int, probeCount: Int, keepsZeros: Bool = false,
+    radiusSquare: Double? = nil
+  ) {
+    self.radiusSquare = radiusSquare
     self.keepsZeros = keepsZeros
     (self.mean, self.centers, self.rowCount, self.probeCount) = (mean, centers, rowCount, probeCount)
   }
@@ -56,7 +62,8 @@ final class Model: IndexModel {
     writer.writeCount(probeCount)
     for numbers in [mean, centers.units] { writer.writeArray(numbers) { $0.write($1) } }
     writer.write(centers.elements.withUnsafeBytes { Array($0) })
-    if keepsZeros { writer.write(keepsZeros) }
+    if keepsZeros || radiusSquare != nil { writer.write(keepsZeros) }
+    if let radiusSquare { writer.write(radiusSquare) }
     return writer.bytes
   }
 
@@ -70,11 +77,13 @@ final class Model: IndexModel {
     let (mean, units) = (try numbers(), try numbers())
     let elements = try reader.readBytes().withUnsafeBytes { Array($0.bindMemory(to: Int16.self)) }
     let keepsZeros = reader.isAtEnd ? false : try reader.readBool()
-    guard reader.isAtEnd, !mean.isEmpty, mean.count % 64 == 0, (1...Self.listsMax).contains(units.count),
+    let radiusSquare = reader.isAtEnd ? nil : try reader.readDouble()
+    guard reader.isAtEnd, radiusSquare.map({ $0 > 0 }) ?? true, !mean.isEmpty, mean.count % 64 == 0,
+      (1...Self.listsMax).contains(units.count),
       elements.count == units.count * mean.count, (mean + units).allSatisfy(\.isFinite)
     else { throw .malformed(what: "model of a vector index") }
     self.init(
       mean: mean, centers: NarrowPoints(width: mean.count, elements: elements, units: units), rowCount: Int(rowCount),
-      probeCount: Int(probeCount), keepsZeros: keepsZeros)
+      probeCount: Int(probeCount), keepsZeros: keepsZeros, radiusSquare: radiusSquare)
   }
 }

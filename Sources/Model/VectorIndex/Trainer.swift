@@ -1,4 +1,5 @@
 import Batches
+import Keys
 import Schema
 import Values
 
@@ -24,7 +25,7 @@ final class Trainer: ModelTrainer {
 
   private let space: Space
   private let sampleMax: Int
-  private let keepsZeros: Bool
+  private let clusterVersion: UInt32
   private var phase = Phase.sampling
   private var rowCount = 0
   private var seed: UInt64 = 1
@@ -37,11 +38,13 @@ final class Trainer: ModelTrainer {
   private var lists: [UInt16] = []
   /// For each near row of each query: how many lists a search reads until it has that row.
   private var reaches: [Int] = []
+  /// For each query: the squared distance of its nearest center.
+  private var residualSquares: [Double] = []
   private(set) var model: [UInt8]?
 
-  init(_ space: Space, memoryBytesMax: Int, keepsZeros: Bool) {
+  init(_ space: Space, memoryBytesMax: Int, clusterVersion: UInt32) {
     self.space = space
-    self.keepsZeros = keepsZeros
+    self.clusterVersion = clusterVersion
     // An array that grows takes up to twice its size.
     sampleMax = max(4 * Self.rowsMin, min(200_000, memoryBytesMax / (4 * space.width)))
     (sample, centers) = (NarrowPoints(width: space.width), NarrowPoints(width: space.width))
@@ -88,13 +91,17 @@ final class Trainer: ModelTrainer {
       model =
         Model(
           mean: mean, centers: centers, rowCount: min(rowCount, Int(UInt32.max)), probeCount: probeCount,
-          keepsZeros: keepsZeros
+          keepsZeros: space.metric == .cosine && clusterVersion >= ClusterVersion.zeroVectors,
+          radiusSquare: clusterVersion >= ClusterVersion.vectorRadius ? radiusSquare : nil
         ).bytes
       phase = .done
     case .done: return false
     }
     return true
   }
+
+  /// It holds 99 of 100 queries. The margin keeps rounding from putting rows at that very distance outside.
+  private var radiusSquare: Double { 1.01 * residualSquares.ranked(residualSquares.count * 99 / 100) }
 
   /// Each of them is compared with all centers.
   private var pointsPerStep: Int { max(4, Self.productsPerStep / (centers.count * space.width)) }
@@ -129,8 +136,13 @@ final class Trainer: ModelTrainer {
 
   private func measure(_ query: Point) {
     let areProducts = space.metric == .innerProduct
-    let (ofLists, point, _) = Model(mean: mean, centers: centers, rowCount: 0, probeCount: 0)
-      .scores(for: query, areProducts: areProducts)
+    let model = Model(mean: mean, centers: centers, rowCount: 0, probeCount: 0)
+    var residual = query
+    residual.add(mean, times: -1)
+    residual.add(centers[model.nearestList(to: residual)], times: -1)
+    // Equal rows lie on their center, but for rounding.
+    residualSquares.append(max(residual.dot(residual), 1e-6 * query.dot(query), .leastNormalMagnitude))
+    let (ofLists, point, _) = model.scores(for: query, areProducts: areProducts)
     let ofRows = sample.scores(for: NarrowPoints(point), areProducts: areProducts)
     // The sample has its share of the ten nearest rows.
     let count = max(3, 10 * sample.count / rowCount)

@@ -1,5 +1,4 @@
 import CVectors
-import Keys
 import Schema
 import Values
 
@@ -58,8 +57,7 @@ struct VectorMethod: NearestMethod {
   }
 
   func trainer(memoryBytesMax: Int, clusterVersion: UInt32) -> any ModelTrainer {
-    let keepsZeros = space.metric == .cosine && clusterVersion >= ClusterVersion.zeroVectors
-    return Trainer(space, memoryBytesMax: memoryBytesMax, keepsZeros: keepsZeros)
+    Trainer(space, memoryBytesMax: memoryBytesMax, clusterVersion: clusterVersion)
   }
 
   func model(from bytes: [UInt8]) throws(SQLError) -> any IndexModel {
@@ -69,7 +67,18 @@ struct VectorMethod: NearestMethod {
     return model
   }
 
-  func entriesOutgrowing(_ model: (any IndexModel)?) -> Int { max(1_000, 4 * ((model as? Model)?.rowCount ?? 0)) }
+  func isOutdated(_ model: (any IndexModel)?, entryCount: Int, payloads: [[UInt8]]) -> Bool {
+    let model = own(model)
+    // The nearest of the remaining rows lie in more lists than a search reads.
+    if 3 * entryCount < model.rowCount { return true }
+    guard entryCount >= 1_000 else { return false }
+    if entryCount >= 4 * model.rowCount { return true }
+    guard let radiusSquare = model.radiusSquare else { return false }
+    let farCount = payloads.count {
+      $0.count == vectors_code_size(space.width) && vectors_residual_square($0, space.width) > radiusSquare
+    }
+    return 10 * farCount > payloads.count
+  }
 
   private func own(_ model: (any IndexModel)?) -> Model { model as? Model ?? Model(untrained: space.width) }
 }

@@ -74,6 +74,18 @@ void vectors_encode(const double *residual, const double *center, size_t width, 
   memcpy(code, &head, sizeof head);
 }
 
+double vectors_residual_square(const uint8_t *code, size_t width) {
+  struct code_head head;
+  memcpy(&head, code, sizeof head);
+  double level_square = 0;
+  for (size_t place = 0; place < width / 2; place++) {
+    uint8_t pair = code[sizeof head + place];
+    double low = (pair & 15) - middle_level, high = (pair >> 4) - middle_level;
+    level_square += low * low + high * high;
+  }
+  return level_square * head.step * head.step - (double)head.error * head.error;
+}
+
 void vectors_prepare(const double *query, struct vectors_points centers, const double *scores, double query_unit,
                      double confidence, bool is_product, uint8_t *probe) {
   size_t width = centers.width;

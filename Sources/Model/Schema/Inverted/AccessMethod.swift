@@ -42,8 +42,9 @@ package protocol NearestMethod: AccessMethod {
   /// - Throws: XX001 for bytes that no trainer of this method has made.
   func model(from bytes: [UInt8]) throws(SQLError) -> any IndexModel
 
-  /// From how many entries on a new model is worth a new build.
-  func entriesOutgrowing(_ model: (any IndexModel)?) -> Int
+  /// Whether the rows differ so much from those of the training that a new model is worth a new build.
+  /// - Parameter payloads: of a sample of the entries.
+  func isOutdated(_ model: (any IndexModel)?, entryCount: Int, payloads: [[UInt8]]) -> Bool
 }
 
 /// What a method has learned. It does not change while an entry depends on it (`IndexModels`).

@@ -55,6 +55,9 @@ size_t vectors_code_size(size_t width);
 /// `center` is NULL where the code is for inner products, and not for distances.
 void vectors_encode(const double *residual, const double *center, size_t width, uint16_t list, uint8_t *code);
 
+/// The squared length of the residual that a code was made of.
+double vectors_residual_square(const uint8_t *code, size_t width);
+
 size_t vectors_probe_size(size_t width, size_t list_count);
 
 /// Prepares a query for `vectors_bound`. `scores` has what the query and each center add to the scores of that list's entries.
