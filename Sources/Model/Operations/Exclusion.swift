@@ -24,7 +24,7 @@ package struct Exclusion: Sendable {
 
   package static let locking = RowLocking(strength: .keyShare, policy: .waitOnly)
   /// Each of them is compared with the candidates of all.
-  private static let rowsPerLookup = 64
+  package static let rowsPerLookup = 64
 
   /// - Throws: 40001 where the index is gone.
   package init(_ index: IndexDescriptor, of table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
@@ -63,8 +63,11 @@ package struct Exclusion: Sendable {
     let owner = Row(repeating: .null, count: relation.columns.count - 1)
     let entries: [Row] = groups.sorted(by: KeyRange.isLess).map { [.bytes($0)] + owner }
     let keys = try entries.map { entry throws(SQLError) in try relation.documentKey(for: entry) }
-    return [Mutation.insert(rows: entries, onConflict: .doNothing), .delete(.points(keys), filter: nil)].map {
-      TableMutation(table: relation.id, schemaVersion: relation.version, mutation: $0, returning: nil)
+    return [Mutation.insert(rows: entries, onConflict: .fail), .delete(.points(keys), filter: nil)].map {
+      var mutation = TableMutation(table: relation.id, schemaVersion: relation.version, mutation: $0, returning: nil)
+      // Otherwise a holder that has committed since the snapshot would be a conflict of two writes.
+      mutation.isBlind = true
+      return mutation
     }
   }
 
@@ -88,19 +91,32 @@ package struct Exclusion: Sendable {
     }
   }
 
-  /// Whether a stored row conflicts with one that is not written, and whose group is locked.
-  package func excludes(_ row: Row, reading read: Reader) async throws(SQLError) -> Bool {
-    guard let keys = try subjects([row]).first?.keys else { return false }
-    let others = try await rows(at: try await candidates(for: [keys], reading: read), reading: read)
-    for other in try subjects(others) where try conflict.isTrue(keys + other.keys, IndexEntries.context) { return true }
-    return false
+  /// The key of a stored row that conflicts with one of a few rows that are not written.
+  /// - Parameter replaced: the keys of stored rows that do not count.
+  package func obstacle(to rows: [Row], besides replaced: [[UInt8]] = [], reading read: Reader) async throws(SQLError)
+    -> [UInt8]?
+  {
+    let found = try await candidates(for: try subjects(rows).map(\.keys), reading: read)
+    let others = try await self.rows(at: found.filter { !replaced.contains($0) }, reading: read)
+    return try obstacle(to: rows, among: others)
+  }
+
+  /// The same among these stored rows.
+  package func obstacle(to rows: [Row], among others: [Row]) throws(SQLError) -> [UInt8]? {
+    let own = try subjects(rows)
+    for other in try subjects(others) {
+      for (_, keys) in own where try conflict.isTrue(keys + other.keys, IndexEntries.context) {
+        return try table.documentKey(for: other.row)
+      }
+    }
+    return nil
   }
 
   /// The primary keys of the rows that may conflict with these keys of the index.
   private func candidates(for all: [Row], reading read: Reader) async throws(SQLError) -> [[UInt8]] {
     var ranges: [TermRange] = []
     for keys in all { ranges += try maker.index.termsConflicting(with: keys) }
-    guard let entries = try relation.entries(withTermsIn: ranges) else { return [] }
+    guard !ranges.isEmpty, let entries = try relation.entries(withTermsIn: ranges) else { return [] }
     let owners = try await read(
       TableRead(
         table: relation.id, schemaVersion: relation.version, selection: entries,

@@ -94,7 +94,10 @@ final class ConflictResolver {
       if let refusal, !isOfArbiter(refusal) { throw refusal }
       writer.add(RowChange(old: nil, new: row), by: insert)
       guard let refused = try await writer.attemptFlush() else { return }
-      if refused.state == .exclusionViolation, isOfArbiter(refused) { return }
+      if refused.state == .exclusionViolation, isOfArbiter(refused) {
+        if isReadCommitted { return }
+        if try await store.excludes(row, by: names) { return }
+      }
       // The write stops at the first key that refuses the row, which may come before an exclusion constraint that is an arbiter.
       if !isOfArbiter(refused), try await store.excludes(row, by: names) { return }
       guard isReadCommitted else {

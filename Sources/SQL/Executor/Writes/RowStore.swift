@@ -36,9 +36,16 @@ struct RowStore: Sendable {
     _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     do throws(SQLError) {
       // The holder of an exclusion constraint's lock must meet no entry of a writer that waits for it.
-      for (exclusion, rows) in own.excluded { try await lock(rows, for: exclusion) }
+      // A write that will fail needs no lock, and waiting for one could end in a deadlock that hides its error.
+      let willFail = own.excluded.isEmpty ? false : try await meetsObstacle(own, of: changes)
+      for (exclusion, rows) in own.excluded where !willFail { try await lock(rows, for: exclusion) }
       let pinned = try await keyValues.write(own.batch, pinning: own.excluded.isEmpty ? pins : [])
       for (exclusion, rows) in own.excluded { try await check(rows, by: exclusion) }
+      // The obstacle has gone meanwhile.
+      for (exclusion, rows) in own.excluded where willFail {
+        try await lock(rows, for: exclusion)
+        try await check(rows, by: exclusion)
+      }
       return pinned
     } catch { throw explained(error) }
   }
@@ -95,13 +102,45 @@ struct RowStore: Sendable {
   // MARK: Exclusion constraints
 
   /// Whether one of some exclusion constraints would refuse a new row.
+  /// - Throws: 40001 above `READ COMMITTED`, where the snapshot lacks that version of the other row.
   func excludes(_ row: Row, by names: [String]) async throws(SQLError) -> Bool {
     for index in writes.indexes where names.contains(index.entries.index.name) {
       guard let exclusion = index.exclusion else { continue }
-      try await lock([row], for: exclusion)
-      if try await exclusion.excludes(row, reading: newestRows) { return true }
+      var obstacle = try await lastingObstacle(to: [row], by: exclusion)
+      if obstacle == nil {
+        try await lock([row], for: exclusion)
+        obstacle = try await exclusion.obstacle(to: [row], reading: newestRows)
+      }
+      guard let obstacle else { continue }
+      if keyValues.base.options.isolation > .readCommitted,
+        try await keyValues.lock([obstacle], in: table, Conflicts.watching, seeing: .snapshot).isEmpty
+      {
+        throw SQLError(.serializationFailure, "could not serialize access due to concurrent update")
+      }
+      return true
     }
     return false
+  }
+
+  /// Whether a stored row excludes a new one. It does not look for many rows, whose checks would take twice as long.
+  private func meetsObstacle(_ own: TableWrites.Writes, of changes: [RowChange]) async throws(SQLError) -> Bool {
+    guard changes.count <= Exclusion.rowsPerLookup else { return false }
+    let replaced = try changes.compactMap { $0.old ?? $0.new }.map { row throws(SQLError) in
+      try table.documentKey(for: row)
+    }
+    for (exclusion, rows) in own.excluded {
+      if try await lastingObstacle(to: rows, besides: replaced, by: exclusion) != nil { return true }
+    }
+    return false
+  }
+
+  /// Looks without the lock of a group. As PostgreSQL does, it waits for a transaction that is changing the row that it finds.
+  private func lastingObstacle(to rows: [Row], besides replaced: [[UInt8]] = [], by exclusion: Exclusion)
+    async throws(SQLError) -> [UInt8]?
+  {
+    guard let key = try await exclusion.obstacle(to: rows, besides: replaced, reading: newestRows) else { return nil }
+    let settled = try await keyValues.lock([key], in: table, Conflicts.watching, seeing: .newest)
+    return try exclusion.obstacle(to: rows, among: Array(settled.values))
   }
 
   private func lock(_ rows: [Row], for exclusion: Exclusion) async throws(SQLError) {
