@@ -16,6 +16,10 @@ struct ChangesCommand: AsyncParsableCommand {
   @Option(
     help: "A replication slot that stays, and is made if it is missing. After a crash some changes may come again.")
   var slot: String?
+  @Option(
+    help:
+      "The lsn of the last line that you have from this slot. The command fails if the cluster has lost that change.")
+  var after: String?
   @Flag(help: "End when all changes so far are printed.") var once = false
   @OptionGroup var connection: ConnectionOptions
 
@@ -30,6 +34,10 @@ struct ChangesCommand: AsyncParsableCommand {
     SELECT data FROM pg_logical_slot_peek_changes($1, $2, 10000, 'format-version', '2', 'include-lsn', 'on', 'include-timestamp', 'on',
       'include-types', 'off', 'add-tables', $3)
     """
+
+  func validate() throws {
+    if after != nil, slot == nil { throw ValidationError("--after needs --slot") }
+  }
 
   func run() async throws {
     let target = try connection.targetWithPassword()
@@ -54,7 +62,12 @@ struct ChangesCommand: AsyncParsableCommand {
       patterns += found
     }
     let name = try value("SELECT coalesce($1, 'apus_changes_' || pg_backend_pid())", [slot])
-    if try value("SELECT 1 FROM pg_replication_slots WHERE slot_name = $1", [name]) == nil {
+    if let after {
+      // The cluster refuses a position from a history that it has lost, and a slot that it has lost with it.
+      let confirmed = try value("SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = $1", [name])
+      _ = try server.execute(
+        "SELECT pg_replication_slot_advance($1, greatest($2::pg_lsn, $3::pg_lsn))", [name, after, confirmed])
+    } else if try value("SELECT 1 FROM pg_replication_slots WHERE slot_name = $1", [name]) == nil {
       _ = try server.execute("SELECT pg_create_logical_replication_slot($1, 'wal2json', $2)", [name, "\(slot == nil)"])
     }
     while true {

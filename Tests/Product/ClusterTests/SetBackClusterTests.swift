@@ -26,6 +26,10 @@ extension ClusterTests {
     func advance(to position: String) throws {
       try primary.values("SELECT pg_replication_slot_advance('s', '\(position)')")
     }
+    func changes(after line: String) throws -> String {
+      let position = try #require(line.components(separatedBy: #""lsn":""#).dropFirst().last).prefix { $0 != "\"" }
+      return try primary.apus("changes", "birds", "--slot", "lines", "--once", "--after", String(position))
+    }
     func awaitStandby(_ ids: [String]) throws {
       try Wait.until("the standby has \(ids)", seconds: 60) { (try? standby.values("TABLE birds ORDER BY id")) == ids }
     }
@@ -33,6 +37,7 @@ extension ClusterTests {
     // Only the stored commit shows that these positions are the cluster's own.
     try primary.values("CREATE TABLE birds (id int PRIMARY KEY)")
     try primary.values("SELECT pg_create_logical_replication_slot('s', 'test_decoding')")
+    try primary.apus("changes", "birds", "--slot", "lines", "--once")
     try primary.values("INSERT INTO birds VALUES (1), (2)")
     let committed = try positions()
     try primary.crash {}
@@ -40,6 +45,7 @@ extension ClusterTests {
 
     try standby.apus("standby", "follow", "--from", source, "--wait")
     #expect(try backUp().contains("full"))
+    let inserted = try primary.apus("changes", "birds", "--slot", "lines", "--once")
     let idle = try primary.values("SELECT pg_current_wal_lsn()")[0]
     try primary.crash { try FileManager.default.copyItem(at: disk, to: snapshot) }
     try advance(to: idle)
@@ -47,6 +53,8 @@ extension ClusterTests {
     try awaitStandby(["2"])
     #expect(try backUp().contains("increment"))
 
+    let deleted = try changes(after: inserted)
+    #expect(deleted.hasPrefix(#"{"action":"D""#))
     let lost = try #require(try positions().last)
     try primary.crash {
       try FileManager.default.removeItem(at: disk)
@@ -59,6 +67,7 @@ extension ClusterTests {
     #expect(try backUp().contains("increment"))
 
     #expect(#expect(throws: PostgresError.self) { try advance(to: lost) }?.message.contains(cause) == true)
+    #expect(try changes(after: deleted).contains(cause))
     let receiver = ["60", "/usr/lib/postgresql/15/bin/pg_recvlogical", "-d", source, "-S", "s", "--start", "-n", "-f-"]
     #expect(try Program.run("/usr/bin/timeout", receiver + ["-I", lost, "-E", lost]).text.contains(cause))
 
