@@ -10,7 +10,7 @@ package struct HashedKey: NumberHashed, Sendable {
   package let bytes: [UInt8]
 
   /// Differs between processes, so that a client cannot choose keys that collide.
-  private static let seed = UInt64(truncatingIfNeeded: Hasher().finalize())
+  static let seed = UInt64(truncatingIfNeeded: Hasher().finalize())
 
   package init(_ bytes: [UInt8]) {
     hashedNumber = bytes.withUnsafeBytes { XXH3_64bits_withSeed($0.baseAddress, $0.count, Self.seed) }

@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Synchronization
 import Tablet
 

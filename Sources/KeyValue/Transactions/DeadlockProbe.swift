@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Schema
 import Tablet
 
 /// A probe along the edges of who waits for whom (Chandy, Misra and Haas, "Distributed Deadlock Detection", 1983, the

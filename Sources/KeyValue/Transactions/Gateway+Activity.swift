@@ -1,8 +1,11 @@
 import Coding
 import Keys
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
+import Transport
 
 /// Who holds, who waits, and what runs, over all nodes. Each node's gateway knows its own transactions and each node's
 /// SQL front its own sessions, so that these are questions to all live nodes at the same time.

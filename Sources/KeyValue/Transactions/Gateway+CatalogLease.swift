@@ -3,6 +3,7 @@ import Keys
 import Runtime
 import Schema
 import Synchronization
+import Tablet
 import Values
 
 extension Gateway {

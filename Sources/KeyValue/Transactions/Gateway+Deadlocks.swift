@@ -2,8 +2,11 @@ import Coding
 import Keys
 import Mutants
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
+import Transport
 import Values
 
 extension Gateway {

@@ -3,7 +3,9 @@ import CatalogChanges
 import Keys
 import Mutants
 import Operations
+import Runtime
 import Schema
+import Tablet
 import Values
 
 /// An index of an empty table takes one write to the catalog ("An index of an empty table" on the page of `Catalog`).

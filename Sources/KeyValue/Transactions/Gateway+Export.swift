@@ -2,6 +2,8 @@ import Catalog
 import Coding
 import Keys
 import MVCC
+import Operations
+import Runtime
 import Schema
 import Tablet
 import Values

@@ -1,7 +1,9 @@
 import Coding
 import Keys
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 
 /// Every node asks all nodes which history their readers need, and tells its replicas ("History holds" on the module's page).

@@ -3,6 +3,7 @@ import CatalogChanges
 import Histograms
 import Keys
 import Operations
+import Runtime
 import Schema
 import Synchronization
 import Tablet

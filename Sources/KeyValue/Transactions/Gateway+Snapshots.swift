@@ -1,9 +1,11 @@
 import Keys
 import Mutants
 import Operations
+import Runtime
 import Schema
 import Synchronization
 import Tablet
+import Transport
 import Values
 
 /// The time that statements read at which look at several tablets (see "Snapshots" on the module's page).

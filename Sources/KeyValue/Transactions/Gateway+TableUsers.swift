@@ -4,6 +4,7 @@ import Keys
 import Mutants
 import Operations
 import Schema
+import Synchronization
 import Tablet
 import Values
 

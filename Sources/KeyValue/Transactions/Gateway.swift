@@ -1,4 +1,5 @@
 import Catalog
+import CatalogChanges
 import Histograms
 import Keys
 import Logging

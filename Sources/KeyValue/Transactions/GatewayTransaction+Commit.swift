@@ -1,6 +1,10 @@
+import Catalog
+import CatalogChanges
 import Keys
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Traces
 import Values

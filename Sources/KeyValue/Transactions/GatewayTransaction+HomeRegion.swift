@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Schema
 import Values
 

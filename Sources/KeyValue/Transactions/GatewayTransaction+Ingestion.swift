@@ -1,7 +1,9 @@
 import Keys
 import MVCC
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Values
 

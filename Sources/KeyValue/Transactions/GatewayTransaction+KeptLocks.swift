@@ -1,7 +1,10 @@
 import Coding
 import Keys
+import Runtime
 import Schema
+import Synchronization
 import Tablet
+import Transport
 import Values
 
 /// Locks that outlive the leaders of their tablets: they are in the logs, as those of a prepared transaction, until the gateway

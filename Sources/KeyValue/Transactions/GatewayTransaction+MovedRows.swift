@@ -1,6 +1,8 @@
 import Keys
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Values
 

@@ -4,7 +4,9 @@ import Keys
 import MVCC
 import Mutants
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Values
 

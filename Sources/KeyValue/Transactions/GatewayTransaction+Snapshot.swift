@@ -1,6 +1,8 @@
 import Keys
 import Mutants
+import Operations
 import Schema
+import Synchronization
 import Values
 
 /// The time that a transaction, or a statement of it, reads at.

@@ -1,5 +1,7 @@
 import Keys
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Values
 

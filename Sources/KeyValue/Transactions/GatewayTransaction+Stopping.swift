@@ -1,6 +1,9 @@
 import Keys
 import Mutants
+import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Values
 

@@ -2,6 +2,7 @@ import Keys
 import Operations
 import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Values
 

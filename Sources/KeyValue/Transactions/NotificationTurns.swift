@@ -1,9 +1,11 @@
 import Coding
 import Keys
 import Operations
+import Runtime
 import Schema
 import Synchronization
 import Tablet
+import Transport
 
 /// Orders the notifications of transactions that waited for each other. A transaction takes a turn before it commits, and ends it when
 /// all nodes have its messages. One that has waited for its locks takes a turn with a later time, and publishes behind all earlier ones.

@@ -1,5 +1,6 @@
 import Keys
 import Operations
+import Runtime
 import Schema
 import Tablet
 import Values

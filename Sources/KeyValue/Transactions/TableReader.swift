@@ -1,7 +1,9 @@
 import Batches
 import Keys
 import Operations
+import Runtime
 import Schema
+import Synchronization
 import Tablet
 import Values
 

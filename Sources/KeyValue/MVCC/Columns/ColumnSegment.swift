@@ -2,6 +2,7 @@ import Batches
 import Coding
 import Keys
 import Storage
+import Values
 
 /// Rows of which columns are made one at a time.
 package protocol ColumnSource {

@@ -15,7 +15,8 @@ struct RepeatedTexts {
     codes.reserveCapacity(texts.count)
     for row in 0..<texts.count {
       let slot = texts.withUTF8(of: row) { text in
-        var slot = Int(truncatingIfNeeded: XXH3_64bits(text.baseAddress, text.count)) & (slots.count - 1)
+        let hash = XXH3_64bits_withSeed(text.baseAddress, text.count, HashedKey.seed)
+        var slot = Int(truncatingIfNeeded: hash) & (slots.count - 1)
         while slots[slot] >= 0, !texts.withUTF8(of: Int(firstRows[slots[slot]]), { $0.elementsEqual(text) }) {
           slot = (slot + 1) & (slots.count - 1)
         }

@@ -1,4 +1,5 @@
 import Keys
+import Runtime
 import Schema
 import Storage
 

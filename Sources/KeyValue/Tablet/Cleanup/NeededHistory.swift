@@ -1,5 +1,6 @@
 import Keys
 import Logging
+import Runtime
 import Schema
 import Synchronization
 

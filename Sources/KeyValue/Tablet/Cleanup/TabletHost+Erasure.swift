@@ -6,6 +6,7 @@ import Runtime
 import Schema
 import Storage
 import Synchronization
+import WriteAheadLog
 
 /// What a host knows about erasing values that its node must not keep ("Erasure" on the module's page).
 struct HostErasure {

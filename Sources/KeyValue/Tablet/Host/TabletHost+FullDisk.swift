@@ -1,7 +1,9 @@
 import Keys
 import Logging
 import Raft
+import Runtime
 import Values
+import WriteAheadLog
 
 /// What a node does whose disk takes no more: it keeps following and reading, leaves the lead to
 /// others, and where nobody takes it, says so to writers. When there is room again, everything goes on.

@@ -1,4 +1,5 @@
 import Keys
+import Runtime
 
 extension TabletHost {
   /// The connection to a node broke, as it does at once when the node's process ends: what waits for that node is told

@@ -1,6 +1,7 @@
 import Keys
 import MVCC
 import Mutants
+import Operations
 import Schema
 import Storage
 import Values

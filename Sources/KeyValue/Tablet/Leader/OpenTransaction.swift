@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import MVCC
+import Operations
 import Schema
 import Storage
 import Values

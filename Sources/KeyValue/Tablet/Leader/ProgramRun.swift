@@ -1,6 +1,7 @@
 import Keys
 import MVCC
 import Operations
+import Raft
 import Schema
 import Storage
 import Values

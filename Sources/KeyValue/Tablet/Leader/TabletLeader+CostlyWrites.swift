@@ -1,5 +1,7 @@
 import Keys
 import MVCC
+import Operations
+import Runtime
 import Schema
 import Values
 

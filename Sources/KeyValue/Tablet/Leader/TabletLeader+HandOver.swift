@@ -1,7 +1,9 @@
 import Coding
 import Keys
+import MVCC
 import Mutants
 import Raft
+import Schema
 
 /// A planned end of a leadership, which costs no transaction ("A planned change of leaders" on the module's page).
 struct HandOver {

@@ -1,6 +1,8 @@
+import DequeModule
 import Keys
 import MVCC
 import Mutants
+import Raft
 import Schema
 
 /// Row locks are handed on as soon as their holder's commit is proposed (see "Hot rows" on the module's page).

@@ -1,6 +1,7 @@
 import Keys
 import MVCC
 import Mutants
+import Operations
 import Schema
 
 /// Whom a statement waits for.

@@ -1,4 +1,5 @@
 import Keys
+import PlacementRules
 import Raft
 import Schema
 

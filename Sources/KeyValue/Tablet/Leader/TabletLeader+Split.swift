@@ -1,4 +1,5 @@
 import Keys
+import MVCC
 import Mutants
 import Schema
 

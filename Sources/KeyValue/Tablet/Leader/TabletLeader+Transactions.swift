@@ -1,6 +1,7 @@
 import Keys
 import MVCC
 import Mutants
+import Raft
 import Schema
 import Values
 

@@ -1,9 +1,12 @@
+import CatalogChanges
 import Coding
 import Keys
+import Logging
 import MVCC
 import Mutants
 import Operations
 import Raft
+import Runtime
 import Schema
 import Storage
 import Values

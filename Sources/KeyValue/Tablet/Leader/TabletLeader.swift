@@ -2,6 +2,7 @@ import DequeModule
 import Keys
 import MVCC
 import Raft
+import Runtime
 
 /// What a replica has only while it leads: row locks, open transactions, and the requests that wait.
 ///

@@ -1,5 +1,7 @@
 import Keys
+import Operations
 import PlacementRules
+import Runtime
 import Schema
 
 /// What a host measures for the balance by load ("Load" on the module's page).

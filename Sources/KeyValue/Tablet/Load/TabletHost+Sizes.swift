@@ -1,4 +1,5 @@
 import Keys
+import Raft
 import Storage
 
 /// A part of a relation, to be measured.

@@ -4,6 +4,7 @@ import Logging
 import Mutants
 import Raft
 import Runtime
+import Storage
 
 /// What a host knows about the backlogs of all its replicas.
 struct HostBacklogs {

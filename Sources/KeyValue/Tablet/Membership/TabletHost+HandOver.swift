@@ -1,4 +1,5 @@
 import Keys
+import Runtime
 
 extension TabletHost {
   /// Has every leader here begin a hand-over to the voter that has most of its log.

@@ -1,6 +1,7 @@
 import Keys
 import Logging
 import Raft
+import Runtime
 import Schema
 import Storage
 import Transport

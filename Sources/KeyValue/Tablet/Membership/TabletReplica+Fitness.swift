@@ -1,5 +1,6 @@
 import Keys
 import Raft
+import Runtime
 import WriteAheadLog
 
 extension TabletEnvironment {

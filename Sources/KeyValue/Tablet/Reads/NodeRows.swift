@@ -4,6 +4,7 @@ import Mutants
 import Operations
 import Runtime
 import Schema
+import Storage
 import Values
 
 /// What a query sees of the tablets that a node leads, without waiting: of those on the calling loop their replicas, and of the

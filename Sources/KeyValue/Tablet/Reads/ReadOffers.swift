@@ -1,8 +1,12 @@
 import Keys
 import MVCC
+import Operations
+import Raft
+import Runtime
 import Schema
 import Storage
 import Synchronization
+import Traces
 import Values
 
 /// A leader's permission for other loops to read its store ("Reads on other loops" on the module's page).

@@ -1,5 +1,6 @@
 import Keys
 import Operations
+import Runtime
 import Schema
 import Traces
 import Values

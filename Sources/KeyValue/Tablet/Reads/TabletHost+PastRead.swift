@@ -1,6 +1,10 @@
 import Coding
 import Keys
+import Operations
+import Raft
+import Runtime
 import Schema
+import Traces
 
 // Reads of the past, which need no leader. Why this is safe stands on the module's page.
 

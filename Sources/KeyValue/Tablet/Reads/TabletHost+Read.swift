@@ -4,6 +4,7 @@ import Operations
 import Runtime
 import Schema
 import Storage
+import Traces
 import Values
 
 extension TabletHost {

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Schema
+import Traces
 
 /// Asks a tablet's leader for a time at or after every acknowledged commit of some of its keys.
 package struct SnapshotTimeRequest: Sendable {

@@ -1,6 +1,7 @@
 import Keys
 import MVCC
 import Raft
+import Runtime
 
 /// A large entry that comes next in the log. The replica's observer prepares it on another thread, so that the loop keeps
 /// sending heartbeats meanwhile.

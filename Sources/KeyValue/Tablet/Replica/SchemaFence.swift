@@ -1,7 +1,10 @@
+import CatalogChanges
 import Coding
 import Keys
 import MVCC
 import Mutants
+import Runtime
+import Schema
 import Storage
 
 /// The newest version of a relation that a tablet's own log has heard of, kept as a document of the tablet.

@@ -1,5 +1,7 @@
 import Keys
+import Logging
 import Mutants
+import Raft
 import Runtime
 import Storage
 import WriteAheadLog

@@ -1,6 +1,7 @@
 import Keys
 import Raft
 import Storage
+import WriteAheadLog
 
 extension TabletReplica {
   /// Where the store stands: the last applied entry.

@@ -1,6 +1,7 @@
 import Keys
 import MVCC
 import Schema
+import Storage
 
 /// The requests that only a leader serves. Each gets one `.answer` effect with its token, whatever happens.
 extension TabletReplica {

@@ -1,5 +1,8 @@
+import CatalogChanges
 import Keys
+import Logging
 import PlacementRules
+import Runtime
 import Schema
 
 /// Counts where the requests of a tablet come from, so that its leader can be near them.

@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Operations
 import Schema
 
 /// Which requests this tablet has carried out lately, and with what result, so that a retry does not apply twice.

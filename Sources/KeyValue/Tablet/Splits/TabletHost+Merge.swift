@@ -1,6 +1,8 @@
+import CatalogChanges
 import Keys
 import Logging
 import MVCC
+import Runtime
 import Schema
 import Storage
 import Values

@@ -1,3 +1,4 @@
+import CatalogChanges
 import Coding
 import Keys
 import Logging

@@ -1,5 +1,9 @@
 import Keys
+import MVCC
+import Raft
+import Runtime
 import Schema
+import Traces
 
 extension TabletHost {
   /// Carries out a step of a transaction at this node's replica, if it leads.

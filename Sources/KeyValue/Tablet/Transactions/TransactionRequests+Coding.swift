@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Operations
 import Schema
 import Values
 

@@ -1,6 +1,7 @@
 import Keys
 import Operations
 import Schema
+import Tablet
 import Values
 
 extension Gateway {

@@ -1,4 +1,5 @@
 import MVCC
+import Operations
 import Schema
 import Tablet
 import Values

@@ -131,10 +131,3 @@ package struct TopRows: Sendable {
     }
   }
 }
-
-extension [Datum] {
-  /// Bytes that the row takes in memory, roughly.
-  package var sizeEstimate: Int {
-    reduce(32 + count * MemoryLayout<Datum>.stride) { $0 + $1.heapSizeEstimate }
-  }
-}
