@@ -1,4 +1,3 @@
-import LiveWorkloads
 import PostgresClient
 import Testing
 

@@ -68,9 +68,8 @@ private struct ClusterState: Equatable {
 /// What belongs to a table and can change while its descriptor stays.
 private final class TableState: Sendable {
   private let id: TableID
-  /// Its indexes and partitions, and the tables that the actions of foreign keys change with it.
+  /// Its indexes and partitions, and the tables whose foreign keys refer to it.
   private let members: [TableDescriptor]
-  private let referencing: [TableID]
   private let parts: [RelationPart]
   /// Each analysis brings another one.
   private let statistics: LocalStatistics?
@@ -84,10 +83,8 @@ private final class TableState: Sendable {
 
   private init(_ table: TableDescriptor, in catalog: CatalogSnapshot) {
     let indexes = table.indexes.compactMap { catalog.tables[$0.relation] }
-    let changed = [true, false].flatMap { catalog.tablesChanged(with: table, isDelete: $0) }
     id = table.id
-    members = indexes + catalog.partitions(ofTable: table.id) + changed
-    referencing = catalog.tables.ids(.references(table.id))
+    members = indexes + catalog.partitions(ofTable: table.id) + catalog.referencing(table.id)
     parts = ([table] + indexes).flatMap { catalog.parts(of: $0) }
     statistics = catalog.statistics[table.id]?.local
     hasLocalStatistics = statistics?.columns != nil
@@ -95,7 +92,7 @@ private final class TableState: Sendable {
 
   func holds(in catalog: CatalogSnapshot) -> Bool {
     guard let other = Self.of(id, in: catalog) else { return false }
-    return members.elementsEqual(other.members) { $0.isUnchangedCopy(of: $1) } && referencing == other.referencing
+    return members.elementsEqual(other.members) { $0.isUnchangedCopy(of: $1) }
       && parts.elementsEqual(other.parts) { $0.tablet == $1.tablet && $0.range == $1.range }
       && statistics === other.statistics && hasLocalStatistics == other.hasLocalStatistics
   }
