@@ -2,6 +2,7 @@ import DequeModule
 import Keys
 import MVCC
 import Raft
+import Runtime
 
 /// What a replica has only while it leads: row locks, open transactions, and the requests that wait.
 ///
@@ -53,7 +54,7 @@ final class TabletLeader {
   var recovering: Set<TransactionID> = []
 
   /// Statements of many rows, which are evaluated in slices.
-  var slicing: [(WriteOperation, MutationEvaluator)] = []
+  var slicing: [(WriteOperation, WriteTarget)] = []
   /// Evaluated, to be proposed at the end of the turn.
   var queue: [LoggedOperation] = []
   var inFlight: Deque<InFlightEntry> = []

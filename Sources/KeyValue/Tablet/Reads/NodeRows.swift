@@ -4,6 +4,7 @@ import Mutants
 import Operations
 import Runtime
 import Schema
+import Storage
 import Values
 
 /// What a query sees of the tablets that a node leads, without waiting: of those on the calling loop their replicas, and of the
@@ -265,7 +266,7 @@ final class NodeRows: LeaderRows {
       guard let held = replica.held(known.relation) else { throw refuse(.moved) }
       (bounds, end) = (held.bounds, replica.cuts.last?.key)
     case .offer(let view, _):
-      guard let (_, held) = view.reader(of: use.table, version: use.version) else {
+      guard let held = view.reader(of: use.table, version: use.version)?.held.bounds else {
         throw wait(for: .points([]), in: id)
       }
       (bounds, end) = (held, view.offer.end)
