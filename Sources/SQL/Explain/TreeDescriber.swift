@@ -204,6 +204,10 @@ final class TreeDescriber {
       }
       return sort
     case .unique: return node("Unique", plan)
+    case .hashed(let keys):
+      var lookup = node("Hash", plan)
+      lookup.details = [.init(name: "Hash Key", value: .list(keys.map { deparser.text($0.right) }))]
+      return lookup
     case .limit(let own):
       let around = exchange(&limit, with: own)
       defer { limit = around }
@@ -214,7 +218,7 @@ final class TreeDescriber {
       return append
     case .setOperation(let isExcept, let isAll):
       var operation = union("SetOp", plan)
-      let command = (kind == .intersect ? "Intersect" : "Except") + (isAll ? " All" : "")
+      let command = (isExcept ? "Except" : "Intersect") + (isAll ? " All" : "")
       operation.title = "HashSetOp \(command)"
       operation.members += [("Strategy", "Hashed"), ("Command", command)]
       return operation

@@ -26,7 +26,7 @@ struct Placement {
         guard grouping.sets == nil else { return nil }
         if grouping.method == .columns { place.suitsLeader = false }
       case .nearest: place.suitsLeader = false
-      case .routine, .systemView, .common, .call, .lock, .readAhead, .present: return nil
+      case .routine, .systemView, .common, .hashed, .call, .lock, .readAhead, .present: return nil
       }
       var budget = LoopBudget()
       budget.charge(node.expressions) { !planning.values.lacksParameter(of: $0) }

@@ -34,6 +34,7 @@ import Testing
     ),
     ("SELECT * FROM parcels p WHERE 1 IS NULL OR EXISTS (SELECT FROM users u WHERE u.id = p.id AND u.id = 7)", 100),
     ("SELECT * FROM parcels ORDER BY weight, id LIMIT 5 OFFSET 300", 320),
+    ("SELECT (SELECT id FROM users o WHERE o.name = u.name ORDER BY -id LIMIT 1) FROM users u", 400),
     ("SELECT * FROM parcels WHERE NOT (id > 10 OR status = 'lost')", 100),
     ("SELECT * FROM parcels WHERE ctid IN (SELECT ctid FROM parcels WHERE receiver = 7)", 100),
     (

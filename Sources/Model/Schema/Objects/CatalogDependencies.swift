@@ -87,7 +87,7 @@ private final class TableState: Sendable {
     members = indexes + catalog.partitions(ofTable: table.id) + catalog.referencing(table.id)
     parts = ([table] + indexes).flatMap { catalog.parts(of: $0) }
     statistics = catalog.statistics[table.id]?.local
-    hasLocalStatistics = statistics?.columns != nil
+    hasLocalStatistics = statistics?.sampled != nil
   }
 
   func holds(in catalog: CatalogSnapshot) -> Bool {

@@ -225,9 +225,7 @@ final class NestedLoopOperator: Operator {
   private func membership(
     of row: Row, among partners: InnerRun, by key: (outer: CompiledExpression, inner: CompiledExpression)
   ) throws(SQLError) -> Datum {
-    func hashed(_ value: Datum) -> GroupKey {
-      GroupKey([value.exactly(as: .int8)?.groupable(as: key.inner.type.kind) ?? value])
-    }
+    func hashed(_ value: Datum) -> GroupKey { GroupKey([value.joinable(as: key.inner.type.kind)]) }
     for partner in partners.rows(from: partners.members.rowCount) {
       let value = try key.inner.evaluate(partner, context)
       if value.isNull { partners.members.hasNull = true } else { partners.members.values.insert(hashed(value)) }

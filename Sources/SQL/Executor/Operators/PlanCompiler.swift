@@ -77,7 +77,7 @@ struct PlanCompiler {
           return if let found { ListedRows(found) } else { try inputs[1](run, context, demand) }
         }
       }
-    case .project, .call, .group, .window, .expand, .sort, .unique, .limit, .readAhead, .present:
+    case .project, .call, .group, .hashed, .window, .expand, .sort, .unique, .limit, .readAhead, .present:
       return try opener(of: node, over: try compile(node.inputs[0]), Layout(node.inputs[0].columns))
     }
   }
@@ -158,6 +158,9 @@ struct PlanCompiler {
           try open(run, context, below)
         }
       }
+    case .hashed(let keys):
+      let compiled = HashedRows.Keys(keys.map { JoinKey(left: $0.left, right: input.settled($0.right)) })
+      return { run, context, _ throws(SQLError) in try HashedRows.open(by: compiled, over: open, run, context) }
     case .readAhead:
       return { run, context, _ throws(SQLError) in
         let rows = try open(run, context, .all)

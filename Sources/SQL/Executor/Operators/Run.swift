@@ -12,6 +12,8 @@ final class Run {
   /// Nil at a leader, whose budget bounds the rows.
   let limits: ExecutionLimits?
   private(set) lazy var lookups = Lookups()
+  /// By the addresses of their keys.
+  var hashedRows: [ObjectIdentifier: HashedRows] = [:]
   /// The document keys that a `nearest` operator proposes to the scan below it.
   var proposedKeys: [[UInt8]] = []
   /// In rows: what is left of a leader's budget, or at the gateway until the next pause.

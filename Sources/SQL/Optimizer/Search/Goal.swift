@@ -54,6 +54,8 @@ struct Goal {
   var share = 1.0
   /// Whether it runs for each row of a loop.
   var isRepeated = false
+  /// Whether these runs are many, and no hash join can take their place.
+  var isRepeatedOften = false
 
   /// For an input of which an operator reads these columns, too.
   func adding(_ more: Set<Int>) -> Goal {
@@ -62,10 +64,12 @@ struct Goal {
     return goal
   }
 
-  var unordered: Goal { Goal(columns: columns, share: share, isRepeated: isRepeated) }
+  var unordered: Goal { Goal(columns: columns, share: share, isRepeated: isRepeated, isRepeatedOften: isRepeatedOften) }
 
   /// For an input that is read to its end.
-  func all(_ columns: Set<Int>) -> Goal { Goal(columns: columns, isRepeated: isRepeated) }
+  func all(_ columns: Set<Int>) -> Goal {
+    Goal(columns: columns, isRepeated: isRepeated, isRepeatedOften: isRepeatedOften)
+  }
 
   /// Keeps the first keys of its order, as far as they read only these columns.
   /// - Returns: nil where it has an order, and no key is left.

@@ -36,6 +36,7 @@ final class JoinSearch {
   private struct LoopKey: Hashable {
     var relation: ObjectIdentifier
     var tested: [Int]
+    var isOften: Bool
   }
 
   private let graph: JoinGraph
@@ -48,6 +49,7 @@ final class JoinSearch {
 
   private static let exhaustiveMax = 8
   private static let wholeScansMin = 2.0
+  private static let manyRunsMin = 50.0
   /// Under a limit, a hash join gathers no more left rows before it opens its right side.
   private static let firstRowsMax = 4_096.0
 
@@ -217,10 +219,11 @@ final class JoinSearch {
     {
       return nil
     }
-    let key = LoopKey(relation: ObjectIdentifier(step.relation), tested: step.tested)
+    let isOften = isCorrelated && !isOptional && way.rows * goal.share >= Self.manyRunsMin
+    let key = LoopKey(relation: ObjectIdentifier(step.relation), tested: step.tested, isOften: isOften)
     if loops[key] == nil {
       guard !isOptional || planning.mayCompare() else { return nil }
-      loops[key] = loop(for: step)
+      loops[key] = loop(for: step, isOften: isOften)
     }
     guard let (inner, loop) = loops[key] else { return nil }
     var runs = way.rows
@@ -249,7 +252,7 @@ final class JoinSearch {
   }
 
   /// The right side with the join's conditions, in which the left row's columns are parameters.
-  private func loop(for step: JoinGraph.Step) -> (inner: PlanNode, loop: NestedLoop) {
+  private func loop(for step: JoinGraph.Step, isOften: Bool) -> (inner: PlanNode, loop: NestedLoop) {
     var loop = NestedLoop(step.join.type, step.join.parameters, premise: step.join.premise)
     let conditions = step.join.conditions.map { condition in
       condition.replacing { node in
@@ -266,6 +269,7 @@ final class JoinSearch {
     let filtered = step.filter.isEmpty ? step.tested : []
     var own = Goal(columns: columns(of: step.unit, besides: filtered, keepsOwn: false))
     own.isRepeated = goal.isRepeated || !loop.parameters.isEmpty
+    own.isRepeatedOften = isOften || goal.isRepeatedOften
     if let wanted = loop.type.partnersWanted {
       own.share = min(0.99, Search.orderRisk * Double(wanted) / search.estimator.rows(of: relation))
     }

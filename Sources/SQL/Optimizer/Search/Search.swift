@@ -28,13 +28,14 @@ final class Search {
     goal.columns.formIntersection(relation.ids)
     let earlier = known[ObjectIdentifier(relation)]?.first {
       $0.goal.columns == goal.columns && $0.goal.share == goal.share && $0.goal.isRepeated == goal.isRepeated
+        && $0.goal.isRepeatedOften == goal.isRepeatedOften
     }
     if let earlier { return earlier.node }
     guard let node = path(relation, goal)?.node else {
       planning.fail("a relation has no plan")
       return PlanNode(.values([]), columns: relation.columns)
     }
-    let kept = keeping(node, of: relation, goal)
+    let kept = KeptPaths(search: self).best(for: relation, goal, otherwise: node)
     known[ObjectIdentifier(relation), default: []].append((relation, goal, kept))
     return kept
   }
@@ -129,22 +130,6 @@ final class Search {
   /// With the goal's order, if it has one.
   func any(_ relation: Relation, _ goal: Goal) -> Path? {
     goal.order.isEmpty ? Path(node: plan(relation, goal)) : path(relation, goal)
-  }
-
-  /// Inside of a loop, a costly part that no outer row changes runs once.
-  private func keeping(_ node: PlanNode, of relation: Relation, _ goal: Goal) -> PlanNode {
-    guard goal.isRepeated, node.estimate.total > 500, planning.context.optimizes, planning.penalty(.material) == 0,
-      node.scan == nil || !node.aggregates.isEmpty, relation.parameters.allSatisfy(planning.values.knows),
-      !relation.isVolatile, !relation.readsVaryingTable, !planning.context.readsPast
-    else { return node }
-    var query = SelectPlan(allOf: .nothing, [])
-    query.tree = QueryTree(node, parameterCount: planning.parameterCount)
-    let columns = node.types.map { ScopeColumn(name: "?column?", type: $0) }
-    let table = CommonTable(name: "", columns: columns, rows: .query(query), isMaterialized: true)
-    // The loop's runs share the cost, and their number is not known here.
-    let shared = node.estimate.total / 100
-    let estimate = Estimate(rows: node.estimate.rows, startup: shared, total: shared + node.estimate.rows * Cost.passed)
-    return PlanNode(.common(table), columns: node.columns, estimate)
   }
 
   // MARK: Rows and columns

@@ -48,6 +48,9 @@ package final class PlanNode: Sendable {
     case systemView(VirtualTable, filter: Expression?)
     /// Rows that are computed once for the statement: a table of WITH, or a part of a loop that no outer row changes.
     case common(CommonTable)
+    /// Finds rows of its `common` input by a hash table, which the runs of a loop share. The left keys read no row. Where memory does not
+    /// hold the table, all rows come.
+    case hashed([JoinKey])
     /// Computes one expression for each of its columns.
     case project(filter: Expression?, [Expression])
     /// Its inputs are the left and the right side.
@@ -132,6 +135,7 @@ package final class PlanNode: Sendable {
     case .hashJoin(let join): join.keys.flatMap { [$0.left, $0.right] } + [join.condition].compactMap { $0 }
     case .nestedLoop(let loop): loop.parameters.map(\.value) + [loop.premise, loop.type.comparison].compactMap { $0 }
     case .call(let call): call.inputs
+    case .hashed(let keys): keys.flatMap { [$0.left, $0.right] }
     case .group(let grouping): grouping.keys + grouping.aggregates.flatMap(\.parts)
     case .window(let calls): calls.flatMap { $0.expressions + $0.frameExpressions }
     case .expand(let calls): calls.map(\.call)

@@ -38,7 +38,7 @@ extension ByteWriter {
     writeArray(node.columns) { $0.write($1) }
     writeArray(node.inputs) { $0.write($1) }
     switch node.operation {
-    case .routine, .systemView, .common, .call, .lock, .nearest, .readAhead, .present:
+    case .routine, .systemView, .common, .hashed, .call, .lock, .nearest, .readAhead, .present:
       write(UInt8(0))
     case .scan(let scan):
       write(UInt8(1))
