@@ -117,12 +117,6 @@ package struct PipelineRunner: Sendable {
     }
   }
 
-  /// What can go on: rows that are ready, or groups that need more than so much.
-  package mutating func takeReady(groupBytesMax: Int) -> [Row] {
-    guard isGrouping else { return takeRows() }
-    return memoryEstimate > groupBytesMax ? takeGroups() : []
-  }
-
   /// The projected rows that are ready; empty for `.top` and `.groups` before the end.
   package mutating func takeRows() -> [Row] {
     readySize = 0
