@@ -53,7 +53,7 @@ package final class ValueProgram: Sendable {
   }
 
   private func firstColumn(_ context: EvaluationContext) throws(SQLError) -> [Datum] {
-    let root = try open(Run(context), context, .all)
+    let root = try open(Run(context), context, query.result == .exists ? .first(1) : .all)
     var values: [Datum] = []
     var bytes = 0
     var pauseCount = 0
@@ -62,6 +62,7 @@ package final class ValueProgram: Sendable {
         switch try root.next() {
         case .rows(let rows):
           let more = rows.map { $0.first ?? .null }
+          if query.result == .exists { return more }
           values += more
           bytes += more.sizeEstimate
         case .end: return values

@@ -103,6 +103,13 @@ import Testing
       let estimate = try #require(plan.firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) }, "\(plan)")
       #expect((rows / 2...2 * rows).contains(estimate), "\(plan)")
     }
+    _ = await session.transcript("CREATE VIEW shown WITH (security_barrier) AS SELECT * FROM places WHERE id % 4 <> 1")
+    var estimates: Set<Substring> = []
+    for tag in ["t1", "t9"] {
+      let plan = await session.transcript("EXPLAIN SELECT * FROM shown WHERE tags @> '{\(tag)}'")
+      estimates.insert(try #require(plan.firstMatch(of: /rows=\d+/)).0)
+    }
+    #expect(estimates.count == 1, "the estimates tell of hidden rows")
   }
 
   @Test("A range with an unknown bound takes the index for few rows, and the table for many")

@@ -48,7 +48,7 @@ extension Expression {
     else { return unfolded }
     do throws(SQLError) {
       let value = try folded.evaluate(row: [], context)
-      return folded.grows(into: value) ? unfolded : .constant(value, folded.type)
+      return folded.grows(into: value) && !unfolded.needsCatalog ? unfolded : .constant(value, folded.type)
     } catch {
       // A tablet could not meet this error again.
       return error.state != .queryCanceled && (hasFailure || unfolded.needsCatalog)
@@ -68,7 +68,7 @@ extension Expression {
 
   package var isConstant: Bool { if case .constant = self { true } else { false } }
   private var isNullConstant: Bool { if case .constant(.null, _) = self { true } else { false } }
-  private var isFailure: Bool { if case .call(.failure, _, _) = self { true } else { false } }
+  var isFailure: Bool { if case .call(.failure, _, _) = self { true } else { false } }
   private var isCall: Bool { if case .call = self { true } else { false } }
 
   /// Operands behind one that decides are not even looked at: they may take long to compute.

@@ -44,7 +44,8 @@ extension Expression {
     }
     // A call has the definition of a constant text search object with it.
     return contains {
-      $0.type.hasObjectNames(names) || ($0.type.kind.element ?? $0.type.kind).isSearchName && !$0.isConstant
+      $0.type.hasObjectNames(names)
+        || ($0.type.kind.element ?? $0.type.kind).isSearchName && !$0.isConstant && !$0.isFailure
     }
   }
 }

@@ -12,6 +12,8 @@ struct LookupScan: Sendable {
   /// Set where an index leads to the rows.
   private let entries: LookupSite?
   private let rows: LookupSite
+  /// The conditions that read no row. They may be what keeps a key from failing.
+  private let gate: CompiledExpression?
   private let grouping: GroupOperator.Compiled?
 
   /// A run that looks at more rows is better off with a scan of its own, in which the tablets do all the work.
@@ -40,6 +42,8 @@ struct LookupScan: Sendable {
       grouping = nil
     }
     self.scan = scan
+    let fixed = (scan.filter?.conjuncts ?? []).filter { !$0.readsColumns && !$0.isVolatile && $0.cannotFail }
+    gate = Expression.conjunction(fixed).map { CompiledExpression($0) }
     self.entries = entries
     rows = LookupSite(relation, output, where: scan.filter, direction: scan.direction, varies: varies)
   }
@@ -54,7 +58,7 @@ struct LookupScan: Sendable {
     try executor.requireReadable(scan.access)
     let context = executor.evaluation
     var found: any Operator = ListedRows([])
-    if let selection = try keys.selection(in: relation, context) {
+    if try gate?.isTrue([], context) ?? true, let selection = try keys.selection(in: relation, context) {
       executor.count(Scan(relation, keys, isOrdered: scan.direction != nil))
       found = KeyedRows(selection, at: entries ?? rows, expecting: demand.expected, executor, run)
       if let entries {

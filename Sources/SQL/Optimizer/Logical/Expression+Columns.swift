@@ -38,10 +38,9 @@ extension Expression {
     case .and, .or, .not, .isNull, .isBool, .when, .coalesce, .inSession: break
     case .call(let id, _, _) where Self.totalFunctions.contains(FunctionCatalog.function(id)?.name ?? ""): break
     case .cast(let operand, .text, _) where KeyPlanner.hasExactKeys(operand.type.kind): break
-    // Only the pattern can be wrong.
-    case .call(let id, let own, _)
-    where FunctionCatalog.operatorName(of: id)?.contains("~~") == true && !own[1].readsColumns:
-      break
+    // Only a pattern that ends in an escape is wrong.
+    case .call(let id, let own, _) where FunctionCatalog.operatorName(of: id)?.contains("~~") == true:
+      guard case .constant(.text(let pattern), _) = own[1], pattern.utf8.last != UInt8(ascii: "\\") else { return true }
     default: if !mapOperands({ .column(0, $0.type) }).isLeakproof || isVolatile { return true }
     }
     return operands.contains(where: \.mayFail)
@@ -127,4 +126,15 @@ extension Expression {
 extension [Relation.Computed] {
   /// By the ids of the columns.
   var values: [Int: Expression] { Dictionary(map { ($0.column.id, $0.value) }) { first, _ in first } }
+}
+
+extension AggregateCall {
+  /// Whether it has a result for any values of its arguments.
+  var cannotFail: Bool {
+    switch FunctionCatalog.aggregate(function)?.name {
+    case "count", "min", "max", "bool_and", "bool_or", "every": true
+    case "sum", "avg": type.kind == .int8 || type.kind == .numeric
+    default: false
+    }
+  }
 }

@@ -214,6 +214,8 @@ final class Relation {
   /// Whether it has no effects, and no row makes it fail. Then it may also run for rows that do not ask for it.
   private(set) lazy var isHarmless: Bool = {
     if case .join(let join) = operation, case .single = join.type { return false }
+    if case .group(let group) = operation, !group.aggregates.allSatisfy(\.call.cannotFail) { return false }
+    if case .window = operation { return false }
     if case .source(let source) = operation, case .common = source.operation { return false }
     return !isVolatile && !callsSession && !expressions.contains(where: \.mayFail) && inputs.allSatisfy(\.isHarmless)
   }()

@@ -127,7 +127,7 @@ extension TreeBuilder {
       read.isSubset(of: node.right.places) && (mayPrecede || read.isEmpty || tested.isSubset(of: node.right.places))
     if isPure, isOfRight || mayPrecede && read.isSubset(of: node.left.places) {
       block.relation = isOfRight ? right : left
-      for number in numbers { addSubquery(number, isOfCondition: false, to: &block) }
+      for number in numbers { addSubquery(number, isOfCondition: false, isBelowJoin: true, to: &block) }
       if isOfRight { right = block.relation } else { left = block.relation }
       return conditions
     }

@@ -100,12 +100,18 @@ extension TreeBuilder {
   /// Each one is computed a second time.
   private static var premisesMax: Int { 16 }
 
-  /// - Parameter awaited: see `Relation.Join.awaited`.
-  func addSubquery(_ number: Int, isOfCondition: Bool, behind awaited: Set<Int> = [], to block: inout Block) {
+  /// - Parameters:
+  ///   - isBelowJoin: whether one side of an outer join computes it, without the other side and the join's other conditions.
+  ///   - awaited: see `Relation.Join.awaited`.
+  func addSubquery(
+    _ number: Int, isOfCondition: Bool, isBelowJoin: Bool = false, behind awaited: Set<Int> = [], to block: inout Block
+  ) {
     var subquery = block.query.subqueries[number]
     if subquery.guards.isEmpty, !subquery.isCall {
-      // One side of an outer join may compute it, without the columns of the other.
-      let premises = block.premises(of: number).prefix { translated($0, in: block).reads(only: block.relation.ids) }
+      let premises = block.premises(of: number).prefix { premise in
+        let own = translated(premise, in: block)
+        return own.reads(only: block.relation.ids) && !(isBelowJoin && own.mayFail)
+      }
       subquery.guards = Array(premises.prefix(Self.premisesMax))
     }
     // A volatile function may write to the tables that its query reads.

@@ -123,12 +123,15 @@ struct Decorrelation: RewriteRule {
   }
 
   /// A join that tests what may fail only for the pairs whose keys agree. A row that fails the premise has NULL keys, and so no pairs.
-  private func paired(_ join: Relation.Join, _ right: Relation, under premise: Expression?) -> Unnested? {
+  private func paired(_ join: Relation.Join, _ right: Relation, under given: Expression?) -> Unnested? {
     guard let plain = Self.pulling(join, outOf: right, withFailing: true), !plain.relation.hasConditionThatMayFail,
-      premise == nil || plain.relation.isHarmless
+      given == nil || plain.relation.isHarmless
     else { return nil }
     let ids = plain.relation.ids
-    let conditions = plain.conditions.map { condition -> Expression in
+    // A condition on the left row alone may be what keeps a key from failing.
+    let (ofLeft, others) = plain.conditions.divided { $0.columnsUsed.isDisjoint(with: ids) }
+    let premise = ofLeft.reduce(given) { before, own in before.map { own.guarded(by: $0) } ?? own }
+    let conditions = others.map { condition -> Expression in
       let key = JoinKey(condition, isOfRight: ids.contains)
       guard let key, case .call = condition, !key.right.mayFail || plain.conditions.count == 1 && premise == nil else {
         return key == nil && premise == nil

@@ -25,6 +25,8 @@ struct Selectivity {
   /// By the numbers that the conditions give the columns.
   let columns: [ColumnFacts]
   let values: KnownValues
+  /// Set for a condition that must not see hidden rows. Its estimate, which EXPLAIN shows, must not tell of them either.
+  var isBehindBarrier = false
 
   /// PostgreSQL's guesses where nothing is known (`selfuncs.h`).
   static let equality = 0.005
@@ -82,7 +84,7 @@ struct Selectivity {
   }
 
   private func described(_ value: Expression) -> ExpressionStatistics? {
-    guard let first = value.columnsUsed.min() else { return nil }
+    guard !isBehindBarrier, let first = value.columnsUsed.min() else { return nil }
     return columns[first].expressions.first { own in
       guard own.expression.type.kind == value.type.kind, let position = own.expression.columnsUsed.min() else {
         return false
@@ -129,7 +131,8 @@ struct Selectivity {
       let parts = operands.map(part)
       return condition.columnsUsed.count == 1 ? min(1, parts.reduce(0, +)) : 1 - parts.reduce(1) { $0 * (1 - $1) }
     // A condition behind a barrier.
-    case .when(let clauses, .constant(.bool(false), _)?, _) where clauses.count == 1: return part(clauses[0].result)
+    case .when(let clauses, .constant(.bool(false), _)?, _) where clauses.count == 1:
+      return Selectivity(columns: columns, values: values, isBehindBarrier: true).part(clauses[0].result)
     case .inSession(_, let inner): return part(inner)
     case .inList(let operand, let elements):
       if elements.count > Self.listedMax { return listed(operand, count: elements.count) }
@@ -224,7 +227,7 @@ struct Selectivity {
   private func tried(_ condition: Expression) -> (fraction: Double, isRare: Bool)? {
     let used = condition.columnsUsed
     guard used.count == 1, let place = used.first, let column = columns[place].statistics, !column.withholdsValues,
-      let holds = values.test(of: condition)
+      !isBehindBarrier, let holds = values.test(of: condition)
     else { return nil }
     var part = 0.0
     for (value, fraction) in [(Datum.null, column.nullFraction)] + column.common.map({ ($0.value, $0.fraction) })

@@ -23,6 +23,11 @@ SELECT a, a > 0 OR b IN (SELECT v::int FROM g) FROM t
 SELECT a, a > 5 OR b::bigint IN (SELECT k / 1 FROM g), a > 5 OR nullif(b, 1) NOT IN (SELECT k / 1 FROM g WHERE k > 0) FROM t
 SELECT a, (SELECT array_agg(i.a ORDER BY i.a + o.a) FROM t i WHERE i.b::bigint = o.a AND 10 / i.b > 1) FROM t o
 SELECT o.a, i.a FROM t o LEFT JOIN t i ON i.b = o.a AND EXISTS (SELECT FROM g WHERE k = i.a - o.a + 1)
+SELECT k, a FROM g LEFT JOIN t ON a = k AND v ~ '^[0-9]+$' AND (v::int > 1 OR EXISTS (SELECT FROM t i WHERE i.b = k))
+SELECT a, CASE WHEN a = 1 THEN (SELECT sum(1e308::float8) FROM g WHERE k = a) END FROM t
+SELECT a, EXISTS (SELECT FROM g WHERE b <> 0 AND k = 2 / b) FROM t
+SELECT k, EXISTS (SELECT FROM t WHERE k <> 1 AND a = 2 / (k - 1)) FROM g
+SELECT k FROM g WHERE to_tsvector(current_setting('work_mem')::regconfig, v) @@ 'a' -- fails
 -- A row of NULLs is a row, and a missing one has no value.
 SELECT count(g.tableoid), count(g) FROM t LEFT JOIN g ON coalesce(k, 7) = a
 SELECT count(s) FROM t LEFT JOIN (SELECT) s ON a = 1
