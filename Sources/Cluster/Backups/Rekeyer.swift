@@ -55,7 +55,7 @@ package struct Rekeyer: Sendable {
   /// Whether a copy of a relation surely has the same bytes, but for its storage id.
   static func keepsRows(of relation: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
     if let table = relation.indexedTable.flatMap(catalog.anyTable),
-      table.index(relation: relation.id)?.layout(of: table).tiePosition != nil
+      table.index(relation: relation.id)?.mayHaveTies(in: table) == true
     {
       return false
     }
@@ -143,5 +143,14 @@ package struct Rekeyer: Sendable {
     if !tie.isEmpty || target.changesKeys { key = try target.relation.documentKey(for: values) }
     row.removeAll(keepingCapacity: true)
     try target.codecs.new.encode(values, into: &row, clusterVersion: clusterVersion)
+  }
+}
+
+extension IndexDescriptor {
+  /// Whether an entry may hold the document key of its row, which begins with the table's storage id (`IndexLayout`).
+  fileprivate func mayHaveTies(in table: TableDescriptor) -> Bool {
+    guard layout(of: table).tiePosition != nil else { return false }
+    if deferral.isDeferrable { return true }
+    return !nullsAreEqual && !keys.allSatisfy { key in key.column.map { table.columns[$0].isNotNull } ?? false }
   }
 }

@@ -283,6 +283,35 @@ struct BackupTests {
     #expect(try OpenSession(on: 1, of: cluster, database: "b").run("SELECT count(*) FROM u") == "300")
   }
 
+  @Test("a branch links a unique index whose keys cannot be NULL, and copies the others")
+  func uniqueIndexes() throws {
+    let cluster = try SimulatedCluster.withTable(seed: 1).0
+    func linkCount(after sql: String, branch name: String) throws -> Int {
+      try cluster.run(on: 1) { core in
+        _ = try await core.run(sql, timeout: "9s")
+        var settings = BackupService.Settings()
+        settings.copiedBytes = 0
+        let service = BackupService(on: core, settings: settings, logger: Logger(label: "backups")) { _, _ in
+          throw SQLError(.internalError, "a branch needs no destination")
+        }
+        let before = core.catalog.current.tablets.count
+        _ = try await service.branch(name, from: nil, at: nil, record: nil)
+        return core.catalog.current.tablets.count - before
+      }
+    }
+    let table = """
+      CREATE TABLE u (k int PRIMARY KEY, a int UNIQUE, b int UNIQUE, c int NOT NULL UNIQUE DEFERRABLE);
+      INSERT INTO u SELECT g, g, nullif(g, 1), g FROM generate_series(1, 50) g
+      """
+    #expect(try linkCount(after: table, branch: "first") == 1)
+    #expect(try linkCount(after: "ALTER TABLE u ALTER a SET NOT NULL", branch: "second") == 2)
+    let session = try OpenSession(on: 1, of: cluster, database: "second")
+    let error = #expect(throws: SQLError.self) { try session.run("INSERT INTO u VALUES (99, 1, 99, 99)") }
+    #expect(error?.state == .uniqueViolation)
+    try session.run("DELETE FROM u WHERE a = 1; INSERT INTO u VALUES (99, 1, NULL, 1)")
+    #expect(try session.run("SELECT k::int8 FROM u WHERE a = 1") == "99")
+  }
+
   @Test("a branch that too few replicas can link copies its rows, and leaves no tablet or file of the attempt")
   func failedLinks() throws {
     let (cluster, watch) = try SimulatedCluster.withTable(seed: 4)
