@@ -1,0 +1,1 @@
+"""Measurements of a running cluster under too much load, and with much data."""
