@@ -130,6 +130,7 @@ let modules: [Target] = [
   module("Base/Batches", ["Coding", "Values"]),
   module("Base/Histograms", ["Coding"]),
   module("Base/Runtime", ["Mutants", nio, nioPosix, logging, deque, heap]),
+  module("Base/Scheduling", ["Runtime", deque]),
   module("Base/Traces"),
   module("Base/Passwords", ["COpenSSL"]),
   module("Base/Security", ["CLibSSL", "Passwords", "Runtime", nio, logging]),
@@ -148,7 +149,9 @@ let modules: [Target] = [
   module(
     "KeyValue/Storage", ["CRocksDB", "CRocksDBFiles", "CXXHash", "Coding", "Keys", "Mutants"], settings: strictMemory),
   module("KeyValue/WriteAheadLog", ["CISAL", "Coding", "Runtime", deque, logging]),
-  module("KeyValue/Transport", ["CISAL", "Coding", "Keys", "Mutants", "Runtime", "Traces", nio, deque, logging]),
+  module(
+    "KeyValue/Transport",
+    ["CISAL", "Coding", "Keys", "Mutants", "Runtime", "Scheduling", "Traces", nio, deque, logging]),
   module(
     "KeyValue/MVCC",
     ["Batches", "CXXHash", "Coding", "Expressions", "Keys", "Operations", "Schema", "Storage", "Values", deque]),
@@ -223,7 +226,8 @@ let modules: [Target] = [
     "SQL/SQL",
     [
       "Binder", "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "Keys", "MVCC",
-      "Mutants", "Operations", "Optimizer", "Plan", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog",
+      "Mutants", "Operations", "Optimizer", "Plan", "Runtime", "Scheduling", "Schema", "SessionState", "Syntax",
+      "SystemCatalog",
       "Traces", "Values",
     ]),
 
@@ -231,7 +235,8 @@ let modules: [Target] = [
   module(
     "Cluster/Node",
     [
-      "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Raft", "Runtime", "Schema",
+      "Catalog", "Coding", "Encryption", "Keys", "Mutants", "Operations", "PlacementRules", "Raft", "Runtime",
+      "Scheduling", "Schema",
       "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ], settings: compact),
   module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
@@ -242,7 +247,8 @@ let modules: [Target] = [
     "Cluster/Backups",
     [
       "BackupFiles", "Catalog", "CatalogChanges", "Coding", "Keys", "MVCC", "Node", "Operations", "PlacementRules",
-      "Runtime", "Schema", "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog",
+      "Runtime", "Scheduling", "Schema", "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values",
+      "WriteAheadLog",
       logging,
     ], settings: compact),
   module(
@@ -271,7 +277,8 @@ let modules: [Target] = [
     "Fronts/RedisWire",
     [
       "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "Node", "Operations",
-      "Passwords", "Runtime", "Schema", "Security", "Tablet", "Transactions", "Transport", "Values", nio, nioPosix,
+      "Passwords", "Runtime", "Scheduling", "Schema", "Security", "Tablet", "Transactions", "Transport", "Values", nio,
+      nioPosix,
       deque,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
@@ -295,7 +302,8 @@ let modules: [Target] = [
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Encryption", "Executor",
       "Histograms", "Keys", "Mutants", "Node", "Operations", "Passwords", "PlacementRules", "PostgresWire", "RedisWire",
-      "Runtime", "SQL", "Schema", "Security", "SessionState", "Standby", "Storage", "Subscriptions", "Tablet",
+      "Runtime", "SQL", "Scheduling", "Schema", "Security", "SessionState", "Standby", "Storage", "Subscriptions",
+      "Tablet",
       "TraceExport", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging,
       yams,
     ], settings: cold),
@@ -306,7 +314,8 @@ let modules: [Target] = [
     "Verification/Simulation",
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Checkers", "Coding", "Executor", "Keys",
-      "Node", "Operations", "Raft", "RedisWire", "Runtime", "SQL", "Schema", "SessionState", "Standby", "Storage",
+      "Node", "Operations", "Raft", "RedisWire", "Runtime", "SQL", "Scheduling", "Schema", "SessionState", "Standby",
+      "Storage",
       "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ], settings: compact),
   module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", "RedisClient", yams], settings: cold),
@@ -329,6 +338,7 @@ let suites: [Target] = [
   suite("Base/ValuesTests", ["Coding", "Values"]),
   suite("Base/KeysTests", ["Keys", "TestSupport", "Values"], settings: strict),
   suite("Base/RuntimeTests", ["Runtime"]),
+  suite("Base/SchedulingTests", ["Runtime", "Scheduling"]),
   suite("Base/TracesTests", ["Traces"]),
   suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
@@ -383,7 +393,8 @@ let suites: [Target] = [
     "Verification/SimulationTests",
     [
       "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
-      "RedisWire", "Runtime", "Schema", "Simulation", "Tablet", "TestSupport", "Traces", "Transport", "Values", logging,
+      "RedisWire", "Runtime", "Scheduling", "Schema", "Simulation", "Tablet", "TestSupport", "Traces", "Transport",
+      "Values", logging,
     ]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
   suite(

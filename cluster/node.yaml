@@ -52,3 +52,4 @@ history_hold_max: 86400        # seconds for which an open snapshot, a cursor or
 copy_mib_per_second: 64        # what the node sends and fetches of data for new replicas
 scrub_interval: 86400          # seconds between two passes over all stores that look for damage, at 4 MiB/s
 connections_max: 10000         # SQL clients at once, and as many of Redis; fewer where ulimit -n is low, of which the node keeps a third
+admission_queue_max: 1000      # statements of one database that may wait on an overloaded node; further ones get an error

@@ -141,6 +141,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses connections"
           description: Use a connection pool, or raise connections_max.
+      - alert: ApusOverloaded
+        expr: increase(apus_admission_refused_total[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses statements of database {{ $labels.database }}"
+          description: Its queue is full. sys.queues and sys.statements show the load; lessen it, or add nodes.
   - name: apus-security
     rules:
       - alert: ApusCertificateExpiresSoon

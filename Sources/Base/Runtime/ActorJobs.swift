@@ -3,11 +3,13 @@
 /// A job runs with its loop as the task executor. If its task prefers another loop, Swift takes every `await` for a change of
 /// executors and enqueues the task again, even within one actor. Other jobs would run in between, for example between an actor's
 /// check and the `withCheckedContinuation` that relies on it. So a task that enqueues itself goes on before any other job.
-final class ActorJobs {
+package final class ActorJobs {
   private var running: UInt?
   private var continued: UnownedJob?
 
-  func run(_ job: UnownedJob, on loop: some Loop) {
+  package init() {}
+
+  package func run(_ job: UnownedJob, on loop: some Loop) {
     running = Self.address(of: job)
     var next: UnownedJob? = job
     while let job = next {
@@ -18,7 +20,7 @@ final class ActorJobs {
   }
 
   /// Takes the job if it is the one that is running. Call it on the loop only.
-  func continues(with job: UnownedJob) -> Bool {
+  package func continues(with job: UnownedJob) -> Bool {
     guard running == Self.address(of: job) else { return false }
     continued = job
     return true

@@ -5,6 +5,7 @@ import Keys
 import Logging
 import MVCC
 import Node
+import Scheduling
 import Schema
 import SessionState
 import Transactions
@@ -306,6 +307,7 @@ extension BackupService {
   ) async throws -> Gateway.Exported? {
     var file = next.take()
     while !ranges.isEmpty, next == nil, file?.bytes.count ?? 0 < settings.fileBytes {
+      await node.scheduler.awaitBackgroundTurn()
       let batch = try await gateway.export(firstOf: &ranges, since: since, at: time)
       if batch.bytes.isEmpty, !batch.isWhole { continue }
       if file == nil {

@@ -6,6 +6,7 @@ import Mutants
 import PlacementRules
 import Raft
 import Runtime
+import Scheduling
 import Schema
 import Storage
 import Synchronization
@@ -30,6 +31,7 @@ package final class NodeCore: Sendable {
   private let verifier: PeerVerifier
   package var nodeOfFormerCluster: NodeID? { verifier.nodeOfFormerCluster }
   package let runtime: Runtime
+  package let scheduler: Scheduler
   package let clock: HybridClock
   package let log: WriteAheadLog
   /// What was found broken or torn when the log was opened.
@@ -108,9 +110,12 @@ package final class NodeCore: Sendable {
     try runtime.files.createDirectory(tabletDirectory)
     try runtime.files.syncDirectory(configuration.dataDirectory)
     let reachedTime = try ReachedTime(directory: configuration.dataDirectory, files: runtime.files)
+    let scheduler = Scheduler(runtime, queueLengthMax: configuration.queueLengthMax)
+    // The node's own computations go through the threads' queue, too.
+    runtime.queries = scheduler.threads.makeLoops()
     let core = NodeCore(
       configuration, folderLock: folderLock, identity: identity, folders: folders, reserve: reserve, runtime: runtime,
-      log: opened.log, recovery: opened.recovered, reachedTime: reachedTime, engine: engine,
+      scheduler: scheduler, log: opened.log, recovery: opened.recovered, reachedTime: reachedTime, engine: engine,
       tabletDirectory: tabletDirectory,
       logger: logger, fatal: fatal)
     try await core.run()
@@ -130,7 +135,7 @@ package final class NodeCore: Sendable {
 
   private init(
     _ configuration: NodeCoreConfiguration, folderLock: any FileLock, identity: NodeIdentityFile, folders: FolderRecord,
-    reserve: DiskReserve, runtime: Runtime, log: WriteAheadLog,
+    reserve: DiskReserve, runtime: Runtime, scheduler: Scheduler, log: WriteAheadLog,
     recovery: LogRecovery, reachedTime: ReachedTime, engine: any StorageEngine, tabletDirectory: String, logger: Logger,
     fatal: @escaping @Sendable (String) -> Void
   ) {
@@ -141,6 +146,7 @@ package final class NodeCore: Sendable {
     self.reserve = reserve
     folderWorker = runtime.blocking.makeWorker(named: "folders")
     self.runtime = runtime
+    self.scheduler = scheduler
     self.log = log
     self.recovery = recovery
     self.logger = logger
@@ -167,7 +173,7 @@ package final class NodeCore: Sendable {
     self.verifier = verifier
     let transport = Transport(
       identity: identity.identity, runtime: runtime, loop: runtime.loops[0], clock: clock,
-      settings: configuration.transport,
+      settings: configuration.transport.admitting(by: scheduler, on: runtime.loops[0], catalog),
       logger: logger, address: configuration.advertise, peerSaidAddress: { members.introduced($0, at: $1) },
       folders: FolderProgress(
         own: { folders.progress(with: log.syncedSequence) },

@@ -2,6 +2,7 @@ import Catalog
 import Encryption
 import Keys
 import Runtime
+import Scheduling
 import Schema
 import Tablet
 import Transactions
@@ -39,6 +40,8 @@ package struct NodeCoreConfiguration: Sendable {
   package var reserveBytes = 64 << 20
   /// Nil for a plain node. The node's engine has to use its `fileKeys`.
   package var encryption: DirectoryKeys?
+  /// How many statements of one database may wait for admission.
+  package var queueLengthMax = Scheduler.standardQueueLengthMax
   package var tablets = TabletSettings()
   package var log = WriteAheadLog.Settings()
   package var transport = TransportSettings()

@@ -35,6 +35,7 @@ package actor ClientConnection {
   var nextEffect = 0
   /// Whether that one was tried at once, and has to wait.
   var mustWait = false
+  private var turn = StatementTurn()
 
   // Input
   private var inputWaiter: CheckedContinuation<Void, Never>?
@@ -95,6 +96,8 @@ package actor ClientConnection {
         isBetweenMessages = true
         await waitForInput()
         isBetweenMessages = false
+      } else if let message = turn.queued {
+        await awaitAdmission(of: message)
       } else {
         await carryOut()
       }
@@ -103,18 +106,40 @@ package actor ClientConnection {
   }
 
   /// Deals with what has arrived, as far as nothing has to wait.
-  /// - Returns: false where something has to: it stands in `effects`.
+  /// - Returns: false where something has to: it stands in `effects`, or in `turn`.
   private func serveAtOnce() -> Bool {
     while effects.isEmpty || carryOutAtOnce() {
-      guard !isOver, !mustEnd, let message = takeMessage() else { return true }
+      guard !isOver, !mustEnd, let message = turn.queued.take() ?? takeMessage() else { return true }
       idleTimer.take()?.cancel()
+      if turn.subject(of: message, in: machine.phase) != nil {
+        turn.isAdmitted = session?.admitAtOnce() ?? true
+        guard turn.isAdmitted else {
+          turn.queued = message
+          return false
+        }
+      }
       if case .request(.bind(let bind)) = message, answerRound(of: bind) {
+        turn.isAdmitted = false
         if decoder.bufferedBytes == 0 { return true }
       } else {
         machine.received(message, effects: &effects)
+        turn.passed(message)
       }
     }
     return false
+  }
+
+  private func awaitAdmission(of message: FrontendMessage) async {
+    guard let session, let subject = turn.subject(of: message, in: machine.phase) else { return }
+    do throws(SQLError) {
+      try await session.admit(subject)
+      turn.isAdmitted = true
+    } catch {
+      turn.queued = nil
+      // As after any Parse that fails, a later Bind must not run the statement before.
+      if case .request(.parse("", _, _)) = message { await session.close(statement: "") }
+      machine.refused(message, with: error, effects: &effects)
+    }
   }
 
   /// Ends the connection if the next message takes longer.

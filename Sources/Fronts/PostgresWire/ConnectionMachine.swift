@@ -307,6 +307,13 @@ extension ConnectionMachine {
     }
   }
 
+  /// A query or an extended request fails before the session is asked to run it.
+  package mutating func refused(_ message: FrontendMessage, with error: SQLError, effects: inout [Effect]) {
+    if phase == .closed { return }
+    if case .query = message { phase = .simpleQuery } else { phase = .extended }
+    failed(error, effects: &effects)
+  }
+
   /// Sync failed: the implicit transaction did not commit.
   package mutating func syncFailed(_ error: SQLError, effects: inout [Effect]) {
     if phase == .closed { return }

@@ -1,6 +1,7 @@
 import Node
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import Transactions
 import Values
@@ -9,6 +10,7 @@ import Values
 final class RedisServices: Sendable {
   let plane: any DataPlane
   let runtime: Runtime
+  let scheduler: Scheduler
   let circumstances: Circumstances
   let counters = RedisCounters()
   let databases: Databases
@@ -20,6 +22,7 @@ final class RedisServices: Sendable {
 
   init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
     (plane, runtime) = (node.gateway, node.runtime)
+    scheduler = node.scheduler
     circumstances = Circumstances(clock: node.clock, random: runtime.random)
     databases = Databases(plane, runtime: runtime, define: define)
     peers = Peers(node.transport, plane: plane, loop: runtime.loops[0])

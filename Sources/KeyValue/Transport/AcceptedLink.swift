@@ -1,5 +1,6 @@
 import Keys
 import Runtime
+import Scheduling
 import Traces
 
 /// A connection that a peer dialed: its posts and requests come in, our answers go out.
@@ -193,13 +194,36 @@ final class AcceptedLink: @unchecked Sendable {
     guard let handler = core.handlers.request(frame.selector) else {
       return respond(frame.id, .refused, Array("there is no service \(frame.selector)".utf8))
     }
+    guard let queue = core.settings.admissionQueue(frame.selector, DatabaseTag(ofCall: frame.id)),
+      !queue.admitsAtOnce(.continuing)
+    else { return begin(frame, from: node, by: handler, in: span, queued: nil) }
+    let context = register(frame)
+    let waiter = queue.enqueue(.continuing) { [self] verdict in
+      guard verdict == .admitted else { return }
+      guard let span else { return begin(frame, from: node, by: handler, in: nil, queued: context) }
+      span.asCurrent { self.begin(frame, from: node, by: handler, in: span, queued: context) }
+    }
+    // Only this link cancels the request, so that happens on the queue's loop.
+    context.onCancel { waiter.withdraw() }
+  }
+
+  private func register(_ request: Frame) -> RequestContext {
+    let (deadline, overflow) = core.now.addingReportingOverflow(request.argument)
+    let context = RequestContext(deadlineNanoseconds: overflow ? .max : deadline)
+    running[request.id] = context
+    return context
+  }
+
+  /// - Parameter queued: the context of a request that has waited for admission.
+  private func begin(
+    _ frame: Frame, from node: NodeID, by handler: Handlers.Request, in span: TraceSpan?, queued: RequestContext?
+  ) {
     if let answer = handler.answerAtOnce(from: node, frame.payload), answer.count <= core.settings.payloadBytesMax {
       span?.end()
+      if let queued { return finished(frame.id, queued, .answer(answer)) }
       return respond(frame.id, .answer, answer)
     }
-    let (deadline, overflow) = core.now.addingReportingOverflow(frame.argument)
-    let context = RequestContext(deadlineNanoseconds: overflow ? .max : deadline)
-    running[frame.id] = context
+    let context = queued ?? register(frame)
     let (id, core) = (frame.id, core)
     handler.run(from: node, frame.payload, context: context) { [self] outcome in
       span?.end()

@@ -399,7 +399,7 @@ final class PeerLink: @unchecked Sendable {
   private func write(_ call: OutgoingCall, on stream: FrameStream) {
     let now = core.now
     let left = call.deadlineNanoseconds > now ? call.deadlineNanoseconds - now : 0
-    call.id = nextCallID
+    call.id = call.database.callID(nextCallID)
     nextCallID += 1
     call.writtenAfterFlushes = stream.flushes
     calls[call.id] = call

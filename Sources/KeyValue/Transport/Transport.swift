@@ -1,6 +1,7 @@
 import Keys
 import Logging
 import Runtime
+import Scheduling
 import Traces
 
 /// Messages between the nodes of a cluster: posts that may be lost, and calls that are answered.
@@ -179,6 +180,7 @@ package final class Transport: @unchecked Sendable {
     let call = OutgoingCall(
       node: node, service: service, payload: payload, deadlineNanoseconds: overflow ? .max : deadline,
       isObsolete: isObsolete)
+    if core.settings.tagsCalls() { call.database = .current }
     let span = core.settings.tracing?.clientSpan(of: service, at: node.rawValue)
     if let span, carriesContext(call) { (call.payload, call.isTraced) = (span.context.bytes + payload, true) }
     let answer = await withTaskCancellationHandler {

@@ -1,4 +1,5 @@
 import Keys
+import Scheduling
 
 /// Limits and times of a `Transport`. The defaults suit a cluster whose nodes are milliseconds apart.
 package struct TransportSettings: Sendable {
@@ -37,6 +38,10 @@ package struct TransportSettings: Sendable {
   package var repeatsOneIn: UInt64 = 0
   /// Nil on a node that records no spans.
   package var tracing: CallTracing?
+  /// The queue in which a peer's request waits to begin; nil for one that never waits. Asked on the transport's loop.
+  package var admissionQueue: @Sendable (_ service: UInt8, DatabaseTag) -> AdmissionQueue? = { _, _ in nil }
+  /// Whether calls say which database they are for.
+  package var tagsCalls: @Sendable () -> Bool = { false }
 
   package init() {}
 }

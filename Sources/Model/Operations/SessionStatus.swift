@@ -23,6 +23,7 @@ package struct SessionStatus: Hashable, Sendable {
   package var progress: WorkProgress?
   package var advisoryLocks: [AdvisoryLock] = []
   package var tableLocks: [TableLock] = []
+  package var awaitsAdmission = false
 
   /// As PostgreSQL's `track_activity_query_size`.
   package static let queryBytesMax = 1024
@@ -96,6 +97,8 @@ extension ByteWriter {
         writer.write(lock.isGranted)
       }
     }
+    guard clusterVersion >= ClusterVersion.admission, sessions.contains(where: \.awaitsAdmission) else { return }
+    for session in sessions { write(session.awaitsAdmission) }
   }
 }
 
@@ -120,6 +123,8 @@ extension ByteReader {
         return TableLock(table, mode, isGranted: try reader.readBool())
       }
     }
+    if isAtEnd { return sessions }
+    for index in sessions.indices { sessions[index].awaitsAdmission = try readBool() }
     return sessions
   }
 }

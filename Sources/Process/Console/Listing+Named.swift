@@ -51,10 +51,13 @@ extension Listing {
       query: """
         SELECT *, date_part('epoch', now() - state_change) AS state_seconds,
           date_part('epoch', now() - transaction_start) AS transaction_seconds
-        FROM sys.sessions WHERE $1 = '' OR $1 = 'busy' AND state <> 'idle' OR $1 = 'locks' AND (waits_for IS NOT NULL OR blocks > 0)
+        FROM sys.sessions WHERE $1 = '' OR $1 = 'busy' AND state <> 'idle' OR $1 = 'locks' AND (waits_for <> 'admission' OR blocks > 0)
         """, arguments: ["only"],
       searched: ["pid", "role_name", "database", "application_name", "client_address", "state", "query"],
       order: "blocks DESC, transaction_start, pid"),
+    "queues": Listing(
+      query: "SELECT * FROM sys.queues WHERE waiting + waiting_for_thread + refused > 0",
+      order: "waiting DESC, refused DESC, node, source, database"),
     "jobs": Listing(
       query: "SELECT *, date_part('epoch', now() - start) AS seconds FROM sys.jobs", order: "start, node, pid"),
     "slots": Listing(

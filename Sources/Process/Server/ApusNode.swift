@@ -108,6 +108,7 @@ package final class ApusNode: Sendable {
     for name in configuration.faultSwitches {
       logger.warning("a fault switch for tests is on", metadata: ["switch": "\(name)"])
     }
+    core.queueLengthMax = configuration.admissionQueueMax
     core.hasJoined = configuration.hasJoined
     core.replicationFactor = configuration.replicationFactor
     core.moves.nodeDeadAfterNanoseconds = UInt64(configuration.nodeDeadAfterSeconds) * 1_000_000_000
@@ -194,7 +195,8 @@ package final class ApusNode: Sendable {
     let changes = ChangeService(on: node, logger: logger)
     limits.replication = changes
     limits.clusterNumber = node.identity.cluster.high
-    let sessions = SQLSessionFactory(dataPlane: node.gateway, runtime: runtime, limits: limits)
+    let sessions = SQLSessionFactory(
+      dataPlane: node.gateway, runtime: node.runtime, scheduler: node.scheduler, limits: limits)
     changes.upkeep.start(sessions.registry)
     let passwords = gatekeeper.map { PasswordChecker(for: $0, runtime: runtime) }
     var redis = RedisServer.Settings(

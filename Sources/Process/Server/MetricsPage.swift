@@ -67,6 +67,9 @@ struct MetricsPage {
       "apus_raft_frames_total", "Frames of Raft messages to other nodes.", Double(tablets.reduce(0) { $0 + $1.frames }))
     page.counter(
       "apus_raft_messages_total", "Raft messages to other nodes.", Double(tablets.reduce(0) { $0 + $1.messages }))
+    page.counter(
+      "apus_election_timeouts_total", "Campaigns that replicas here began because they heard no leader.",
+      Double(tablets.reduce(0) { $0 + $1.electionTimeouts }))
     page.gauge(
       "apus_replicas_damaged", "Replicas here that wait for a copy from their peers.",
       Double(await node.tablets.rebuildCount))
@@ -143,6 +146,7 @@ struct MetricsPage {
       "apus_sql_lifted_statements_total", "Statements sent as text that ran with a cached plan for other literals.",
       Double(sessions.liftedRuns))
     addStatements(to: &page)
+    addQueues(to: &page)
     page.counter(
       "apus_log_lines_dropped_total", "Lines of the node's log that could not be written.", Double(droppedLogLines))
 
@@ -242,6 +246,20 @@ struct MetricsPage {
     page.gauge("apus_encryption_old_key_bytes", "The same under an old key.", Double(status.oldKeyBytes))
   }
 
+  private func addQueues(to page: inout Page) {
+    let queues = node.queueReports
+    func add(_ name: String, _ help: String, _ value: (QueueReport) -> Double) {
+      page.begin(name, help, name.hasSuffix("_total") ? "counter" : "gauge")
+      for queue in queues {
+        page.sample(name, value(queue), [("source", queue.source), ("database", Page.escaped(queue.database))])
+      }
+    }
+    add("apus_admission_waiting", "Statements and requests that wait to begin.") { Double($0.waiting) }
+    add("apus_admission_wait_seconds_total", "How long they have waited.") { Double($0.waitedNanoseconds) / 1e9 }
+    add("apus_admission_refused_total", "Statements that found their queue full.") { Double($0.refused) }
+    add("apus_query_threads_waiting", "Queries that wait for a query thread.") { Double($0.waitingForThread) }
+  }
+
   private func addSlots(to page: inout Page) {
     let slots = node.catalogReplica.slots.values.sorted { $0.name < $1.name }
     page.gauge(
@@ -283,6 +301,19 @@ struct MetricsPage {
 /// Lines of the exposition format.
 private struct Page {
   var text = ""
+
+  /// A name that a user has chosen, as the value of a label.
+  static func escaped(_ name: String) -> String {
+    var result = ""
+    for scalar in name.unicodeScalars {
+      switch scalar {
+      case "\n": result += "\\n"
+      case "\"", "\\": result += "\\\(scalar)"
+      default: result.unicodeScalars.append(scalar)
+      }
+    }
+    return result
+  }
 
   mutating func begin(_ name: String, _ help: String, _ type: String) {
     text += "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"

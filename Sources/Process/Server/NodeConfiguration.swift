@@ -2,6 +2,7 @@ import Keys
 import Logging
 import Node
 import Runtime
+import Scheduling
 import SessionState
 import Tablet
 import Transport
@@ -98,6 +99,7 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var scrubIntervalSeconds = TabletSettings().scrubTicks.later / TabletSettings().ticksPerSecond
   /// Clients at once.
   package var connectionsMax = 10_000
+  package var admissionQueueMax = Scheduler.standardQueueLengthMax
 
   package init() {}
 }
@@ -262,6 +264,9 @@ extension NodeConfiguration {
     },
     number("connections_max", "SQL clients at once, and as many Redis clients.", 1...1_000_000) {
       $0.connectionsMax = $1
+    },
+    number("admission_queue_max", "Statements of one database that may wait on an overloaded node.", 1...1_000_000) {
+      $0.admissionQueueMax = $1
     },
   ]
 

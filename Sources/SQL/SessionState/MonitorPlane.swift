@@ -12,6 +12,8 @@ package protocol MonitorPlane: Sendable {
 
   func events() async -> [NodeEvent]
 
+  func queues() async -> [QueueReport]
+
   /// Of the relations that sessions have used lately.
   func load() async -> [TableID: RelationLoad]
 

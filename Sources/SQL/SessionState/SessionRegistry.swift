@@ -30,6 +30,7 @@ package final class SessionActivity: Sendable {
     /// Oldest first.
     var tableLocks: [TableLock] = []
     var progress: WorkProgress?
+    var awaitsAdmission = false
     var counts = SessionCounts(sessions: 1, open: 1)
     var idleInTransactionMicroseconds: UInt64 = 0
   }
@@ -58,6 +59,7 @@ package final class SessionActivity: Sendable {
       ($0.key.space, $0.key.number) < ($1.key.space, $1.key.number)
     }
     status.tableLocks = now.tableLocks
+    status.awaitsAdmission = now.awaitsAdmission
     if let table = now.changedTable.map({ TableID($0) }),
       !now.tableLocks.contains(TableLock(table, now.lockMode, isGranted: true))
     {
@@ -81,6 +83,8 @@ package final class SessionActivity: Sendable {
       state.applicationName = applicationName
     }
   }
+
+  package func awaitsAdmission(_ waits: Bool) { state.withLock { $0.awaitsAdmission = waits } }
 
   /// Its times end at its last change of state.
   package var counts: SessionCounts {

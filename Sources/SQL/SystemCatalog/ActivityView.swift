@@ -42,6 +42,8 @@ package enum ActivityView {
       let event: (type: String, name: String)? =
         if session.state != SessionActivity.State.active.rawValue {
           ("Client", "ClientRead")
+        } else if session.awaitsAdmission {
+          ("IPC", "Admission")
         } else if transaction?.wait != nil {
           ("Lock", "transactionid")
         } else if session.changedTable != nil {

@@ -8,7 +8,7 @@ import Values
 /// What the sessions and jobs of all live nodes do. Unlike PostgreSQL's views of the same facts, these also answer while the catalog has no
 /// leader.
 enum WorkViews {
-  static let all = [statements, sessions, jobs, slots]
+  static let all = [statements, sessions, queues, jobs, slots]
 
   private static let statements = VirtualTable(
     schema: "sys", name: "statements", oid: 15_047,
@@ -44,14 +44,33 @@ enum WorkViews {
     let waits = SessionWaits(sessions, await transactions) { input.facts.record(ofDatabase: $0) }
     return sessions.map { session -> Row in
       let wait = waits.bySession[session.processID]
+      let reason: String? = session.awaitsAdmission ? "admission" : wait?.kind.rawValue
       return [
         .int4(session.processID), .figure(ProcessID.node(of: session.processID)), .text(session.user),
         .text(session.database), .text(session.applicationName), .words(session.clientAddress), .text(session.state),
         ActivityView.time(session.start), ActivityView.time(session.transactionStart),
-        ActivityView.time(session.stateChange), .text(session.query), .words(wait?.kind.rawValue),
+        ActivityView.time(session.stateChange), .text(session.query), .words(reason),
         .words(wait?.table.flatMap(names.name)),
         .array(ArrayValue((wait?.blockers ?? []).map { .int4($0) }, of: .int4)),
         .figure(waits.waiterCount(of: session.processID)),
+      ]
+    }
+  }
+
+  private static let queues = VirtualTable(
+    schema: "sys", name: "queues", oid: 15_051,
+    columns: [
+      ("node", .int8), ("source", .text), ("database", .text), ("waiting", .int8), ("waiting_for_thread", .int8),
+      ("refused", .int8), ("waited_seconds", .float8),
+    ]
+  ) { input in
+    let queues = await input.registry.monitor?.queues() ?? []
+    return queues.sorted { $0.node < $1.node }.map { queue -> Row in
+      let database: Datum = queue.database.isEmpty ? .null : .text(queue.database)
+      let seconds = Double(queue.waitedNanoseconds) / 1e9
+      return [
+        .figure(queue.node), .text(queue.source), database, .figure(queue.waiting), .figure(queue.waitingForThread),
+        .figure(queue.refused), .float8(seconds),
       ]
     }
   }

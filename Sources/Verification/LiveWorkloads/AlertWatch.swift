@@ -113,7 +113,7 @@ package final class AlertWatch: Sendable {
 
   /// With the labels and the series `up` that Prometheus adds.
   private func scrape(_ node: Int) -> Scrape {
-    let (page, target) = (page(of: node), "job=\"apus\",instance=\"\(node)\"")
+    let (page, target) = (cluster.metrics(of: node), "job=\"apus\",instance=\"\(node)\"")
     var scrape = ["up{\(target)}": page == nil ? "0" : "1"]
     for line in page?.utf8.split(separator: UInt8(ascii: "\n")) ?? [] where line.first != UInt8(ascii: "#") {
       let words = Substring(line).split(separator: " ")
@@ -123,21 +123,5 @@ package final class AlertWatch: Sendable {
       scrape["\(name){\(target)\(labels.isEmpty ? "" : ",")\(labels)}"] = String(words[1])
     }
     return scrape
-  }
-
-  /// Nil where the node does not answer within two seconds.
-  private func page(of node: Int) -> String? {
-    guard let socket = LinkProxy.connect(to: cluster.httpPort(of: node)) else { return nil }
-    defer { close(socket) }
-    var limit = timeval(tv_sec: 2, tv_usec: 0)
-    setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-    let request = "GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
-    send(socket, request, request.utf8.count, Int32(MSG_NOSIGNAL))
-    var (buffer, page) = ([UInt8](repeating: 0, count: 1 << 16), [UInt8]())
-    while case let count = recv(socket, &buffer, buffer.count, 0), count != 0 {
-      guard count > 0 else { return nil }
-      page += buffer[..<count]
-    }
-    return page.starts(with: "HTTP/1.1 200".utf8) ? String(decoding: page, as: UTF8.self) : nil
   }
 }

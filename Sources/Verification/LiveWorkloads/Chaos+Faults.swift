@@ -88,6 +88,7 @@ extension Chaos {
     case .failingSyncs: try failDisk(of: node, in: "fsync,fdatasync", workload)
     case .stalledDisk: try delaySyncs(of: node, by: .seconds(3_600), workload)
     case .slowDisk: try delaySyncs(of: node, by: .milliseconds(500), workload)
+    case .flood, .starvedCPU: try overload(node, isStarved: fault == .starvedCPU, workload)
     case .flippedBits:
       try stopAndStart(node)
       for file in files(of: node, ending: ["sst"]) { try changeByte(of: file) }
@@ -138,6 +139,32 @@ extension Chaos {
     try cluster.node(node, "kill")
     try cluster.node(node, "start")
     try wait(workload, "the clock of node \(node) is right", limit: .seconds(60))
+  }
+
+  // MARK: Load
+
+  /// The node has to keep its tablets and its clients, and to serve the workloads' database in time.
+  private mutating func overload(_ node: Int, isStarved: Bool, _ workload: WorkloadRun) throws {
+    let flood = try ClientFlood(at: node, of: cluster)
+    defer { flood.stop() }
+    let timeoutsBefore = try cluster.sum(ofMetric: "apus_election_timeouts_total")
+    say("node \(node) is flooded\(isStarved ? ", and runs for a quarter of the time" : "")")
+    _ = workload.takeLongestGap()
+    flood.start()
+    let end = ContinuousClock.now + .seconds(10)
+    while ContinuousClock.now < end {
+      if isStarved { cluster.signal(node, SIGSTOP) }
+      usleep(30_000)
+      if isStarved { cluster.signal(node, SIGCONT) }
+      usleep(10_000)
+    }
+    try waitInTime(workload, profile.budget)
+    try awaitAlert(of: node)
+    let tally = flood.stop()
+    let timeouts = Int(try cluster.sum(ofMetric: "apus_election_timeouts_total") - timeoutsBefore)
+    say("the flood is over: \(tally.answered) answers, \(tally.refused) refusals, \(timeouts) election timeouts")
+    problems += tally.failures.sorted().map { "a client of the flood got: \($0)" }
+    if timeouts > 0 { problems.append("load alone caused \(timeouts) election timeouts") }
   }
 
   // MARK: Links

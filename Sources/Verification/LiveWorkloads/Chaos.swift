@@ -9,7 +9,7 @@ package struct Chaos {
   package let profile: ChaosProfile
   var generator: SeededGenerator
   let clock = ContinuousClock.now
-  private var problems: [String] = []
+  var problems: [String] = []
   private var write: (String) -> Void = { _ in }
   let proxy: LinkProxy
   /// Where one of the faults is a full disk.
@@ -31,6 +31,9 @@ package struct Chaos {
       Dictionary(uniqueKeysWithValues: numbers.map { ($0, (cluster.linkPort(of: $0), cluster.nodePort(of: $0))) }))
     self.cluster.environment["APUS_MEMBERS"] = numbers.map { "\($0)=127.0.0.1:\(cluster.linkPort(of: $0))" }
       .joined(separator: ",")
+    if profile.faults.contains(.flood) || profile.faults.contains(.starvedCPU) {
+      self.cluster.environment["APUS_ADMISSION_QUEUE_MAX"] = "\(ClientFlood.queueLengthMax)"
+    }
     guard profile.checksAlerts else { return }
     // Each node has data that a fault can meet, and reads it soon.
     self.cluster.environment["APUS_REPLICATION_FACTOR"] = "\(min(7, (profile.nodes - 1) | 1))"

@@ -38,6 +38,10 @@ package enum ChaosFault: String, CaseIterable, Sendable, Codable {
   case slowDisk = "slow-disk"
   /// A byte of each store of a running node changes, and another node loses its disk.
   case flippedBits = "flipped-bits"
+  /// More SQL and Redis clients of another database than a node's queues hold.
+  case flood
+  /// The same, while the node runs for a quarter of the time, as under a container's quota.
+  case starvedCPU = "starved-cpu"
 
   /// The alert of `cluster/monitoring/alerts.yml` that names it; nil for a fault that does not last.
   package var alert: String? {
@@ -52,6 +56,7 @@ package enum ChaosFault: String, CaseIterable, Sendable, Codable {
     case .fullDisk: "ApusDiskFull"
     case .stalledDisk: "ApusDiskStalled"
     case .slowDisk: "ApusDiskSlow"
+    case .flood, .starvedCPU: "ApusOverloaded"
     }
   }
 }

@@ -6,6 +6,7 @@ import Logging
 import Node
 import RedisWire
 import Runtime
+import Scheduling
 import Schema
 import Storage
 import Synchronization
@@ -43,6 +44,8 @@ package final class SimulatedCluster {
   package var payloadBytesMax = TransportSettings().payloadBytesMax
   /// One in so many messages between nodes is delivered twice; 0 for none.
   package var repeatsOneIn: UInt64 = 0
+  /// How many statements of one database may wait on a node.
+  package var queueLengthMax = Scheduler.standardQueueLengthMax
   /// Of the nodes that record spans.
   package var tracing: [Int: CallTracing] = [:]
 
@@ -108,6 +111,7 @@ package final class SimulatedCluster {
       sqlAddress: Address(host: "node\(node)", port: 5433), httpAddress: Address(host: "node\(node)", port: 8433),
       members: members)
     configuration.versions = versions[node] ?? configuration.versions
+    configuration.queueLengthMax = queueLengthMax
     configuration.reserveBytes = 256 << 10
     configuration.folderRecordNanoseconds = 200_000_000
     configuration.tablets.memtableBytesMax = 4 << 10

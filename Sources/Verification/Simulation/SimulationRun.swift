@@ -80,6 +80,7 @@ package struct SimulationRun {
       drawn.families += [.merge, .ruleChange, .stepCrash]
     }
     if settings.families == nil { drawn.families += [.secondProcess, .neighbour].filter { _ in chance.oneIn(4) } }
+    if settings.families == nil, chance.oneIn(6) { drawn.families.append(.overload) }
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)

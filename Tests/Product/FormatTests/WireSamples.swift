@@ -261,7 +261,13 @@ extension Sample {
     report.links = [.init(peer: NodeID(3), isConnected: true, roundTripNanoseconds: 9, clockOffsetMicroseconds: -4)]
     report.backups = [BackupWork(kind: .restore, phase: "p", start: 1, doneBytes: 2, totalBytes: 3)]
     let event = NodeEvent(node: NodeID(2), time: 7, level: "info", message: "m", fields: ["tablet": "1"])
+    var queue = QueueReport(node: NodeID(2), source: "sql", database: "d")
+    queue.waiting = 1
+    queue.waitingForThread = 2
+    queue.refused = 3
+    queue.waitedNanoseconds = 4
     return try [
+      Sample("queue report", queue, write: { $1.write(to: &$0) }, read: { try QueueReport(from: &$0) }),
       Sample("round trips", trips, write: { $1.write(to: &$0) }, read: { try RoundTripSample(from: &$0) }),
       Sample("relation load", load, write: { $1.write(to: &$0) }, read: { try RelationLoad(from: &$0) }),
       Sample("node report", report, write: { $1.write(to: &$0) }, read: { try NodeReport(from: &$0) }),

@@ -23,6 +23,9 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
   var runnableIndex: Int?
   private(set) var isDead = false
   private var isPaused = false
+  /// How long each job keeps the loop busy, in true time.
+  var jobNanoseconds: UInt64 = 0
+  private var isComputing = false
 
   init(world: SimulatedWorld, node: Int, number: Int, clock: SimulatedClock) {
     self.world = world
@@ -68,13 +71,27 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
     // A dead node's tasks stay suspended for ever, as its memory is gone.
     if isDead { return world.graveyard.append(work) }
     queue.append(work)
-    if runnableIndex == nil, !isPaused { world.makeRunnable(self) }
+    wake()
+  }
+
+  private func wake() {
+    if runnableIndex == nil, !isPaused, !isComputing, !queue.isEmpty { world.makeRunnable(self) }
+  }
+
+  private func compute() {
+    isComputing = true
+    world.makeIdle(self)
+    world.schedule(afterTrue: jobNanoseconds) { [self] in
+      isComputing = false
+      wake()
+    }
   }
 
   /// Runs the oldest work.
   func runNext() {
     guard let work = queue.popFirst() else { return }
     if queue.isEmpty { world.makeIdle(self) }
+    if jobNanoseconds > 0 { compute() }
     switch work {
     case .preferring(let job): job.runSynchronously(on: asUnownedTaskExecutor())
     case .isolated(let job): actorJobs.run(job, on: self)
@@ -90,7 +107,7 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
 
   func resume() {
     isPaused = false
-    if !isDead, runnableIndex == nil, !queue.isEmpty { world.makeRunnable(self) }
+    wake()
   }
 
   func kill() {

@@ -58,6 +58,10 @@ final class SimulatedNode {
     disk.crashed(kind)
   }
 
+  func starve(jobNanoseconds: UInt64) {
+    for loop in loops { loop.jobNanoseconds = jobNanoseconds }
+  }
+
   func pause() {
     isPaused = true
     for loop in loops { loop.pause() }

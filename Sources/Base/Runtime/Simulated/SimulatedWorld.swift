@@ -203,6 +203,9 @@ package final class SimulatedWorld: @unchecked Sendable {
   /// Stops a node's code; its clocks, the network and timers go on (`SIGSTOP`).
   package func pause(_ id: Int) { node(id).pause() }
   package func resume(_ id: Int) { node(id).resume() }
+
+  /// Has each job of a node's process keep its loop busy for so long. 0 ends that, and so does a crash.
+  package func starve(_ id: Int, jobNanoseconds: UInt64) { node(id).starve(jobNanoseconds: jobNanoseconds) }
 }
 
 /// Takes a result from a task to the thread that waits for it.

@@ -8,6 +8,8 @@ struct Pipeline {
   private var slots: Deque<Reply?> = []
   private(set) var byteCount = 0
   private var stop = Outcome.Stop.none
+  /// Whether some of the requests have run.
+  private var hasBegun = false
 
   var isEmpty: Bool { slots.isEmpty }
   var isFull: Bool { slots.count >= Lanes.keysMax || byteCount >= Lanes.bytesMax }
@@ -26,10 +28,17 @@ struct Pipeline {
     async -> [Reply]
   {
     var outcome = Outcome()
-    if !requests.isEmpty { outcome = await dispatcher.run(requests, as: role, after: stop) }
+    if let first = requests.first {
+      if let refusal = await dispatcher.admit(first, as: hasBegun ? .continuing : .new) {
+        outcome = Outcome(replies: Array(repeating: refusal, count: requests.count))
+      } else {
+        outcome = await dispatcher.run(requests, as: role, after: stop)
+      }
+    }
     if !outcome.readyKeys.isEmpty || !outcome.messages.isEmpty { await services.announce(outcome) }
     stop = outcome.stop
     requests = requests.dropFirst(outcome.replies.count)
+    hasBegun = !requests.isEmpty
     if requests.isEmpty { (requests, byteCount) = ([], 0) }
     if slots.count == outcome.replies.count {
       slots.removeAll(keepingCapacity: true)

@@ -1,5 +1,6 @@
 import Keys
 import Runtime
+import Scheduling
 import Schema
 import Values
 
@@ -31,6 +32,14 @@ final class Dispatcher: Sendable {
 
   init(_ services: RedisServices, on loop: any Loop) {
     (self.services, self.loop, lanes) = (services, loop, Lanes(services, on: loop))
+  }
+
+  /// Waits until the loop has time for a client's requests, of which this is the first. The caller runs on the dispatcher's loop.
+  /// - Returns: the reply to all of them where the database's queue is full.
+  nonisolated(nonsending) func admit(_ request: Request, as rank: AdmissionQueue.Rank) async -> Reply? {
+    let queue = services.scheduler.queue(of: .redis(database: request.calls[0].database), on: loop)
+    if await queue.admits(rank) { return nil }
+    return .error("TRYAGAIN too many commands wait on this node; nothing was changed")
   }
 
   /// Runs some first requests, at least one. The caller runs on the dispatcher's loop.

@@ -119,7 +119,7 @@ package actor TabletHost {
 
   private func tick() {
     ticks += 1
-    for id in replicas.keys.sorted() { replicas[id]?.tick(mayCampaign: id == .catalog) }
+    for id in replicas.keys.sorted() { replicas[id]?.tick(mayCampaign: false) }
     beginDueCampaigns()
     tendTransactions()
     tendFullDisk()
@@ -154,16 +154,19 @@ package actor TabletHost {
   }
 
   /// A node that has lost a peer may have thousands of elections due. All at once they would outlast their timeouts, and begin again.
-  /// The longest overdue come first, so groups without a quorum cannot keep the others waiting.
+  /// The catalog never waits. Then the longest overdue come first, so groups without a quorum cannot keep the others waiting.
   private func beginDueCampaigns() {
     var due: [(ticks: Int, replica: TabletReplica)] = []
     for replica in replicas.values where !replica.isResting {
-      if let ticks = replica.raft.overdueTicks { due.append((ticks, replica)) }
+      if let ticks = replica.raft.overdueTicks { due.append((replica.id == .catalog ? .max : ticks, replica)) }
     }
     due.sort { ($1.ticks, $0.replica.id) < ($0.ticks, $1.replica.id) }
     let countMax = environment.settings.campaignsPerTick
     if due.count > countMax { environment.runtime.faults.probe("an election waits for its turn") }
-    for (_, replica) in due.prefix(countMax) { replica.campaign() }
+    for (_, replica) in due.prefix(countMax) {
+      environment.counters.electionTimedOut()
+      replica.campaign()
+    }
   }
 
   /// Leaders that moved away in a failure go back, a few at a time.

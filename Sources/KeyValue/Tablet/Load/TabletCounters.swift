@@ -18,6 +18,8 @@ package final class TabletCounters: Sendable {
     /// Replicas that got their data back from their peers.
     package var rebuiltReplicas = 0
     package var scrubbedBytes = 0
+    /// Campaigns that replicas began because they did not hear their leader.
+    package var electionTimeouts = 0
   }
   private let counted = Mutex(Values())
 
@@ -34,6 +36,7 @@ package final class TabletCounters: Sendable {
 
   func waitedForLock(nanoseconds: UInt64) { counted.withLock { $0.lockWaits.add(nanoseconds: nanoseconds) } }
 
+  func electionTimedOut() { counted.withLock { $0.electionTimeouts += 1 } }
   func foundDamage() { counted.withLock { $0.damagedStores += 1 } }
   func rebuilt() { counted.withLock { $0.rebuiltReplicas += 1 } }
   func scrubbed(bytes: Int) { counted.withLock { $0.scrubbedBytes += bytes } }

@@ -16,7 +16,7 @@ import WriteAheadLog
 /// Tells other nodes what this one has measured of itself, and collects the same from them. Earlier releases do not answer.
 final class NodeMonitor: MonitorPlane {
   /// The first byte of a request. A step's length follows.
-  private enum Topic: UInt8 { case report, history, events, load }
+  private enum Topic: UInt8 { case report, history, events, load, queues }
 
   private let node: NodeCore
   private let sql: PostgresServer
@@ -56,6 +56,11 @@ final class NodeMonitor: MonitorPlane {
 
   func events() async -> [NodeEvent] {
     await collect(.events) { reader throws(CodingError) in try NodeEvent(from: &reader) }
+  }
+
+  func queues() async -> [QueueReport] {
+    guard node.catalog.current.clusterVersion >= ClusterVersion.admission else { return node.queueReports }
+    return await collect(.queues) { reader throws(CodingError) in try QueueReport(from: &reader) }
   }
 
   func load() async -> [TableID: RelationLoad] {
@@ -101,6 +106,7 @@ final class NodeMonitor: MonitorPlane {
     case .report: writer.writeArray([await report()]) { $1.write(to: &$0) }
     case .history: writer.writeArray(activity.steps(of: stepSeconds)) { $1.write(to: &$0) }
     case .events: writer.writeArray(recentEvents.all(of: node.configuration.node)) { $1.write(to: &$0) }
+    case .queues: writer.writeArray(node.queueReports) { $1.write(to: &$0) }
     case .load:
       writer.writeArray(Array(recentLoad.rates)) { writer, relation in
         writer.writeVarint(UInt64(relation.key.rawValue))

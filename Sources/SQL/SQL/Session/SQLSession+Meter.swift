@@ -1,5 +1,6 @@
 import Keys
 import Operations
+import Scheduling
 import Schema
 import SessionState
 import Syntax
@@ -72,12 +73,10 @@ extension SQLSession {
     _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> Outcome
   ) async throws(SQLError) -> Outcome {
     do throws(SQLError) {
-      let outcome =
-        if let meter = started.roundTrips {
-          try await meter.counting { () throws(SQLError) in try await run(in: started.span, work) }
-        } else {
-          try await run(in: started.span, work)
-        }
+      let outcome = try await (admission?.tag ?? .unknown).whileCurrent { () throws(SQLError) -> Outcome in
+        guard let meter = started.roundTrips else { return try await run(in: started.span, work) }
+        return try await meter.counting { () throws(SQLError) in try await run(in: started.span, work) }
+      }
       end(started, rows: rows(outcome))
       return outcome
     } catch {

@@ -2,6 +2,8 @@ import Definitions
 import Executor
 import Keys
 import Operations
+import Runtime
+import Scheduling
 import Schema
 import SessionState
 import Values
@@ -22,7 +24,7 @@ extension SQLSession {
     guard transaction?.phase == .implicit, transaction?.data == nil, !settings.isReadOnly else { return }
     for table in tables {
       do throws(SQLError) {
-        try await retraining(deadline: statementDeadline(), shownAs: activity).run(table.id)
+        try await retraining(deadline: statementDeadline(), shownAs: activity, on: queryLoop).run(table.id)
       } catch {
         // After any other error the old index stays, and the next analysis tries again.
         if error.state == .queryCanceled { throw error }
@@ -30,7 +32,9 @@ extension SQLSession {
     }
   }
 
-  private func retraining(deadline: Deadline?, shownAs activity: SessionActivity) -> IndexRetraining {
+  private func retraining(deadline: Deadline?, shownAs activity: SessionActivity, on queryLoop: any Loop)
+    -> IndexRetraining
+  {
     IndexRetraining(
       dataPlane: dataPlane, loop: loop, queryLoop: queryLoop, limits: limits.execution, deadline: deadline,
       activity: activity)
@@ -45,10 +49,10 @@ extension SQLSession {
     for (table, changes) in rowsChanged {
       counts.rows += changes
       guard registry.rowsChanged.add(changes, to: table, in: catalog), limits.analyzesByItself else { continue }
-      let (dataPlane, loop, changed) = (self.dataPlane, queryLoop, registry.rowsChanged)
+      let loop = admission?.scheduler.threads.makeBackgroundLoop() ?? queryLoop
       let node = ProcessID.node(of: facts.processID)
-      let retraining = retraining(deadline: nil, shownAs: SessionActivity(facts: facts, startMicroseconds: 0))
-      loop.spawn { [clock] in
+      let retraining = retraining(deadline: nil, shownAs: SessionActivity(facts: facts, startMicroseconds: 0), on: loop)
+      loop.spawn { [clock, dataPlane, changed = registry.rowsChanged] in
         // A load often comes in several transactions.
         await loop.sleep(nanoseconds: Self.analysisDelayNanoseconds)
         repeat {

@@ -2,6 +2,7 @@ import Binder
 import Executor
 import Expressions
 import Operations
+import Scheduling
 import Schema
 import SessionState
 import Syntax
@@ -26,6 +27,7 @@ extension SQLSession {
       .dropFunctions, .trigger, .dropObjects, .rename, .moveToSchema, .comment, .access, .reindex:
       let function = settings.function
       defer { settings.function = function }
+      admission?.queryLoop.moveToBackground()
       let tag = try await definer(execution, sink: sink).define(syntax)
       if !place.isPart {
         limits.audit?(facts.user, facts.database, tag, SQLParser.redacted(execution.statement.statement.text))

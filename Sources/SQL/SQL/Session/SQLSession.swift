@@ -4,6 +4,7 @@ import Expressions
 import Keys
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import SessionState
 import Syntax
@@ -23,6 +24,8 @@ package actor SQLSession: Session {
   nonisolated let loop: any Loop
   /// Where its queries compute that are more than a few rows by their keys.
   let queryLoop: any Loop
+  /// Nil without a cluster.
+  let admission: SessionAdmission?
   nonisolated let running = RunningStatement()
 
   var settings: Settings {
@@ -96,7 +99,8 @@ package actor SQLSession: Session {
 
   init(
     dataPlane: any DataPlane, clock: any Clock, random: any RandomSource, limits: SessionLimits, settings: Settings,
-    facts: SessionFacts, registry: SessionRegistry, sharedPlans: SharedPlans, loop: any Loop, queryLoop: any Loop
+    facts: SessionFacts, registry: SessionRegistry, sharedPlans: SharedPlans, loop: any Loop,
+    admission: SessionAdmission?
   ) {
     self.dataPlane = dataPlane
     self.clock = clock
@@ -108,7 +112,8 @@ package actor SQLSession: Session {
     self.settings = settings
     self.facts = facts
     self.loop = loop
-    self.queryLoop = queryLoop
+    self.admission = admission
+    if let admission { queryLoop = admission.queryLoop } else { queryLoop = loop }
     cache = StatementCache(countMax: limits.cachedTextsMax)
     liftedStatements = LiftedStatements(countMax: limits.cachedTextsMax)
     self.sharedPlans = sharedPlans
@@ -182,6 +187,7 @@ package actor SQLSession: Session {
 
   func messageCame(_ sql: String) {
     statementTime = now()
+    admission?.queryLoop.beginStatement()
     let start = transaction?.startTime ?? statementTime
     activity.began(
       sql, at: UInt64(clamping: statementTime &+ SystemTime.epochMicroseconds),

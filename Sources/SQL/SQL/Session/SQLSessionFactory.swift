@@ -1,6 +1,7 @@
 import Executor
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import SessionState
 import Traces
@@ -64,7 +65,7 @@ package struct SQLSessionFactory: SessionFactory {
   private let clock: any Clock
   private let random: any RandomSource
   private let limits: SessionLimits
-  private let queryLoops: [any Loop]
+  private let scheduler: Scheduler?
   private let planes = DatabasePlanes()
   private let sharedPlans: SharedPlans
   private let start: UInt64
@@ -75,22 +76,23 @@ package struct SQLSessionFactory: SessionFactory {
   /// Whether its sessions only watch the cluster (`SessionFacts.isObserver`).
   package var makesObservers = false
 
-  package init(dataPlane: any DataPlane, runtime: Runtime, limits: SessionLimits = SessionLimits()) {
+  package init(
+    dataPlane: any DataPlane, runtime: Runtime, scheduler: Scheduler, limits: SessionLimits = SessionLimits()
+  ) {
     var limits = limits
     limits.execution.memory = runtime.memory
+    limits.execution.threads = runtime.queries
     self.init(
-      dataPlane: dataPlane, clock: runtime.clock, random: runtime.random, limits: limits, queryLoops: runtime.queries)
+      dataPlane: dataPlane, clock: runtime.clock, random: runtime.random, limits: limits, scheduler: scheduler)
   }
 
-  /// Time, chance and the threads for queries are all that sessions take from the world; their own loops come with their
+  /// Time, chance and the scheduler are all that sessions take from the world; their own loops come with their
   /// connections.
   package init(
     dataPlane: any DataPlane, clock: any Clock, random: any RandomSource, limits: SessionLimits = SessionLimits(),
-    queryLoops: [any Loop] = []
+    scheduler: Scheduler? = nil
   ) {
-    self.queryLoops = queryLoops
-    var limits = limits
-    limits.execution.threads = queryLoops
+    self.scheduler = scheduler
     self.dataPlane = dataPlane
     self.clock = clock
     self.random = random
@@ -168,10 +170,11 @@ package struct SQLSessionFactory: SessionFactory {
       given += setting.name == "options" ? try Self.commandLine(setting.value) : [setting]
     }
     let initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
+    let admission = scheduler.map { SessionAdmission(to: facts.record(ofDatabase: database), by: $0, on: loop) }
     return SQLSession(
       dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial,
       facts: facts,
       registry: registry, sharedPlans: sharedPlans,
-      loop: loop, queryLoop: queryLoops.isEmpty ? loop : queryLoops[Int(processID.magnitude) % queryLoops.count])
+      loop: loop, admission: admission)
   }
 }

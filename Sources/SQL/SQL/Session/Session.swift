@@ -13,6 +13,10 @@ package protocol Session: AnyObject, Sendable {
   /// Who the session serves; called once, before anything runs.
   func attach(_ client: SessionClient) async
 
+  /// Waits until the node has time for the client's next statement. Call it where `admitAtOnce` says no.
+  /// - Throws: 53000 where the database's queue is full; 57014 after a cancel or a timeout.
+  func admit(_ subject: QueuedStatement) async throws(SQLError)
+
   /// Runs every statement of a simple query. Statements before the one that throws have taken effect as PostgreSQL's
   /// rules for multi-statement queries say (manual, 55.2.2.1); the results so far are in the sink.
   func simpleQuery(_ sql: String, sink: any ResultSink) async throws(SQLError)
@@ -47,6 +51,7 @@ package protocol Session: AnyObject, Sendable {
   // What needs no waiting, asked on the session's loop. Each does what its namesake does, or says no (false, nil) and has
   // done nothing: then its namesake is asked. Errors are left to that, too.
 
+  nonisolated func admitAtOnce() -> Bool
   nonisolated func bindAtOnce(
     portal: String, statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
     resultFormats: [DataFormat]
@@ -63,6 +68,19 @@ package protocol Session: AnyObject, Sendable {
   nonisolated func roundAtOnce(
     statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat]
   ) -> (result: ImmediateResult, readiness: SessionReadiness)?
+}
+
+/// How a client's message names the statement that waits for admission.
+package enum QueuedStatement: Sendable {
+  case text(String)
+  case prepared(name: String)
+  case portal(name: String)
+}
+
+/// A session without a queue.
+extension Session {
+  package nonisolated func admitAtOnce() -> Bool { true }
+  package func admit(_ subject: QueuedStatement) async throws(SQLError) {}
 }
 
 /// A session that always takes its time.

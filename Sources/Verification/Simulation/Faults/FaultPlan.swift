@@ -55,6 +55,8 @@ package struct FaultPlan: Sendable {
     case secondProcess
     /// A client creates, fills, truncates and drops a table beside those of the workload. No fault either.
     case neighbour
+    /// A node computes slowly for a while, and many SQL or Redis clients come to it.
+    case overload
   }
 
   /// In the order of `Family.allCases`.
@@ -71,7 +73,7 @@ package struct FaultPlan: Sendable {
 
   /// Those that are not drawn with the others: most take more than three nodes.
   private static let rare: [Family] = [
-    .drain, .join, .nodeLoss, .split, .merge, .handOver, .ruleChange, .stepCrash, .secondProcess, .neighbour,
+    .drain, .join, .nodeLoss, .split, .merge, .handOver, .ruleChange, .stepCrash, .secondProcess, .neighbour, .overload,
   ]
 
   package static func draw(from random: inout SeededRandom) -> FaultPlan {

@@ -1,4 +1,5 @@
 import Runtime
+import Schema
 import Transactions
 
 /// Breaks things in a world, one after the other, and mends each after a while. Never more than a minority of the nodes is
@@ -34,6 +35,7 @@ package struct Nemesis {
     case link(Int, Int)
     case clock(Int)
     case undrain(Int)
+    case relieve(Int, Flood)
   }
 
   package init(plan: FaultPlan, seed: UInt64, now: UInt64) {
@@ -220,6 +222,7 @@ package struct Nemesis {
       let reason = (try? cluster.startTwice(node)) ?? "it runs"
       if !reason.contains("runs already") { cluster.registry.failed(node, "lets a second process in: \(reason)") }
     case .neighbour: return neighbour.begin(in: cluster)
+    case .overload: return overload(cluster)
     case .clockRate:
       // Within the bound that leases count on.
       world.clock(of: pick(Array(cluster.members))).ratePerMillion = random.between(990_000, 1_010_000)
@@ -240,6 +243,20 @@ package struct Nemesis {
       for node in cluster.members { world.clock(of: node).wallOffsetMicroseconds += base - clockBase }
       clockBase = base
     }
+    return true
+  }
+
+  private mutating func overload(_ cluster: SimulatedCluster) -> Bool {
+    let node = pick(cluster.registry.running)
+    guard let core = cluster.registry.core(of: node), core.readiness.isReady,
+      !repairs.contains(where: { if case .relieve = $0.repair { true } else { false } })
+    else { return false }
+    // A first Redis command would create tables that the workload does not expect.
+    let request: Flood.Request =
+      core.catalog.current.schema(named: "kv0") != nil
+      ? .redis(["GET", "flood"]) : .sql("SELECT 1", database: "apus")
+    cluster.world.starve(node, jobNanoseconds: random.between(300_000, 2_000_000))
+    mend(.relieve(node, Flood(of: 40, request, at: node, of: cluster)), after: 300...2_000, cluster.world)
     return true
   }
 
@@ -284,6 +301,9 @@ package struct Nemesis {
     case .fullDisk(let node): cluster.emptyDisk(of: node)
     case .clock(let node): cluster.world.clock(of: node).wallOffsetMicroseconds = clockBase
     case .undrain(let node): cluster.drain(node, false)
+    case .relieve(let node, let flood):
+      flood.stop()
+      cluster.world.starve(node, jobNanoseconds: 0)
     case .disk(let node): cluster.world.disk(of: node).slowFactor = 1
     case .link(let a, let b): cluster.world.network.setLatency(from: a, to: b, nil)
     }

@@ -31,9 +31,11 @@ extension NodeCore {
     var limits = SessionLimits()
     (limits.execution.queriedBatchRows, limits.execution.runBytesMax) = (8, 256)
     limits.tracer = tracer
-    return try await SQLSessionFactory(dataPlane: gateway, runtime: runtime, limits: limits).makeSession(
-      user: "client", database: database, settings: [(name: "statement_timeout", value: timeout)], processID: processID,
-      loop: runtime.loops[0])
+    return try await SQLSessionFactory(dataPlane: gateway, runtime: runtime, scheduler: scheduler, limits: limits)
+      .makeSession(
+        user: "client", database: database, settings: [(name: "statement_timeout", value: timeout)],
+        processID: processID,
+        loop: runtime.loops[0])
   }
 }
 
@@ -41,6 +43,7 @@ extension Session {
   /// - Returns: the rows of all statements.
   package func run(_ sql: String) async throws(SQLError) -> [Row] {
     // As a connection does.
+    if !admitAtOnce() { try await admit(.text(sql)) }
     if let result = queryAtOnce(sql) { return result.rows }
     let sink = RowSink()
     try await simpleQuery(sql, sink: sink)

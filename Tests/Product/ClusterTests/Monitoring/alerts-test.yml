@@ -51,6 +51,8 @@ tests:
       - {series: 'apus_sql_statements_total{job="apus", instance="good"}', values: '0+600x20'}
       - {series: 'apus_sql_connections_refused_total{job="apus", instance="bad"}', values: '0+1x20'}
       - {series: 'apus_sql_connections_refused_total{job="apus", instance="good"}', values: '2x20'}
+      - {series: 'apus_admission_refused_total{job="apus", instance="bad"}', values: '0+1x20'}
+      - {series: 'apus_admission_refused_total{job="apus", instance="good"}', values: '2x20'}
       - {series: 'apus_certificate_expiry_timestamp_seconds{job="apus", instance="bad"}', values: '86400x20'}
       - {series: 'apus_certificate_expiry_timestamp_seconds{job="apus", instance="good"}', values: '8640000x20'}
       - {series: 'apus_security_files_invalid{job="apus", instance="bad"}', values: '1x20'}
@@ -84,7 +86,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 20m
-        exp_samples: [{value: 28}]
+        exp_samples: [{value: 29}]
       - expr: ALERTS{instance="good"}
         eval_time: 20m
         exp_samples: []

@@ -1,7 +1,7 @@
 // The sessions of all live nodes.
-import {duration} from "../format.js";
+import {duration, whole} from "../format.js";
 import {choice} from "../parts/controls.js";
-import {listing} from "../parts/listing.js";
+import {listing, shortList} from "../parts/listing.js";
 import {waits} from "../parts/waits.js";
 import {aside, badge, excerpt} from "../parts/widgets.js";
 
@@ -21,6 +21,13 @@ const columns = [
   {title: "last statement", key: "query", cell: session => excerpt(session.query), style: "long widest"},
 ];
 
+const queueColumns = [
+  {title: "database", key: "database", cell: queue => [queue.database, aside(`${queue.source} on node ${queue.node}`)]},
+  {title: "waiting", key: "waiting", format: whole, style: "number", hint: "Statements and requests that have not begun"},
+  {title: "for a thread", key: "waiting_for_thread", format: whole, style: "number minor", hint: "Queries that wait for a query thread"},
+  {title: "refused", key: "refused", format: whole, style: "number", hint: "Since the node's start"},
+];
+
 export function sessions() {
   return [
     waits(),
@@ -28,5 +35,6 @@ export function sessions() {
       title: "Sessions", name: "sessions", values: ({only}) => ({only}), search: "Search sessions", columns,
       controls: [choice("only", "Which sessions", [["", "All"], ["busy", "Not idle"]])], none: "There is no such session.",
     }),
+    shortList({title: "Queues", name: "queues", seconds: 2, limit: 20, columns: queueColumns, none: "No work waits in a queue."}),
   ];
 }

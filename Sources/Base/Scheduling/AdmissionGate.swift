@@ -1,0 +1,80 @@
+import Runtime
+
+/// Lets the waiting work of one loop begin, in rounds. Between two rounds the loop reads its sockets and runs its timers.
+final class AdmissionGate: @unchecked Sendable {
+  // `@unchecked`: confined to its loop.
+
+  let loop: any Loop
+  let clock: any Clock
+  var queues: [WorkSource: AdmissionQueue] = [:]
+  private(set) lazy var refusals = AdmissionQueue(at: self, account: nil, lengthMax: .max, kind: .refusals)
+  /// Whether a round runs or is due.
+  private(set) var isBusy = false
+  private var listed: [AdmissionQueue] = []
+  private var lastUser: DatabaseTag?
+  /// Positive while several databases have used the loop lately.
+  private var sharedRoundsLeft = 0
+  /// Of the current round.
+  private var unmeasuredQueueCount = 0
+  private var releasedCount = 0
+
+  /// Long rounds make large batches, and short ones keep other databases from waiting.
+  private static let roundNanoseconds: UInt64 = 20_000_000
+  private static let sharedRoundNanoseconds: UInt64 = 4_000_000
+  private static let sharedRoundCount = 250
+  /// An event loop reads its sockets only while it has no job.
+  private static let pauseNanoseconds: UInt64 = 100_000
+  /// After a round in which all queues waited for the query threads.
+  private static let longPauseNanoseconds: UInt64 = 1_000_000
+
+  init(on loop: any Loop, clock: any Clock) {
+    self.loop = loop
+    self.clock = clock
+  }
+
+  func noteUse(by database: DatabaseTag) {
+    guard lastUser != database else { return }
+    if lastUser != nil { sharedRoundsLeft = Self.sharedRoundCount }
+    lastUser = database
+  }
+
+  /// Has a queue take part in the rounds until it is empty.
+  func list(_ queue: AdmissionQueue) {
+    if !exchange(&queue.isListed, with: true) {
+      queue.restingRounds = queue.restingRoundsMin
+      listed.append(queue)
+    }
+    if !exchange(&isBusy, with: true) { loop.execute { self.beginRound() } }
+  }
+
+  private func beginRound() {
+    for queue in listed where queue.isEmpty { queue.isListed = false }
+    listed.removeAll { !$0.isListed }
+    isBusy = !listed.isEmpty
+    // Rounds in which all queues would rest are left out.
+    guard let skipped = listed.map(\.restingRounds).min() else { return }
+    let due = listed.filter { $0.restingRounds == skipped }
+    for queue in listed { queue.restingRounds = max(0, queue.restingRounds - skipped - 1) }
+    let weight = listed.reduce(0) { $0 + $1.weight }
+    let length = sharedRoundsLeft > 0 ? Self.sharedRoundNanoseconds : Self.roundNanoseconds
+    sharedRoundsLeft = max(0, sharedRoundsLeft - 1)
+    unmeasuredQueueCount = due.count
+    releasedCount = 0
+    for queue in due {
+      let part = length * queue.weight / weight
+      loop.execute { self.serve(queue, for: part) }
+    }
+  }
+
+  private func serve(_ queue: AdmissionQueue, for partNanoseconds: UInt64) {
+    let stopwatch = JobStopwatch(startingOn: loop, clock: clock)
+    let count = queue.release()
+    releasedCount += count
+    stopwatch.stop { [self] nanoseconds in
+      if count > 0 { queue.learn(count: count, took: nanoseconds, of: partNanoseconds) }
+      unmeasuredQueueCount -= 1
+      guard unmeasuredQueueCount == 0 else { return }
+      loop.schedule(after: releasedCount > 0 ? Self.pauseNanoseconds : Self.longPauseNanoseconds) { self.beginRound() }
+    }
+  }
+}

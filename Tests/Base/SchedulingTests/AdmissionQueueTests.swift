@@ -1,0 +1,127 @@
+import Runtime
+import Scheduling
+import Synchronization
+import Testing
+
+/// A scheduler on a simulated node, with a clock that only `spend` moves.
+final class Bench: Clock {
+  private let now = Atomic<UInt64>(0)
+  private let noted = Mutex<[String]>([])
+  private let world = SimulatedWorld(seed: 1)
+
+  var notes: [String] { noted.withLock { $0 } }
+
+  func monotonicNanoseconds() -> UInt64 { now.load(ordering: .relaxed) }
+  func wallMicroseconds() -> UInt64 { 0 }
+
+  func note(_ name: String, spending microseconds: UInt64 = 0) {
+    now.add(microseconds * 1_000, ordering: .relaxed)
+    noted.withLock { $0.append(name) }
+  }
+
+  /// Runs the body on the node's loop, and then all that follows from it.
+  @discardableResult
+  func run(queueLengthMax: Int = 100_000, _ body: @escaping @Sendable (Scheduler, any Loop) -> Void) -> Scheduler {
+    var runtime = world.makeRuntime(node: 1)
+    runtime.clock = self
+    let scheduler = Scheduler(runtime, queueLengthMax: queueLengthMax)
+    let loop = runtime.loops[0]
+    loop.execute { body(scheduler, loop) }
+    world.advance(nanoseconds: 60_000_000_000)
+    return scheduler
+  }
+}
+
+@Suite("Admission queues")
+struct AdmissionQueueTests {
+  private let bench = Bench()
+  private let shop = WorkSource.sql(database: "shop")
+
+  @Test("begin open transactions first, and refuse only new statements")
+  func order() {
+    let scheduler = bench.run(queueLengthMax: 2) { scheduler, loop in
+      let queue = scheduler.queue(of: shop, on: loop)
+      for name in ["a", "b", "c"] { queue.enqueue(.new) { bench.note("\(name) \($0)") } }
+      queue.enqueue(.continuing) { bench.note("open \($0)") }
+      bench.note("same \(queue.admitsAtOnce(.new))")
+      bench.note("other \(scheduler.queue(of: .redis(database: 0), on: loop).admitsAtOnce(.new))")
+    }
+    #expect(bench.notes == ["same false", "other true", "open admitted", "a admitted", "b admitted", "c refused"])
+    #expect(scheduler.counts[shop]?.refused == 1)
+    #expect(scheduler.counts[shop]?.waiting == 0)
+  }
+
+  @Test("free the place of a statement that is withdrawn")
+  func withdrawal() {
+    bench.run(queueLengthMax: 1) { scheduler, loop in
+      let queue = scheduler.queue(of: shop, on: loop)
+      let waiter = queue.enqueue(.new) { bench.note("a \($0)") }
+      waiter.withdraw()
+      waiter.withdraw()
+      queue.enqueue(.new) { bench.note("b \($0)") }
+    }
+    #expect(bench.notes == ["a withdrawn", "b admitted"])
+  }
+
+  @Test("let a new statement in while open transactions keep the loop busy")
+  func noStarvation() throws {
+    bench.run { scheduler, loop in
+      let queue = scheduler.queue(of: shop, on: loop)
+      for _ in 0..<100 { queue.enqueue(.continuing) { _ in bench.note("open", spending: 10_000) } }
+      queue.enqueue(.new) { _ in bench.note("new") }
+    }
+    let place = try #require(bench.notes.firstIndex(of: "new"))
+    #expect(place < 20)
+  }
+
+  @Test("give databases equal time, also where the cost lies in a later job, and background work little")
+  func shares() {
+    bench.run { scheduler, loop in
+      func fill(_ source: WorkSource, _ name: String, microseconds: UInt64) {
+        for _ in 0..<3_000 {
+          scheduler.queue(of: source, on: loop).enqueue(.new) { _ in
+            loop.execute { bench.note(name, spending: microseconds) }
+          }
+        }
+      }
+      fill(shop, "cheap", microseconds: 50)
+      fill(.sql(database: "reports"), "costly", microseconds: 500)
+      fill(.background, "background", microseconds: 50)
+    }
+    let window = bench.notes[800..<3_000]
+    let costly = window.count { $0 == "costly" }
+    let background = window.count { $0 == "background" }
+    // A tenth as many, less what rounding to whole statements takes.
+    #expect((150...220).contains(costly))
+    #expect((1...50).contains(background))
+    #expect(bench.notes.count == 9_000)
+  }
+
+  @Test("do so too where one statement takes longer than a round")
+  func overrun() {
+    bench.run { scheduler, loop in
+      let reports = scheduler.queue(of: .sql(database: "reports"), on: loop)
+      for _ in 0..<1_000 {
+        scheduler.queue(of: shop, on: loop).enqueue(.new) { _ in bench.note("cheap", spending: 1_000) }
+        reports.enqueue(.new) { _ in bench.note("costly", spending: 20_000) }
+      }
+    }
+    let costly = bench.notes[200..<830].count { $0 == "costly" }
+    #expect((25...35).contains(costly))
+  }
+
+  @Test("seldom hold up a lone client")
+  func loneClient() {
+    bench.run { scheduler, loop in
+      loop.spawn {
+        let queue = scheduler.queue(of: shop, on: loop)
+        for _ in 0..<10_000 where !queue.admitsAtOnce(.new) {
+          let isAdmitted = await queue.admits(.new)
+          bench.note("\(isAdmitted)")
+        }
+      }
+    }
+    #expect(Set(bench.notes) == ["true"])
+    #expect(bench.notes.count < 50)
+  }
+}

@@ -1,0 +1,149 @@
+import Node
+import RedisWire
+import Runtime
+import SQL
+import Scheduling
+import Simulation
+import Tablet
+import Testing
+import Values
+
+@Suite("A node with more clients than it can serve")
+struct AdmissionTests {
+  private struct Scene {
+    let cluster: SimulatedCluster
+    let leader: Int
+
+    init(seed: UInt64, queueLengthMax: Int) throws {
+      cluster = SimulatedCluster(seed: seed)
+      cluster.queueLengthMax = queueLengthMax
+      try cluster.startAll()
+      let watch = ClusterWatch(cluster)
+      try watch.settle()
+      let table = "CREATE TABLE t (k bigint PRIMARY KEY, v bigint); INSERT INTO t VALUES (1, 0)"
+      try OpenSession(on: 1, of: cluster).run(table)
+      try OpenSession(on: 1, of: cluster).run("CREATE DATABASE other")
+      try OpenSession(on: 1, of: cluster, database: "other").run(table)
+      try watch.settle()
+      leader = try cluster.leaderOfTable()
+    }
+
+    func terms() throws -> [UInt64] { try cluster.run(on: leader) { await $0.tablets.status().map(\.term) } }
+
+    func waiting(_ source: WorkSource) -> Int {
+      cluster.registry.core(of: leader)?.scheduler.counts[source]?.waiting ?? 0
+    }
+
+    func flood(_ sql: String, clients: Int, at node: Int? = nil) -> Flood {
+      Flood(of: clients, .sql(sql, database: "apus"), at: node ?? leader, of: cluster)
+    }
+
+    func milliseconds(of sql: String, in session: OpenSession) throws -> UInt64 {
+      let began = cluster.world.nowNanoseconds
+      try session.run(sql)
+      return (cluster.world.nowNanoseconds - began) / 1_000_000
+    }
+
+    func end(_ flood: Flood) -> Flood.Tally {
+      flood.stop()
+      cluster.world.starve(leader, jobNanoseconds: 0)
+      cluster.world.run(until: { flood.tally.runningClients == 0 }, limitNanoseconds: 120_000_000_000)
+      #expect(flood.tally.runningClients == 0)
+      #expect(flood.tally.failures == [])
+      return flood.tally
+    }
+  }
+
+  private static let report = "SELECT count(*) FROM t, generate_series(1, 3) WHERE v::text ~ '.'"
+
+  @Test("keeps its tablets, refuses what its queue cannot hold, and serves other databases and open transactions")
+  func sqlFlood() throws {
+    let scene = try Scene(seed: 1, queueLengthMax: 400)
+    let other = try OpenSession(on: scene.leader, of: scene.cluster, database: "other")
+    let open = try OpenSession(on: scene.leader, of: scene.cluster)
+    try open.run("BEGIN")
+    let terms = try scene.terms()
+    scene.cluster.world.starve(scene.leader, jobNanoseconds: 500_000)
+    let flood = scene.flood(Self.report, clients: 450)
+    scene.cluster.advance(seconds: 6)
+    #expect(scene.waiting(.sql(database: "apus")) > 300)
+    #expect(try scene.milliseconds(of: "UPDATE t SET v = 1 WHERE k = 1", in: other) < 500)
+    #expect(try scene.milliseconds(of: "UPDATE t SET v = 1 WHERE k = 1; COMMIT", in: open) < 500)
+    #expect(try scene.terms() == terms)
+    let tally = scene.end(flood)
+    #expect(tally.refused > 0 && tally.answered > 0)
+  }
+
+  @Test("does the same for Redis clients")
+  func redisFlood() throws {
+    let scene = try Scene(seed: 2, queueLengthMax: 100)
+    let first = Flood(of: 1, .redis(["INCR", "n"]), at: scene.leader, of: scene.cluster)
+    scene.cluster.world.run(until: { first.tally.answered > 0 }, limitNanoseconds: 60_000_000_000)
+    let earlier = scene.end(first).answered
+    scene.cluster.advance(seconds: 5)
+    let terms = try scene.terms()
+    scene.cluster.world.starve(scene.leader, jobNanoseconds: 500_000)
+    let flood = Flood(of: 200, .redis(["INCR", "n"]), at: scene.leader, of: scene.cluster)
+    scene.cluster.advance(seconds: 4)
+    #expect(try scene.terms() == terms)
+    let tally = scene.end(flood)
+    #expect(tally.refused > 0)
+    // No refused command has had an effect.
+    let replies = try scene.cluster.run(on: scene.leader) { [registry = scene.cluster.registry] core in
+      try await registry.front(of: core)?.execute([["INCRBY", "n", "0"]])
+    }
+    #expect(replies == [.integer(earlier + tally.answered)])
+  }
+
+  @Test("queues the requests of other nodes by their database")
+  func floodThroughPeer() throws {
+    let scene = try Scene(seed: 3, queueLengthMax: 1_000)
+    let gateway = scene.leader % 3 + 1
+    let other = try OpenSession(on: gateway, of: scene.cluster, database: "other")
+    let terms = try scene.terms()
+    scene.cluster.world.starve(scene.leader, jobNanoseconds: 500_000)
+    let flood = scene.flood("SELECT v FROM t WHERE k = 1", clients: 300, at: gateway)
+    scene.cluster.advance(seconds: 3)
+    #expect(scene.waiting(.peers(DatabaseTag(of: "apus"))) > 50)
+    #expect(try scene.milliseconds(of: "SELECT v FROM t WHERE k = 1", in: other) < 300)
+    #expect(try scene.terms() == terms)
+    #expect(scene.end(flood).answered > 300)
+  }
+
+  @Test("ends a statement's wait at its timeout")
+  func timeout() throws {
+    let scene = try Scene(seed: 4, queueLengthMax: 1_000)
+    let session = try OpenSession(on: scene.leader, of: scene.cluster)
+    try session.run("SET statement_timeout = 100")
+    scene.cluster.world.starve(scene.leader, jobNanoseconds: 500_000)
+    let flood = scene.flood("SELECT 1", clients: 200)
+    scene.cluster.advance(seconds: 2)
+    let error = #expect(throws: SQLError.self) { try session.run("DELETE FROM t") }
+    #expect(error?.message == "canceling statement due to statement timeout")
+    _ = scene.end(flood)
+    #expect(try session.run("SELECT count(*) FROM t") == "1")
+  }
+
+  @Test("does not count statements that sleep or wait for a lock")
+  func waiters() throws {
+    let scene = try Scene(seed: 5, queueLengthMax: 10)
+    let holder = try OpenSession(on: scene.leader, of: scene.cluster)
+    try holder.run("BEGIN; UPDATE t SET v = 0 WHERE k = 1")
+    let blocked = scene.flood("UPDATE t SET v = v + 1 WHERE k = 1", clients: 50)
+    let sleeping = scene.flood("SELECT pg_sleep(3)", clients: 300)
+    scene.cluster.advance(seconds: 1)
+    #expect(try scene.milliseconds(of: "SELECT v FROM t", in: OpenSession(on: scene.leader, of: scene.cluster)) < 100)
+    blocked.stop()
+    sleeping.stop()
+    try holder.run("COMMIT")
+    #expect(scene.end(blocked).refused + scene.end(sleeping).refused == 0)
+    #expect(try holder.run("SELECT v FROM t") == "50")
+  }
+
+  @Test("keeps a workload's promises")
+  func asFault() throws {
+    var settings = SimulationRun.Settings(workload: .bank)
+    settings.faults = FaultPlan(families: [.overload], intervalNanoseconds: 500_000_000)
+    #expect(try SimulationRun.run(seed: 1, settings: settings).faults[.overload] != nil)
+  }
+}
