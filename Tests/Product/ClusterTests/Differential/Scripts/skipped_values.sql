@@ -21,7 +21,7 @@ SELECT a, a <> 1 AND (SELECT v FROM g WHERE k = a) = '1' FROM t -- fails
 SELECT a, CASE WHEN a > 1 THEN (SELECT count(*) FROM g WHERE k = a) END FROM t
 SELECT a, a > 0 OR b IN (SELECT v::int FROM g) FROM t
 SELECT a, a > 5 OR b::bigint IN (SELECT k / 1 FROM g), a > 5 OR nullif(b, 1) NOT IN (SELECT k / 1 FROM g WHERE k > 0) FROM t
-SELECT a, (SELECT array_agg(i.a ORDER BY i.a + o.a) FROM t i WHERE i.b::bigint = o.a AND 10 / i.b > 1) FROM t o
+SELECT a, (SELECT array_agg(i.a ORDER BY i.a + o.a) FROM t i WHERE i.b::bigint = o.a AND i.a % 2 = 1) FROM t o
 SELECT o.a, i.a FROM t o LEFT JOIN t i ON i.b = o.a AND EXISTS (SELECT FROM g WHERE k = i.a - o.a + 1)
 SELECT k, a FROM g LEFT JOIN t ON a = k AND v ~ '^[0-9]+$' AND (v::int > 1 OR EXISTS (SELECT FROM t i WHERE i.b = k))
 SELECT a, CASE WHEN a = 1 THEN (SELECT sum(1e308::float8) FROM g WHERE k = a) END FROM t
