@@ -29,8 +29,8 @@ struct TermLookup {
   private static let bytesPerRow = 160
 
   /// The document keys of the candidates; nil where the index does not narrow the rows to as few as memory holds.
-  func documentKeys(_ query: TermQuery) async throws(SQLError) -> [[UInt8]]? {
-    let limit = max(TermList.headCount, executor.limits.memoryBytesMax / Self.bytesPerRow)
+  func documentKeys(_ query: TermQuery, atMost countMax: Int = .max) async throws(SQLError) -> [[UInt8]]? {
+    let limit = max(TermList.headCount, min(countMax, executor.limits.memoryBytesMax / Self.bytesPerRow))
     guard let search = try search(for: query), let found = try await owners(search, limit: limit) else { return nil }
     await executor.budget?.charge(found.reduce(0) { $0 + $1.count })
     return try path.table.documentKeys(found.flatMap { $0.rows(types: path.keyTypes) })

@@ -14,8 +14,9 @@ struct ExtremeCallTests {
   @Test("Every function answers or refuses, soon, with a value of its type", arguments: Seed.numbers(1))
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
-    // Only the planner calls these, with a set of keys, a collation, the step of an aggregate, the id of a function or a query.
-    let planned: Set<UInt32> = [9042, 9146, 9147, 9148, 9153, 9165, 9181, 9191, 9192]
+    // Only the planner calls these, with a set of keys, a collation, the step of an aggregate, the id of a function, a query,
+    // an error or the types of a key.
+    let planned: Set<UInt32> = [9042, 9146, 9147, 9148, 9153, 9165, 9181, 9191, 9192, 9193, 9194]
     for function in FunctionCatalog.functions.filter({
       $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue)
     }).sorted(by: {

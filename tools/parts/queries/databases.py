@@ -23,6 +23,7 @@ WAYS = {
     "hashing": ("single", "SET enable_nestloop = off; SET enable_sort = off"),
     "split": ("split", ""),
     "looping": ("split", "SET enable_hashjoin = off; SET enable_hashagg = off"),
+    "spread": ("spread", ""),
     "self-check": ("postgresql", OTHER_PLANS),
 }
 
@@ -38,6 +39,7 @@ def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator
             "postgresql": servers.postgresql(directory, port + 10, settings),
             "single": servers.apus(directory / "single", port, 1, is_built=True),
             "split": servers.apus(directory / "split", port + 1, 3, is_built=True),
+            "spread": servers.apus(directory / "spread", port + 4, 3, is_built=True),
         }
         ports: dict[str, int] = {}
 
@@ -48,7 +50,7 @@ def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator
                 setup = ["CREATE DATABASE shop", f"CREATE ROLE {ROLE}", *(tablespaces() if name == "split" else [])]
                 administer(server, "postgres" if name == "postgresql" else "apus", *setup)
                 with closing(Session(server.port, "shop", timeout=600)) as loader:
-                    shop.load(loader, TABLESPACES if name == "split" else ())
+                    shop.load(loader, {"split": TABLESPACES, "spread": ("pg_default",)}.get(name, ()))
             session = stack.enter_context(closing(Session(ports[name], "shop", timeout + 60)))
             own = settings.format(rule=RULES[shop.seed % len(RULES)])
             must(session, f"{LOGIN}; {own}; SET statement_timeout = {int(timeout * 1000)}")

@@ -199,8 +199,9 @@ extension Executor {
     return keys.isEmpty ? nil : .points(keys)
   }
 
-  /// The sorted keys of the rows that one read of an index leads to; nil where they are too many.
+  /// The sorted keys of the rows that an index leads to; nil where they are too many.
   func documentKeys(of path: IndexPath, atMost countMax: Int) async throws(SQLError) -> [[UInt8]]? {
+    guard path.isOneRead else { return try await documentKeys(of: path, termEntriesMax: countMax) }
     guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return [] }
     let entries = try await allRows(of: entryRead(path, selection, limit: countMax + 1, direction: nil))
     await budget?.charge(entries.count)
@@ -217,7 +218,7 @@ extension Executor {
   }
 
   /// Sorted, and each once: a row may satisfy several branches of an OR. Nil where an inverted index leaves all rows to be tested.
-  private func documentKeys(of path: IndexPath) async throws(SQLError) -> [[UInt8]]? {
+  private func documentKeys(of path: IndexPath, termEntriesMax: Int = .max) async throws(SQLError) -> [[UInt8]]? {
     // A concurrent update may take a row from one branch to another.
     if !path.isOneRead { try await transaction?.takeSnapshot() }
     let memory = MemoryShare(of: limits.memory)
@@ -227,7 +228,9 @@ extension Executor {
         try requireReadable(inverted.index)
         count(Scan(inverted.relation.id))
         let query = TermSearch(in: inverted.index, evaluation).query(for: condition)
-        guard let found = try await TermLookup(path: inverted, executor: self).documentKeys(query) else { return nil }
+        guard
+          let found = try await TermLookup(path: inverted, executor: self).documentKeys(query, atMost: termEntriesMax)
+        else { return nil }
         keys += found
         size += found.reduce(0) { $0 + $1.count }
         guard memory.holds(size) else { return nil }

@@ -111,7 +111,8 @@ final class TabletScan {
     let nothing = Source.rows(ListedRows([]))
     if pipeline.filter?.isNeverTrue == true || proposed == .points([]) { return nothing }
     try executor.requireReadable(scan.access)
-    let isOpenEnded = scan.direction != nil && locking == nil && demand.bound == nil
+    let isOpenEnded =
+      (scan.direction != nil || pipeline.filter == nil && !demand.takesColumns) && locking == nil && demand.bound == nil
     let expected = isOpenEnded ? demand.expected.map { max($0, 8) } : nil
     var (relation, keys) = scan.access.searches[0]
     var listed = proposed

@@ -223,10 +223,15 @@ struct JoinGraph {
     }
   }
 
+  /// Of one left row.
+  func partnerCount(of step: Step) -> Double {
+    RowEstimator(planning: planning).rows(of: step.relation) * fraction(of: step.join.conditions, joining: step.unit)
+  }
+
   /// The rows that a step's join yields for so many left rows, and those that pass its filter.
-  func rows(after step: Step, of left: Double) -> (joined: Double, passing: Double) {
+  func rows(after step: Step, of left: Double, partners known: Double? = nil) -> (joined: Double, passing: Double) {
     let right = RowEstimator(planning: planning).rows(of: step.relation)
-    let partners = right * fraction(of: step.join.conditions, joining: step.unit)
+    let partners = known ?? partnerCount(of: step)
     let joined =
       switch step.join.type {
       case .inner: left * partners
@@ -260,6 +265,7 @@ struct JoinGraph {
 
   /// Of the pairs.
   func fraction(of conditions: [Expression], joining number: Int) -> Double {
+    if conditions.isEmpty { return 1 }
     let own = units[number]
     var others: [Expression] = []
     var equal = 1.0

@@ -33,10 +33,10 @@ final class JoinSearch {
     }
   }
 
-  private struct LoopKey: Hashable {
+  private struct StepKey: Hashable {
     var relation: ObjectIdentifier
     var tested: [Int]
-    var isOften: Bool
+    var isOften = false
   }
 
   private let graph: JoinGraph
@@ -44,7 +44,8 @@ final class JoinSearch {
   private let search: Search
   /// The columns that the joins read themselves, or their reader.
   private let joinColumns: Set<Int>
-  private var loops: [LoopKey: (inner: PlanNode, loop: NestedLoop)] = [:]
+  private var loops: [StepKey: (inner: PlanNode, loop: NestedLoop)] = [:]
+  private var partnerCounts: [StepKey: Double] = [:]
   private var unnested: [Int: Decorrelation.Unnested?] = [:]
 
   private static let exhaustiveMax = 8
@@ -72,7 +73,11 @@ final class JoinSearch {
       for way in level {
         let steps = all.filter { way.set & 1 << $0 == 0 }.compactMap { graph.step(adding: $0, to: way.set) }
         let connected = steps.filter(\.isConnected)
-        for found in (connected.isEmpty ? steps : connected).flatMap({ ways(from: way, by: $0) })
+        // No step lowers the cost.
+        let promising = (connected.isEmpty ? steps : connected).filter { step in
+          next[way.set | 1 << step.unit].map { cost(way) < cost($0) } ?? true
+        }
+        for found in promising.flatMap({ ways(from: way, by: $0) })
         where next[found.set].map({ cost(found) < cost($0) }) ?? true {
           next[found.set] = found
         }
@@ -115,7 +120,10 @@ final class JoinSearch {
   }
 
   private func ways(from way: Way, by step: JoinGraph.Step) -> [Way] {
-    let rows = graph.rows(after: step, of: way.rows)
+    let key = StepKey(relation: ObjectIdentifier(step.relation), tested: step.tested)
+    let partners = partnerCounts[key] ?? graph.partnerCount(of: step)
+    partnerCounts[key] = partners
+    let rows = graph.rows(after: step, of: way.rows, partners: partners)
     var found: [(method: Method, estimate: Estimate)] = []
     if goal.order.isEmpty, let hash = hashJoin(from: way, by: step, rows: rows.joined) { found.append(hash) }
     if let loop = nestedLoop(from: way, by: step, rows: rows.joined, isOptional: !found.isEmpty) { found.append(loop) }
@@ -220,7 +228,7 @@ final class JoinSearch {
       return nil
     }
     let isOften = isCorrelated && !isOptional && way.rows * goal.share >= Self.manyRunsMin
-    let key = LoopKey(relation: ObjectIdentifier(step.relation), tested: step.tested, isOften: isOften)
+    let key = StepKey(relation: ObjectIdentifier(step.relation), tested: step.tested, isOften: isOften)
     if loops[key] == nil {
       guard !isOptional || planning.mayCompare() else { return nil }
       loops[key] = loop(for: step, isOften: isOften)

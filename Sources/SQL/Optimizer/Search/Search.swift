@@ -191,16 +191,18 @@ final class Search {
     own.share = min(1, own.share * Self.orderRisk)
     guard let ordered = path(relation, own) else { return whole }
     var node = ordered.node
+    var hasFewTies = true
     if ordered.sortedCount < keys.count {
       // The first row comes when all rows have come that tie with it.
       let groups = estimator.groupCount(own.order.prefix(ordered.sortedCount).map(\.value), of: rows)
+      hasFewTies = 2 * groups >= rows
       var estimate = node.estimate.streamed(adding: Cost.sort(of: rows, keeping: rows / groups))
       estimate.startup = estimate.cost(of: 1 / groups)
       estimate = estimate.delayed(by: planning.penalty(.incrementalSort))
       node = PlanNode(.sort(keys, presortedCount: ordered.sortedCount), [node], columns: node.columns, estimate)
     }
     // Where the rows are more than expected, the sort reads all of them, and the ordered path still only the first.
-    let margin = goal.share < 1 && ordered.sortedCount == keys.count ? Cost.read : 0
+    let margin = goal.share < 1 && hasFewTies ? Cost.read : 0
     return node.estimate.cost(of: own.share) <= whole.estimate.cost(of: own.share) + margin ? node : whole
   }
 

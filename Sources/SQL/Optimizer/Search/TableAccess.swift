@@ -126,7 +126,8 @@ struct TableAccess {
       }
     guard var way = candidate, way.isGuess else { return best }
     way.estimate = best.estimate
-    way.fallback = (Int(entriesMax), keys)
+    // Entries alone cost little more than a scan.
+    if case .index = way.access { way.fallback = (Int(entriesMax), keys) }
     return way
   }
 
@@ -201,7 +202,7 @@ struct TableAccess {
       access: covers ? .indexOnly(path) : .index(path), filter: covers ? filter : .conjunction(written),
       direction: order.direction, sortedCount: order.count, rowsLookedAt: lookedAt,
       estimate: estimate(seeks: seekCount(of: keys), work: work, goal).delayed(by: before), isWhole: isWhole,
-      isGuess: !covers && !keys.isPoints && !chosen.allSatisfy(selectivity.knows))
+      isGuess: !keys.isPoints && !chosen.allSatisfy(selectivity.knows))
   }
 
   /// Of ways that are about equal, the one within the gateway's region wins.
@@ -300,7 +301,10 @@ struct TableAccess {
       served.columnsUsed.allSatisfy { facts.columns[$0].statistics != nil }
       || served.contains { selectivity.fraction(ofSearch: $0) != nil }
     let found = facts.rowCount * min(isSampled ? 1 : Selectivity.equality, selectivity.fraction(of: served))
-    return gathering(path, entries: found, seeks: 2 * Double(served.count), goal)
+    var way = gathering(path, entries: found, seeks: 2 * Double(served.count), goal)
+    // A scan would have to compute an indexed expression for each row.
+    way.isGuess = !isSampled && index.keys.allSatisfy { $0.column != nil }
+    return way
   }
 
   /// A way that has the keys of all its rows before it reads one.
