@@ -34,7 +34,8 @@ import Values
       Query(sql: "SELECT n % 3, max(s) FROM t GROUP BY 1 HAVING count(*) > 2 ORDER BY 2 DESC"),
       Query(sql: "SELECT 1"),
       Query(sql: "SELECT a.id FROM t a JOIN t b USING (id)"),
-      Query(sql: "SELECT row_number() OVER () FROM t", isImmediate: false),
+      Query(sql: "SELECT row_number() OVER () FROM t"),
+      Query(sql: "SELECT n, count(*) FROM t GROUP BY ROLLUP (n)", isImmediate: false),
       // Its error comes the other way.
       Query(sql: "SELECT id / 0 FROM t WHERE id = 1", isImmediate: false),
       Query(sql: "SELECT id FROM t WHERE id = $1 FOR UPDATE", parameters: ["3"], isImmediate: false),
