@@ -470,11 +470,11 @@ Limit (actual rows=3 loops=1)
   ->  GroupAggregate (actual rows=3 loops=1)
         Group Key: p.id, p.title, p.state, p.at
         ->  Nested Loop (actual rows=4 loops=1)
-              ->  Index Scan using posts_pkey on posts p (actual rows=4 loops=1)
+              ->  Index Only Scan using labels_post_idx on labels l (actual rows=4 loops=1)
                     Tablets: 1 of 1
                     Storage Rows Read: 4
-              ->  Index Only Scan using labels_post_idx on labels l (actual rows=1 loops=4)
-                    Index Cond: (post = p.id)
+              ->  Index Scan using posts_pkey on posts p (actual rows=1 loops=4)
+                    Index Cond: (id = l.post)
                     Storage Rows Read: 4
 EXPLAIN
 
