@@ -16,8 +16,8 @@ struct SpillTests {
     "SELECT nullif(g % 2000, 7), avg(g / 4.0), count(DISTINCT g % 3) FROM generate_series(1, 5000) g GROUP BY 1",
     "SELECT count(DISTINCT g / 2), sum(DISTINCT g % 3000 / 2.0), count(*), max(DISTINCT g) FROM generate_series(1, 8000) g",
     "SELECT nullif(g % 3, 0), count(DISTINCT nullif(g / 2, 5)::text), sum(g) FROM generate_series(1, 8000) g GROUP BY 1",
-    // The rows fit, and the values do not.
-    "SELECT g, string_agg(md5(g::text), ',') OVER (ORDER BY g) FROM generate_series(1, 120) g ORDER BY 1 DESC",
+    // The window streams, and the sort has to hold its values.
+    "SELECT g, string_agg(md5(g::text), ',') OVER (ROWS 3 PRECEDING) FROM generate_series(1, 4000) g ORDER BY 1 DESC",
     "SELECT count(*), sum(n), max(word) FROM numbers(3000)",
     "SELECT * FROM numbers(3000)",
     "SELECT DISTINCT g / 2, (g / 2)::text FROM generate_series(1, 8000) g",
