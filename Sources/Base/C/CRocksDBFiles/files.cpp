@@ -2,6 +2,7 @@
 // change that, so this file puts a file system in between. It also leaves out the syncs of drafts, and checks table files.
 
 #include "CRocksDBFiles.h"
+#include "descriptors.h"
 #include "drafts.h"
 #include "encrypted_files.h"
 #include "small_files.h"
@@ -144,7 +145,7 @@ Status verify(Env *environment, const char *path, bool isDirect) {
 }  // namespace
 
 Env *apus::makeEnvironment(std::shared_ptr<FileSystem> files) {
-  return NewCompositeEnv(std::make_shared<Files>(std::move(files))).release();
+  return NewCompositeEnv(std::make_shared<Files>(withFewDescriptors(std::move(files)))).release();
 }
 
 void apus_rocksdb_options_use_files(rocksdb_options_t *options, apus_store_files *files) {

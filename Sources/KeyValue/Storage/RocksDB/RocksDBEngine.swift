@@ -13,8 +13,10 @@ import CRocksDB
     /// Threads for compactions, of all stores together: one may rewrite a whole store while another takes the flushed
     /// files of the others together. Flushes have threads of their own.
     package var compactionThreads = 2
-    /// How many files a store keeps open.
+    /// Of how many files a store keeps a reader.
     package var openFilesMax = 256
+    /// With more open stores than this, only busy ones have a `MemtableFilter`.
+    package var filteredStoresMax = 256
     /// What has to be free on the disk for a new store or a checkpoint.
     package var freeBytesMin: UInt64 = 4 << 20
     /// Plain or encrypted.
@@ -28,11 +30,11 @@ import CRocksDB
   nonisolated(unsafe) private let environment: OpaquePointer
   private let settings: Settings
   package let rows: RowCache
-  /// The size of a memtable's bloom filter, as a share of the write buffer.
-  private static let memtableFilterShare = 1.0 / 256
+  private let census: MemtableFilter.Census
 
   package init(_ settings: Settings = Settings()) {
     self.settings = settings
+    census = MemtableFilter.Census(countMax: settings.filteredStoresMax)
     rows = RowCache(
       bytesMax: settings.rowCacheBytes, columns: ColumnCache.Settings(bytesMax: settings.columnCacheBytes))
     // Few shards: a block that is larger than its shard is read anew at each use, and a file without partitions may
@@ -58,12 +60,14 @@ import CRocksDB
     let native = try unsafe makeOptions(options)
     defer { unsafe rocksdb_options_destroy(native) }
     unsafe rocksdb_options_set_compaction_filter_factory(native, makeCompactionFilterFactory(retention))
+    let filter = MemtableFilter(in: census, writeBufferBytes: options.writeBufferBytes)
+    unsafe rocksdb_options_set_memtable_prefix_bloom_size_ratio(native, filter.ratio)
     let isNew = !StoreDirectory(directory).hasStore
     if isNew, options.isFrozen { throw .missing(directory) }
     if isNew { try StoreDirectory(directory).requireRoom(bytes: settings.freeBytesMin) }
     let store = try RocksDBStore(
       unsafe RocksDBHandle(open: directory, options: native), retention: retention, rows: rows.part(),
-      filterBytes: Int(Double(options.writeBufferBytes) * Self.memtableFilterShare))
+      filter: filter)
     if isNew { try StoreDirectory(directory).syncName() }
     return try LinkedStore.around(store, at: directory, in: self)
   }
@@ -118,8 +122,6 @@ import CRocksDB
     // Memtables: small blocks, a backstop size, and no stall before several of them wait to be flushed.
     unsafe rocksdb_options_set_write_buffer_size(base, options.writeBufferBytes)
     unsafe rocksdb_options_set_arena_block_size(base, options.arenaBlockBytes)
-    // A bloom filter of 128 KiB spares most reads of other documents their search in the memtable.
-    unsafe rocksdb_options_set_memtable_prefix_bloom_size_ratio(base, Self.memtableFilterShare)
     unsafe rocksdb_options_set_max_write_buffer_number(base, 6)
     unsafe rocksdb_options_set_allow_concurrent_memtable_write(base, 0)
     unsafe rocksdb_options_set_enable_write_thread_adaptive_yield(base, 0)

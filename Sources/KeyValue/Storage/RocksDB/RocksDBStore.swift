@@ -22,12 +22,12 @@ final class RocksDBStore: PlainStore {
   private let writer = Mutex(())
   private let ingester = Mutex(())
   let rows: RowCache.Part
-  private let filterBytes: Int
+  private let filter: MemtableFilter
 
-  init(_ database: RocksDBHandle, retention: SharedRetention, rows: RowCache.Part, filterBytes: Int)
+  init(_ database: RocksDBHandle, retention: SharedRetention, rows: RowCache.Part, filter: MemtableFilter)
     throws(StorageError)
   {
-    self.filterBytes = filterBytes
+    self.filter = filter
     database.removeIncomingFile()
     let frontier = try Self.read(Self.frontierKey, from: database).map { bytes throws(StorageError) in
       try Frontier(decoding: bytes)
@@ -123,6 +123,7 @@ final class RocksDBStore: PlainStore {
 
   func flush() throws(StorageError) {
     let database = try openDatabase()
+    if appliedFrontier != flushedFrontier { filter.adapt(database, toFlushOf: memtableBytes) }
     let sequence = unsafe apus_rocksdb_last_sequence(database.pointer)
     try flushMemtables()
     unsafe apus_rocksdb_merge_small_files(database.pointer, sequence)
@@ -144,7 +145,7 @@ final class RocksDBStore: PlainStore {
   }
 
   /// Without the bloom filter, which an empty memtable has, too.
-  var memtableBytes: Int { max(0, property("rocksdb.cur-size-all-mem-tables") - filterBytes) }
+  var memtableBytes: Int { max(0, property("rocksdb.cur-size-all-mem-tables") - filter.byteCount) }
   var approximateSize: Int { property("rocksdb.live-sst-files-size") }
 
   func approximateSize(lower: [UInt8], upper: [UInt8]) -> Int {
