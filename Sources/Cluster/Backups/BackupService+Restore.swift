@@ -103,9 +103,14 @@ extension BackupService {
       }
       let hold = gateway.holdHistory(from: time)
       defer { extendLifetime(hold) }
-      let (run, live) = (try await gateway.exportCatalog(since: nil, at: time).run, gateway.catalog)
+      let version = try await node.reachCatalogVersion(at: time)
+      let live = gateway.catalog
+      let scope = try await job.perform { BranchScope(of: origin, in: live, since: version) }
+      if scope.objects != nil { runtime.faults.probe("a branch reads no object of other databases") }
+      let run = try await gateway.exportCatalog(since: nil, at: time, in: scope.ranges).run
       var selection = try await job.perform {
-        let (image, originName) = (try CatalogImage(at: time, from: [run]), origin?.name ?? DatabaseDescriptor.ownName)
+        let image = try CatalogImage(at: time, from: [run], only: scope.objects)
+        let originName = origin?.name ?? DatabaseDescriptor.ownName
         var record = record ?? image.catalog.databaseObject(named: originName)
         record.database?.origin = (originName, time)
         return try Selection(database: origin, of: image, as: target, record: record, into: live)
@@ -133,7 +138,8 @@ extension BackupService {
   private func requireRows(of selection: Selection, in job: Job) async throws {
     let catalog = try await node.catalog(asNewAs: try await gateway.timeForBackup())
     let lost = try await job.perform {
-      let kept = BackedUpKeys(in: catalog, from: .zero) { _ in true }.all
+      let storages = Set(selection.image.catalog.tables.values.filter(\.isStored).flatMap(\.storages))
+      let kept = BackedUpKeys(in: catalog, from: .zero) { $0.storages.contains(where: storages.contains) }.all
       return selection.ranges.flatMap(\.ranges).merged.subtracting(kept).first
     }
     guard let lost else { return }

@@ -17,8 +17,10 @@ package struct CatalogImage: Sendable {
   /// The greatest id that a tablet has ever had.
   private(set) var newestTablet = TabletID.catalog
 
-  /// - Parameter runs: versions of the catalog's records, newer runs first.
-  package init(at time: HybridTime, from runs: [[UInt8]]) throws {
+  /// - Parameters:
+  ///   - runs: versions of the catalog's records, newer runs first.
+  ///   - objects: those that the image is to have; nil for all.
+  package init(at time: HybridTime, from runs: [[UInt8]], only objects: Set<TableID>? = nil) throws {
     var (tables, positions): ([TableID: TableDescriptor], [TableID: SequencePosition]) = ([:], [:])
     var (tablets, pending): ([TabletID: TabletDescriptor], [TableID: PendingTable]) = ([:], [:])
     var (tablespaces, statistics): ([TableID: TablespaceDescriptor], [TableID: TableStatistics]) = ([:], [:])
@@ -30,6 +32,7 @@ package struct CatalogImage: Sendable {
         guard entries.time <= time, let key = CatalogRecord.Key(decoding: entries.key), seen.insert(key).inserted,
           !entries.row.isEmpty
         else { continue }
+        if case .table(let id) = key, objects?.contains(id) == false { continue }
         switch try CatalogRecord.decode(key: key, value: entries.row) {
         case .table(let table): (tables[table.id], changeTimes[table.id]) = (table, entries.time)
         case .sequence(let id, let position): positions[id] = position
@@ -100,11 +103,13 @@ extension TableDescriptor {
 
 extension Gateway {
   /// The catalog's definitions as of a time, or their changes, as the bytes of a `VersionRun`.
-  package func exportCatalog(since: HybridTime?, at time: HybridTime) async throws -> (run: [UInt8], isWhole: Bool) {
-    var (ranges, run): ([KeyRange], [UInt8]) = ([CatalogRecord.definitions], [])
+  package func exportCatalog(
+    since: HybridTime?, at time: HybridTime, in keys: [KeyRange] = [CatalogRecord.definitions]
+  ) async throws -> (run: [UInt8], isWhole: Bool) {
+    var (ranges, run): ([KeyRange], [UInt8]) = (keys, [])
     while !ranges.isEmpty {
       let batch = try await export(firstOf: &ranges, since: since, at: time)
-      if batch.isWhole, since != nil { return try await exportCatalog(since: nil, at: time) }
+      if batch.isWhole, since != nil { return try await exportCatalog(since: nil, at: time, in: keys) }
       run += batch.bytes
     }
     return (run, since == nil)
@@ -114,13 +119,19 @@ extension Gateway {
 extension NodeCore {
   /// This node's catalog, once it has every change up to a time.
   package func catalog(asNewAs time: HybridTime) async throws(SQLError) -> CatalogSnapshot {
+    _ = try await reachCatalogVersion(at: time)
+    return catalog.current
+  }
+
+  /// Waits until this node's catalog has every change up to a time.
+  /// - Returns: the catalog's version at that time.
+  func reachCatalogVersion(at time: HybridTime) async throws(SQLError) -> UInt64 {
     var ranges = [KeyRange(prefix: CatalogRecord.Key.version.encoded)].compactMap { $0 }
     var entries = VersionRun.Entries(of: try await gateway.export(firstOf: &ranges, since: nil, at: time).bytes)
-    if (try? entries.next()) == true,
+    guard (try? entries.next()) == true,
       case .version(let version)? = try? CatalogRecord.decode(key: .version, value: entries.row)
-    {
-      await catalogReplica.reached(version)
-    }
-    return catalog.current
+    else { return 0 }
+    await catalogReplica.reached(version)
+    return version
   }
 }

@@ -57,6 +57,9 @@ package struct Revisions: Sendable {
 }
 
 extension CatalogSnapshot {
+  /// Whether any object may have been dropped after a version of the catalog.
+  package func hasRemovedObjects(since version: UInt64) -> Bool { revisions.lastRemoval > version }
+
   /// Whether an object may have been made, changed or dropped after a version of the catalog.
   package func hasChanged(_ object: TableID, since version: UInt64) -> Bool {
     if let revision = revisions.objects[object] { return revision.version > version }

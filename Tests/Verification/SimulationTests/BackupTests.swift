@@ -124,6 +124,29 @@ struct BackupTests {
     #expect(cluster.world.faults.probeCount("an observer prepares a large entry off the loop") >= 2)
   }
 
+  @Test("a branch leaves out the objects of other databases, and has all that its origin had at its time")
+  func besideOthers() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let service = try cluster.run(on: 1) { Self.service(on: $0, storing: FussyDestination()) }
+    func branch(_ name: String, at time: HybridTime? = nil) throws -> OpenSession {
+      _ = try cluster.run(on: 1) { _ in try await service.branch(name, from: nil, at: time, record: nil) }
+      return try OpenSession(on: 1, of: cluster, database: name)
+    }
+    let columns = (1...70).map { "c\($0) serial" }.joined(separator: ", ")
+    try branch("other").run("CREATE TABLE wide (\(columns))")
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("CREATE TABLE late (k bigserial PRIMARY KEY); INSERT INTO late DEFAULT VALUES")
+    let time = try cluster.run(on: 1) { try await $0.gateway.timeForBackup() }
+    let narrow = { cluster.world.faults.probeCount("a branch reads no object of other databases") }
+    let before = narrow()
+    try session.run("ALTER TABLE late RENAME TO renamed")
+    let first = try branch("first", at: time)
+    try first.run("INSERT INTO late DEFAULT VALUES")
+    #expect(try first.run("SELECT count(*) FROM late") == "2" && narrow() == before + 1)
+    try session.run("DROP TABLE renamed")
+    #expect(try branch("second", at: time).run("SELECT k FROM late") == "1")
+  }
+
   @Test("a restore outlives the catalog's leader")
   func lostLeader() throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
