@@ -18,6 +18,8 @@ package struct ScaleRun {
     package var messagesPerTransaction: Double
     /// Pings, heartbeats and leases.
     package var idleMessagesPerNodeAndSecond: Double
+    /// The heartbeats of single tablets, and their answers. One message carries all that a loop has for a node.
+    package var idleRaftMessagesPerNodeAndSecond: Double
     /// The messages of the busiest node, divided by the mean.
     package var greatestShare: Double
   }
@@ -76,14 +78,21 @@ package struct ScaleRun {
     // The first transactions find the leaders, and send their plans.
     try work(count)
     let busy = try messages { try work(count) }
+    let raftBefore = raftMessageCount
     let idle = try messages { cluster.world.advance(nanoseconds: busy.nanoseconds) }
     let (all, background) = (busy.counts.reduce(0, +), idle.counts.reduce(0, +))
     let size = Double(cluster.size)
+    let idleSeconds = Double(idle.nanoseconds) / Double(Self.second)
     return Report(
       nodes: cluster.size, transactions: count * cluster.size,
       messagesPerTransaction: (all - background) / Double(count * cluster.size),
-      idleMessagesPerNodeAndSecond: background / size / (Double(idle.nanoseconds) / Double(Self.second)),
+      idleMessagesPerNodeAndSecond: background / size / idleSeconds,
+      idleRaftMessagesPerNodeAndSecond: Double(raftMessageCount - raftBefore) / size / idleSeconds,
       greatestShare: (busy.counts.max() ?? 0) * size / all)
+  }
+
+  private var raftMessageCount: UInt64 {
+    cluster.members.compactMap(cluster.registry.core).flatMap(\.tablets.hosts).reduce(0) { $0 + $1.counters.messages }
   }
 
   /// What each node sends meanwhile, in whole periods.

@@ -12,7 +12,8 @@ extension TabletHost {
     package var isServing: Bool
     package var hasLease: Bool
     /// What the replica is and has, in words, for a failure's message.
-    package var summary: String
+    package var summary: String { state.description }
+    fileprivate var state: ReplicaState
     package var term: UInt64
     package var commitIndex: UInt64
     package var appliedIndex: UInt64
@@ -37,7 +38,7 @@ extension TabletHost {
       return ReplicaView(
         tablet: replica.id, replica: replica.replica.raw, isServing: isServing(replica.id),
         hasLease: raft.leaseIsValid(now: replica.now),
-        summary: summary(of: replica), term: raft.term.raw,
+        state: ReplicaState(of: replica), term: raft.term.raw,
         commitIndex: raft.commitIndex.raw, appliedIndex: raft.appliedIndex.raw, servedLast: replica.servedLast,
         horizon: HybridTime(rawValue: raft.knownHorizon),
         voters: [raft.configuration.voters, raft.configuration.outgoing].filter { !$0.isEmpty }.map { $0.map(\.raw) },
@@ -45,15 +46,6 @@ extension TabletHost {
         openCount: replica.leader?.transactions.count ?? 0, lockedCount: replica.leader?.locks.lockedCount ?? 0,
         entries: first <= raft.appliedIndex ? raft.entries(from: first, through: raft.appliedIndex) : [])
     }
-  }
-
-  private func summary(of replica: TabletReplica) -> String {
-    let raft = replica.raft
-    return
-      "\(environment.node) \(raft.role) of term \(raft.term), leader \(replica.leaderNode?.description ?? "none"), log "
-      + "\(raft.basePosition)…\(raft.lastPosition), durable \(raft.persistedIndex), committed \(raft.commitIndex), applied "
-      + "\(raft.appliedIndex), \(raft.leaseIsValid(now: replica.now) ? "lease" : "no lease"), "
-      + "\(replica.store == nil ? "no store" : "store")\(replica.isInstalling ? ", installing" : "")"
   }
 
   /// Everything that the store of a replica holds of its documents: each version's key and value, in key order.
@@ -98,5 +90,35 @@ extension TabletHost {
     retries.eraseRows(of: retries.answersWithRows)
     retries.write(to: &writer)
     return writer.bytes
+  }
+}
+
+/// What a failure's message says of a replica. A simulation takes fifty views a second, and only a failure needs the words.
+private struct ReplicaState: Sendable, CustomStringConvertible {
+  let node: NodeID
+  let role: Role
+  let term: Term
+  let leader: NodeID?
+  let log: (base: LogPosition, last: LogPosition, durable: LogIndex, committed: LogIndex, applied: LogIndex)
+  let hasLease: Bool
+  let hasStore: Bool
+  let isInstalling: Bool
+
+  init(of replica: TabletReplica) {
+    let raft = replica.raft
+    node = replica.environment.node
+    role = raft.role
+    term = raft.term
+    leader = replica.leaderNode
+    log = (raft.basePosition, raft.lastPosition, raft.persistedIndex, raft.commitIndex, raft.appliedIndex)
+    hasLease = raft.leaseIsValid(now: replica.now)
+    hasStore = replica.store != nil
+    isInstalling = replica.isInstalling
+  }
+
+  var description: String {
+    "\(node) \(role) of term \(term), leader \(leader?.description ?? "none"), log \(log.base)…\(log.last), durable "
+      + "\(log.durable), committed \(log.committed), applied \(log.applied), \(hasLease ? "lease" : "no lease"), "
+      + "\(hasStore ? "store" : "no store")\(isInstalling ? ", installing" : "")"
   }
 }
