@@ -40,7 +40,7 @@ trace_endpoint: ""             # the URL of a collector that takes traces as OTL
 trace_sample_rate: 0.01        # the share of transactions without a traceparent that are traced
 trace_headers_file: ""         # headers for the collector, as for authentication: one "Name: value" a line
 trace_ca_file: ""              # the authorities of the collector's certificate, in place of the system's
-block_cache_mib: 128           # memory for stored blocks that were read
+block_cache_mib: 0             # memory for stored blocks that were read; 0: a quarter of memory_mib, and at least 128
 row_cache_mib: 256             # memory for rows that are read by key; 0 for none
 column_cache_mib: -1           # memory for columns that are scanned often; 0 for none; -1: an eighth of the machine's or container's
 memory_mib: 0                  # memory for all that clients ask for: queries, cursors, transactions; 0: a quarter of the machine's or container's

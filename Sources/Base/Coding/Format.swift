@@ -20,6 +20,8 @@ public enum Format: String, CaseIterable, Sendable {
   case logCommand
   /// What a replica saves in its store before a flush, with its retry table and its transaction ledger.
   case tabletMeta
+  /// A file with log entries that a replica keeps for another one.
+  case backlog
   /// Which rows of another store's files the store of a branch shows.
   case link
   /// The keys of rows and index entries, and their versions. They do not carry their version.
@@ -58,6 +60,7 @@ public enum Format: String, CaseIterable, Sendable {
     case .raftRecord: 1
     case .logCommand: 4
     case .tabletMeta: 5
+    case .backlog: 1
     case .link: 1
     case .key: 1
     case .row: 1
@@ -79,7 +82,7 @@ public enum Format: String, CaseIterable, Sendable {
     case .directory, .folderRecord, .reachedTime, .logSegment, .raftRecord, .logCommand, .tabletMeta, .link, .key, .row,
       .vectorModel, .descriptor, .operation, .backup:
       true
-    case .encryption: true
+    case .encryption, .backlog: true
     case .nodeProtocol, .raftFrame, .pipeline, .aggregateState, .resumeToken: false
     }
   }

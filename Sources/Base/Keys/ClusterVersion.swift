@@ -77,6 +77,8 @@ package enum ClusterVersion {
   package static let columnsOfFunctions: UInt32 = 13
   /// From here on a read may have a limit for each of its ranges, and plans travel in the form of `QueryTree`.
   package static let physicalPlans: UInt32 = 13
+  /// From here on the files of a backlog have a table, and outlive a restart.
+  package static let lastingBacklogs: UInt32 = 13
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -208,7 +208,7 @@ package final class NodeCore: Sendable {
           node: configuration.node, runtime: runtime, loop: loop, clock: clock, log: log,
           reachedTime: reachedTime, engine: engine, compactor: compactor,
           directory: tabletDirectory, catalog: catalog, settings: configuration.tablets, evaluator: evaluator,
-          logger: logger, fatal: fatal,
+          encryptedFiles: configuration.encryption?.fileKeys.storeFiles, logger: logger, fatal: fatal,
           post: { transport.post($1, channel: NodeChannel.raft.rawValue, to: $0) },
           call: { node, service, payload, timeout in
             try await transport.call(service.rawValue, payload, to: node, timeoutNanoseconds: timeout)

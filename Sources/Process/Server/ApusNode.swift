@@ -118,6 +118,7 @@ package final class ApusNode: Sendable {
     core.transport.tracing = traces?.calls
     await traces?.exporter.start()
     core.maxSkewMicroseconds = UInt64(configuration.maxClockSkewMilliseconds) * 1000
+    core.tablets.scale(toMemoryBytes: memory.bytesMax, logSegmentBytes: core.log.segmentBytes)
     core.tablets.share(amongLoops: loops)
     core.tablets.spillBytes = configuration.transactionMebibytes << 20
     core.tablets.splitBytes = configuration.tabletSplitMebibytes << 20
@@ -131,7 +132,9 @@ package final class ApusNode: Sendable {
     core.encryption = keys
     var engine = RocksDBEngine.Settings()
     engine.files = keys?.fileKeys.storeFiles ?? .plain
-    engine.blockCacheBytes = configuration.blockCacheMebibytes << 20
+    engine.blockCacheBytes =
+      configuration.blockCacheMebibytes > 0
+      ? configuration.blockCacheMebibytes << 20 : max(engine.blockCacheBytes, memory.bytesMax / 4)
     engine.rowCacheBytes = configuration.rowCacheMebibytes << 20
     engine.columnCacheBytes =
       configuration.columnCacheMebibytes >= 0

@@ -77,8 +77,8 @@ package struct NodeConfiguration: Sendable, Equatable {
   /// Files for the requests to the collector; empty for none.
   package var traceHeadersFile = ""
   package var traceAuthorityFile = ""
-  /// Memory for blocks of stored data that were read, in MiB.
-  package var blockCacheMebibytes = 128
+  /// Memory for blocks of stored data that were read, in MiB; 0 stands for a quarter of `memoryMebibytes`, and at least 128.
+  package var blockCacheMebibytes = 0
   /// Memory for the newest versions of rows that are read by key, in MiB; 0 for none.
   package var rowCacheMebibytes = 256
   /// Memory for all that clients and followers ask for, in MiB; 0 stands for a quarter of the machine's.
@@ -223,7 +223,10 @@ extension NodeConfiguration {
     optional("trace_ca_file", "The authorities of the collector's certificate, in place of the system's.") {
       $0.traceAuthorityFile = $1
     },
-    number("block_cache_mib", "Memory for stored blocks that were read, in MiB.", 1...1_048_576) {
+    number(
+      "block_cache_mib",
+      "Memory for stored blocks that were read, in MiB; 0 for a quarter of memory_mib, and at least 128.", 0...1_048_576
+    ) {
       $0.blockCacheMebibytes = $1
     },
     number("row_cache_mib", "Memory for rows that are read by key, in MiB; 0 for none.", 0...1_048_576) {

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Node
+import Raft
 import Runtime
 import Tablet
 import Testing
@@ -67,6 +68,23 @@ extension Sample {
       let reached = try ReachedTime(directory: directory.path, files: directory.runtime.files)
       if isNew { try reached.save(Example.time) }
       #expect(reached.latest(with: LogRecovery()) == Example.time)
+    }
+    return [sample]
+  }
+
+  static func backlogs() throws -> [Sample] {
+    let previous = LogPosition(term: Term(2), index: LogIndex(299))
+    let entry = Entry(position: LogPosition(term: Term(2), index: LogIndex(300)), payload: .command([0x68, 0x69]))
+    let appends = [Append(previous: previous, entries: [entry], commit: entry.index, round: 0, horizon: 0)]
+    let sample = try file("backlog-1") { directory, isNew in
+      let files = BacklogFiles(directory.runtime.files)
+      let path = "\(directory.path)/backlog-1"
+      let piece = Backlog.Piece(previous: previous, last: entry.index, byteCount: 2)
+      if isNew {
+        _ = try files.write(Backlog.File(path: path, created: 7, pieces: [piece]), of: appends, hasTable: true)
+      }
+      let found = try files.file(at: path)
+      #expect(try found.created == 7 && found.extents?.map(files.append) == appends)
     }
     return [sample]
   }

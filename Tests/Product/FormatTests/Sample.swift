@@ -40,6 +40,7 @@ struct Sample {
     case .logCommand: logCommands()
     case .tabletMeta: tabletMetas()
     case .encryption: try encryptedFiles()
+    case .backlog: try backlogs()
     case .link: links()
     case .key: try keys()
     case .row: try rows()

@@ -137,6 +137,78 @@ struct AbsenceTests {
     #expect(try session.run("SELECT count(*), min(k) FROM t") == "\(scene.rowCount) 0")
   }
 
+  @Test("gets them although the other nodes have restarted meanwhile", arguments: [UInt64(1), 2], [false, true])
+  func restartedPeers(seed: UInt64, keepsTails: Bool) throws {
+    var scene = try Scene(seed: seed) { $0.logTailBytes = keepsTails ? 1 << 20 : 0 }
+    let away = scene.followers[0]
+    try scene.write(on: scene.leader, batches: 2)
+    try scene.settle()
+    let checkpoints = scene.checkpointCount
+    scene.cluster.crash(away, .kill)
+    scene.cluster.advance(seconds: 4)
+    // The second time, they have never been connected to the node.
+    for _ in 0..<2 {
+      try scene.write(on: scene.leader, batches: 3)
+      for node in [scene.leader, scene.followers[1]] { scene.cluster.crash(node, .powerCut) }
+      for node in [scene.leader, scene.followers[1]] { try scene.cluster.start(node) }
+      scene.cluster.advance(seconds: 8)
+    }
+    try scene.cluster.start(away)
+    try scene.settle()
+    #expect(scene.checkpointCount == checkpoints && scene.count("a backlog outlives a restart") >= 4)
+  }
+
+  @Test(
+    "makes its own replica of a tablet that was split off meanwhile, and gets the entries of both", arguments: 1...2)
+  func split(seed: UInt64) throws {
+    var scene = try Scene(seed: seed)
+    let session = try OpenSession(on: 1, of: scene.cluster)
+    try session.run("CREATE TABLE s (k int PRIMARY KEY)")
+    try scene.settle()
+    let checkpoints = scene.checkpointCount
+    scene.cluster.crash(3, .kill)
+    scene.cluster.advance(seconds: 4)
+    for round in 0..<4 {
+      try session.run("INSERT INTO s SELECT 4 * g + \(round) FROM generate_series(1, 100) g")
+      if round == 1 { try session.run("ALTER TABLE s SPLIT AT VALUES ((200))") }
+      scene.cluster.advance(seconds: 1)
+    }
+    try scene.write(on: 1, batches: 1)
+    for node in 1...2 { scene.cluster.crash(node, .powerCut) }
+    try scene.cluster.startAll()
+    try scene.settle()
+    #expect(scene.checkpointCount == checkpoints && scene.count("a tablet is cut in two") >= 3)
+  }
+
+  @Test("counts for every majority once it says that it is ready", arguments: [false, true])
+  func rollingRestart(losesStores: Bool) throws {
+    var scene = try Scene(seed: 1, tablets: 6)
+    let cluster = scene.cluster
+    func replicas(on node: Int) throws -> [ReplicaStatus] { try cluster.run(on: node) { await $0.tablets.status() } }
+    try scene.write(on: 1, into: "u", batches: 2)
+    try scene.settle()
+    let checkpoints = scene.checkpointCount
+    for node in cluster.members {
+      let other = node % 3 + 1
+      cluster.crash(node, .kill)
+      if losesStores { cluster.lose(.stores, of: node) }
+      try scene.write(on: other, into: "u", batches: 2)
+      let committed = try replicas(on: other)
+      try cluster.start(node)
+      let core = try #require(cluster.registry.core(of: node))
+      let starting = StartingReplicas(of: core)
+      try #require(
+        cluster.world.run(until: { core.readiness.isReady && starting.check.isOK }, limitNanoseconds: 60_000_000_000))
+      let own = try replicas(on: node)
+      for tablet in committed {
+        let applied = own.first { $0.tablet == tablet.tablet }?.appliedIndex ?? 0
+        #expect(applied >= tablet.commitIndex, "\(tablet.tablet) on node \(node)")
+      }
+    }
+    try scene.settle()
+    #expect((scene.checkpointCount == checkpoints) || losesStores)
+  }
+
   @Test("gets a checkpoint after too long a time, and the others keep nothing more for it")
   func tooLong() throws {
     var scene = try Scene(seed: 1) { $0.backlogNanoseconds = 10_000_000_000 }

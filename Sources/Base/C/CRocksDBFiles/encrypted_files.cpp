@@ -164,7 +164,8 @@ bool holdsRows(const std::string &path) {
   const size_t start = path.rfind('/') + 1;
   const Slice name(path.data() + start, path.size() - start);
   // Earlier releases had RocksDB write its info log.
-  return name.ends_with(".sst") || name == "incoming" || name.starts_with("MANIFEST-") || name.starts_with("LOG");
+  return name.ends_with(".sst") || name == "incoming" || name.starts_with("MANIFEST-") || name.starts_with("LOG") ||
+         name.starts_with("backlog-");
 }
 
 void EncryptedFiles::setKeys(std::map<uint64_t, Secret> all, uint64_t current) {

@@ -15,7 +15,7 @@
 
 namespace apus {
 
-/// Whether the file of a store may have keys or values. The others stay plain.
+/// Whether a file in a tablet's directory may have keys or values. The others stay plain.
 bool holdsRows(const std::string &path);
 
 /// An environment for databases whose files go through `files`. It is never freed: background threads use it until the process

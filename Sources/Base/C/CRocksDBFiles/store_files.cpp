@@ -67,6 +67,10 @@ void apus_store_files_append(apus_store_files *files, const char *path, const vo
   report(status, error);
 }
 
+void apus_store_files_remove(apus_store_files *files, const char *path, char **error) {
+  report(filesOf(files).DeleteFile(path, IOOptions(), nullptr), error);
+}
+
 apus_store_file apus_store_files_inspect(const char *path, char **error) {
   apus_store_file file{};
   apus::FileHeader header;

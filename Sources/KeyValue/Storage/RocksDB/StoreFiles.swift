@@ -39,7 +39,7 @@ import CRocksDB
     unsafe apus_store_files_set_keys(keyed, Array(secrets.keys), secrets.values.flatMap { $0 }, secrets.count, current)
   }
 
-  /// Whether a store's file of this name may have keys or values. The others stay plain.
+  /// Whether a file of this name in a tablet's directory may have keys or values. The others stay plain.
   package static func holdsRows(_ path: String) -> Bool { unsafe apus_store_files_hold_rows(path) }
 
   package static func inspect(_ path: String) throws(StorageError) -> Found {
@@ -63,6 +63,11 @@ import CRocksDB
   /// Makes the file where it is missing. Each piece is synced: one sync of a whole file would hold up the syncs of the log.
   package func append(_ bytes: [UInt8], to path: String) throws(StorageError) {
     try StorageError.check { unsafe apus_store_files_append(native, path, bytes, bytes.count, $0) }
+  }
+
+  /// A `replace` under way cannot bring the name back.
+  package func remove(_ path: String) throws(StorageError) {
+    try StorageError.check { unsafe apus_store_files_remove(native, path, $0) }
   }
 
   /// Makes `path` a hard link of a copy that has the same content, also in an open store. Durable once its directory is synced.

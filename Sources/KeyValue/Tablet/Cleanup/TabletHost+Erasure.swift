@@ -34,10 +34,12 @@ extension TabletHost {
     environment.catalog.current.hasConfiningRule && (!erasure.hasErasedOldLog || environment.log.hasRemovedGroups)
   }
 
-  func eraseWhatIsDue() {
+  func eraseWhatIsDue(among tablets: [TabletID]) {
     guard !isDiskFull, environment.catalog.current.version > 0 else { return }
-    erasure.recorded = erasure.recorded.filter { replicas[$0.key] != nil }
-    for id in replicas.keys.sorted() where !erasure.running.contains(id) {
+    if erasure.recorded.count > replicas.count {
+      erasure.recorded = erasure.recorded.filter { replicas[$0.key] != nil }
+    }
+    for id in tablets where !erasure.running.contains(id) {
       guard let replica = replicas[id] else { continue }
       let isMet = goal(of: replica) == recordedGoal(of: replica)
       if isMet, id == .catalog { erasure.metByCatalog = erasure.goals }

@@ -39,11 +39,12 @@ package final class TabletEnvironment: Sendable {
   let history = NeededHistoryBox()
   let offers = ReadOffers()
   let evaluator: any Evaluator
+  let backlogFiles: BacklogFiles
 
   package init(
     node: NodeID, runtime: Runtime, loop: any Loop, clock: HybridClock, log: WriteAheadLog, reachedTime: ReachedTime,
     engine: any StorageEngine, compactor: Compactor, directory: String, catalog: CatalogBox, settings: TabletSettings,
-    evaluator: any Evaluator, logger: Logger,
+    evaluator: any Evaluator, encryptedFiles: StoreFiles? = nil, logger: Logger,
     fatal: @escaping @Sendable (String) -> Void, post: @escaping @Sendable (NodeID, [UInt8]) -> Void,
     call: @escaping @Sendable (NodeID, NodeService, [UInt8], UInt64) async throws -> [UInt8], peers: TransactionPeers,
     nodes: @escaping @Sendable () -> [NodeID], processorTimes: @escaping @Sendable () -> ProcessorTimes
@@ -67,6 +68,7 @@ package final class TabletEnvironment: Sendable {
     self.post = post
     self.call = call
     self.evaluator = evaluator
+    backlogFiles = BacklogFiles(runtime.files, encrypted: encryptedFiles)
   }
 }
 
@@ -237,6 +239,13 @@ extension TabletSettings {
 
   /// The length of a window in which load is measured.
   package var windowNanoseconds: UInt64 { UInt64(workTicks) * tickNanoseconds }
+
+  /// Lets memtables and log grow with the memory for the node's clients. A start replays the log, which bounds both.
+  package mutating func scale(toMemoryBytes bytes: Int, logSegmentBytes: Int) {
+    let more = min(max(bytes / 16, memtableBytesMax), 512 << 20) - memtableBytesMax
+    memtableBytesMax += more
+    logSegmentsMax += more / logSegmentBytes
+  }
 
   /// Divides the memory that each loop would take alone among a node's loops. Each keeps enough for one busy tablet.
   package mutating func share(amongLoops count: Int) {

@@ -115,9 +115,12 @@ extension TabletHost {
         // A checkpoint became the store, and the log did not hear of it before the power went.
         await environment.log.append(Self.marks(of: restored.snapshot, in: descriptor.id, isInLog: false))
       }
+      let backlog = try await restoreBacklog(in: directory, endingAt: recovered == nil ? nil : meta?.position.index)
       try observer?.reloaded(from: store)
-      return makeReplica(
+      let replica = makeReplica(
         descriptor, own: own, restored: restored, store: store, storeName: name, meta: meta, observer: observer)
+      replica.backlog = backlog
+      return replica
     } catch {
       store.close()
       throw error

@@ -8,7 +8,8 @@ extension TabletHost {
   /// Nothing relies on the node being gone. If it is alive, it keeps what it leads, and a heartbeat saves its transactions.
   func disconnected(from node: NodeID) {
     if isStopped { return }
-    backlogs.mayLagUntil[node] = .max
+    backlogs.connectedSince[node] = nil
+    backlogs.wereLost.insert(node)
     for id in replicas.keys.sorted() { replicas[id]?.disconnected(from: node) }
     let lastWord = environment.runtime.clock.monotonicNanoseconds() + Self.lastWordNanoseconds
     loop.schedule(after: environment.settings.lostGatewayNanoseconds) { [weak self] in

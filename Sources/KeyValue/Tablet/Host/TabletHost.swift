@@ -41,6 +41,7 @@ package actor TabletHost {
   var dropped = DroppedRelations()
   var definitions = SeenDefinitions()
   var scrub = Scrub()
+  private(set) var rota: Rota
   /// The replica whose store is being rewritten.
   var compacting: TabletReplica?
   /// The tasks that remove its files once that is over.
@@ -76,6 +77,7 @@ package actor TabletHost {
   package init(environment: TabletEnvironment, name: String) {
     self.environment = environment
     loop = environment.loop
+    rota = Rota(loopCount: environment.runtime.loops.count)
     memoryShare = MemoryShare(of: environment.runtime.memory)
     flusher = environment.runtime.blocking.makeWorker(named: "flush-\(name)")
     readers = ReaderPool(runtime: environment.runtime, name: name, scanThreads: environment.settings.scanThreads)
@@ -117,19 +119,28 @@ package actor TabletHost {
     }
   }
 
+  /// The replicas that are awake, and the resting ones that have their turn; in order.
+  var tendedTablets: [TabletID] {
+    replicas.values.compactMap { !$0.isResting || rota.includes($0.id) ? $0.id : nil }.sorted()
+  }
+
   private func tick() {
     ticks += 1
-    for id in replicas.keys.sorted() { replicas[id]?.tick(mayCampaign: false) }
-    beginDueCampaigns()
-    tendTransactions()
-    tendFullDisk()
     ticksToFlush -= 1
     if ticksToFlush <= 0 {
+      rota.advance(replicaCount: replicas.count, catalogVersion: environment.catalog.current.version)
+    }
+    let tended = tendedTablets
+    for id in tended { replicas[id]?.tick(mayCampaign: false) }
+    beginDueCampaigns(among: tended)
+    tendTransactions(among: tended)
+    tendFullDisk()
+    if ticksToFlush <= 0 {
       ticksToFlush = environment.settings.flushTicks
-      flushWhatIsDue()
+      flushWhatIsDue(among: tended)
       tendBacklogs()
-      compactWhatIsDue()
-      eraseWhatIsDue()
+      compactWhatIsDue(among: tended)
+      eraseWhatIsDue(among: tended)
       dropRelationsFromNextStore()
     }
     ticksToDrop -= 1
@@ -146,7 +157,7 @@ package actor TabletHost {
       for replica in replicas.values { replica.origins.endWindow(leads: replica.leads) }
       seekMerge()
     }
-    tendSplits()
+    tendSplits(among: tended)
     if ticks % UInt64(environment.settings.splitTicks) == 0 {
       trimStores()
       seekSplits()
@@ -155,9 +166,10 @@ package actor TabletHost {
 
   /// A node that has lost a peer may have thousands of elections due. All at once they would outlast their timeouts, and begin again.
   /// The catalog never waits. Then the longest overdue come first, so groups without a quorum cannot keep the others waiting.
-  private func beginDueCampaigns() {
+  private func beginDueCampaigns(among tablets: [TabletID]) {
     var due: [(ticks: Int, replica: TabletReplica)] = []
-    for replica in replicas.values where !replica.isResting {
+    for id in tablets {
+      guard let replica = replicas[id], !replica.isResting else { continue }
       if let ticks = replica.raft.overdueTicks { due.append((replica.id == .catalog ? .max : ticks, replica)) }
     }
     due.sort { ($1.ticks, $0.replica.id) < ($0.ticks, $1.replica.id) }
@@ -301,6 +313,11 @@ package actor TabletHost {
   /// Whether this node's replica of the tablet leads, and can serve or rests.
   package func isServing(_ tablet: TabletID) -> Bool {
     replicas[tablet].map { $0.isResting && $0.leads || $0.obstacle(Void.self) == nil } ?? false
+  }
+
+  /// Whether this node hears a leader of one of these tablets, or copies from one.
+  package func hasLeader(ofAnyOf tablets: Set<TabletID>) -> Bool {
+    tablets.contains { replicas[$0]?.leaderNode != nil || fetches[$0]?.isInterrupted == false }
   }
 
   /// When this node's replica began to lead the tablet, in monotonic nanoseconds; nil where it does not lead.

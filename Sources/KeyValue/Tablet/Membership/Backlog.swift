@@ -2,7 +2,8 @@ import DequeModule
 import Raft
 
 /// The committed entries that have left a replica's memory and that another member may lack. They lie in files, without a gap.
-package struct Backlog {
+/// The newest ones may still be in memory, too.
+package struct Backlog: Sendable {
   /// The entries of one message.
   package struct Piece: Hashable, Sendable {
     package var previous: LogPosition
@@ -16,15 +17,15 @@ package struct Backlog {
     }
   }
 
-  /// The entries that left memory with one flush.
+  /// The entries of one flush.
   package struct File: Sendable {
     var path: String
-    /// In monotonic nanoseconds.
-    var created: UInt64
+    /// In microseconds of the node's hybrid clock.
+    package var created: UInt64
     /// Not empty.
     var pieces: [Piece]
     /// One for each piece; nil until the file is written.
-    var extents: [BacklogExtent]?
+    package var extents: [BacklogExtent]?
 
     package init(path: String, created: UInt64, pieces: [Piece]) {
       self.path = path
@@ -33,6 +34,8 @@ package struct Backlog {
     }
 
     var last: LogIndex { pieces[pieces.count - 1].last }
+    /// The number in its name.
+    var number: Int { path.split(separator: "-").last.flatMap { Int($0) } ?? 0 }
     var byteCount: Int { pieces.reduce(0) { $0 + $1.byteCount } }
   }
 

@@ -4,14 +4,17 @@ import Logging
 import Mutants
 import Raft
 import Runtime
+import Schema
 import Storage
 
 /// What a host knows about the backlogs of all its replicas.
 struct HostBacklogs {
   /// Names the newest file.
   var fileCount = 0
-  /// Until when each node may be behind, in monotonic nanoseconds; `.max` while it is not connected.
-  var mayLagUntil: [NodeID: UInt64] = [:]
+  /// Since when each node has been connected, in monotonic nanoseconds.
+  var connectedSince: [NodeID: UInt64] = [:]
+  /// The nodes whose connection has broken since this node's start.
+  var wereLost: Set<NodeID> = []
   /// The followers that are being sent a backlog, and those that wait for their turn.
   var sending: Set<CheckpointKey> = []
   var waiting: Deque<CheckpointKey> = []
@@ -22,39 +25,69 @@ struct HostBacklogs {
 
 /// Which entries a replica keeps in its `Backlog`, and for how long.
 extension TabletHost {
-  static var backlogPrefix: String { "backlog-" }
-
   /// How long followers keep entries for a node that has come back. Only the leader knows when it has caught up.
   private static var returnNanoseconds: UInt64 { 60_000_000_000 }
 
   package var backlogBytes: Int { replicas.values.reduce(0) { $0 + $1.backlog.byteCount } }
 
-  func connected(to node: NodeID) {
-    guard backlogs.mayLagUntil[node] != nil else { return }
-    backlogs.mayLagUntil[node] = environment.runtime.clock.monotonicNanoseconds() + Self.returnNanoseconds
+  func connected(to node: NodeID) { backlogs.connectedSince[node] = environment.runtime.clock.monotonicNanoseconds() }
+
+  /// Whether a member's node is away, or has just come back. A backlog tells of an absence from before this node's start.
+  private func mayLag(_ member: ReplicaID, behind replica: TabletReplica) -> Bool {
+    guard member != replica.replica else { return false }
+    guard let since = backlogs.connectedSince[member.node] else { return true }
+    return replica.now < since + Self.returnNanoseconds
+      && (backlogs.wereLost.contains(member.node) || !replica.backlog.isEmpty)
   }
 
-  /// Called before the replica's log lets go of the entries up to an applied index.
+  /// Takes over the backlog that a replica had when its node ended.
+  /// - Parameter base: where the replica's log begins; nil for one that begins anew, and keeps nothing.
+  func restoreBacklog(in directory: String, endingAt base: LogIndex?) async throws -> Backlog {
+    let files = environment.backlogFiles
+    guard try files.files.list(directory).contains(where: { $0.hasPrefix(BacklogFiles.namePrefix) }) else {
+      return Backlog()
+    }
+    let backlog = try await work(on: flusher) { try files.restore(in: directory, endingAt: base) }
+    for file in backlog.files { backlogs.fileCount = max(backlogs.fileCount, file.number) }
+    if !backlog.isEmpty { environment.runtime.faults.probe("a backlog outlives a restart") }
+    return backlog
+  }
+
+  /// Saves the replica's meta record, for a flush or a checkpoint that the caller hands to the flusher next.
+  ///
+  /// After a restart the log begins at that record. So the entries that an absent member lacks go to the backlog first.
+  func saveMeta(of replica: TabletReplica) throws -> TabletReplica.FlushMark? {
+    guard let mark = try replica.saveMeta() else { return nil }
+    if !replica.backlog.isEmpty || replica.raft.configuration.members.contains(where: { mayLag($0, behind: replica) }) {
+      extendBacklog(of: replica, through: mark.position.index)
+    }
+    return mark
+  }
+
+  /// Keeps the entries up to an applied index, as far as a member may lack them.
   func extendBacklog(of replica: TabletReplica, through index: LogIndex) {
     guard let needed = trimBacklog(of: replica), !isDiskFull, !isStopped else { return }
     // A replica that lacks the first entry begins with a checkpoint: the log before a split has rows of other tablets.
-    let appends = replica.appends(after: max(needed, replica.raft.basePosition.index, LogIndex(1)), through: index)
+    let start = replica.backlog.end ?? max(needed, replica.raft.basePosition.index, LogIndex(1))
+    let appends = replica.appends(after: start, through: index)
     if appends.isEmpty { return }
     let pieces = appends.map {
       Backlog.Piece(previous: $0.previous, last: $0.commit, byteCount: $0.entries.reduce(0) { $0 + $1.size })
     }
     backlogs.fileCount += 1
-    let path = "\(directory(of: replica.id))/\(Self.backlogPrefix)\(backlogs.fileCount)"
-    replica.backlog.append(Backlog.File(path: path, created: replica.now, pieces: pieces))
+    let path = "\(directory(of: replica.id))/\(BacklogFiles.namePrefix)\(backlogs.fileCount)"
+    let file = Backlog.File(path: path, created: environment.clock.latest().microseconds, pieces: pieces)
+    replica.backlog.append(file)
     // Each loop of the node has an equal part of the share.
     let freeBytesMin = UInt64(backlogBytes * environment.runtime.loops.count * Self.freeBytesPerBacklogByte)
-    let files = environment.runtime.temporaryFiles
+    let files = environment.backlogFiles
+    let hasTable = environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs
     let folder = environment.directory
     flusher.submit(on: loop) { () throws -> [BacklogExtent] in
-      guard try files.freeByteCount(folder) >= freeBytesMin else {
+      guard try files.files.freeByteCount(folder) >= freeBytesMin else {
         throw CheckpointError(description: "the backlogs have reached their share of the disk")
       }
-      return try BacklogExtent.write(appends, to: path, in: files)
+      return try files.write(file, of: appends, hasTable: hasTable)
     } completion: { [weak self, id = replica.id] result in
       self?.assumeIsolated { $0.backlogWritten(of: id, path, result) }
     }
@@ -83,7 +116,7 @@ extension TabletHost {
         giveUpBacklog(of: replica, because: "the disk is full")
       } else if inUse.contains(replica.id) {
         continue
-      } else if replica.now - oldest.created >= settings.backlogNanoseconds {
+      } else if environment.clock.latest().microseconds >= oldest.created + settings.backlogNanoseconds / 1_000 {
         giveUpBacklog(of: replica, because: "a member has been behind for too long")
       } else if replica.backlog.byteCount > max(settings.backlogBytesMin, replica.store?.approximateSize ?? 0) {
         giveUpBacklog(of: replica, because: "a checkpoint is smaller")
@@ -107,8 +140,8 @@ extension TabletHost {
     let paths = replica.backlog.drop(through: last)
     if paths.isEmpty { return }
     // The next start removes a file that stays behind.
-    flusher.submit(on: loop) { [files = environment.runtime.temporaryFiles] in
-      for path in paths { try? files.remove(path) }
+    flusher.submit(on: loop) { [files = environment.backlogFiles, directory = directory(of: replica.id)] in
+      try files.remove(paths, in: directory)
     } completion: { _ in
     }
   }
@@ -119,7 +152,7 @@ extension TabletHost {
   private func trimBacklog(of replica: TabletReplica) -> LogIndex? {
     let base = replica.raft.basePosition.index
     // A checkpoint has replaced the log.
-    if replica.backlog.end != base { dropBacklog(of: replica) }
+    if let end = replica.backlog.end, end < base { dropBacklog(of: replica) }
     let start = replica.backlog.start ?? base
     let positions = positionsOfMembers(of: replica)
     if !positions.contains(nil) { replica.backlog.isGivenUp = false }
@@ -140,7 +173,7 @@ extension TabletHost {
       if let match = progress.first(where: { $0.id == member })?.match {
         let position = max(match, replica.checkpoints[member] ?? .zero)
         positions.append(position > .zero ? position : nil)
-      } else if replica.now < backlogs.mayLagUntil[member.node] ?? 0 {
+      } else if mayLag(member, behind: replica) {
         // This follower may lead by the time that the member is back.
         positions.append(nil)
       }

@@ -32,15 +32,11 @@ extension TabletHost {
 
   private static var checkpointPrefix: String { "checkpoint-" }
 
-  /// Removes the checkpoints and the backlog that a replica had when its node ended.
+  /// Removes the checkpoints that a replica had when its node ended.
   func removeCheckpoints(in directory: String) async throws {
     let (engine, files) = (environment.engine, environment.runtime.files)
-    for name in try files.list(directory) {
-      if name.hasPrefix(Self.checkpointPrefix) {
-        try await work(on: flusher) { try engine.destroyStore(at: "\(directory)/\(name)") }
-      } else if name.hasPrefix(Self.backlogPrefix) {
-        try await work(on: flusher) { try files.remove("\(directory)/\(name)") }
-      }
+    for name in try files.list(directory) where name.hasPrefix(Self.checkpointPrefix) {
+      try await work(on: flusher) { try engine.destroyStore(at: "\(directory)/\(name)") }
     }
   }
 
@@ -51,7 +47,7 @@ extension TabletHost {
       guard let replica = replicas[key.tablet], let store = replica.store, let outgoing = checkpoints[key] else {
         throw CheckpointError(description: "the replica is gone")
       }
-      guard let mark = try replica.saveMeta() else { throw CheckpointError(description: "nothing applied yet") }
+      guard let mark = try saveMeta(of: replica) else { throw CheckpointError(description: "nothing applied yet") }
       replica.checkpoints[key.follower] = mark.position.index
       let engine = environment.engine
       let directory = outgoing.directory

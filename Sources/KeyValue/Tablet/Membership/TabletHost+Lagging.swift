@@ -94,13 +94,13 @@ extension TabletHost {
       return [Append(previous: base, entries: [], commit: base.index, round: 0, horizon: 0)]
     }
     guard let index = replica.backlog.resumption(match: match, hint: hint),
-      replica.backlog.end == replica.raft.basePosition.index
+      let end = replica.backlog.end, end >= replica.raft.basePosition.index
     else { return nil }
     let extents = replica.backlog.extents(after: index, bytesMax: 2 * environment.settings.raft.maxAppendBytes)
-    let files = environment.runtime.temporaryFiles
+    let files = environment.backlogFiles
     do {
       // Not on the flusher: behind the flushes of a load, the follower would never catch up.
-      let appends = try await workOnReader { try extents.map { try $0.read(in: files) } }
+      let appends = try await workOnReader { try extents.map(files.append) }
       replica.probe("a follower gets entries from a file")
       return appends
     } catch {

@@ -198,6 +198,7 @@ extension TabletHost {
       try files.syncDirectory(parent)
     }
     try? await removeCheckpoints(in: directory)
+    _ = try? await restoreBacklog(in: directory, endingAt: nil)
     let (store, meta) = try await receive(offer, as: name) { isRebuilding(tablet, token: rebuild.token) }
     do {
       guard meta.position.index >= terms.barrier, meta.position.term <= terms.term else {

@@ -7,25 +7,38 @@ import Storage
 import WriteAheadLog
 
 extension TabletHost {
+  /// What a resting replica may keep in its memtable on a host with many replicas.
+  private static var restingBytesMax: Int { 32 << 10 }
+
   /// Flushes what has grown too large, or what keeps old log segments alive.
-  func flushWhatIsDue() {
+  func flushWhatIsDue(among tablets: [TabletID]) {
     // Clients wait for the steps of a split, which need the same thread.
-    let isSplitting = replicas.values.contains(where: \.isInSplit)
-    var total = 0
-    var largest: TabletReplica?
-    for id in replicas.keys.sorted() {
-      guard let replica = replicas[id], let store = replica.store else { continue }
+    let isSplitting = tablets.contains { replicas[$0]?.isInSplit == true }
+    for id in tablets {
+      guard let replica = replicas[id] else { continue }
+      replica.unflushedBytes = 0
+      guard let store = replica.store else { continue }
       store.dropSpareCursors()
       let bytes = store.memtableBytes + replica.unflushedRunBytes
-      total += bytes
+      replica.unflushedBytes = bytes
       let isDisturbed = bytes > 0 && environment.runtime.faults.perturb("flush a tablet early")
       let hasNewCut = replica.durableCutCount < replica.cuts.count
       if bytes > environment.settings.tabletMemtableBytesMax * (isSplitting ? 2 : 1) || isDisturbed || hasNewCut {
         flush(replica)
       }
-      if bytes > largest?.store?.memtableBytes ?? 0 { largest = replica }
     }
-    if total > environment.settings.memtableBytesMax, let largest { flush(largest) }
+    var total = 0
+    var largest: TabletReplica?
+    for replica in replicas.values where replica.unflushedBytes > 0 {
+      total += replica.unflushedBytes
+      if largest.map({ ($0.unflushedBytes, replica.id) < (replica.unflushedBytes, $0.id) }) ?? true {
+        largest = replica
+      }
+    }
+    if let largest {
+      let isWasteful = rota.isCrowded && largest.isResting && largest.unflushedBytes > Self.restingBytesMax
+      if total > environment.settings.memtableBytesMax || isWasteful { flush(largest) }
+    }
     // Old log segments live as long as a store has not flushed what they hold.
     let pinned = environment.log.pinned
     if pinned.segments > environment.settings.logSegmentsMax + (isSplitting ? 1 : 0) {
@@ -42,7 +55,7 @@ extension TabletHost {
       return
     }
     do {
-      guard let mark = try replica.saveMeta() else { return }
+      guard let mark = try saveMeta(of: replica) else { return }
       replica.isFlushing = true
       let (id, time, reachedTime) = (replica.id, replica.appliedTime, environment.reachedTime)
       flusher.submit(on: loop) {
@@ -96,7 +109,7 @@ extension TabletHost {
 
   /// - Returns: whether all that the replica has applied is on the disk; not where another flush is under way.
   func flushAndWait(_ replica: TabletReplica) async -> Bool {
-    guard let store = replica.store, !replica.isFlushing, let mark = try? replica.saveMeta() else { return false }
+    guard let store = replica.store, !replica.isFlushing, let mark = try? saveMeta(of: replica) else { return false }
     replica.isFlushing = true
     let (time, reachedTime) = (replica.appliedTime, environment.reachedTime)
     do {

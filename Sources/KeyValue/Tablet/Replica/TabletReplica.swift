@@ -62,6 +62,8 @@ package final class TabletReplica {
   var observed: ObservedEntry?
   /// Bytes of runs that were applied since the last flush. The log keeps them until the next one.
   var unflushedRunBytes = 0
+  /// These and the bytes of its memtable, as of the host's last look.
+  var unflushedBytes = 0
   /// When it tried last to cut the tablet, in monotonic nanoseconds.
   var splitTried: UInt64 = 0
   /// The new tablet of the last planned split for which it has flushed as a follower.

@@ -13,9 +13,9 @@ extension TabletHost {
   // MARK: At the leader
 
   /// Goes on with the cuts that the catalog has planned for tablets which are led here.
-  func tendSplits() {
+  func tendSplits(among tablets: [TabletID]) {
     let catalog = environment.catalog.current
-    for id in replicas.keys.sorted() {
+    for id in tablets {
       guard let replica = replicas[id], let tablet = catalog.tablets[id] else { continue }
       guard replica.leads else {
         flushAhead(replica, ofSplit: tablet)
@@ -183,7 +183,7 @@ extension TabletHost {
     // From here on the cut is not made again: the new replica may go its own way.
     flush(replica)
     turns.mark(replica)
-    tendSplits()
+    tendSplits(among: tendedTablets)
   }
 
   private func retryFork(of id: TabletID) async {
@@ -258,7 +258,9 @@ extension TabletHost {
       return
     }
     environment.logger.notice("a tablet is to be cut in two", metadata: ["tablet": "\(id)"])
-    if await services.change(.splitTablet(id, .plan(key: key, isAutomatic: tablet.split == nil))) { tendSplits() }
+    if await services.change(.splitTablet(id, .plan(key: key, isAutomatic: tablet.split == nil))) {
+      tendSplits(among: [id])
+    }
   }
 }
 

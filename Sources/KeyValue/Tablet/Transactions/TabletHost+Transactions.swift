@@ -51,13 +51,13 @@ extension TabletHost {
 
   /// What a tick does for transactions: gives up those whose gateway is silent, asks for the fate of what is staged, and
   /// tells who waits for whom.
-  func tendTransactions() {
+  func tendTransactions(among tablets: [TabletID]) {
     var reports: [WaitReport] = []
-    let written = replicas.values.reduce(0) { $0 + ($1.leader?.overlayBytes ?? 0) }
+    let written = tablets.reduce(0) { $0 + (replicas[$1]?.leader?.overlayBytes ?? 0) }
     let held = replicas.values.reduce(written) { $0 + $1.raft.logByteCount + ($1.leader?.locks.memoryEstimate ?? 0) }
     memoryShare.hold(held)
     let isCrowded = written > environment.settings.overlayBytesMax || environment.runtime.memory.isShort
-    for id in replicas.keys.sorted() {
+    for id in tablets {
       guard let replica = replicas[id], let leader = replica.leader else { continue }
       leader.isCrowded = isCrowded
       if leader.transactions.isEmpty, replica.ledger.isEmpty { continue }

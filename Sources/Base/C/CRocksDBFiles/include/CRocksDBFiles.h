@@ -61,11 +61,12 @@ void apus_store_files_set_keys(struct apus_store_files *files, const uint64_t *i
 /// Whether a store's file of this name may have keys or values, and so is encrypted.
 bool apus_store_files_hold_rows(const char *path);
 
-/// These three see the content as RocksDB does, and take null. `append` makes the file where it is missing, and syncs it.
+/// These four see the content as RocksDB does, and take null. `append` makes the file where it is missing, and syncs it.
 uint64_t apus_store_files_size(struct apus_store_files *files, const char *path, char **error);
 size_t apus_store_files_read(struct apus_store_files *files, const char *path, uint64_t offset, void *bytes, size_t count,
                              char **error);
 void apus_store_files_append(struct apus_store_files *files, const char *path, const void *bytes, size_t count, char **error);
+void apus_store_files_remove(struct apus_store_files *files, const char *path, char **error);
 
 /// A file as it is on the disk.
 struct apus_store_file {

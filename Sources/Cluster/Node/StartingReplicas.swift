@@ -1,5 +1,4 @@
 import Keys
-import Node
 import Runtime
 import Schema
 import Synchronization
@@ -9,8 +8,8 @@ import Tablet
 /// committed while it was away. Before that, a rolling restart must not stop the next node.
 ///
 /// The node serves clients without its replicas, too. So it waits only once, and not for replicas that may never catch up: those
-/// without a leader, those that are damaged, and those on a full disk.
-final class StartingReplicas: Sendable {
+/// without a leader, and those on a full disk.
+package final class StartingReplicas: Sendable {
   private let node: NodeCore
   /// Nil until the replicas are open.
   private let behind = Mutex<Set<TabletID>?>(nil)
@@ -19,12 +18,12 @@ final class StartingReplicas: Sendable {
   private static let leaderTimeoutNanoseconds: UInt64 = 5_000_000_000
   private static let pauseNanoseconds: UInt64 = 50_000_000
 
-  init(of node: NodeCore) {
+  package init(of node: NodeCore) {
     self.node = node
     node.runtime.loops[0].spawn { await self.watch() }
   }
 
-  var check: (isOK: Bool, note: String) {
+  package var check: (isOK: Bool, note: String) {
     guard let count = behind.withLock({ $0?.count }) else { return (false, "the node is opening its replicas") }
     return count == 0 ? (true, "the node has opened its replicas") : (false, "\(count) replicas are catching up")
   }
@@ -33,21 +32,24 @@ final class StartingReplicas: Sendable {
     while await !node.assignments.hasOpenedReplicas {
       guard await pause() else { return }
     }
-    let tablets = node.catalog.current.tablets.keys.filter(votes)
+    let tablets = node.catalog.current.tablets.keys.filter(votes).sorted()
     behind.withLock { $0 = Set(tablets) }
     for tablet in tablets { node.runtime.loops[0].spawn { await self.catchUp(tablet) } }
-    var lastLeader = node.runtime.clock.monotonicNanoseconds()
-    while await pause(), !check.isOK, await !node.tablets.isDiskFull {
+    var last = (count: tablets.count, time: node.runtime.clock.monotonicNanoseconds())
+    while await pause(), let left = behind.withLock({ $0 }), !left.isEmpty, await !node.tablets.isDiskFull {
+      // Thousands of groups elect their leaders in turns, and each may catch up between two looks.
+      var isAdvancing = left.count < last.count
+      for host in node.tablets.hosts where !isAdvancing { isAdvancing = await host.hasLeader(ofAnyOf: left) }
       let now = node.runtime.clock.monotonicNanoseconds()
-      if await node.tablets.status().contains(where: { $0.leader != nil && isBehind($0.tablet) }) { lastLeader = now }
-      if now - lastLeader > Self.leaderTimeoutNanoseconds { break }
+      if isAdvancing { last = (left.count, now) }
+      if now - last.time > Self.leaderTimeoutNanoseconds { break }
     }
     behind.withLock { $0 = [] }
   }
 
   private func catchUp(_ tablet: TabletID) async {
     let host = node.tablets.host(of: tablet)
-    while isBehind(tablet), votes(in: tablet), await !host.isRebuilding(tablet), await !host.catchUp(tablet) {
+    while isBehind(tablet), votes(in: tablet), await !host.catchUp(tablet) {
       guard await pause() else { return }
     }
     behind.withLock { _ = $0?.remove(tablet) }
