@@ -174,7 +174,7 @@ let modules: [Target] = [
     "KeyValue/Transactions",
     [
       "Batches", "Catalog", "CatalogChanges", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Operations",
-      "Runtime", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
+      "Runtime", "Scheduling", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
     ], settings: sealed),
   module(
     "KeyValue/Pushdown",
@@ -419,8 +419,9 @@ let suites: [Target] = [
   suite(
     "Product/FormatTests",
     [
-      "BackupFiles", "Backups", "Batches", "Catalog", "CatalogChanges", "Coding", "Encryption", "Executor",
-      "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisWire", "Runtime",
+      "BackupFiles", "Backups", "Batches", "Catalog", "CatalogChanges", "Coding", "Definitions", "Encryption",
+      "Executor", "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisWire",
+      "Runtime",
       "Schema", "Server", "SessionState", "Storage", "Tablet", "Traces", "Transactions", "Transport", "Values",
       "VectorIndex", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),

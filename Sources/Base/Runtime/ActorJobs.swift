@@ -9,7 +9,7 @@ package final class ActorJobs {
 
   package init() {}
 
-  package func run(_ job: UnownedJob, on loop: some Loop) {
+  func run(_ job: UnownedJob, on loop: some Loop) {
     running = Self.address(of: job)
     var next: UnownedJob? = job
     while let job = next {

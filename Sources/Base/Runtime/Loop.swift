@@ -13,10 +13,13 @@ package protocol Loop: SerialExecutor, TaskExecutor {
   func delay(every period: UInt64) -> UInt64
   /// Whether the caller runs on this loop.
   var isCurrent: Bool { get }
+  /// How many jobs wait behind the running one. Ask on the loop only. Only event loops count them; other loops say 0.
+  var queuedJobCount: Int { get }
 }
 
 extension Loop {
   package func delay(every period: UInt64) -> UInt64 { period }
+  package var queuedJobCount: Int { 0 }
 }
 
 /// A timer that has not fired yet.

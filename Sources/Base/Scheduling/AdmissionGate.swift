@@ -1,6 +1,6 @@
 import Runtime
 
-/// Lets the waiting work of one loop begin, in rounds. Between two rounds the loop reads its sockets and runs its timers.
+/// Lets the waiting work of one loop begin, in rounds. It pauses between rounds, so that the loop reads its sockets and runs its timers.
 final class AdmissionGate: @unchecked Sendable {
   // `@unchecked`: confined to its loop.
 
@@ -10,6 +10,7 @@ final class AdmissionGate: @unchecked Sendable {
   private(set) lazy var refusals = AdmissionQueue(at: self, account: nil, lengthMax: .max, kind: .refusals)
   /// Whether a round runs or is due.
   private(set) var isBusy = false
+  private let lag: LagProbe
   private var listed: [AdmissionQueue] = []
   private var lastUser: DatabaseTag?
   /// Positive while several databases have used the loop lately.
@@ -17,6 +18,8 @@ final class AdmissionGate: @unchecked Sendable {
   /// Of the current round.
   private var unmeasuredQueueCount = 0
   private var releasedCount = 0
+  /// Since when rounds have followed each other without a pause.
+  private var unpausedSince: UInt64 = 0
 
   /// Long rounds make large batches, and short ones keep other databases from waiting.
   private static let roundNanoseconds: UInt64 = 20_000_000
@@ -24,12 +27,15 @@ final class AdmissionGate: @unchecked Sendable {
   private static let sharedRoundCount = 250
   /// An event loop reads its sockets only while it has no job.
   private static let pauseNanoseconds: UInt64 = 100_000
+  /// Rounds go on for so long without a pause: a pause after each short round would take much of the loop's time.
+  private static let unpausedNanoseconds: UInt64 = 2_000_000
   /// After a round in which all queues waited for the query threads.
   private static let longPauseNanoseconds: UInt64 = 1_000_000
 
   init(on loop: any Loop, clock: any Clock) {
     self.loop = loop
     self.clock = clock
+    lag = LagProbe(on: loop, clock: clock)
   }
 
   func noteUse(by database: DatabaseTag) {
@@ -38,13 +44,29 @@ final class AdmissionGate: @unchecked Sendable {
     lastUser = database
   }
 
+  /// Whether a queue may renew its credit without a round: no work waits, and the loop lags by less than a round.
+  func keepsUp() -> Bool {
+    unmeasuredQueueCount == 0 && listed.allSatisfy(\.isEmpty) && lag.sample() < takeRoundLength()
+  }
+
+  private func takeRoundLength() -> UInt64 {
+    guard sharedRoundsLeft > 0 else { return Self.roundNanoseconds }
+    sharedRoundsLeft -= 1
+    return Self.sharedRoundNanoseconds
+  }
+
   /// Has a queue take part in the rounds until it is empty.
   func list(_ queue: AdmissionQueue) {
     if !exchange(&queue.isListed, with: true) {
       queue.restingRounds = queue.restingRoundsMin
       listed.append(queue)
     }
-    if !exchange(&isBusy, with: true) { loop.execute { self.beginRound() } }
+    if !exchange(&isBusy, with: true) { loop.execute { self.beginRounds() } }
+  }
+
+  private func beginRounds() {
+    unpausedSince = clock.monotonicNanoseconds()
+    beginRound()
   }
 
   private func beginRound() {
@@ -56,8 +78,7 @@ final class AdmissionGate: @unchecked Sendable {
     let due = listed.filter { $0.restingRounds == skipped }
     for queue in listed { queue.restingRounds = max(0, queue.restingRounds - skipped - 1) }
     let weight = listed.reduce(0) { $0 + $1.weight }
-    let length = sharedRoundsLeft > 0 ? Self.sharedRoundNanoseconds : Self.roundNanoseconds
-    sharedRoundsLeft = max(0, sharedRoundsLeft - 1)
+    let length = takeRoundLength()
     unmeasuredQueueCount = due.count
     releasedCount = 0
     for queue in due {
@@ -73,8 +94,14 @@ final class AdmissionGate: @unchecked Sendable {
     stopwatch.stop { [self] nanoseconds in
       if count > 0 { queue.learn(count: count, took: nanoseconds, of: partNanoseconds) }
       unmeasuredQueueCount -= 1
-      guard unmeasuredQueueCount == 0 else { return }
-      loop.schedule(after: releasedCount > 0 ? Self.pauseNanoseconds : Self.longPauseNanoseconds) { self.beginRound() }
+      if unmeasuredQueueCount == 0 { endRound() }
     }
+  }
+
+  private func endRound() {
+    if releasedCount > 0, clock.monotonicNanoseconds() - unpausedSince < Self.unpausedNanoseconds {
+      return beginRound()
+    }
+    loop.schedule(after: releasedCount > 0 ? Self.pauseNanoseconds : Self.longPauseNanoseconds) { self.beginRounds() }
   }
 }

@@ -31,6 +31,11 @@ package final class AdmissionQueue: @unchecked Sendable {
 
     /// Ends the wait, unless it has ended. On the queue's loop.
     package func withdraw() { resume.take()?(.withdrawn) }
+
+    /// The same for work that has waited too long.
+    package func refuse() { resume.take()?(.refused) }
+
+    package var isWaiting: Bool { resume != nil }
   }
 
   let kind: Kind
@@ -65,9 +70,12 @@ package final class AdmissionQueue: @unchecked Sendable {
   /// Whether the work may begin now. If not, the caller has to enqueue it.
   package func admitsAtOnce(_ rank: Rank) -> Bool {
     noteUse()
-    guard credit > 0, continuing.isEmpty else { return false }
+    guard continuing.isEmpty else { return false }
     if rank == .new, !new.isEmpty || holdsNewWork { return false }
     if case .background = kind, gate.isBusy { return false }
+    // The jobs in the loop's queue may be statements whose cost is still to come.
+    if credit <= 0, gate.keepsUp() { credit = allowance - gate.loop.queuedJobCount }
+    guard credit > 0 else { return false }
     credit -= 1
     return true
   }
@@ -77,7 +85,7 @@ package final class AdmissionQueue: @unchecked Sendable {
   package func enqueue(_ rank: Rank, _ resume: @escaping (Verdict) -> Void) -> Waiter {
     guard let account else { return add(Waiter(resume), as: rank) }
     if rank == .new, account.waiting.load(ordering: .relaxed) >= lengthMax {
-      account.refused.add(1, ordering: .relaxed)
+      countRefusal()
       return gate.refusals.enqueue(.continuing, resume)
     }
     account.waiting.add(1, ordering: .relaxed)
@@ -86,6 +94,7 @@ package final class AdmissionQueue: @unchecked Sendable {
     let waiter = Waiter { verdict in
       account.waiting.subtract(1, ordering: .relaxed)
       account.waitedNanoseconds.wrappingAdd(clock.monotonicNanoseconds() - began, ordering: .relaxed)
+      if verdict == .refused { account.refused.add(1, ordering: .relaxed) }
       resume(verdict)
     }
     return add(waiter, as: rank)
@@ -99,6 +108,9 @@ package final class AdmissionQueue: @unchecked Sendable {
       _ = enqueue(rank) { done.resume(returning: $0 == .admitted) }
     }
   }
+
+  /// Also for admitted work that finds a later queue full.
+  package func countRefusal() { account?.refused.add(1, ordering: .relaxed) }
 
   private var holdsNewWork: Bool { account?.crowdsThreads ?? false }
 

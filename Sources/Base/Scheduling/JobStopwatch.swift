@@ -13,7 +13,7 @@ final class JobStopwatch: @unchecked Sendable {
   private var nanoseconds: UInt64 = 0
 
   /// A statement has reached its operators by then.
-  private static let generationCount = 4
+  static let generationCount = 4
 
   init(startingOn loop: any Loop, clock: any Clock) {
     self.loop = loop

@@ -12,16 +12,8 @@ package final class QueryLoop: Loop, @unchecked Sendable {
     let long: ThreadLane
   }
 
-  private enum Work {
-    /// A piece of an actor that lives on this loop.
-    case isolated(UnownedJob)
-    /// A piece of a task that prefers this loop and is isolated to nothing.
-    case preferring(UnownedJob)
-    case body(@Sendable () -> Void)
-  }
-
   private struct Inbox {
-    var work = Deque<Work>()
+    var work = Deque<LoopWork>()
     /// Whether the loop waits for a thread or runs on one.
     var isSubmitted = false
   }
@@ -85,7 +77,7 @@ package final class QueryLoop: Loop, @unchecked Sendable {
 
   package func delay(every period: UInt64) -> UInt64 { pool.timers.delay(every: period) }
 
-  private func add(_ work: Work) {
+  private func add(_ work: LoopWork) {
     let wasSubmitted = inbox.withLock { inbox -> Bool in
       inbox.work.append(work)
       return exchange(&inbox.isSubmitted, with: true)
@@ -105,11 +97,7 @@ package final class QueryLoop: Loop, @unchecked Sendable {
   /// - Returns: whether there is another job. The loop then stays submitted.
   func runJob(on thread: Int) -> Bool {
     currentThread.store(thread, ordering: .relaxed)
-    switch inbox.withLock({ $0.work.removeFirst() }) {
-    case .preferring(let job): job.runSynchronously(on: asUnownedTaskExecutor())
-    case .isolated(let job): actorJobs.run(job, on: self)
-    case .body(let body): body()
-    }
+    inbox.withLock { $0.work.removeFirst() }.run(on: self, actorJobs)
     currentThread.store(-1, ordering: .relaxed)
     return inbox.withLock { inbox in
       inbox.isSubmitted = !inbox.work.isEmpty

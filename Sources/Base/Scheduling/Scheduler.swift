@@ -63,7 +63,7 @@ extension WorkSource {
     switch self {
     case .sql(let database): .foreground(DatabaseTag(of: database))
     case .peers(let tag): .foreground(tag)
-    case .redis: .foreground(.unknown)
+    case .redis(let database): .foreground(DatabaseTag(ofRedis: database))
     case .background: .background
     }
   }

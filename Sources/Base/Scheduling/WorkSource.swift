@@ -14,12 +14,12 @@ package enum WorkSource: Hashable, Sendable {
 package struct DatabaseTag: Hashable, Sendable {
   package let rawValue: UInt16
 
-  /// Of work that belongs to no SQL statement.
+  /// Of work that belongs to no client.
   package static let unknown = DatabaseTag(rawValue: 0)
-  /// Of the statement that the task runs.
-  @TaskLocal package static var current: DatabaseTag = .unknown
 
   package init(rawValue: UInt16) { self.rawValue = rawValue }
+
+  package init(ofRedis database: Int) { rawValue = UInt16.max - UInt16(database) }
 
   /// By FNV-1a, so that all nodes get the same tag.
   package init(of database: String) {

@@ -174,7 +174,7 @@ package final class NodeCore: Sendable {
     self.verifier = verifier
     let transport = Transport(
       identity: identity.identity, runtime: runtime, loop: runtime.loops[0], clock: clock,
-      settings: configuration.transport.admitting(by: scheduler, on: runtime.loops[0], catalog),
+      settings: configuration.transport.admitting(by: scheduler, on: runtime.loops[0]),
       logger: logger, address: configuration.advertise, peerSaidAddress: { members.introduced($0, at: $1) },
       folders: FolderProgress(
         own: { folders.progress(with: log.syncedSequence) },

@@ -1,21 +1,15 @@
-import Keys
 import Runtime
 import Scheduling
-import Schema
 import Tablet
+import Transactions
 import Transport
 
 extension TransportSettings {
   /// Has the reads and writes of other nodes wait for admission. Commits, leases and heartbeats never wait.
-  func admitting(by scheduler: Scheduler, on loop: any Loop, _ catalog: CatalogBox) -> TransportSettings {
+  func admitting(by scheduler: Scheduler, on loop: any Loop) -> TransportSettings {
     var settings = self
-    settings.tagsCalls = { catalog.current.clusterVersion >= ClusterVersion.admission }
     settings.admissionQueue = { service, database in
-      switch NodeService(rawValue: service) {
-      case .read, .readPast, .leaderRead, .mutate, .mutateChain: return scheduler.queue(of: .peers(database), on: loop)
-      case .export: return scheduler.queue(of: .background, on: loop)
-      default: return nil
-      }
+      NodeService(rawValue: service)?.queue(for: database).map { scheduler.queue(of: $0, on: loop) }
     }
     return settings
   }

@@ -17,6 +17,7 @@ struct Source: Sendable {
   private static let rowAttemptsMax = 20
   private static let passing: [SQLState] = [
     .cannotConnectNow, .adminShutdown, .queryCanceled, .serializationFailure, .statementCompletionUnknown,
+    .insufficientResources,
   ]
 
   func introduce() async throws -> Introduction { try Introduction(json: try await ask(.introduce)) }

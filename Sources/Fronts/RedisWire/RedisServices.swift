@@ -48,7 +48,8 @@ final class RedisServices: Sendable {
     case SQLError.writeOnStandby.state: return CommandError.readOnly.reply
     case .outOfMemory, .diskFull: return .error("OOM \(error.message); nothing was changed")
     default:
-      let mayPass = error.isTransient || [.cannotConnectNow, .lockNotAvailable, .queryCanceled].contains(error.state)
+      let passing: [SQLState] = [.cannotConnectNow, .insufficientResources, .lockNotAvailable, .queryCanceled]
+      let mayPass = error.isTransient || passing.contains(error.state)
       return .error("\(mayPass ? "TRYAGAIN" : "ERR") \(error.message); nothing was changed")
     }
   }

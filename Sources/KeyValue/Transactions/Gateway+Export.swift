@@ -4,6 +4,7 @@ import Keys
 import MVCC
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import Tablet
 import Values
@@ -45,6 +46,8 @@ extension Gateway {
   package func export(
     firstOf ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime, withFormerRows: Bool = false
   ) async throws(SQLError) -> Exported {
+    // A query may call a function that makes a whole backup.
+    AdmissionPass.current?.endRefusals()
     var giveUp = router.now + router.settings.retryNanoseconds
     while let (tablet, share) = firstShare(of: ranges), let end = share.last?.upper {
       var wanted = ExportRequest(tablet: tablet.id, ranges: share, since: since, time: time)

@@ -1,6 +1,7 @@
 import Keys
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import Synchronization
 import Tablet
@@ -166,6 +167,9 @@ extension Router {
     let answers = await attempt(
       .mutateChain, MessageBatch.encoded(requests), at: leader, leading: requests.map(\.tablet), deadline: deadline
     ) { try MessageBatch.mutateAnswers(decoding: $0) }
+    // Unless the node has refused the message, the requests that are sent again may have run.
+    if case .answer(.failed(let error)) = answers, error.state == .insufficientResources { return [] }
+    AdmissionPass.current?.endRefusals()
     guard case .answer(.done(let answers)) = answers else { return [] }
     runtime.faults.probe("writes for several tablets share a message")
     return answers

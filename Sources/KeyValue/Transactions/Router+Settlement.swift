@@ -1,6 +1,7 @@
 import Keys
 import Mutants
 import Runtime
+import Scheduling
 import Schema
 import Tablet
 import Values
@@ -31,8 +32,13 @@ extension Router {
     } catch {
       result = .failure(error)
     }
-    if case .success(.done) = result { return try result.get() }
+    if case .success(.done) = result {
+      // A refusal would say that the statement has changed nothing.
+      AdmissionPass.current?.endRefusals()
+      return try result.get()
+    }
     guard mayHaveRun, Rule.settlesLostRequests.holds else { return try result.get() }
+    AdmissionPass.current?.endRefusals()
     let patience = if case .success = result { Self.patience } else { Self.briefPatience }
     // In a task of its own: the statement's may be cancelled.
     return try await Task(executorPreference: loop) { () -> Result<TabletAnswer<Value>, SQLError> in

@@ -1,6 +1,7 @@
 import Keys
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import Tablet
 import Values
@@ -20,6 +21,8 @@ extension Router {
   func steps(_ all: [AddressedStep], deadline: Deadline?) async -> [StepResult] {
     let trip = RoundTripMeter.begun()
     defer { trip?.end() }
+    // The transaction is ending.
+    AdmissionPass.current?.endRefusals()
     let groups = groups(of: all)
     let results = await groups.mapConcurrently { group in
       await self.steps(group.places.map { all[$0] }, at: group.leader, deadline: deadline)

@@ -3,6 +3,7 @@ import Keys
 import Logging
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import Synchronization
 import Tablet
@@ -13,6 +14,9 @@ import Values
 ///
 /// A request that changes something carries its id on every attempt, so asking again after a lost answer is safe; and it is
 /// reported as failed only when it is certain that it never runs (`Router+Settlement`).
+///
+/// An overloaded node may refuse a request without running it. That ends a statement which is new to that node (`AdmissionPass`);
+/// the router repeats any other request.
 package final class Router: Sendable {
   let node: NodeID
   let runtime: Runtime
@@ -78,12 +82,19 @@ package final class Router: Sendable {
     var backoff = settings.backoffNanoseconds
     var lastReason = "no replica answered"
     var full: Set<NodeID> = []
+    var lastRefusal: (error: SQLError, time: UInt64)?
     while true {
       if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
       let time = now
       guard let node = target, time < giveUp else {
-        throw Self.timedOut(byStatement: deadline.map { $0.nanoseconds <= now } ?? false, lastReason)
+        let byStatement = deadline.map { $0.nanoseconds <= now } ?? false
+        // A leader that has just refused is alive, so the client keeps its connection.
+        if !byStatement, let lastRefusal, time < lastRefusal.time + 2 * settings.attemptNanoseconds {
+          throw lastRefusal.error
+        }
+        throw Self.timedOut(byStatement: byStatement, lastReason)
       }
+      if mayHaveRun { AdmissionPass.current?.endRefusals() }
       var wait = true
       full.remove(node)
       var result = await attempt(node, min(patience, giveUp - time))
@@ -93,6 +104,11 @@ package final class Router: Sendable {
       switch result {
       case .answer(let answer):
         switch answer {
+        case .failed(let error) where error.state == .insufficientResources:
+          if AdmissionPass.current?.rank(at: node.rawValue) == .new { throw error }
+          lastRefusal = (error, now)
+          lastReason = error.message
+          target = member(after: node, of: tablet, members)
         case .done, .failed, .schemaMismatch, .moved:
           leaders.withLock { $0[tablet] = node }
           return answer
@@ -178,6 +194,12 @@ package final class Router: Sendable {
       hint: "A majority of the tablet's replicas must be alive; see the view sys.tablets.")
   }
 
+  private static func refusal(by node: NodeID) -> SQLError {
+    SQLError(
+      .insufficientResources, "too many requests wait on node \(node.rawValue)", detail: "Nothing was changed.",
+      hint: "Retry after a pause. The view sys.queues shows what waits.")
+  }
+
   private var tooLong: SQLError {
     SQLError(
       .programLimitExceeded, "the statement moves too much between two nodes at once",
@@ -193,9 +215,13 @@ package final class Router: Sendable {
     guard payload.count <= transport.payloadBytesMax else { return .answer(.failed(tooLong)) }
     var isObsolete: (@Sendable () async -> Bool)?
     if let tablet { isObsolete = { await self.isReplaced(node, in: tablet) } }
+    let isQueued = service.queue(for: .unknown) != nil
+    let pass = isQueued ? AdmissionPass.current : nil
     do throws(TransportError) {
       let bytes = try await transport.call(
-        service.rawValue, payload, to: node, timeoutNanoseconds: timeout, isObsolete: isObsolete)
+        service.rawValue, payload, to: node, timeoutNanoseconds: timeout,
+        origin: isQueued ? origin(of: pass, at: node) : nil, isObsolete: isObsolete)
+      pass?.noteAdmission(by: node.rawValue)
       do {
         return .answer(try decode(bytes))
       } catch {
@@ -203,7 +229,8 @@ package final class Router: Sendable {
       }
     } catch {
       switch error {
-      case .unreachable, .refused, .overloaded: return .lost(mayHaveRun: false, reason: "\(error)")
+      case .overloaded where isQueued: return .answer(.failed(Self.refusal(by: node)))
+      case .unreachable, .refused, .overloaded, .congested: return .lost(mayHaveRun: false, reason: "\(error)")
       case .timedOut(let ran), .disconnected(let ran): return .lost(mayHaveRun: ran, reason: "\(node): \(error)")
       // Of a read, or of a statement that its transaction takes back: answers that the log has are short (`MutationLimits`).
       case .remote(RemoteFailure.tooLong, _): return .answer(.failed(tooLong))
@@ -211,6 +238,11 @@ package final class Router: Sendable {
       case .cancelled: return .lost(mayHaveRun: true, reason: "cancelled")
       }
     }
+  }
+
+  private func origin(of pass: AdmissionPass?, at node: NodeID) -> CallOrigin {
+    guard let pass, catalog.current.clusterVersion >= ClusterVersion.admission else { return .unknown }
+    return CallOrigin(database: pass.database, rank: pass.rank(at: node.rawValue))
   }
 
   /// Whether another member knows a leader other than this node. Its own refusal would take a slow round trip.

@@ -1,3 +1,4 @@
+import DequeModule
 import Keys
 import Runtime
 import Scheduling
@@ -22,6 +23,8 @@ final class AcceptedLink: @unchecked Sendable {
   private let stream: FrameStream
   private var phase = Phase.stranger(timeout: nil)
   private var running: [UInt64: RequestContext] = [:]
+  /// Requests that wait for admission, oldest first. Some have stopped waiting.
+  private var queued = Deque<(since: UInt64, waiter: AdmissionQueue.Waiter)>()
 
   init(_ connection: any Connection, number: UInt64, core: TransportCore) {
     self.number = number
@@ -140,7 +143,6 @@ final class AcceptedLink: @unchecked Sendable {
       }
       if frame.kind == .tracedRequest { return runTraced(frame, from: node) }
       run(frame, from: node)
-      repeatByChance(frame, from: node)
     case .cancel:
       running.removeValue(forKey: frame.id)?.cancel()
     case .ping:
@@ -184,7 +186,6 @@ final class AcceptedLink: @unchecked Sendable {
     } else {
       run(frame, from: node)
     }
-    repeatByChance(frame, from: node)
   }
 
   /// - Parameter span: ends with the handler. A request that is refused has only its caller's span.
@@ -194,17 +195,26 @@ final class AcceptedLink: @unchecked Sendable {
     guard let handler = core.handlers.request(frame.selector) else {
       return respond(frame.id, .refused, Array("there is no service \(frame.selector)".utf8))
     }
-    guard let queue = core.settings.admissionQueue(frame.selector, DatabaseTag(ofCall: frame.id)),
-      !queue.admitsAtOnce(.continuing)
+    let origin = CallOrigin(ofCall: frame.id)
+    guard let queue = core.settings.admissionQueue(frame.selector, origin.database), !queue.admitsAtOnce(origin.rank)
     else { return begin(frame, from: node, by: handler, in: span, queued: nil) }
     let context = register(frame)
-    let waiter = queue.enqueue(.continuing) { [self] verdict in
+    let waiter = queue.enqueue(origin.rank) { [self] verdict in
+      if verdict == .refused { return refuse(frame.id, context) }
       guard verdict == .admitted else { return }
       guard let span else { return begin(frame, from: node, by: handler, in: nil, queued: context) }
       span.asCurrent { self.begin(frame, from: node, by: handler, in: span, queued: context) }
     }
     // Only this link cancels the request, so that happens on the queue's loop.
     context.onCancel { waiter.withdraw() }
+    while queued.first?.waiter.isWaiting == false { queued.removeFirst() }
+    queued.append((core.now, waiter))
+  }
+
+  private func refuse(_ id: UInt64, _ context: RequestContext) {
+    context.finish()
+    running[id] = nil
+    respond(id, .overloaded)
   }
 
   private func register(_ request: Frame) -> RequestContext {
@@ -218,6 +228,8 @@ final class AcceptedLink: @unchecked Sendable {
   private func begin(
     _ frame: Frame, from node: NodeID, by handler: Handlers.Request, in span: TraceSpan?, queued: RequestContext?
   ) {
+    // Only here: a request that was refused never runs.
+    defer { repeatByChance(frame, from: node) }
     if let answer = handler.answerAtOnce(from: node, frame.payload), answer.count <= core.settings.payloadBytesMax {
       span?.end()
       if let queued { return finished(frame.id, queued, .answer(answer)) }
@@ -260,6 +272,9 @@ final class AcceptedLink: @unchecked Sendable {
     let silence = now &- min(now, stream.lastLifeNanoseconds)
     if silence > core.settings.silenceMaxNanoseconds {
       return stream.close(because: "nothing was heard for \(silence / 1_000_000) ms")
+    }
+    while let oldest = queued.first, oldest.since + core.settings.admissionWaitMaxNanoseconds <= now {
+      queued.removeFirst().waiter.refuse()
     }
     let late = running.filter { $0.value.deadlineNanoseconds < now }.sorted { $0.key < $1.key }
     for (id, context) in late {

@@ -39,7 +39,7 @@ extension TraceSpan {
     case .success: break
     case .failure(.unreachable): fail("unreachable")
     case .failure(.refused): fail("refused")
-    case .failure(.overloaded): fail("overloaded")
+    case .failure(.overloaded), .failure(.congested): fail("overloaded")
     case .failure(.timedOut): fail("timed_out")
     case .failure(.disconnected): fail("disconnected")
     case .failure(.remote): fail("failed")

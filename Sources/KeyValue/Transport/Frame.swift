@@ -51,7 +51,7 @@ enum ResponseStatus: UInt8, Sendable {
   case answer = 0
   /// The payload is a `RemoteFailure`.
   case failure = 1
-  /// The request did not run: too many run already.
+  /// The request did not run: too many run or wait already.
   case overloaded = 2
   /// The request did not run; the payload is the reason, in UTF-8.
   case refused = 3

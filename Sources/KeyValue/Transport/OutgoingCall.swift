@@ -1,13 +1,5 @@
 import Keys
 import Runtime
-import Scheduling
-
-/// The upper 16 bits of a call's id are the tag of its database.
-extension DatabaseTag {
-  init(ofCall id: UInt64) { self.init(rawValue: UInt16(id >> 48)) }
-
-  func callID(_ number: UInt64) -> UInt64 { UInt64(rawValue) << 48 | number }
-}
 
 /// A call of this node that waits for its answer.
 final class OutgoingCall: @unchecked Sendable {
@@ -22,7 +14,8 @@ final class OutgoingCall: @unchecked Sendable {
   var payload: [UInt8]
   /// Set where the context of a trace stands before the payload.
   var isTraced = false
-  var database = DatabaseTag.unknown
+  /// Nil for a call that waits in no admission queue.
+  var origin: CallOrigin?
   /// Numbers the calls of one link; 0 before it has one.
   var id: UInt64 = 0
   /// How often the stream had flushed when the call's frame was written; nil before that.

@@ -362,7 +362,8 @@ final class PeerLink: @unchecked Sendable {
   // MARK: Calls
 
   func begin(_ call: OutgoingCall) {
-    guard calls.count + waitingCalls.count < core.settings.callsInFlightMax else {
+    let countMax = core.settings.callsInFlightMax
+    guard calls.count + waitingCalls.count < (call.origin == nil ? countMax : countMax - countMax / 4) else {
       return call.finish(.failure(.overloaded))
     }
     if core.isFenced { return call.finish(.failure(.unreachable(node))) }
@@ -371,7 +372,7 @@ final class PeerLink: @unchecked Sendable {
     case .dialing where isSilent: return call.finish(.failure(.unreachable(node)))
     case .dialing, .greeting: waitingCalls.append(call)
     case .ready(let stream):
-      guard stream.backlogBytes < core.settings.queuedBytesMax else { return call.finish(.failure(.overloaded)) }
+      guard stream.backlogBytes < core.settings.queuedBytesMax else { return call.finish(.failure(.congested)) }
       write(call, on: stream)
     }
     watch(call)
@@ -399,7 +400,7 @@ final class PeerLink: @unchecked Sendable {
   private func write(_ call: OutgoingCall, on stream: FrameStream) {
     let now = core.now
     let left = call.deadlineNanoseconds > now ? call.deadlineNanoseconds - now : 0
-    call.id = call.database.callID(nextCallID)
+    call.id = (call.origin ?? .unknown).callID(nextCallID)
     nextCallID += 1
     call.writtenAfterFlushes = stream.flushes
     calls[call.id] = call

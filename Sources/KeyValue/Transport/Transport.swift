@@ -1,7 +1,6 @@
 import Keys
 import Logging
 import Runtime
-import Scheduling
 import Traces
 
 /// Messages between the nodes of a cluster: posts that may be lost, and calls that are answered.
@@ -167,9 +166,10 @@ package final class Transport: @unchecked Sendable {
   // MARK: Calls
 
   /// Sends a request and waits for its answer. A cancellation of the task reaches the handler.
+  /// - Parameter origin: for a service whose requests wait for admission.
   /// - Parameter isObsolete: asked again and again while the link lags; true ends the call as timed out.
   package func call(
-    _ service: UInt8, _ payload: [UInt8], to node: NodeID, timeoutNanoseconds: UInt64,
+    _ service: UInt8, _ payload: [UInt8], to node: NodeID, timeoutNanoseconds: UInt64, origin: CallOrigin? = nil,
     isObsolete: (@Sendable () async -> Bool)? = nil
   ) async throws(TransportError) -> [UInt8] {
     guard payload.count <= core.settings.payloadBytesMax else {
@@ -180,7 +180,7 @@ package final class Transport: @unchecked Sendable {
     let call = OutgoingCall(
       node: node, service: service, payload: payload, deadlineNanoseconds: overflow ? .max : deadline,
       isObsolete: isObsolete)
-    if core.settings.tagsCalls() { call.database = .current }
+    call.origin = origin
     let span = core.settings.tracing?.clientSpan(of: service, at: node.rawValue)
     if let span, carriesContext(call) { (call.payload, call.isTraced) = (span.context.bytes + payload, true) }
     let answer = await withTaskCancellationHandler {

@@ -11,8 +11,10 @@ package enum TransportError: Error, Hashable, Sendable, CustomStringConvertible 
   case disconnected(mayHaveRun: Bool)
   /// The other node will not serve the request: it has no such service, or finds our clock wrong.
   case refused(reason: String)
-  /// Too much is waiting, on this side or on the other.
+  /// Too many requests are waiting, on this side or on the other.
   case overloaded
+  /// Too many bytes wait to leave for the node; nothing was sent.
+  case congested
   /// The handler ran and threw. `code` 0 stands for an error that is not a `RemoteFailure`.
   case remote(code: UInt16, message: String)
   /// The calling task was cancelled. The request may have run.
@@ -25,6 +27,7 @@ package enum TransportError: Error, Hashable, Sendable, CustomStringConvertible 
     case .disconnected(let mayHaveRun): "the connection broke; \(fate(mayHaveRun))"
     case .refused(let reason): "refused: \(reason)"
     case .overloaded: "too many requests are waiting"
+    case .congested: "too many bytes wait to be sent"
     case .remote(let code, let message): "the other node failed (code \(code)): \(message)"
     case .cancelled: "cancelled"
     }

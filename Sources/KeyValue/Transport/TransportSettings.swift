@@ -23,9 +23,10 @@ package struct TransportSettings: Sendable {
   /// Posts that wait for one peer; beyond either limit the oldest are dropped.
   package var queuedPostsMax = 8192
   package var queuedPostBytesMax = 16 << 20
-  /// Calls to one peer that have no answer yet; beyond it calls fail as overloaded.
+  /// Calls to one peer that have no answer yet; beyond it calls fail as overloaded. Calls that wait for admission leave a quarter
+  /// of it to the others, such as commits and leases.
   package var callsInFlightMax = 4096
-  /// Bytes that wait to leave for one peer, besides posts. Beyond it calls fail as overloaded; an accepted connection
+  /// Bytes that wait to leave for one peer, besides posts. Beyond it calls fail as congested; an accepted connection
   /// whose other end does not take its answers is closed at four times as much.
   package var queuedBytesMax = 32 << 20
   /// Requests of one peer that run here at a time; beyond it they are answered as overloaded.
@@ -40,8 +41,8 @@ package struct TransportSettings: Sendable {
   package var tracing: CallTracing?
   /// The queue in which a peer's request waits to begin; nil for one that never waits. Asked on the transport's loop.
   package var admissionQueue: @Sendable (_ service: UInt8, DatabaseTag) -> AdmissionQueue? = { _, _ in nil }
-  /// Whether calls say which database they are for.
-  package var tagsCalls: @Sendable () -> Bool = { false }
+  /// A request that has waited there for so long is answered as overloaded at the next ping, before its caller gives up.
+  package var admissionWaitMaxNanoseconds: UInt64 = 3_000_000_000
 
   package init() {}
 }

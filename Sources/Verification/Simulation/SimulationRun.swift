@@ -86,6 +86,8 @@ package struct SimulationRun {
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
     cluster.spread(overRegions: settings.regions)
     cluster.repeatsOneIn = settings.repeatsOneIn
+    // A flood overflows the queues, so the workload's clients are refused, too.
+    if (settings.faults ?? drawn).families.contains(.overload) { cluster.queueLengthMax = 20 }
     cluster.loops = { node in
       var random = SeededRandom(seed: seed &* 1_009 &+ UInt64(node))
       return settings.loops ?? 1 + Int(random.next() % 3)

@@ -110,18 +110,56 @@ struct AdmissionQueueTests {
     #expect((25...35).contains(costly))
   }
 
-  @Test("seldom hold up a lone client")
-  func loneClient() {
+  /// Has statements arrive together, again and again. Each is noted as "at once" or "waited".
+  /// - Parameter isDeferred: whether a statement's cost lies in a later job.
+  private func serve(bursts: Int, of count: Int, microseconds: UInt64, isDeferred: Bool) {
     bench.run { scheduler, loop in
-      loop.spawn {
-        let queue = scheduler.queue(of: shop, on: loop)
-        for _ in 0..<10_000 where !queue.admitsAtOnce(.new) {
-          let isAdmitted = await queue.admits(.new)
-          bench.note("\(isAdmitted)")
+      for burst in 0..<UInt64(bursts) {
+        loop.schedule(after: burst * 100_000_000) {
+          let queue = scheduler.queue(of: shop, on: loop)
+          for _ in 0..<count {
+            if !queue.admitsAtOnce(.new) {
+              queue.enqueue(.new) { _ in bench.note("waited", spending: microseconds) }
+            } else if isDeferred {
+              loop.execute { bench.note("at once", spending: microseconds) }
+            } else {
+              bench.note("at once", spending: microseconds)
+            }
+          }
         }
       }
     }
-    #expect(Set(bench.notes) == ["true"])
-    #expect(bench.notes.count < 50)
+  }
+
+  @Test("hold up no statement while the loop keeps up", arguments: [1, 64, 1_000])
+  func noOverload(burst: Int) {
+    serve(bursts: 300, of: burst, microseconds: 10, isDeferred: false)
+    #expect(bench.notes.count { $0 == "at once" } == 300 * burst)
+  }
+
+  @Test("hold up none whose cost lies in a later job either, once they have measured it")
+  func noOverloadWithJobs() {
+    serve(bursts: 300, of: 64, microseconds: 50, isDeferred: true)
+    #expect(bench.notes.count == 300 * 64)
+    #expect(!bench.notes.dropFirst(10 * 64).contains("waited"))
+  }
+
+  @Test("hold up a burst that takes longer than a round", arguments: [false, true])
+  func overload(isDeferred: Bool) {
+    serve(bursts: 1, of: 1_000, microseconds: 1_000, isDeferred: isDeferred)
+    #expect(bench.notes.count == 1_000)
+    #expect(bench.notes.count { $0 == "at once" } <= 64)
+  }
+
+  @Test("count a wait that is ended as a refusal")
+  func lateRefusal() {
+    let scheduler = bench.run { scheduler, loop in
+      let waiter = scheduler.queue(of: shop, on: loop).enqueue(.new) { bench.note("\($0)") }
+      waiter.refuse()
+      waiter.refuse()
+    }
+    #expect(bench.notes == ["refused"])
+    #expect(scheduler.counts[shop]?.refused == 1)
+    #expect(scheduler.counts[shop]?.waiting == 0)
   }
 }

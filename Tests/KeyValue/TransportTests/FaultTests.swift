@@ -165,7 +165,7 @@ struct FaultTests {
       switch result {
       case .success(let answer): #expect(answer == name && ran.contains(name), "seed \(seed)")
       case .failure(.timedOut(mayHaveRun: false)), .failure(.disconnected(mayHaveRun: false)),
-        .failure(.unreachable), .failure(.overloaded):
+        .failure(.unreachable), .failure(.overloaded), .failure(.congested):
         #expect(!ran.contains(name), "\(name) ran after \(result); seed \(seed)")
       case .failure(.timedOut), .failure(.disconnected): break
       case .failure(.refused), .failure(.remote), .failure(.cancelled):

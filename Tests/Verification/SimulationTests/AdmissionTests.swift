@@ -34,6 +34,10 @@ struct AdmissionTests {
       cluster.registry.core(of: leader)?.scheduler.counts[source]?.waiting ?? 0
     }
 
+    func refused(_ source: WorkSource) -> Int {
+      cluster.registry.core(of: leader)?.scheduler.counts[source]?.refused ?? 0
+    }
+
     func flood(_ sql: String, clients: Int, at node: Int? = nil) -> Flood {
       Flood(of: clients, .sql(sql, database: "apus"), at: node ?? leader, of: cluster)
     }
@@ -108,6 +112,61 @@ struct AdmissionTests {
     #expect(try scene.milliseconds(of: "SELECT v FROM t WHERE k = 1", in: other) < 300)
     #expect(try scene.terms() == terms)
     #expect(scene.end(flood).answered > 300)
+  }
+
+  @Test("refuses new statements of other nodes, which then have no effect, and no open transaction")
+  func refusalByLeader() throws {
+    let scene = try Scene(seed: 6, queueLengthMax: 30)
+    let gateway = scene.leader % 3 + 1
+    let open = try OpenSession(on: gateway, of: scene.cluster)
+    try open.run("CREATE SEQUENCE s START 10; COMMIT; BEGIN; UPDATE t SET v = v + 1 WHERE k = 1")
+    let terms = try scene.terms()
+    scene.cluster.world.starve(scene.leader, jobNanoseconds: 500_000)
+    let writes = scene.flood("INSERT INTO t VALUES (nextval('s'), 0)", clients: 60, at: gateway)
+    let reads = scene.flood("SELECT v FROM t WHERE k = 2", clients: 100, at: gateway)
+    scene.cluster.advance(seconds: 2)
+    for _ in 0..<10 { try open.run("UPDATE t SET v = v + 1 WHERE k = 1") }
+    try open.run("COMMIT")
+    #expect(try scene.terms() == terms)
+    reads.stop()
+    let (written, read) = (scene.end(writes), scene.end(reads))
+    #expect(written.refused > 0 && read.refused > 0 && written.answered > 0)
+    #expect(scene.refused(.peers(DatabaseTag(of: "apus"))) > 0)
+    #expect(try open.run("SELECT count(*) - 1, sum(v)::bigint FROM t") == "\(written.answered) 11")
+  }
+
+  @Test("refuses Redis commands that wait for a slow leader, where each database has a queue")
+  func redisFloodThroughPeer() throws {
+    let scene = try Scene(seed: 7, queueLengthMax: 20)
+    let gateway = scene.leader % 3 + 1
+    let first = Flood(of: 1, .redis(["INCR", "n"]), at: gateway, of: scene.cluster)
+    scene.cluster.world.run(until: { first.tally.answered > 0 }, limitNanoseconds: 60_000_000_000)
+    let earlier = scene.end(first).answered
+    scene.cluster.advance(seconds: 5)
+    scene.cluster.world.starve(scene.leader, jobNanoseconds: 20_000_000)
+    let flood = Flood(of: 100, .redis(["INCR", "n"]), at: gateway, of: scene.cluster)
+    scene.cluster.world.run(until: { flood.tally.refused > 0 }, limitNanoseconds: 5_000_000_000)
+    let tally = scene.end(flood)
+    #expect(tally.refused > 0)
+    let counts = scene.cluster.registry.core(of: scene.leader)?.scheduler.counts
+    #expect(counts?[.peers(DatabaseTag(ofRedis: 0))] != nil)
+    let replies = try scene.cluster.run(on: gateway) { [registry = scene.cluster.registry] core in
+      try await registry.front(of: core)?.execute([["INCRBY", "n", "0"]])
+    }
+    #expect(replies == [.integer(earlier + tally.answered)])
+  }
+
+  @Test("lets no statement wait without overload, at its node or at its leader")
+  func noOverload() throws {
+    let scene = try Scene(seed: 8, queueLengthMax: 1_000)
+    let flood = scene.flood("SELECT v FROM t WHERE k = 1", clients: 10, at: scene.leader % 3 + 1)
+    func waitCount() -> Int {
+      scene.cluster.members.compactMap(scene.cluster.registry.core).flatMap(\.scheduler.counts.values)
+        .reduce(0) { $0 + $1.waiting }
+    }
+    scene.cluster.world.run(until: { flood.tally.answered > 600 || waitCount() > 0 }, limitNanoseconds: 9_000_000_000)
+    #expect(waitCount() == 0)
+    #expect(scene.end(flood).answered > 600)
   }
 
   @Test("ends a statement's wait at its timeout")

@@ -18,16 +18,8 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   /// The event loop underneath, for code that uses NIO channels itself (wire protocol, HTTP).
   package let eventLoop: any EventLoop
 
-  private enum Work {
-    /// A piece of an actor that lives on this loop.
-    case isolated(UnownedJob)
-    /// A piece of a task that prefers this loop and is isolated to nothing.
-    case preferring(UnownedJob)
-    case body(@Sendable () -> Void)
-  }
-
   private struct Inbox {
-    var work = Deque<Work>()
+    var work = Deque<LoopWork>()
     var isWakeupSent = false
     /// The thread is about to end; what comes now is dropped.
     var isClosed = false
@@ -41,7 +33,7 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   /// tasks again does not let them in at all.
   private static let pauseForSockets = TimeAmount.microseconds(100)
 
-  private var queue = Deque<Work>()
+  private var queue = Deque<LoopWork>()
   private var isTurnScheduled = false
   private var turnEnds: [any TurnEndObserver] = []
   private let actorJobs = ActorJobs()
@@ -59,6 +51,8 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   }
 
   package var isCurrent: Bool { eventLoop.inEventLoop }
+
+  package var queuedJobCount: Int { queue.count }
 
   package func enqueue(_ job: consuming ExecutorJob) {
     let job = UnownedJob(job)
@@ -82,7 +76,7 @@ package final class NIOLoop: Loop, @unchecked Sendable {
 
   package func isIsolatingCurrentContext() -> Bool? { eventLoop.inEventLoop }
 
-  private func add(_ work: Work) {
+  private func add(_ work: LoopWork) {
     if eventLoop.inEventLoop {
       queue.append(work)
       scheduleTurn()
@@ -135,11 +129,7 @@ package final class NIOLoop: Loop, @unchecked Sendable {
     while left > 0, let work = queue.popFirst() {
       left -= 1
       if watch.turnLasts(longerThan: Self.nanosecondsPerTurn) { left = 0 }
-      switch work {
-      case .preferring(let job): job.runSynchronously(on: asUnownedTaskExecutor())
-      case .isolated(let job): actorJobs.run(job, on: self)
-      case .body(let body): body()
-      }
+      work.run(on: self, actorJobs)
     }
     endTurn()
     if queue.isEmpty {

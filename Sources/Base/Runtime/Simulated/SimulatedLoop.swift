@@ -4,20 +4,12 @@ import DequeModule
 package final class SimulatedLoop: Loop, @unchecked Sendable {
   // `@unchecked`: confined to the world's one thread, which `SimulatedWorld.checkThread` enforces.
 
-  enum Work {
-    // See `NIOLoop.Work`.
-    case isolated(UnownedJob)
-    case preferring(UnownedJob)
-    case body(@Sendable () -> Void)
-    case timer(LoopTimer)
-  }
-
   /// Node and number within the world: the name of this loop in the event hash.
   package let node: Int
   let number: Int
   unowned let world: SimulatedWorld
   private let clock: SimulatedClock
-  private var queue = Deque<Work>()
+  private var queue = Deque<LoopWork>()
   private let actorJobs = ActorJobs()
   /// Where this loop stands among the runnable ones.
   var runnableIndex: Int?
@@ -35,6 +27,8 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
   }
 
   package var isCurrent: Bool { world.currentLoop === self }
+
+  package var queuedJobCount: Int { queue.count }
 
   package func checkIsolated() {
     precondition(isCurrent, "not on the loop that this code is confined to")
@@ -66,7 +60,7 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
     return timer
   }
 
-  func add(_ work: Work) {
+  func add(_ work: LoopWork) {
     world.checkThread()
     // A dead node's tasks stay suspended for ever, as its memory is gone.
     if isDead { return world.graveyard.append(work) }
@@ -92,12 +86,7 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
     guard let work = queue.popFirst() else { return }
     if queue.isEmpty { world.makeIdle(self) }
     if jobNanoseconds > 0 { compute() }
-    switch work {
-    case .preferring(let job): job.runSynchronously(on: asUnownedTaskExecutor())
-    case .isolated(let job): actorJobs.run(job, on: self)
-    case .body(let body): body()
-    case .timer(let timer): timer.take()?()
-    }
+    work.run(on: self, actorJobs)
   }
 
   func pause() {

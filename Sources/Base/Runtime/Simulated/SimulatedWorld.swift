@@ -111,7 +111,7 @@ package final class SimulatedWorld: @unchecked Sendable {
     guard let action = events.pop() else { return }
     switch action {
     case .timer(let timer, let loop):
-      if !timer.isCancelled { loop.add(.timer(timer)) }
+      if !timer.isCancelled { loop.add(.body { timer.take()?() }) }
     case .world(let body):
       countStep()
       hash.mix(nowNanoseconds)

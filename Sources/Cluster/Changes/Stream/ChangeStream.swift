@@ -227,6 +227,6 @@ extension SQLError {
 
   /// Whether a later attempt may succeed, as leaders are elected or tablets move.
   package var mayPassInStream: Bool {
-    [.serializationFailure, .cannotConnectNow, .statementCompletionUnknown].contains(state)
+    [.serializationFailure, .cannotConnectNow, .insufficientResources, .statementCompletionUnknown].contains(state)
   }
 }

@@ -134,7 +134,7 @@ final class ClientSession: @unchecked Sendable {
 
   private func reply(to request: Request) async -> Reply {
     if let refusal = await dispatcher.admit(request, as: .new) { return refusal }
-    let outcome = await dispatcher.run([request], as: identity.role)
+    let outcome = await dispatcher.run([request], as: identity.role, rank: .new)
     await services.announce(outcome)
     return outcome.replies[0]
   }

@@ -1,4 +1,5 @@
 import DequeModule
+import Scheduling
 import Schema
 
 /// The requests of a client that have arrived together, and the replies between them that are known already.
@@ -29,10 +30,11 @@ struct Pipeline {
   {
     var outcome = Outcome()
     if let first = requests.first {
-      if let refusal = await dispatcher.admit(first, as: hasBegun ? .continuing : .new) {
+      let rank: AdmissionQueue.Rank = hasBegun ? .continuing : .new
+      if let refusal = await dispatcher.admit(first, as: rank) {
         outcome = Outcome(replies: Array(repeating: refusal, count: requests.count))
       } else {
-        outcome = await dispatcher.run(requests, as: role, after: stop)
+        outcome = await dispatcher.run(requests, as: role, after: stop, rank: rank)
       }
     }
     if !outcome.readyKeys.isEmpty || !outcome.messages.isEmpty { await services.announce(outcome) }

@@ -45,9 +45,12 @@ final class Dispatcher: Sendable {
   /// Runs some first requests, at least one. The caller runs on the dispatcher's loop.
   /// A blocking pop whose task is cancelled before its commit takes nothing, and replies as after its timeout.
   /// - Parameter stop: why the outcome before has ended at the first of them.
-  nonisolated(nonsending) func run(_ requests: ArraySlice<Request>, as role: RoleID, after stop: Outcome.Stop = .none)
-    async -> Outcome
-  {
+  /// - Parameter rank: a full queue on the way to their leader refuses new requests, and then all of them.
+  nonisolated(nonsending) func run(
+    _ requests: ArraySlice<Request>, as role: RoleID, after stop: Outcome.Stop = .none,
+    rank: AdmissionQueue.Rank = .continuing
+  ) async -> Outcome {
+    let allCount = requests.count
     var (requests, stop, busyCount) = (requests, stop, 0)
     var (giveUp, pause): (UInt64?, UInt64) = (nil, 1_000_000)
     while true {
@@ -63,12 +66,14 @@ final class Dispatcher: Sendable {
         }
         if stop == .needsTransaction { (round.count, round.place) = (1, nil) }
         count = round.count
-        let outcome = try await run(requests.prefix(count), round, as: role, waits: stop == .busy)
+        let outcome = try await run(requests.prefix(count), round, as: role, waits: stop == .busy, rank: rank)
         if !outcome.replies.isEmpty { return outcome }
         if outcome.stop == .busy { busyCount += 1 }
         stop = busyCount > Self.busyCountMax ? .needsTransaction : outcome.stop
       } catch let error as SQLError where error.state == .outOfMemory && count > 1 {
         requests = requests.prefix(1)
+      } catch let error as SQLError where error.state == .insufficientResources && rank == .new {
+        return Outcome(replies: Array(repeating: services.reply(for: error), count: allCount))
       } catch {
         if Task.isCancelled, requests.first?.isPop == true, (error as? SQLError)?.state != .statementCompletionUnknown {
           return Outcome(replies: [.nullArray])
@@ -85,18 +90,24 @@ final class Dispatcher: Sendable {
   }
 
   private nonisolated(nonsending) func run(
-    _ requests: ArraySlice<Request>, _ round: Round, as role: RoleID, waits: Bool
+    _ requests: ArraySlice<Request>, _ round: Round, as role: RoleID, waits: Bool, rank: AdmissionQueue.Rank
   ) async throws
     -> Outcome
   {
-    guard let place = round.place else { return try await TransactionRun.run(requests, as: role, services, on: loop) }
-    if requests.count == 1, requests.first?.isPop == true { return try await lanes.run(alone: requests, place.table) }
+    guard let place = round.place, requests.count > 1 || requests.first?.isPop != true else {
+      let pass = AdmissionPass(DatabaseTag(ofRedis: requests[requests.startIndex].calls[0].database), rank)
+      defer { pass.endRefusals() }
+      return try await AdmissionPass.$current.withValue(pass) {
+        if let place = round.place { return try await lanes.run(alone: requests, place.table) }
+        return try await TransactionRun.run(requests, as: role, services, on: loop)
+      }
+    }
     var purpose = Lanes.Purpose.reads
     if round.writes || waits {
       let key = requests.first?.firstKey ?? []
       purpose = waits || lanes.isAwaited(key, place.table, place.tablet) ? .writesAfterWaiting(for: key) : .writes
     }
-    let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount)
+    let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount, rank: rank)
     return try await lanes.run(job, for: purpose, place.table, in: place.tablet)
   }
 

@@ -3,13 +3,14 @@ import KeyValueLayer
 import Keys
 import Operations
 import Runtime
+import Scheduling
 import Schema
 import Values
 
 /// Gathers the requests of one loop's clients into batches for the tablets' leaders.
 ///
 /// A lane has few batches under way. What comes meanwhile waits and leaves together, so batches grow with the load and a lone
-/// request waits for nothing.
+/// request waits for nothing. So the clients of an overloaded leader wait here, and here new ones are refused.
 final class Lanes: @unchecked Sendable {
   // `@unchecked`: confined to its loop.
 
@@ -27,6 +28,7 @@ final class Lanes: @unchecked Sendable {
     let requests: ArraySlice<Request>
     let keyCount: Int
     let byteCount: Int
+    let rank: AdmissionQueue.Rank
   }
 
   /// Of a job, and of a batch.
@@ -51,6 +53,8 @@ final class Lanes: @unchecked Sendable {
     var waiting: Deque<(job: Job, done: UnsafeContinuation<Result<Outcome, any Error>, Never>)> = []
     var senderCount = 0
     var isSenderStarting = false
+    /// When its last batch has left.
+    var sentNanoseconds: UInt64?
     init(_ table: KeyTable) { self.table = table }
   }
 
@@ -62,6 +66,9 @@ final class Lanes: @unchecked Sendable {
 
   /// A second batch keeps the leader busy while the first is replicated. More would only make each smaller.
   private static var sendersMax: Int { 2 }
+
+  /// A lane whose batches leave more often keeps up with its clients, however many they are.
+  private static var slowNanoseconds: UInt64 { 100_000_000 }
 
   init(_ services: RedisServices, on loop: any Loop) { (self.services, self.loop) = (services, loop) }
 
@@ -79,6 +86,10 @@ final class Lanes: @unchecked Sendable {
   {
     let name = name(purpose, table, tablet)
     let lane = lanes[name] ?? Lane(table)
+    if job.rank == .new, !purpose.waits, isFull(lane) {
+      services.scheduler.queue(of: .redis(database: table.database), on: loop).countRefusal()
+      throw SQLError(.insufficientResources, "too many commands wait on this node for their leader")
+    }
     if lane.senderCount == 0 {
       lanes[name] = lane
       if purpose.waits { waitingLaneCount += 1 }
@@ -88,8 +99,16 @@ final class Lanes: @unchecked Sendable {
       guard !lane.isSenderStarting, lane.senderCount < Self.sendersMax else { return }
       (lane.senderCount, lane.isSenderStarting) = (lane.senderCount + 1, true)
       // The task starts behind the other clients that this turn of the loop has woken.
-      loop.spawn { await self.drain(lane, name) }
+      loop.spawn {
+        let pass = AdmissionPass(DatabaseTag(ofRedis: table.database), .continuing)
+        await AdmissionPass.$current.withValue(pass) { await self.drain(lane, name) }
+      }
     }.get()
+  }
+
+  private func isFull(_ lane: Lane) -> Bool {
+    guard lane.waiting.count >= services.scheduler.queueLengthMax, let sent = lane.sentNanoseconds else { return false }
+    return services.runtime.clock.monotonicNanoseconds() >= sent + Self.slowNanoseconds
   }
 
   private func drain(_ lane: Lane, _ name: Name) async {
@@ -103,6 +122,7 @@ final class Lanes: @unchecked Sendable {
       }
       let taken = Array(lane.waiting.prefix(count))
       lane.waiting.removeFirst(count)
+      lane.sentNanoseconds = services.runtime.clock.monotonicNanoseconds()
       do {
         let outcomes = try await send(LeaderBatch(jobs: taken.map(\.job.requests)), lane.table, name)
         for (entry, outcome) in zip(taken, outcomes) { entry.done.resume(returning: .success(outcome)) }

@@ -315,7 +315,7 @@ extension TransportError {
   /// Whether the request or its answer was lost on the way, so that the same request may succeed later.
   fileprivate var isOfConnection: Bool {
     switch self {
-    case .unreachable, .timedOut, .disconnected, .overloaded, .cancelled: true
+    case .unreachable, .timedOut, .disconnected, .overloaded, .congested, .cancelled: true
     case .refused, .remote: false
     }
   }

@@ -1,5 +1,6 @@
 import Node
 import Operations
+import RedisWire
 import Scheduling
 import Schema
 import SessionState
@@ -8,6 +9,7 @@ extension NodeCore {
   /// By source and database, and without those of dropped databases.
   var queueReports: [QueueReport] {
     var names = [DatabaseTag.unknown: ""]
+    for number in 0..<RedisLimits.databaseCount { names[DatabaseTag(ofRedis: number)] = "redis \(number)" }
     for name in gateway.databaseNames(besides: [DatabaseDescriptor.ownName]) { names[DatabaseTag(of: name)] = name }
     var reports: [QueueReport] = []
     for (source, counts) in scheduler.counts {

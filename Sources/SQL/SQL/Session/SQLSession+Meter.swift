@@ -73,7 +73,7 @@ extension SQLSession {
     _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> Outcome
   ) async throws(SQLError) -> Outcome {
     do throws(SQLError) {
-      let outcome = try await (admission?.tag ?? .unknown).whileCurrent { () throws(SQLError) -> Outcome in
+      let outcome = try await pass(for: started.statement.kind).whileCurrent { () throws(SQLError) -> Outcome in
         guard let meter = started.roundTrips else { return try await run(in: started.span, work) }
         return try await meter.counting { () throws(SQLError) in try await run(in: started.span, work) }
       }

@@ -50,6 +50,17 @@ final class SessionAdmission: @unchecked Sendable {
 extension SQLSession {
   private var rank: AdmissionQueue.Rank { transaction == nil && advisoryLocks.isEmpty ? .new : .continuing }
 
+  /// A leader may refuse a query or a change of rows whose transaction has done nothing yet. Other statements may commit several times.
+  func pass(for kind: StatementKind) -> AdmissionPass {
+    guard let admission else { return AdmissionPass(.unknown, .continuing) }
+    switch kind {
+    case .select, .insert, .update, .delete:
+      let hasBegun = transaction.map { $0.hasQueried || $0.data != nil } ?? false
+      return AdmissionPass(admission.tag, hasBegun || !advisoryLocks.isEmpty ? .continuing : .new)
+    case .copy, .transaction, .schema, .other: return AdmissionPass(admission.tag, .continuing)
+    }
+  }
+
   package nonisolated func admitAtOnce() -> Bool {
     assumeIsolated { session in session.admission?.queue.admitsAtOnce(session.rank) ?? true }
   }
@@ -72,12 +83,14 @@ extension SQLSession {
   }
 }
 
-extension DatabaseTag {
-  /// Has the requests that the work sends to other nodes wait there in this database's queue.
+extension AdmissionPass {
+  /// Has the requests that the work sends to other nodes queue there by this pass.
   func whileCurrent<Value: Sendable>(
     isolation: isolated (any Actor)? = #isolation, _ work: () async throws(SQLError) -> Value
   ) async throws(SQLError) -> Value {
-    try await Self.$current.withValue(self) { () async -> Result<Value, SQLError> in
+    // Tasks that the statement has started may outlive it.
+    defer { endRefusals() }
+    return try await Self.$current.withValue(self) { () async -> Result<Value, SQLError> in
       // The capture keeps the closure on the caller's actor.
       _ = isolation
       do throws(SQLError) { return .success(try await work()) } catch { return .failure(error) }

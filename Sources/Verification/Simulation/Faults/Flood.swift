@@ -67,7 +67,11 @@ package final class Flood: Sendable {
   private func count(_ failure: String?) {
     counted.withLock { tally in
       guard let failure else { return tally.answered += 1 }
-      if failure.contains("wait on this node") { tally.refused += 1 } else { tally.failures.insert(failure) }
+      if failure.contains("wait on this node") || failure.contains("wait on node") {
+        tally.refused += 1
+      } else {
+        tally.failures.insert(failure)
+      }
     }
   }
 }

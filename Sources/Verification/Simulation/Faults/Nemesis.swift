@@ -252,11 +252,16 @@ package struct Nemesis {
       !repairs.contains(where: { if case .relieve = $0.repair { true } else { false } })
     else { return false }
     // A first Redis command would create tables that the workload does not expect.
+    let catalog = core.catalog.current
+    let source = catalog.objects(in: "public").filter(\.isTable).map(\.name).min().map { "FROM \"\($0)\" LIMIT 1" }
     let request: Flood.Request =
-      core.catalog.current.schema(named: "kv0") != nil
-      ? .redis(["GET", "flood"]) : .sql("SELECT 1", database: "apus")
+      catalog.schema(named: "kv0") != nil
+      ? .redis(["GET", "flood"]) : .sql("SELECT 1 \(source ?? "")", database: "apus")
+    // Through another node, the flood reaches the starved one where that leads.
+    let gateway = random.oneIn(2) ? node : pick(cluster.registry.running)
+    guard cluster.registry.core(of: gateway)?.readiness.isReady == true else { return false }
     cluster.world.starve(node, jobNanoseconds: random.between(300_000, 2_000_000))
-    mend(.relieve(node, Flood(of: 40, request, at: node, of: cluster)), after: 300...2_000, cluster.world)
+    mend(.relieve(node, Flood(of: 40, request, at: gateway, of: cluster)), after: 300...2_000, cluster.world)
     return true
   }
 
