@@ -69,8 +69,10 @@ package enum ClusterVersion {
   package static let timelines: UInt32 = 13
   /// From here on nodes tell each other which tables their sessions have locked.
   package static let tableLocks: UInt32 = 13
-  /// From here on nodes tell each other what waits for admission, and a request carries the tag of its database.
+  /// From here on nodes tell each other what waits for admission, and a request carries the tag of its database, and whether it may be refused.
   package static let admission: UInt32 = 13
+  /// From here on a node may ask another one to fill its share of an index.
+  package static let indexShares: UInt32 = 13
   /// From here on a rollback to a savepoint may ask the catalog's leader to release tables.
   package static let releasedTables: UInt32 = 13
   /// From here on stored SQL keeps its names for the columns of a function in FROM.

@@ -7,6 +7,15 @@ import Values
 package protocol IngestingPlane: Sendable {
   /// - Returns: nil where the cluster version has no bulk writes, or the transaction is over.
   func ingester(for transaction: TransactionID) -> (any Ingester)?
+
+  /// The keys of a table that other nodes lead, sorted, by these nodes. Empty where one node builds the table's indexes alone.
+  func indexShares(of table: TableDescriptor) async -> [NodeID: [KeyRange]]
+
+  /// Has another node fill its share of an index.
+  /// - Returns: what its handler has returned; nil where no answer has come.
+  func fill(indexShare: [UInt8], at node: NodeID, deadline: Deadline?) async -> [UInt8]?
+
+  func acceptIndexShares(by handler: @escaping @Sendable ([UInt8]) async throws -> [UInt8])
 }
 
 /// The bulk writes of one transaction.

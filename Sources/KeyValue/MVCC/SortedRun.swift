@@ -49,6 +49,24 @@ package struct SortedRun: Hashable, Sendable {
     return kept
   }
 
+  /// The entries before the first bound, those from there to the next, and so on; without empty pieces.
+  /// - Parameter bounds: sorted.
+  package func split(at bounds: [[UInt8]]) -> [SortedRun] {
+    if bounds.isEmpty { return isEmpty ? [] : [self] }
+    var pieces: [SortedRun] = []
+    var piece = SortedRun()
+    var bounds = bounds[...]
+    var entries = Entries(of: self)
+    while entries.next() {
+      while let bound = bounds.first, !KeyRange.isLess(entries.key, bound) {
+        bounds.removeFirst()
+        if !piece.isEmpty { pieces.append(exchange(&piece, with: SortedRun())) }
+      }
+      _ = entries.row.withUnsafeBytes { piece.append(entries.key, row: $0) }
+    }
+    return piece.isEmpty ? pieces : pieces + [piece]
+  }
+
   /// Goes over the entries of a run.
   package struct Entries {
     private var reader: ByteReader

@@ -54,14 +54,17 @@ extension GatewayTransaction: Ingester {
     try requireActive()
     do throws(SQLError) {
       try await router.pass(.ingest)
-      var (rest, skipped) = (run, [SortedRun]())
-      while !rest.isEmpty {
-        if hasLostChanges { throw .transactionLost }
-        let catalog = catalog
-        guard let relation = catalog.tables[relation] else { throw Gateway.dropped }
-        skipped += try await gateway.ingestFirstPart(
-          of: &rest, into: relation, in: catalog, snapshot: hasSnapshot ? state.withLock { $0.snapshot } : nil,
-          deadline: deadline)
+      var skipped: [SortedRun] = []
+      // In one pass: taking off part after part would copy the rest for each tablet.
+      for var rest in run.split(at: catalog.map.parts(of: run.span).dropFirst().map(\.range.lower)) {
+        while !rest.isEmpty {
+          if hasLostChanges { throw .transactionLost }
+          let catalog = catalog
+          guard let relation = catalog.tables[relation] else { throw Gateway.dropped }
+          skipped += try await gateway.ingestFirstPart(
+            of: &rest, into: relation, in: catalog, snapshot: hasSnapshot ? state.withLock { $0.snapshot } : nil,
+            deadline: deadline)
+        }
       }
       return skipped
     } catch  where error.state == .statementCompletionUnknown {

@@ -180,6 +180,7 @@ package final class ApusNode: Sendable {
     limits.execution.spillSpace = SpillSpace(
       absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking,
       loop: runtime.loops[0])
+    limits.serveIndexShares(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler)
     var backupSettings = BackupService.Settings()
     backupSettings.ownDatabases = limits.databases
     backupSettings.automaticSchemas = { RedisFront.databases(in: $0).map(UnusedSchema.init) }

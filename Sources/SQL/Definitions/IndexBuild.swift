@@ -131,16 +131,6 @@ struct IndexBuild {
   func fill(_ relation: TableID, of table: TableID, partition: Int16? = nil) async throws(SQLError) {
     let changes = self.changes
     activity.advance { $0.phase = .scanning }
-    let add: LockedScan.Body = { (rows, table, transaction) throws(SQLError) in
-      guard let index = table.index(relation: relation), let target = changes.catalog.tables[relation] else {
-        throw SQLError(.undefinedObject, "the index was dropped by another statement")
-      }
-      var budget = CostBudget()
-      budget.charge([index])
-      try await queryLoop.compute(unless: budget.holds) { () throws(SQLError) in
-        try await Self.add(rows, to: index, target, of: table, transaction, changes)
-      }
-    }
     if let transaction = changes.transaction, let ingester = changes.ingester {
       transaction.beginStatement()
       return try await ingest(relation, of: table, partition: partition, in: transaction, by: ingester) {
@@ -156,15 +146,30 @@ struct IndexBuild {
         _ = try await transaction.mutateAlone(mutation, deadline: changes.deadline)
       }
     }
-    if changes.transaction == nil, try await ingestBesideWriters(relation, of: table, add) { return }
+    if changes.transaction == nil, try await IndexShares(build: self, table: table, relation: relation).fill() {
+      return
+    }
     activity.advance { ($0.phase, $0.rowsRead) = (.scanning, 0) }
     let scope = partition.map { PartitionScope(numbers: [$0]) }
-    try await changes.scan(table, scope: scope, finished: { count, _ in activity.read(count) }, add)
+    try await changes.scan(table, scope: scope, finished: { count, _ in activity.read(count) }, adding(to: relation))
+  }
+
+  private func adding(to relation: TableID) -> LockedScan.Body {
+    { (rows, table, transaction) throws(SQLError) in
+      guard let index = table.index(relation: relation), let target = changes.catalog.tables[relation] else {
+        throw SQLError(.undefinedObject, "the index was dropped by another statement")
+      }
+      var budget = CostBudget()
+      budget.charge([index])
+      try await queryLoop.compute(unless: budget.holds) { () throws(SQLError) in
+        try await Self.add(rows, to: index, target, of: table, transaction, changes)
+      }
+    }
   }
 
   private func ingest(
-    _ relation: TableID, of table: TableID, partition: Int16? = nil, in transaction: any Transaction,
-    by ingester: any Ingester,
+    _ relation: TableID, of table: TableID, partition: Int16? = nil, within ranges: [KeyRange] = [.everything],
+    in transaction: any Transaction, by ingester: any Ingester,
     rejected: @escaping @Sendable ([Row]) async throws(SQLError) -> Void
   ) async throws(SQLError) {
     var fill = try IndexFill(
@@ -172,16 +177,18 @@ struct IndexBuild {
       deadline: changes.deadline)
     fill.scanned = { count in activity.read(count) }
     fill.writer.sent = activity.wrote
+    fill.writer.isInterleaved = ranges != [.everything]
     try await queryLoop.compute { [fill] () throws(SQLError) in
-      try await fill.run(partition: partition, rejected: rejected)
+      try await fill.run(partition: partition, within: ranges, rejected: rejected)
     }
   }
 
-  /// Ingests the entries of a snapshot. The rows of those that are rejected are locked, and looked at again.
+  /// Ingests the entries that some rows have in a snapshot. The rows of those that are rejected are locked, and looked at again.
   /// - Returns: false where all rows have to be looked at so. The entries that it has written are right.
-  private func ingestBesideWriters(
-    _ relation: TableID, of id: TableID, _ add: @escaping LockedScan.Body
+  func ingestBesideWriters(
+    _ relation: TableID, of id: TableID, within ranges: [KeyRange]
   ) async throws(SQLError) -> Bool {
+    let add = adding(to: relation)
     let reader = changes.dataPlane.begin(
       TransactionOptions(isolation: .repeatableRead, isReadOnly: true, processID: changes.options.processID))
     var result = Result<Bool, SQLError>.success(false)
@@ -191,7 +198,7 @@ struct IndexBuild {
       {
         try await reader.fixSnapshot()
         let scan = changes.lockedScan(of: id)
-        try await ingest(relation, of: id, in: reader, by: ingester) { entries throws(SQLError) in
+        try await ingest(relation, of: id, within: ranges, in: reader, by: ingester) { entries throws(SQLError) in
           let keys = try entries.map { entry throws(SQLError) in try table.documentKey(keyValues: Array(entry[owner])) }
           try await scan.run(keys: keys, add)
         }

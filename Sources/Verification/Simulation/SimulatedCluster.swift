@@ -249,6 +249,7 @@ package final class SimulatedCluster {
         }
         let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
         front.acceptBatches(besides: LeaderProgram.decoder, WritePrograms.decoder)
+        core.serveIndexShares()
         registry.started(core, with: front, as: node, start: start)
       } catch {
         registry.failed(node, "cannot start: \(error)")

@@ -2,6 +2,7 @@ import Batches
 import Catalog
 import CatalogChanges
 import Coding
+import Definitions
 import Executor
 import Expressions
 import Histograms
@@ -266,7 +267,15 @@ extension Sample {
     queue.waitingForThread = 2
     queue.refused = 3
     queue.waitedNanoseconds = 4
+    let share = IndexShare(
+      database: DatabaseName(name: "d"), table: TableID(7), relation: TableID(8),
+      ranges: [KeyRange(lower: [1], upper: [2])])
+    var filled = IndexShare.Outcome(isFilled: .success(true))
+    filled.rowsRead = 3
+    filled.rowsWritten = 4
     return try [
+      Sample("index share", share, write: { $1.write(to: &$0) }, read: { try IndexShare(from: &$0) }),
+      Sample("filled index share", filled, write: { $1.write(to: &$0) }, read: { try IndexShare.Outcome(from: &$0) }),
       Sample("queue report", queue, write: { $1.write(to: &$0) }, read: { try QueueReport(from: &$0) }),
       Sample("round trips", trips, write: { $1.write(to: &$0) }, read: { try RoundTripSample(from: &$0) }),
       Sample("relation load", load, write: { $1.write(to: &$0) }, read: { try RelationLoad(from: &$0) }),

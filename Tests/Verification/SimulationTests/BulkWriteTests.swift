@@ -1,5 +1,6 @@
 import Node
 import Runtime
+import Schema
 import Simulation
 import Testing
 import Values
@@ -61,6 +62,76 @@ struct BulkWriteTests {
       #expect(errors.map(\.state) == [.uniqueViolation], "round \(round)")
       try run("DROP INDEX IF EXISTS i; DELETE FROM b WHERE k = 99")
     }
+  }
+
+  private func spreadTable() throws {
+    try run("CREATE TABLE s (k int PRIMARY KEY, v int) SPLIT AT VALUES ((10), (20), (30))")
+    try run("INSERT INTO s SELECT g * 7 % 40, g FROM generate_series(1, 40) g")
+    try watch.settle()
+    cluster.world.faults.set("build a small index at the leaders", probability: 1)
+  }
+
+  private func expectEntriesOfAllRows(on node: Int = 1) throws {
+    let findings = try cluster.run(on: node) { core in
+      let table = try #require(core.catalog.current.table(schema: "public", name: "s"))
+      return try await core.gateway.inconsistencies(of: table.id, deadline: nil)
+    }
+    #expect(findings.filter { !$0.contains("did not answer") } == [])
+    #expect(try run("SELECT v FROM s WHERE v > 0 ORDER BY v", on: node).count == 40)
+  }
+
+  @Test("fill an index at the leaders of its table, whose rows change meanwhile")
+  func atLeaders() throws {
+    try spreadTable()
+    for round in 0..<12 {
+      let errors = try cluster.run(on: 1 + round % 3) { core in
+        async let changed = Self.run(
+          "UPDATE s SET v = v + 100 WHERE k % 4 = \(round % 4)", after: UInt64(round) * 4_000_000, at: core)
+        return [await Self.run("CREATE UNIQUE INDEX i ON s (v)", after: 0, at: core), await changed].compactMap(\.self)
+      }
+      #expect(errors.isEmpty, "round \(round)")
+      try expectEntriesOfAllRows()
+      try run("DROP INDEX i")
+    }
+    #expect(count("another node fills its share of an index") >= 12)
+  }
+
+  @Test("find a duplicate whose rows have different leaders")
+  func duplicateAcrossLeaders() throws {
+    try spreadTable()
+    for (round, key) in [15, 25, 35].enumerated() {
+      try run("UPDATE s SET v = CASE WHEN k IN (5, \(key)) THEN 99 ELSE k END")
+      let error = #expect(throws: SQLError.self) { try run("CREATE UNIQUE INDEX i ON s (v)", on: round + 1) }
+      #expect(error?.detail == "Key (v)=(99) is duplicated.")
+    }
+    #expect(count("another node fills its share of an index") > 0)
+  }
+
+  @Test("take over the share of a leader that dies during an index build")
+  func lostShare() throws {
+    try spreadTable()
+    let leaders = try cluster.run(on: 1) { core in
+      await core.gateway.indexShares(of: try #require(core.catalog.current.table(schema: "public", name: "s"))).keys
+        .sorted()
+    }
+    let ingested = count("a run is ingested as a file")
+    let built = try OpenSession(on: 1, of: cluster).start("CREATE UNIQUE INDEX i ON s (v)")
+    cluster.world.run(until: { count("a run is ingested as a file") > ingested }, limitNanoseconds: 9_000_000_000)
+    cluster.crash(Int(try #require(leaders.first).rawValue))
+    _ = try built()
+    #expect(count("another node fills its share of an index") < leaders.count)
+    try expectEntriesOfAllRows()
+  }
+
+  @Test("load a table of many tablets, where the rows are worth it")
+  func manyTablets() throws {
+    try run("CREATE TABLE m (k int, v int, PRIMARY KEY (k HASH)) SPLIT INTO 65 TABLETS")
+    try run("INSERT INTO m SELECT g, g FROM generate_series(1, 20) g")
+    #expect(count("a run is ingested as a file") == 0)
+    try run("DELETE FROM m")
+    try run("INSERT INTO m SELECT g, g FROM generate_series(1, 200) g")
+    #expect(count("a run is ingested as a file") > 64)
+    #expect(try OpenSession(on: 2, of: cluster).run("SELECT count(*), sum(v) FROM m") == "200 20100")
   }
 
   @Test("keep a row that comes at any moment of a load")

@@ -344,6 +344,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case export = 60
   /// A part of a backup or a restore, for a node that may hold its rows.
   case backupTask = 61
+  /// Has a node write the index entries of the rows that it leads.
+  case indexShare = 77
   /// Has a node make its replica of a branch's tablet out of the files of another one.
   case link = 62
   /// Answers when one of some tablets has a write, for an idle stream of changes.

@@ -37,8 +37,8 @@ package final class BulkWriter: @unchecked Sendable {
   private let limits: ExecutionLimits
   private let loop: any Loop
   private var sorter: RecordSorter
-  /// Whether runs were ingested before, between whose keys the next ones fall.
-  private var hasIngested = false
+  /// Whether its next runs fall between the keys of others: of its own earlier ones, or of another writer's.
+  package var isInterleaved = false
   private var sending: [Task<Result<[SortedRun], SQLError>, Never>] = []
   private var (keyValues, key, packed): ([Datum], [UInt8], [UInt8]) = ([], [], [])
   /// That of the run that is being filled.
@@ -103,9 +103,12 @@ package final class BulkWriter: @unchecked Sendable {
     into target: TableDescriptor, by ingester: any Ingester, deadline: Deadline?,
     rejected: ([Rejected]) async throws(SQLError) -> Bool
   ) async throws(SQLError) {
-    defer { (sorter, hasIngested) = (RecordSorter(limits), true) }
+    defer {
+      sorter = RecordSorter(limits)
+      isInterleaved = true
+    }
     // A leader looks up the keys of a run among those that it has, and serves nothing else meanwhile.
-    let runBytesMax = hasIngested ? limits.runBytesMax / 8 : limits.runBytesMax
+    let runBytesMax = isInterleaved ? limits.runBytesMax / 8 : limits.runBytesMax
     var (run, isWriting) = (SortedRun(), true)
     var lastKey: [UInt8] = []
     (partition, key) = (nil, target.storage.keyPrefix)

@@ -30,12 +30,14 @@ package struct IndexFill: Sendable {
     (self.table, self.index, self.transaction) = (table, index, transaction)
     (self.ingester, self.limits, self.deadline) = (ingester, limits, deadline)
     writer = BulkWriter(for: target, in: catalog, limits: limits, loop: loop)
-    limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
   }
 
   /// - Parameter partition: the number of the only one whose rows are to get entries.
+  /// - Parameter ranges: the keys of these rows, sorted.
   /// - Parameter rejected: gets the entries that were not written.
-  package func run(partition: Int16? = nil, rejected: ([Row]) async throws(SQLError) -> Void) async throws(SQLError) {
+  package func run(
+    partition: Int16? = nil, within ranges: [KeyRange] = [.everything], rejected: ([Row]) async throws(SQLError) -> Void
+  ) async throws(SQLError) {
     func ingest() async throws(SQLError) {
       try await writer.ingest(into: writer.codec.table, by: ingester, deadline: deadline) {
         entries throws(SQLError) in
@@ -43,17 +45,21 @@ package struct IndexFill: Sendable {
         return true
       }
     }
+    let keys = table.allKeys.asRanges.flatMap(ranges.intersection)
+    limits.spillSpace?.sources?.add(.ranges(keys), in: transaction.catalog)
     var maker = IndexEntries(of: index, on: table)
     maker.models = try await models(partition: partition)
-    var scan = WholeScan(
-      of: table, positions: index.columnsUsed(of: table),
-      scope: partition.map { PartitionScope(numbers: [$0]) } ?? table.scope(of: index), in: transaction,
-      deadline: deadline)
-    while let count = try await scan.next({ row throws(SQLError) in
-      for entry in try maker.entries(for: row) { try writer.add(entry) }
-    }) {
-      scanned(count)
-      if try await !writer.makeRoom() { try await ingest() }
+    let scope = partition.map { PartitionScope(numbers: [$0]) } ?? table.scope(of: index)
+    for range in ranges {
+      var scan = WholeScan(
+        of: table, positions: index.columnsUsed(of: table), scope: scope, within: range, in: transaction,
+        deadline: deadline)
+      while let count = try await scan.next({ row throws(SQLError) in
+        for entry in try maker.entries(for: row) { try writer.add(entry) }
+      }) {
+        scanned(count)
+        if try await !writer.makeRoom() { try await ingest() }
+      }
     }
     try await ingest()
   }

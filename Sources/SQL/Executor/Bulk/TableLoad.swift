@@ -37,10 +37,12 @@ package final class TableLoad: Sendable {
   private let writer: BulkWriter
   private let permission: LoadPermission
   private let hasEnded = Atomic(false)
+  private let rowCount = Atomic(0)
 
-  /// A load empties so many tables at most, and has so many tablets made for them.
+  /// A load empties so many tables at most.
   private static let tablesMax = 32
-  private static let tabletsMax = 64
+  /// A load has each tablet of these tables made anew. Any load may ask for so many.
+  private static let fewTabletsMax = 64
 
   /// - Returns: nil where the rows have to be written the ordinary way.
   package init?(into table: TableDescriptor, _ executor: Executor) async throws(SQLError) {
@@ -55,14 +57,14 @@ package final class TableLoad: Sendable {
         loop: permission.loop),
       permission
     )
-    guard let tables = emptiedTables() else { return nil }
+    guard let tables = emptiedTables()?.tables else { return nil }
     try await ingester.willLoad(table.id, deadline: executor.deadline)
     guard try await areEmpty(tables) else { return nil }
     executor.limits.spillSpace?.sources?.add(table.allKeys, in: transaction.catalog)
   }
 
   /// The table and all that refer to it, which get new storage together; nil where one of them cannot.
-  private func emptiedTables() -> [TableID]? {
+  private func emptiedTables() -> (tables: [TableID], tabletCount: Int)? {
     let catalog = transaction.catalog
     guard catalog.tables[table.id]?.version == table.version, table.indexes.allSatisfy({ $0.state == .ready }) else {
       return nil
@@ -86,10 +88,16 @@ package final class TableLoad: Sendable {
         tabletCount += ownCount
       }
       tables += catalog.referencing(next.id).map(\.id).filter { !tables.contains($0) }
-      if tables.count > Self.tablesMax || tabletCount > Self.tabletsMax { return nil }
+      if tables.count > Self.tablesMax { return nil }
       visited += 1
     }
-    return tables
+    return (tables, tabletCount)
+  }
+
+  /// A new tablet costs about as much as writing a quarter of a batch of rows the ordinary way.
+  private func isWorth(tabletCount: Int) -> Bool {
+    tabletCount <= Self.fewTabletsMax
+      || 4 * rowCount.load(ordering: .relaxed) >= tabletCount * executor.limits.queriedBatchRows
   }
 
   private func isLocked(_ table: TableID) -> Bool { transaction.catalog.pending[table]?.owner == transaction.id }
@@ -112,6 +120,7 @@ package final class TableLoad: Sendable {
   package func add(_ rows: [Row], ordinals: some Sequence<Int>) async throws(SQLError) {
     // Other modules call this unspecialized.
     for (row, ordinal) in zip(rows, Array(ordinals.prefix(rows.count))) { try writer.add(row, ordinal: ordinal) }
+    rowCount.add(rows.count, ordering: .relaxed)
     if try await writer.makeRoom() { return }
     hasEnded.store(true, ordering: .releasing)
     try await insert(into: table)
@@ -123,7 +132,8 @@ package final class TableLoad: Sendable {
   /// Writes the rows, with their index entries, and checks their foreign keys.
   /// - Parameter located: adds to an error where in the input its row is.
   package func finish(located: (SQLError, _ ordinal: Int) -> SQLError = { error, _ in error }) async throws(SQLError) {
-    guard let tables = emptiedTables(), try await areEmpty(tables) else { return try await insert(into: table) }
+    guard let (tables, tabletCount) = emptiedTables(), isWorth(tabletCount: tabletCount), try await areEmpty(tables)
+    else { return try await insert(into: table) }
     let unlocked = tables.filter { !isLocked($0) }
     if !unlocked.isEmpty {
       guard await ingester.claim(unlocked) else { return try await insert(into: table) }

@@ -17,21 +17,23 @@ package struct WholeScan {
 
   /// - Parameter positions: of the columns; those of the primary key come with them.
   /// - Parameter scope: the partitions whose rows are needed; others may come with them.
+  /// - Parameter range: it reads no other keys.
   package init(
-    of table: TableDescriptor, positions: Set<Int>, scope: PartitionScope? = nil, in transaction: any Transaction,
-    deadline: Deadline?
+    of table: TableDescriptor, positions: Set<Int>, scope: PartitionScope? = nil, within range: KeyRange = .everything,
+    in transaction: any Transaction, deadline: Deadline?
   ) {
     self.table = table
     self.positions = positions.union(table.keyPositions).sorted()
     self.transaction = transaction
     self.deadline = deadline
-    rest = table.range(of: scope)
+    rest = table.range(of: scope).intersection(range)
   }
 
   /// Calls `body` with each row of the next batch. The other columns are NULL.
   /// - Returns: the number of rows; nil at the end.
   package mutating func next(_ body: (Row) throws(SQLError) -> Void) async throws(SQLError) -> Int? {
     try await Pace.breathe()
+    if blocks == nil, rest.isEmpty { return nil }
     guard let rows = try await nextBlock()?.rows(types: positions.map { table.columns[$0].type.kind }) else {
       return nil
     }

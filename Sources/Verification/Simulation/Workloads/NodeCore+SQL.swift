@@ -27,15 +27,23 @@ extension NodeCore {
   {
     // One of its own: to the search for deadlocks, all transactions of a session are one.
     let processID = Int32(truncatingIfNeeded: clock.now().rawValue & 0x7fff_ffff)
-    // The few rows of a simulation take the ways of many.
-    var limits = SessionLimits()
-    (limits.execution.queriedBatchRows, limits.execution.runBytesMax) = (8, 256)
+    var limits = Self.sessionLimits
     limits.tracer = tracer
     return try await SQLSessionFactory(dataPlane: gateway, runtime: runtime, scheduler: scheduler, limits: limits)
       .makeSession(
         user: "client", database: database, settings: [(name: "statement_timeout", value: timeout)],
         processID: processID,
         loop: runtime.loops[0])
+  }
+
+  func serveIndexShares() { Self.sessionLimits.serveIndexShares(on: gateway, runtime: runtime, scheduler: scheduler) }
+
+  /// The few rows of a simulation take the ways of many.
+  private static var sessionLimits: SessionLimits {
+    var limits = SessionLimits()
+    limits.execution.queriedBatchRows = 8
+    limits.execution.runBytesMax = 256
+    return limits
   }
 }
 
