@@ -100,6 +100,13 @@ package final class Repository: @unchecked Sendable {
     for name in backups.sorted().flatMap({ files[$0] ?? [] }) { try delete(dataFile: name, at: location) }
   }
 
+  /// Deletes those files of a backup whose parts begin so.
+  package func deleteDataFiles(of backup: BackupName, partsFrom prefix: String, at location: String?) throws {
+    for name in try dataFiles(at: location)[backup] ?? [] where name.hasPrefix("\(backup).\(prefix)") {
+      try delete(dataFile: name, at: location)
+    }
+  }
+
   func delete(dataFile name: String, at location: String?) throws {
     try destination(location).delete("\(Self.folder(at: location))/\(name)")
   }

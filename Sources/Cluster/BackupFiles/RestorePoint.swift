@@ -97,6 +97,9 @@ package struct FileSet: Sendable {
 }
 
 extension FileSet {
+  /// For a check of one file.
+  package init(of file: DataFile) { self.init(time: .zero, parts: [Part(file: file, ranges: file.ranges)]) }
+
   package init(from reader: inout ByteReader) throws(CodingError) {
     self.init(
       time: HybridTime(rawValue: try reader.readFixed()),

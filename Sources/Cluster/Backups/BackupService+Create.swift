@@ -179,8 +179,8 @@ extension BackupService {
       let task = ExportTask(
         order: order, name: name, number: number, location: tablespace?.backupDestination, ranges: ranges,
         newRanges: parent.map { ranges.subtracting($0.ranges) } ?? [])
-      var reader = ByteReader(try await run(.export(task), for: tablespace, in: job))
-      manifest.files += try reader.readArray { reader throws(CodingError) in try reader.readDataFile() }
+      let export = SharedExport(of: task, following: tablespace, taskCount: keys.byTablespace.count, by: self, in: job)
+      manifest.files += try await export.run()
     }
     // Rows that the catalog has let go of meanwhile may have been missed.
     let after = try await node.catalog(asNewAs: try await gateway.timeForBackup())
@@ -268,14 +268,19 @@ extension BackupService {
     }
   }
 
-  func export(_ task: ExportTask, in job: Job) async throws -> [DataFile] {
+  /// - Parameter bytesMax: it begins no further file once it has read so much.
+  /// - Returns: with the files, a task for the ranges that are left.
+  func export(_ task: ExportTask, upTo bytesMax: Int = .max, in job: Job) async throws -> (
+    files: [DataFile], rest: ExportTask
+  ) {
     let whole = try await unrecorded(of: task)
     let (repository, start) = (repository(task.order.access), runtime.clock.monotonicNanoseconds())
     return try await withThrowingTaskGroup(of: DataFile.self) { writing in
       var (files, byteCount): ([DataFile], Int) = ([], 0)
+      var left: [KeyRange] = []
       for (since, var ranges) in [(task.name.since, task.ranges.subtracting(whole)), (nil, whole)] {
         var next: Gateway.Exported?
-        while next != nil || !ranges.isEmpty {
+        while next != nil || !ranges.isEmpty && byteCount < bytesMax {
           let file = try await fill(&next, from: &ranges, since: since, at: task.name.time) { count in
             byteCount += count
             job.did(count)
@@ -293,9 +298,13 @@ extension BackupService {
             }
           }
         }
+        left += ranges
       }
       for try await written in writing { files.append(written) }
-      return files
+      var rest = task
+      rest.ranges = left.merged
+      rest.newRanges = rest.ranges.flatMap(whole.intersection)
+      return (files, rest)
     }
   }
 

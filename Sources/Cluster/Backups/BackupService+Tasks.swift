@@ -7,6 +7,7 @@ import Transport
 import Values
 
 /// The rows of a tablespace pass only through nodes that may hold them. So a coordinator hands their part of a job to such a node.
+/// It also hands the parts of a large backup to the tablets' leaders.
 enum BackupTask: Sendable {
   case export(ExportTask)
   /// Reads files, to find damage before anything is written.
@@ -24,13 +25,17 @@ extension BackupService {
   func run(_ task: BackupTask, for tablespace: TablespaceDescriptor?, in job: Job) async throws -> [UInt8] {
     let own = node.configuration.node
     guard let tablespace else { return try await perform(task, in: job) }
-    let allowed = gateway.catalog.nodes.values.filter { !tablespace.rule.forbids($0.place) }.map(\.id).sorted()
+    let allowed = nodes(allowedBy: tablespace)
     if allowed.contains(own) { return try await perform(task, in: job) }
     let peers = node.transport.peerStatus()
     guard let other = allowed.first(where: { peers[$0]?.isConnected == true }) else {
       throw SQLError(.cannotConnectNow, "no node answers that may hold the rows of tablespace \"\(tablespace.name)\"")
     }
     return try await send(task, to: other)
+  }
+
+  func nodes(allowedBy tablespace: TablespaceDescriptor?) -> [NodeID] {
+    gateway.catalog.nodes.values.filter { tablespace?.rule.forbids($0.place) != true }.map(\.id).sorted()
   }
 
   func send(_ task: BackupTask, to other: NodeID, timeoutSeconds: UInt64 = 7 * 86_400) async throws -> [UInt8] {
@@ -64,7 +69,7 @@ extension BackupService {
   func perform(_ task: BackupTask, in job: Job) async throws -> [UInt8] {
     var answer = ByteWriter()
     switch task {
-    case .export(let task): answer.writeArray(try await export(task, in: job)) { $0.write($1) }
+    case .export(let task): answer.writeArray(try await export(task, in: job).files) { $0.write($1) }
     case .check(let access, let files):
       let repository = repository(access)
       for file in files.parts.map(\.file) {
