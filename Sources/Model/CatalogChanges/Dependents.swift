@@ -81,7 +81,8 @@ package struct Dependents {
     found = search.found.reversed().filter { found in
       switch found.part {
       case .policy(let table, _): !search.gone.contains(table.id)
-      case .object(let object): !(object.indexedTable.map(search.gone.contains) ?? false)
+      case .object(let object):
+        !((object.indexedTable ?? object.statisticsObject?.table).map(search.gone.contains) ?? false)
       case .trigger(let table, _): !search.gone.contains(table.id)
       case .foreignKey(let table, _), .check(let table, _), .columnDefault(let table, _), .column(let table, _):
         !search.gone.contains(table.id)
@@ -143,7 +144,9 @@ package struct Dependents {
         users[function, default: []].append(whole)
       }
       for needed in needs.of(whole: object) + catalog.needs(ofAuxiliary: object) {
-        users[needed, default: []].append(whole)
+        var user = whole
+        if needed == object.statisticsObject?.table { user.isOwned = true }
+        users[needed, default: []].append(user)
       }
       for relation in Set(object.dependencies.map(\.relation)) {
         users[relation, default: []].append(whole)

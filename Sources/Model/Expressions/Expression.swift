@@ -8,6 +8,8 @@ public indirect enum Expression: Sendable {
   case constant(Datum, SQLType)
   /// The input row's column at this position, from 0.
   case column(Int, SQLType)
+  /// What a query computes elsewhere, such as the value of a subquery. It cannot be evaluated.
+  case placeholder(Placeholder, SQLType)
   /// A statement parameter, from 0 (`$1` is 0). Replaced by a constant before the expression leaves the gateway.
   case parameter(Int, SQLType)
   /// A built-in function or operator; strictness and evaluation come from `FunctionCatalog`.
@@ -40,7 +42,7 @@ public indirect enum Expression: Sendable {
   public var type: SQLType {
     switch self {
     case .constant(_, let type), .column(_, let type), .parameter(_, let type), .call(_, _, let type): type
-    case .cast(_, let type, _): type
+    case .cast(_, let type, _), .placeholder(_, let type): type
     case .inSession(_, let operand): operand.type
     case .and, .or, .not, .isNull, .isBool, .isDistinct, .inList, .quantified: .boolean
     case .when(_, _, let type), .coalesce(_, let type), .greatest(_, let type), .least(_, let type): type

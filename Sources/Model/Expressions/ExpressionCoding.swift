@@ -84,7 +84,26 @@ extension ByteWriter {
       write(UInt8(18))
       write(session, describing: operand.ownTypes)
       write(operand)
+    // The binder compares expressions by their bytes. No reader accepts these.
+    case .placeholder(let own, let type):
+      write(UInt8(0))
+      write(own)
+      write(type)
     }
+  }
+
+  private mutating func write(_ placeholder: Placeholder) {
+    let (kind, number): (UInt8, Int) =
+      switch placeholder {
+      case .subquery(let number): (1, number)
+      case .subqueryColumn(let number): (2, number)
+      case .window(let number): (3, number)
+      case .setCall(let number): (4, number)
+      case .groupKey(let number): (5, number)
+      case .aggregate(let number): (6, number)
+      }
+    write(kind)
+    writeCount(number)
   }
 
   package mutating func write(_ expressions: [Expression]) { writeArray(expressions) { $0.write($1) } }

@@ -203,7 +203,7 @@ package struct TableDescriptor: Sendable {
   }
 
   /// Whether one was copied from the other, and neither has changed since. Equal descriptors may fail this test.
-  func isUnchangedCopy(of other: TableDescriptor) -> Bool {
+  package func isUnchangedCopy(of other: TableDescriptor) -> Bool {
     details === other.details && id == other.id && version == other.version && storage == other.storage
       && isFrozen == other.isFrozen && skipsForeignKeys == other.skipsForeignKeys && indexedTable == other.indexedTable
   }

@@ -3,12 +3,12 @@ import Expressions
 import Keys
 import Values
 
-/// Set in the version of statistics that have expressions or dependencies behind their columns.
+/// Set in the version of statistics that have expressions, dependencies or groups behind their columns.
 private let derivedFlag: UInt8 = 0x80
 
 extension ByteWriter {
   package mutating func write(_ statistics: TableStatistics) {
-    let hasDerived = !statistics.expressions.isEmpty || !statistics.dependencies.isEmpty
+    let hasDerived = !statistics.expressions.isEmpty || !statistics.dependencies.isEmpty || !statistics.groups.isEmpty
     write(SchemaFormat.version | (hasDerived ? derivedFlag : 0))
     write(statistics.storage)
     write(statistics.rowCount)
@@ -31,6 +31,10 @@ extension ByteWriter {
       writer.writeVarint(UInt64(own.dependent))
       writer.writeVarint(UInt64(own.determining))
       writer.write(own.degree)
+    }
+    writeArray(statistics.groups) { writer, own in
+      writer.writeArray(own.columns) { $0.writeVarint(UInt64($1)) }
+      writer.write(own.distinctCount)
     }
   }
 
@@ -62,6 +66,10 @@ extension ByteReader {
     statistics.expressions = try readArray { reader throws(CodingError) in try reader.readExpressionStatistics() }
     statistics.dependencies = try readArray { reader throws(CodingError) in
       ColumnDependency(of: try reader.readNarrow(), on: try reader.readNarrow(), degree: try reader.readFigure())
+    }
+    statistics.groups = try readArray { reader throws(CodingError) in
+      let columns = try reader.readArray { reader throws(CodingError) -> UInt16 in try reader.readNarrow() }
+      return ColumnGroup(columns, distinctCount: try reader.readFigure())
     }
     return statistics
   }

@@ -11,9 +11,10 @@ package struct TableStatistics: Sendable {
   package var rowCount: Double
   /// By `ColumnDescriptor.id`.
   package var columns: [UInt16: ColumnStatistics]
-  /// These two exist from `ClusterVersion.derivedStatistics` on.
+  /// These three exist from `ClusterVersion.derivedStatistics` on.
   package var expressions: [ExpressionStatistics] = []
   package var dependencies: [ColumnDependency] = []
+  package var groups: [ColumnGroup] = []
   /// Where the catalog has no values of a confined table, a node that may hold its rows keeps its own sample of them here.
   package let local = LocalStatistics()
 
@@ -56,6 +57,7 @@ extension TableStatistics {
       bare.columns[id]?.bounds = []
     }
     bare.dependencies = dependencies
+    bare.groups = groups
     return bare
   }
 }
@@ -133,7 +135,7 @@ extension CatalogSnapshot {
   }
 }
 
-/// The values of an indexed expression, or the terms of a column of arrays or documents.
+/// The values of an expression of an index or a statistics object, or the terms of a column of arrays or documents.
 package struct ExpressionStatistics: Sendable {
   /// Over the table's row.
   package var expression: Expression
@@ -166,7 +168,20 @@ package struct ColumnDependency: Sendable {
   }
 }
 
+/// Several columns of a statistics object, with the number of the combinations of their values. NULL counts as a value.
+package struct ColumnGroup: Sendable {
+  /// `ColumnDescriptor.id`s.
+  package var columns: [UInt16]
+  package var distinctCount: Double
+
+  package init(_ columns: [UInt16], distinctCount: Double) {
+    self.columns = columns
+    self.distinctCount = distinctCount
+  }
+}
+
 extension ClusterVersion {
-  /// From here on the statistics of a table may cover expressions, terms and dependent columns.
+  /// From here on the statistics of a table may cover expressions, terms and several columns, and the catalog may hold
+  /// statistics objects.
   package static let derivedStatistics: UInt32 = 13
 }

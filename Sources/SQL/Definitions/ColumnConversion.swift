@@ -51,7 +51,7 @@ struct ColumnConversion {
         at: using?.location)
     }
     guard context.canAssign(source.type, to: type) else {
-      let shown = TypeCatalog.format(SQLType(type.kind))
+      let shown = TypeCatalog.format(type.unmodified)
       guard using == nil else {
         throw SQLError(
           .datatypeMismatch,
@@ -97,7 +97,7 @@ struct ColumnConversion {
   func converted(_ old: DefaultValue?, _ context: BindingContext) throws(SQLError) -> DefaultValue? {
     func requireCast(from kind: TypeKind, of what: String) throws(SQLError) {
       if FunctionCatalog.canCoerce(kind, to: type.kind, .assignment) { return }
-      let shown = TypeCatalog.format(SQLType(type.kind))
+      let shown = TypeCatalog.format(type.unmodified)
       throw SQLError(
         .datatypeMismatch, "\(what) for column \"\(name)\" cannot be cast automatically to type \(shown)")
     }

@@ -15,7 +15,7 @@ struct DefaultBuilder {
       guard FunctionCatalog.canCoerce(.int8, to: column.type.kind, .assignment) else {
         throw SQLError(
           .datatypeMismatch,
-          "column \"\(column.name)\" is of type \(TypeCatalog.format(SQLType(column.type.kind))) but default expression "
+          "column \"\(column.name)\" is of type \(TypeCatalog.format(column.type.unmodified)) but default expression "
             + "is of type bigint", hint: "You will need to rewrite or cast the expression.", at: syntax.location)
       }
       return .nextValue(of: sequence.id)

@@ -138,6 +138,7 @@ extension Definer {
     if case .identity(_, let sequence)? = column.defaultValue {
       try await alterSequence(sequence, [], type: column.type.kind, changes)
     }
+    try await changes.rebindStatisticsObjects(reading: column.name, of: table, bindingContext())
     let oldID = old.columns[conversion.position].id
     for object in changes.catalog.partitions(of: table) {
       if column.id != oldID, object.access.columns[oldID] != nil || object.comments[.column(oldID)] != nil {

@@ -159,6 +159,7 @@ extension Definer {
       }
     }
     for (user, policy) in policies { try await changes.redefine(user.id) { $0.removePolicy(policy.name) } }
+    try await changes.dropStatisticsObjects(reading: name, of: table)
     if !members.isEmpty { try await changes.change(.dropObjects(members.map(\.id), cascade: false)) }
     if !defaults.isEmpty { try await changes.change(.dropObjects(sequences, cascade: true)) }
     if !views.isEmpty { try await changes.change(.dropObjects(views.map(\.id), cascade: true)) }
@@ -355,6 +356,7 @@ extension Definer {
     }
     try await keepIndexNames(of: changes.catalog.partitions(of: relation), changes)
     try await changes.renameInPublications(name, of: relation, to: new)
+    try await changes.renameInStatisticsObjects(name, of: relation, to: new)
     try await renaming(name, of: relation, to: new, changes) { () async throws(SQLError) in
       try await changes.redefine(relation.id) { relation throws(SQLError) in
         relation.renameColumn(at: position, to: new)

@@ -20,7 +20,8 @@ extension Definer {
     var syntax = given
     try await place(table: &syntax.relation, onCommit: syntax.onCommit)
     if let partition = given.partitionOf { return try await createPartition(syntax, partition) }
-    let changes = try schemaChanges("CREATE TABLE", isOneStep: given.onCommit == nil)
+    let statistics = statisticsObjects(copiedBy: syntax.likes)
+    let changes = try schemaChanges("CREATE TABLE", isOneStep: given.onCommit == nil && statistics.isEmpty)
     let context = bindingContext()
     var table: NewTable
     do {
@@ -41,7 +42,10 @@ extension Definer {
       for name in skipped {
         try await noticeSkipping("relation \"\(name.name)\" already exists", .duplicateTable)
       }
+      if !skipped.isEmpty { return }
     }
+    guard let made = changes.catalog.relation(schema: table.name.schema, name: table.name.name) else { return }
+    for (object, comment) in statistics { try await changes.copy(object, comment: comment, to: made, context) }
   }
 
   /// `UNLOGGED` asks for less than there is.

@@ -73,7 +73,7 @@ extension Executor {
         return .constant(subquery.skippedValue, subquery.type)
       }
       if subquery.routineCall != nil || subquery.isReadingCall { return try await result(ofCall: subquery) }
-      guard !subquery.isCorrelated, subquery.comparison?.columnsUsed.allSatisfy(SubqueryPlan.results.contains) ?? true
+      guard !subquery.isCorrelated, subquery.comparison?.readsOnlySubqueryRow ?? true
       else { return nil }
     }
     var own = subquery

@@ -41,12 +41,12 @@ extension Executor {
 
   /// The value of a call that is the same for all rows; nil where each row has to ask for it.
   func result(ofCall subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
-    guard !subquery.isOrderedCall, subquery.outer.allSatisfy({ $0.value.columnsUsed.isEmpty && !$0.value.isVolatile }),
-      subquery.guards.allSatisfy({ $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase } })
+    guard !subquery.isOrderedCall, subquery.outer.allSatisfy({ !$0.value.readsColumns && !$0.value.isVolatile }),
+      !subquery.guards.contains(where: { $0.hasPlaceholder() })
     else { return nil }
     // The value may choose keys, so conditions on the row do not hold it back.
     var call = subquery
-    call.guards.removeAll { !$0.columnsUsed.isEmpty }
+    call.guards.removeAll(where: \.readsColumns)
     return .constant(try await AppliedSubquery(call, at: 0, self) { $0 }.value(for: []), call.type)
   }
 

@@ -74,9 +74,13 @@ package struct Executor: Sendable {
   /// What reads and writes belong to; nil where each is a transaction of its own.
   package var transaction: (any Transaction)?
   package var counters: ExecutionCounters?
+  /// Those of its transaction, which system views show.
+  package var ownStatistics: OwnStatistics?
   package var loadPermission: LoadPermission?
   /// Set for a statement that may have `FOR UPDATE` or its kin.
   package var rowLockFlag: RowLockFlag?
+  /// Set for the query of a `LockingCursor`.
+  var cursorLink: LockingCursor.Link?
   /// Set while a query runs on the session's loop.
   var budget: RowBudget?
   /// Set for a statement that may call functions of the session.
@@ -266,7 +270,8 @@ package struct Executor: Sendable {
       if let test = demand.sieves[column.id]?.list(for: .column(place, column.type)) { conditions.append(test) }
     }
     var input = VirtualTables.Input(
-      catalog: catalog, dataPlane: dataPlane, settings: settings, facts: facts, registry: registry,
+      catalog: ownStatistics?.applied(to: catalog) ?? catalog, dataPlane: dataPlane, settings: settings, facts: facts,
+      registry: registry,
       views: session.virtualTables, filter: .conjunction(conditions))
     input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }
     return await view.rows(input)

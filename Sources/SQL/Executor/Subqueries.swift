@@ -119,10 +119,10 @@ package struct ComparedRows {
     sizeEstimate = 64 + rows.reduce(0) { $0 + 2 * $1.sizeEstimate }
     if !isAll, case .call(let function, let operands, _) = comparison, Comparison(function) == .equal,
       operands[0].type.kind == operands[1].type.kind,
-      operands[0].columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase })
+      !operands[0].hasPlaceholder(), operands[1].readsOnlySubqueryRow
     {
       let type = operands[1].type.kind
-      let column = CompiledExpression(operands[1].mapColumns { $0 - SubqueryPlan.resultBase })
+      let column = CompiledExpression(operands[1].overSubqueryRow)
       var values: Set<GroupKey> = []
       var hasNull = false
       for row in rows {
@@ -160,8 +160,7 @@ extension Expression {
   /// A comparison with a subquery's row, whose values are known.
   func comparing(with row: Row) -> Expression {
     replacing { node in
-      guard case .column(let place, let type) = node, SubqueryPlan.results.contains(place) else { return nil }
-      return .constant(row[place - SubqueryPlan.resultBase], type)
+      if case .placeholder(.subqueryColumn(let place), let type) = node { .constant(row[place], type) } else { nil }
     }
   }
 }

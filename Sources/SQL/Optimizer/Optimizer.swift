@@ -118,7 +118,7 @@ final class Optimizer {
   /// Chooses the way to the rows that the tablets change themselves.
   /// - Returns: nil where the condition has a subquery that they cannot run, or needs the session's catalog.
   private func planned(_ given: ChangePlan.Direct, of table: TableDescriptor) -> ChangePlan.Direct? {
-    guard given.filter?.columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase }) ?? true,
+    guard given.filter?.hasPlaceholder() != true,
       given.filter?.mayNeedCatalog != true
     else { return nil }
     var scan = Relation.Scan(table: table, facts: TableFacts(table, in: planning.catalog), alias: nil, firstID: 0)
@@ -183,7 +183,7 @@ extension ChangePlan {
     var plan = self
     var results = [Expression?](repeating: nil, count: subqueries.count)
     let tested = conditions.suffix(1) + [direct?.filter].compactMap { $0 }
-    for number in subqueries.asked(by: Array(tested).columnsUsed).sorted() {
+    for number in subqueries.asked(by: Array(tested)).sorted() {
       var subquery = subqueries[number].mappingInputs { $0.putting(results) }
       if subquery.hasEffects || !subquery.isCall && subquery.isOfPolicy {
         subquery.guards.removeAll(where: \.readsColumns)
@@ -193,7 +193,7 @@ extension ChangePlan {
         !(subquery.guards + subquery.outer.map(\.value)).contains(where: { $0.readsColumns || $0.isVolatile })
       else { continue }
       var use: (Expression) -> Expression = { $0 }
-      if subquery.comparison?.columnsUsed.allSatisfy(SubqueryPlan.results.contains) == false {
+      if subquery.comparison?.readsOnlySubqueryRow == false {
         guard let list = subquery.asArray else { continue }
         subquery = list.subquery
         use = list.use
@@ -223,15 +223,15 @@ extension SubqueryPlan {
     guard case .quantified(.call(let function, let operands, _), let isAll) = kind, operands.count == 2,
       Comparison(function) != nil,
       query.limit != nil || !query.readsTable, !query.isSingleRow, !operands[0].isVolatile,
-      !operands[0].columnsUsed.contains(where: { $0 >= Self.valueBase }),
-      operands[1].columnsUsed.allSatisfy(Self.results.contains), operands[1].type.kind.element == nil,
+      !operands[0].hasPlaceholder(),
+      operands[1].readsOnlySubqueryRow, operands[1].type.kind.element == nil,
       let array = operands[1].type.kind.array
     else { return nil }
     var list = self
     list.kind = .array
     list.type = SQLType(array)
     list.query = SelectPlan(allOf: .subquery(query), [ResultColumn(name: "?column?", type: operands[1].type)])
-    list.query.shape = .plain([operands[1].mapColumns { $0 - Self.resultBase }])
+    list.query.shape = .plain([operands[1].overSubqueryRow])
     return (list, { .quantified(function, operands[0], $0, isAll: isAll) })
   }
 }

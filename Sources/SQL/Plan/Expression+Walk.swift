@@ -3,10 +3,6 @@ import Expressions
 import Values
 
 extension Expression {
-  package var readsColumns: Bool {
-    contains(where: { if case .column = $0 { true } else { false } })
-  }
-
   /// Whether it is too deep to be sent or stored, with room for what planning puts around it.
   package var isTooDeep: Bool { isDeeper(than: Self.depthMax - 100) }
 
@@ -23,6 +19,7 @@ extension Expression {
     case (.constant(let a, let type), .constant(let b, let otherType)):
       return type == otherType && type.kind.hasSameOrder(as: otherType.kind) && a.isIdentical(to: b)
     case (.column(let a, _), .column(let b, _)): return a == b
+    case (.placeholder(let a, _), .placeholder(let b, _)): return a == b
     case (.parameter(let a, _), .parameter(let b, _)): return a == b
     case (.call(let a, _, _), .call(let b, _, _)): guard a == b else { return false }
     case (.cast(_, let a, let x), .cast(_, let b, let y)):
@@ -74,17 +71,5 @@ extension AggregateCall {
     if parts.contains(where: \.isVolatile) { return nil }
     let flags = [isDistinct] + order.flatMap { [$0.descending, $0.nullsFirst] }
     return (parts + [.constant(.oid(function.rawValue), .oid)]).fingerprint + flags.map { $0 ? 1 : 0 }
-  }
-}
-
-extension Expression {
-  /// With what is known of subqueries in the place of their values.
-  package func putting(_ results: [Expression?]) -> Expression {
-    replacing { node in
-      guard case .column(let place, _) = node, place >= SubqueryPlan.valueBase, place < SubqueryPlan.resultBase else {
-        return nil
-      }
-      return results[place - SubqueryPlan.valueBase]
-    }
   }
 }

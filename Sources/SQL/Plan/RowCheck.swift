@@ -36,7 +36,7 @@ extension Expression {
   /// Whether it tells nothing of a row but its own value: no row makes it fail.
   package var isLeakproof: Bool {
     switch self {
-    case .constant, .column, .parameter: return true
+    case .constant, .column, .placeholder, .parameter: return true
     case _ where !readsColumns && !isVolatile: return true
     case .and, .or, .not, .isNull, .isBool, .isDistinct, .inList, .inSession: break
     case .call(.rowAddress, _, _), .call(.rowVersion, _, _), .call(.inIntegerSet, _, _): break

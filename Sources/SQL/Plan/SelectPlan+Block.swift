@@ -22,34 +22,27 @@ extension SelectPlan {
   /// The subqueries whose values its expressions still ask for, by their places in the list.
   package var subqueriesAsked: Set<Int> {
     if subqueries.isEmpty { return [] }
-    var columns = filter?.columnsUsed ?? []
-    for expression in shape.inputExpressions + windows.flatMap(\.expressions) + sets.map(\.call) {
-      columns.formUnion(expression.columnsUsed)
-    }
-    if case .joined(let tree) = source { for condition in tree.conditions { columns.formUnion(condition.columnsUsed) } }
-    if case .grouped(_, _, let having, let projection) = shape {
-      for expression in projection + (having.map { [$0] } ?? []) { columns.formUnion(expression.columnsUsed) }
-    }
-    return subqueries.asked(by: columns)
+    var readers = shape.inputExpressions + windows.flatMap(\.expressions) + sets.map(\.call)
+    if let filter { readers.append(filter) }
+    if case .joined(let tree) = source { readers += tree.conditions }
+    if case .grouped(_, _, let having, let projection) = shape { readers += projection + (having.map { [$0] } ?? []) }
+    return subqueries.asked(by: readers)
   }
 }
 
 extension [SubqueryPlan] {
-  /// Those whose values are among these columns, and those that they ask themselves.
-  package func asked(by columns: Set<Int>) -> Set<Int> {
-    var columns = columns
-    for (number, subquery) in enumerated().reversed() where columns.contains(SubqueryPlan.valueBase + number) {
-      for input in subquery.inputs { columns.formUnion(input.columnsUsed) }
+  /// Those whose values the expressions read, and those that they ask themselves.
+  package func asked(by expressions: [Expression]) -> Set<Int> {
+    var numbers = Set(expressions.flatMap(\.subqueriesUsed))
+    for (number, subquery) in enumerated().reversed() where numbers.contains(number) {
+      for input in subquery.inputs { numbers.formUnion(input.subqueriesUsed) }
     }
-    return Set(
-      columns.filter { $0 >= SubqueryPlan.valueBase && $0 < SubqueryPlan.resultBase }.map {
-        $0 - SubqueryPlan.valueBase
-      })
+    return numbers
   }
 
   /// What those of them read whose values the expressions need.
   package func inputs(of expressions: [Expression]) -> [Expression] {
-    asked(by: Set(expressions.flatMap(\.columnsUsed))).sorted().flatMap { self[$0].inputs }
+    asked(by: expressions).sorted().flatMap { self[$0].inputs }
   }
 
   /// With what is known of them in the place of their values.

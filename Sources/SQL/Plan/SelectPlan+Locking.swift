@@ -27,6 +27,6 @@ extension SelectPlan {
   }
 
   private func callsWithEffects(_ expressions: [Expression]) -> Bool {
-    subqueries.asked(by: Set(expressions.flatMap(\.columnsUsed))).contains { subqueries[$0].hasEffects }
+    subqueries.asked(by: expressions).contains { subqueries[$0].hasEffects }
   }
 }

@@ -1,11 +1,9 @@
 import Expressions
 import Values
 
-/// A call, in the output list, of a function that yields rows. The output names its value as a column, number `valueBase`
-/// plus its place in the list. All of them advance together; those that end before the others are NULL from there on.
+/// A call, in the output list, of a function that yields rows. `Placeholder.setCall` names its value.
+/// All of them advance together; those that end before the others are NULL from there on.
 package struct SetCall: Sendable {
-  package static let valueBase = 1 << 29
-
   /// The call over the input's row.
   package var call: Expression
   /// Which column of the function's rows it is.

@@ -2,14 +2,8 @@ import Expressions
 import Synchronization
 import Values
 
-/// A query inside of an expression. Expressions name its value as a column, number `valueBase` plus its place in the list of
-/// the query around it, until that one runs.
+/// A query inside of an expression. `Placeholder.subquery` names its value, by its place in the list of the query around it.
 package struct SubqueryPlan: Sendable {
-  package static let valueBase = 1 << 26
-  /// The columns of its rows, as a comparison with them names them.
-  package static let resultBase = 1 << 27
-  package static let results = resultBase..<WindowCall.valueBase
-
   package enum Kind: Sendable {
     case exists
     /// `ARRAY (SELECT …)`: the values of all rows.
@@ -17,7 +11,7 @@ package struct SubqueryPlan: Sendable {
     /// The value of its only row; NULL without one.
     case scalar
     /// Whether the comparison holds for any of its rows, or for all. It reads the outer query's row, and the subquery's
-    /// from `resultBase` on.
+    /// by `Placeholder.subqueryColumn`.
     case quantified(Expression, isAll: Bool)
     /// No query, but a function of the session; its arguments are the parameters.
     case call(SlotSource)

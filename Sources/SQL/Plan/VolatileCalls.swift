@@ -10,7 +10,7 @@ extension StatementPlan {
       var late = part.returning?.subqueries ?? []
       // An upsert of several rows may compute them twice.
       if case .insert(let plan) = part {
-        late += plan.subqueries.asked(by: plan.onConflict.columnsUsed).map { plan.subqueries[$0] }
+        late += plan.subqueries.asked(by: plan.onConflict.expressions).map { plan.subqueries[$0] }
       }
       if late.containsCall(where: \.isOrdered) { return true }
       func shows(_ call: SlotSource) -> Bool { !call.onlyDraws && (parts.count > 1 ? call.isOrdered : call.isVolatile) }

@@ -2,10 +2,8 @@ import Expressions
 import Syntax
 import Values
 
-/// A call of a window function. The output names its value as a column, number `valueBase` plus its place in the list.
+/// A call of a window function. `Placeholder.window` names its value.
 package struct WindowCall: Sendable {
-  package static let valueBase = 1 << 28
-
   package enum Function: String, Sendable {
     case rowNumber = "row_number"
     case rank

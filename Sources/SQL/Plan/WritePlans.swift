@@ -51,7 +51,7 @@ package struct InsertPlan: Sendable {
       checks.allSatisfy({ $0.subject == .proposed }), !arbiter.indexes.contains(where: \.deferral.isDeferrable)
     else { return false }
     guard case .update(let assignments, _) = onConflict else { return true }
-    return !table.hasKeyColumn(among: assignments) && onConflict.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase }
+    return !table.hasKeyColumn(among: assignments) && !onConflict.expressions.contains { $0.hasPlaceholder() }
   }
 }
 
@@ -236,10 +236,10 @@ extension StatementPlan {
 }
 
 extension ConflictAction {
-  /// The columns that DO UPDATE reads: of the stored row, of the proposed one, and the values of subqueries.
-  package var columnsUsed: Set<Int> {
+  /// What DO UPDATE computes.
+  package var expressions: [Expression] {
     guard case .update(let assignments, let filter) = self else { return [] }
-    return assignments.reduce(into: filter?.columnsUsed ?? []) { $0.formUnion($1.value.columnsUsed) }
+    return assignments.map(\.value) + (filter.map { [$0] } ?? [])
   }
 
   package func mapped(_ map: (Expression) -> Expression) -> ConflictAction {

@@ -2,7 +2,8 @@ import Expressions
 import Schema
 import Values
 
-/// A statement about a text search configuration or dictionary, an operator, a cast, a publication or a subscription.
+/// A statement about a text search configuration or dictionary, an operator, a cast, a publication, a subscription or a
+/// statistics object.
 package enum AuxiliarySyntax: Sendable {
   package struct Name: Sendable {
     package var kind: Auxiliary.Kind
@@ -24,6 +25,8 @@ package enum AuxiliarySyntax: Sendable {
     /// For all kinds of tokens where none is named.
     case replace(tokens: [String], old: [String], new: [String])
     case unmap(tokens: [String], ifExists: Bool)
+    /// `SET STATISTICS` of a statistics object.
+    case target(Int)
   }
 
   /// One of `(name = value, …)`.
@@ -38,17 +41,23 @@ package enum AuxiliarySyntax: Sendable {
   case create(Name, [Attribute])
   /// Without a function it is `WITH INOUT`.
   case createCast(Name, function: FunctionNameSyntax?, CastContext)
+  case createStatistics(StatisticsSyntax)
   case change(Name, Change)
   case drop([Name], ifExists: Bool, cascade: Bool)
 
   package var command: String {
     switch self {
-    case .create(let name, _), .createCast(let name, _, _): "CREATE \(name.kind.rawValue.uppercased())"
+    case .create(let name, _), .createCast(let name, _, _): "CREATE \(name.kind.keyword)"
+    case .createStatistics: "CREATE STATISTICS"
     case .change(_, .comment): "COMMENT"
-    case .change(let name, _): "ALTER \(name.kind.rawValue.uppercased())"
-    case .drop(let names, _, _): "DROP \(names.first?.kind.rawValue.uppercased() ?? "")"
+    case .change(let name, _): "ALTER \(name.kind.keyword)"
+    case .drop(let names, _, _): "DROP \(names.first?.kind.keyword ?? "")"
     }
   }
+}
+
+extension Auxiliary.Kind {
+  fileprivate var keyword: String { self == .statistics ? "STATISTICS" : rawValue.uppercased() }
 }
 
 extension TreeReader {
@@ -63,6 +72,10 @@ extension TreeReader {
         .create(.init(kind: $0, names: body.qualifiedName("defnames")), attributes(body.list("definition")))
       }
     case "CreateCastStmt": return try createCast(body)
+    case "AlterStatsStmt":
+      // A missing statistics object is no error in any statement.
+      body["missing_ok"]?.skip()
+      return .change(.init(kind: .statistics, names: body.qualifiedName("defnames")), .target(statisticsTarget(body)))
     case "AlterTSConfigurationStmt":
       return .change(.init(kind: .configuration, names: body.qualifiedName("cfgname")), mapping(body))
     case "AlterTSDictionaryStmt":
@@ -105,13 +118,14 @@ extension TreeReader {
     case "OBJECT_CAST": .cast
     case "OBJECT_PUBLICATION": .publication
     case "OBJECT_SUBSCRIPTION": .subscription
+    case "OBJECT_STATISTIC_EXT": .statistics
     default: nil
     }
   }
 
   private func name(of node: ParseNode?, _ kind: Auxiliary.Kind) -> AuxiliarySyntax.Name {
     switch kind {
-    case .configuration, .dictionary, .publication, .publicationMember, .subscription:
+    case .configuration, .dictionary, .publication, .publicationMember, .subscription, .statistics:
       return .init(kind: kind, names: names(of: node))
     case .cast: return .init(kind: kind, names: [], types: node?["List"]?.list("items").map { typeName($0) } ?? [])
     case .operator:

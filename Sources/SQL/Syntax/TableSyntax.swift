@@ -51,6 +51,7 @@ package struct TableLikeSyntax: Sendable {
     package static let generated = Self(rawValue: 1 << 4)
     package static let identity = Self(rawValue: 1 << 5)
     package static let indexes = Self(rawValue: 1 << 6)
+    package static let statistics = Self(rawValue: 1 << 7)
   }
   package var relation: RelationSyntax
   package var options: Options

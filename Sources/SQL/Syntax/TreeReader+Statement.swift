@@ -19,10 +19,10 @@ extension TreeReader {
   private mutating func read(statement node: ParseNode) throws(SQLError) -> StatementSyntax {
     let (tag, body) = node.tagged
     if let policy = try policy(tag, body) { return .policy(policy) }
-    if let upkeep = tuning(tag, body) { return upkeep }
     if let definition = try typeDefinition(tag, body) { return .typeDefinition(definition) }
     if let statement = try procedural(tag, body) { return statement }
     switch tag {
+    case "ClusterStmt": return .needless(command: "CLUSTER", notice: "rows stay in the order of their primary key")
     case "MergeStmt": return try merge(body)
     case "DefineStmt" where body.peek("kind")?.string == "OBJECT_AGGREGATE": return createAggregate(body)
     case "SelectStmt" where Self.into(of: body) != nil: return try createTableAs(body)

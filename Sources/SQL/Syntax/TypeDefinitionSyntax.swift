@@ -49,6 +49,7 @@ extension TreeReader {
     if let own = try publication(tag, body) { return .publication(own) }
     if let own = try subscription(tag, body) { return .subscription(own) }
     switch tag {
+    case "CreateStatsStmt": return .auxiliary(.createStatistics(try createStatistics(body)))
     case "CreateRangeStmt":
       return .createRange(relation(named: body.qualifiedName("typeName")), attributes(body.list("params")))
     case "CompositeTypeStmt":

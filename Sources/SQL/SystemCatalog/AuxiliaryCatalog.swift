@@ -72,6 +72,7 @@ extension Auxiliary.Kind {
     case .publication: 6104
     case .publicationMember: 6106
     case .subscription: 6100
+    case .statistics: 3381
     }
   }
 }
@@ -109,6 +110,7 @@ extension CatalogNames {
   func isInReach(_ object: TableDescriptor) -> Bool {
     guard let own = object.auxiliary else { return isOnPath(object.schema) }
     if own.kind == .operator { return isVisible(operator: object.id.rawValue, named: own.name) }
+    if own.kind == .statistics { return bindingContext.searchObject(own.kind, named: [own.name])?.id == object.id }
     let type: TypeKind = own.kind == .configuration ? .regconfig : .regdictionary
     return (try? SearchLanguage.named(SQLText.identifier(own.name), as: type)) == nil
       && bindingContext.searchObject(own.kind, named: [own.name])?.id == object.id

@@ -44,6 +44,8 @@ extension CatalogNames {
       let isPretty =
         arguments.count > 1 && (arguments.flag(1) || { if case .int4 = arguments[1] { true } else { false } }())
       return try viewDefinition(first, isPretty: isPretty)
+    case "pg_get_statisticsobjdef", "pg_get_statisticsobjdef_columns", "pg_get_statisticsobjdef_expressions":
+      return statisticsDefinition(oid, for: function)
     case "pg_get_triggerdef": return triggerDefinition(oid, isPretty: arguments.flag(1))
     case "pg_get_partkeydef":
       return catalog.tables[TableID(oid)].flatMap { catalog.shownPartitionKey(of: $0) }.map { .text($0) } ?? .null
@@ -91,7 +93,7 @@ extension CatalogNames {
     if let value = partitionFunction(function, of: oid) { return value }
     if function.hasSuffix("_is_visible") { return isVisible(oid, function) }
     if function.hasPrefix("has_") || function == "pg_has_role" { return try hasPrivilege(function, arguments) }
-    // Of what there is not, such as statistics objects.
+    // Of what there is not.
     return .null
   }
 
@@ -112,7 +114,7 @@ extension CatalogNames {
       return .bool(
         hidesBuiltInFunction(named: name) ? isVisible(function: oid, named: name) : qualifier(ofBuiltIn: oid).isEmpty)
     case "pg_collation_is_visible": return catalog.collationName(oid) == nil ? .null : .bool(isVisible(collation: oid))
-    case "pg_statistics_obj_is_visible": return .null
+    case "pg_statistics_obj_is_visible" where catalog.tables[TableID(oid)]?.statisticsObject == nil: return .null
     case "pg_conversion_is_visible": return AccessCatalog.hasConversion(oid) ? .bool(true) : .null
     case "pg_ts_parser_is_visible" where oid != 3722: return .null
     case "pg_ts_template_is_visible" where !SearchDictionary.Template.allCases.contains(where: { $0.oid == oid }):

@@ -20,6 +20,7 @@ struct Dependencies {
     case rule = 2618
     case installedExtension = 3079
     case policy = 3256
+    case statistics = 3381
     case collation = 3456
     case dictionary = 3600
     case configuration = 3602
@@ -48,6 +49,8 @@ struct Dependencies {
     if object.view != nil { addQuery(of: object, input) }
     if object.isTable || object.partition != nil {
       addParts(of: object)
+    } else if let own = object.statisticsObject {
+      addReads(of: own, as: whole, needs: catalog.needs(ofAuxiliary: object))
     } else if object.view == nil, object.sequence == nil {
       let targets = object.functionsOfDefaults.union(catalog.references(of: object).map(\.target))
       for target in targets.sorted() { add(whole, on: target) }
@@ -129,6 +132,16 @@ struct Dependencies {
     let own: Object = (.type, catalog.oid(of: DeclaredType(object.id)))
     if object.hasRowType { add(own, on: Self.entry(of: object), "i") }
     add((.type, catalog.oid(of: DeclaredType(object.id, isArray: true))), on: own, "i")
+  }
+
+  private mutating func addReads(of object: StatisticsObject, as whole: Object, needs: [TableID]) {
+    let table: Object = (.relation, object.table.rawValue)
+    let columns = catalog.tables[object.table].map { catalog.columns(of: $0).columns } ?? []
+    if object.columns.isEmpty { add(whole, on: table, "a") }
+    for (place, column) in columns.enumerated() where object.reads(column.name) {
+      add(whole, on: table, column: place + 1, "a")
+    }
+    for target in needs where target != object.table { add(whole, on: target) }
   }
 
   /// The columns that a view reads have their rows already.

@@ -177,7 +177,7 @@ enum EmptyCatalog {
     "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table",
     "pg_init_privs", "pg_largeobject", "pg_largeobject_metadata", "pg_parameter_acl",
     "pg_prepared_xacts", "pg_replication_origin", "pg_rules", "pg_seclabel", "pg_seclabels",
-    "pg_shseclabel", "pg_statistic_ext", "pg_statistic_ext_data", "pg_transform",
+    "pg_shseclabel", "pg_statistic_ext_data", "pg_transform",
     "pg_user_mapping", "pg_user_mappings",
   ].map { VirtualTable($0, from: .program) }
 }

@@ -8,7 +8,8 @@ extension VirtualTables {
       + PartitionCatalog.all + OwnCatalog.all + RoleCatalog.all + PolicyCatalog.all
     let activity = [
       ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, HistoryHoldView.holds,
-      StatisticsView.columns, StatementsView.statements, ProgressViews.indexes, ProgressViews.copies,
+      StatisticsView.columns, StatisticsCatalog.objects, StatementsView.statements, ProgressViews.indexes,
+      ProgressViews.copies,
     ]
     return VirtualTables(
       relations + SearchCatalog.all + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all

@@ -154,7 +154,20 @@ extension Sample {
       ("spent token", .spentToken(7, by: [1, 2])), ("backup note", .note(.status, [1, 2])),
       ("tablet that awaits a link", .tablet(linking)),
       ("derived statistics", .statistics(plain.id, derivedStatistics(of: plain, column))),
+      ("statistics object", .table(statisticsObject(on: plain))),
     ]
+  }
+
+  private static func statisticsObject(on table: TableDescriptor) -> TableDescriptor {
+    var own = StatisticsObject(on: table.id)
+    own.columns = ["a", "b"]
+    own.expressions = ["(c + 1)"]
+    own.expressionColumns = ["c"]
+    own.kinds = [.distinctCounts, .commonValues]
+    own.target = 50
+    var object = TableDescriptor(Auxiliary(name: "s", .statistics(own), needs: [table.id]), schema: "public")
+    object.id = TableID(16_600)
+    return object
   }
 
   private static func derivedStatistics(of table: TableDescriptor, _ column: ColumnStatistics) -> TableStatistics {
@@ -165,6 +178,7 @@ extension Sample {
     var statistics = TableStatistics(storage: table.storage, rowCount: 100, columns: [1: column])
     statistics.expressions = [described]
     statistics.dependencies = [ColumnDependency(of: 2, on: 1, degree: 0.75)]
+    statistics.groups = [ColumnGroup([1, 2], distinctCount: 40)]
     return statistics
   }
 }

@@ -83,6 +83,39 @@ import Testing
     }
   }
 
+  @Test("Estimates follow statistics objects, and the rows of their own transaction")
+  func statisticsObjects() async throws {
+    let session = try await begin()
+    func estimate(_ query: String, in session: TestSession) async throws -> Int {
+      let plan = await session.transcript("EXPLAIN \(query)")
+      return try #require(plan.firstMatch(of: /rows=(\d+)/).flatMap { Int($0.1) }, "\(plan)")
+    }
+    let before = (1...24).map { "g % 2 AS c\($0)" }.joined(separator: ", ")
+    let setup = """
+      CREATE TABLE wide AS SELECT \(before), g % 40 AS city, g % 40 / 4 AS country, g % 10 AS x, g / 10 % 10 AS y,
+        (g % 10 + g / 10 % 10) % 10 AS z FROM generate_series(1, 400) g; ANALYZE wide
+      """
+    try #require(await !session.transcript(setup).contains("ERROR"))
+    let cases = [
+      ("(dependencies) ON city, country", "SELECT * FROM wide WHERE city = 9 AND country = 2", 10),
+      ("(ndistinct) ON x, y, z", "SELECT x, y, z FROM wide GROUP BY x, y, z", 100),
+      ("ON (x / 5 + y / 5)", "SELECT * FROM wide WHERE x / 5 + y / 5 = 1", 200),
+    ]
+    for (number, (definition, query, rows)) in cases.enumerated() {
+      #expect(try await !(rows / 2...2 * rows).contains(estimate(query, in: session)), "\(query)")
+      _ = await session.transcript("CREATE STATISTICS s\(number) \(definition) FROM wide")
+      _ = await session.transcript("ANALYZE wide")
+      #expect(try await (rows * 9 / 10...rows * 11 / 10).contains(estimate(query, in: session)), "\(query)")
+    }
+    let query = "SELECT * FROM users"
+    for (end, rows) in [("ROLLBACK", 200), ("COMMIT", 300)] {
+      _ = await session.transcript("BEGIN; INSERT INTO users SELECT generate_series(201, 300); ANALYZE users")
+      #expect(try await estimate(query, in: session) == 300)
+      _ = await session.transcript(end)
+      #expect(try await estimate(query, in: session) == rows)
+    }
+  }
+
   @Test("Estimates know indexed expressions, common terms and dependent columns")
   func estimates() async throws {
     let session = try await begin()

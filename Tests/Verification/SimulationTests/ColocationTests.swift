@@ -73,6 +73,34 @@ struct ColocationTests {
     try scene.wait { try Set(scene.leadersOfRanges()).count >= 4 }
   }
 
+  @Test("A tenant's statement waits for no node of other tenants, also for its snapshot")
+  func snapshotOfTenant() throws {
+    let scene = try Scene(size: 3, Self.tenants, "INSERT INTO b SELECT * FROM a")
+    try scene.watch.settle()
+    try scene.wait { try Set(scene.leadersOfRanges()).count == 3 }
+    let session = try OpenSession(on: 1, of: scene.cluster)
+    let delay: UInt64 = 60_000_000
+    scene.cluster.world.network.setLatency(from: 1, to: 3, delay...delay)
+    func asksThirdNode(_ sql: String) throws -> Bool {
+      func now() throws -> UInt64 { try scene.cluster.run(on: 1) { $0.runtime.clock.monotonicNanoseconds() } }
+      let start = try now()
+      try session.run(sql)
+      return try now() - start >= delay
+    }
+    // `random()` keeps the join at the gateway, where it reads several times.
+    let join = "SELECT count(*) FROM a JOIN b ON b.tenant = a.tenant AND b.v = a.v + (random() * 0)::int"
+    let others = try (0..<10).filter { try !asksThirdNode("SELECT count(*) FROM a WHERE tenant = \($0)") }
+    try #require((1..<10).contains(others.count))
+    for tenant in others {
+      for sql in [
+        "\(join) WHERE a.tenant = \(tenant)",
+        "SELECT id::bigint FROM b WHERE tenant = \(tenant) ORDER BY -v LIMIT 1 FOR UPDATE",
+        "UPDATE b SET v = a.v FROM a WHERE a.tenant = \(tenant) AND b.tenant = a.tenant AND b.id = a.id",
+      ] { #expect(try !asksThirdNode(sql), "\(sql)") }
+    }
+    #expect(try asksThirdNode(join))
+  }
+
   @Test("A group comes together while a node is down, after its restart, on a new node, and after a drain")
   func nodes() throws {
     let scene = try Scene(size: 3, Self.tenants, "ALTER TABLE a SPLIT INTO 4 TABLETS")

@@ -31,6 +31,26 @@ struct RegionalReadTests {
     }
   }
 
+  @Test("read the one of two equal indexes that lies in the gateway's region")
+  func nearestIndex() throws {
+    let cluster = try begin(seed: 1)
+    let definer = try OpenSession(on: 1, of: cluster)
+    for sql in [
+      "CREATE TABLE codes (id int PRIMARY KEY, code int, v bigint)",
+      "INSERT INTO codes SELECT g, g, g FROM generate_series(1, 20) g",
+      "CREATE INDEX codes_us ON codes (code) INCLUDE (v) TABLESPACE us",
+      "CREATE INDEX codes_eu ON codes (code) INCLUDE (v) TABLESPACE eu",
+    ] { try definer.run(sql) }
+    cluster.advance(seconds: 2)
+    let query = "SELECT v FROM codes WHERE code = 7"
+    for (node, index) in [(2, "codes_eu"), (5, "codes_us")] {
+      let lines = try cluster.run(on: node) { try await $0.run("EXPLAIN \(query)", timeout: "60s") }
+      let plan = lines.joined().map { TextFormat.text($0, as: .text) }.joined(separator: "\n")
+      #expect(plan.contains("using \(index) "), "\(plan)")
+      try expectLocal(query, yields: "7", in: try OpenSession(on: node, of: cluster), cluster)
+    }
+  }
+
   @Test("see an acknowledged commit that another region has decided", arguments: 1...2)
   func decidedElsewhere(seed: UInt64) throws {
     let cluster = try begin(seed: seed)

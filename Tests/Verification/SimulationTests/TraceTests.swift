@@ -52,6 +52,35 @@ struct TraceTests {
     #expect(servedRequests(among: first.spans) > 0)
   }
 
+  @Test("show that a function's statement is bound again after a change of its own table, and of no other")
+  func plansOfFunctions() throws {
+    let cluster = SimulatedCluster(seed: 3, size: 1)
+    let queue = SpanQueue()
+    let clock = cluster.world.clock(of: 1)
+    let drawn = Atomic<UInt64>(0)
+    let tracer = Tracer(
+      sampleRate: 1, queue: queue, clock: { clock.monotonicNanoseconds() },
+      random: { drawn.add(1, ordering: .relaxed).newValue &* 0x9e37_79b9_7f4a_7c15 })
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    let definer = try OpenSession(on: 1, of: cluster)
+    try definer.run(
+      """
+      CREATE TABLE t (k int PRIMARY KEY, v bigint);
+      CREATE FUNCTION bump() RETURNS bigint LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN
+        UPDATE t SET v = v + 1; SELECT count(*) AS n INTO r FROM t; RETURN r.n + 1; END $$
+      """)
+    let session = try OpenSession(on: 1, of: cluster, tracer: tracer)
+    func bindingCount(after change: String) throws -> Int {
+      try definer.run(change)
+      #expect(try session.run("SELECT bump()") == "1")
+      return queue.take(.max).count { $0.name == "plan" }
+    }
+    #expect(try bindingCount(after: "SELECT 1::bigint") >= 3)
+    #expect(try bindingCount(after: "CREATE TABLE other (k int)") == 0)
+    #expect(try bindingCount(after: "CREATE INDEX ON t (v)") == 2)
+  }
+
   @Test("stay on their node below cluster version 12, and change no step of the cluster")
   func beforeUpgrade() throws {
     let (traced, plain) = (try run(version: 11, sampleRate: 1), try run(version: 11, sampleRate: nil))

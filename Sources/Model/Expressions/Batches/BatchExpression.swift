@@ -248,7 +248,7 @@ extension Expression {
   /// Whether no row can make it throw: then it may be computed for rows that do not need it.
   package var cannotFail: Bool {
     switch self {
-    case .constant, .column, .parameter: return true
+    case .constant, .column, .placeholder, .parameter: return true
     case .call(.inIntegerSet, let arguments, _): return arguments.allSatisfy(\.cannotFail)
     case .cast(let operand, let type, _):
       return Cast(from: operand.type, to: type, isExplicit: true).keepsColumn && operand.cannotFail

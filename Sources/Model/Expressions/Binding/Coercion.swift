@@ -16,7 +16,7 @@ extension FunctionCatalog {
       guard type.kind.category == chosen.kind.category else {
         throw SQLError(
           .datatypeMismatch,
-          "\(context) types \(chosen.kind.sqlName) and \(type.kind.sqlName) cannot be matched")
+          "\(context) types \(chosen.sqlName) and \(type.sqlName) cannot be matched")
       }
       if !chosen.kind.isPreferred, canCoerce(chosen.kind, to: type.kind, .implicit),
         !canCoerce(type.kind, to: chosen.kind, .implicit)
@@ -26,7 +26,7 @@ extension FunctionCatalog {
     }
     for type in known where !canCoerce(type.kind, to: chosen.kind, .implicit) {
       throw SQLError(
-        .cannotCoerce, "\(context) could not convert type \(type.kind.sqlName) to \(chosen.kind.sqlName)")
+        .cannotCoerce, "\(context) could not convert type \(type.sqlName) to \(chosen.sqlName)")
     }
     // A modifier survives only where all agree.
     return known.count == types.count && known.allSatisfy({ $0 == chosen }) ? chosen : SQLType(chosen.kind)
@@ -63,11 +63,11 @@ extension FunctionCatalog {
     }
     guard let cast = cast(from: from.kind, to: type.kind), cast.context <= context else {
       if context == .explicit {
-        throw SQLError(.cannotCoerce, "cannot cast type \(from.kind.sqlName) to \(type.kind.sqlName)")
+        throw SQLError(.cannotCoerce, "cannot cast type \(from.sqlName) to \(type.sqlName)")
       }
       throw SQLError(
         .datatypeMismatch,
-        "expression is of type \(from.kind.sqlName), where \(type.kind.sqlName) is needed",
+        "expression is of type \(from.sqlName), where \(type.sqlName) is needed",
         hint: "You will need to rewrite or cast the expression.")
     }
     if case .constant(.null, _) = expression { return .constant(.null, type) }

@@ -71,6 +71,7 @@ extension Expression {
   package func collated(byDefault collation: Collation) -> Expression {
     let new = SQLType(type.kind.collated(by: collation), type.modifier)
     switch self {
+    case .placeholder(let own, _): return .placeholder(own, new)
     case .parameter(let index, _): return .parameter(index, new)
     case .call(let id, let arguments, _): return .call(id, arguments, new)
     default: return collated(like: new.kind)
@@ -86,6 +87,7 @@ extension Expression {
     case .cast(let operand, _, let isExplicit): return .cast(operand, to: new, isExplicit: isExplicit)
     case _ where !type.kind.hasSameOrder(as: other): break
     case .column(let index, _): return .column(index, new)
+    case .placeholder(let own, _): return .placeholder(own, new)
     case .parameter(let index, _): return .parameter(index, new)
     case .call(let id, let arguments, _): return .call(id, arguments, new)
     case .when(let clauses, let otherwise, _): return .when(clauses, otherwise: otherwise, new)

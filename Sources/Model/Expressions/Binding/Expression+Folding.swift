@@ -43,7 +43,7 @@ extension Expression {
     let hasFailure = folded.operands.contains(where: \.isFailure)
     guard
       folded.operands.allSatisfy({ $0.isConstant || $0.isFailure })
-        || folded.ownVolatility == .stable && folded.columnsUsed.isEmpty && !folded.containsParameter
+        || folded.ownVolatility == .stable && !folded.readsColumns && !folded.containsParameter
           && folded.volatility == .stable && unfolded.needsCatalog
     else { return unfolded }
     do throws(SQLError) {

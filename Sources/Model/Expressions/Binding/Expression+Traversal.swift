@@ -4,7 +4,7 @@ extension Expression {
   /// The operands, in the order of evaluation.
   package var operands: [Expression] {
     switch self {
-    case .constant, .column, .parameter: []
+    case .constant, .column, .placeholder, .parameter: []
     case .call(_, let arguments, _): arguments
     case .cast(let operand, _, _), .not(let operand), .isNull(let operand), .isBool(let operand, _),
       .inSession(_, let operand):
@@ -21,7 +21,7 @@ extension Expression {
   /// The same node over other operands.
   package func mapOperands(_ map: (Expression) -> Expression) -> Expression {
     switch self {
-    case .constant, .column, .parameter: self
+    case .constant, .column, .placeholder, .parameter: self
     case .call(let id, let arguments, let type): .call(id, arguments.map(map), type)
     case .cast(let operand, let type, let isExplicit): .cast(map(operand), to: type, isExplicit: isExplicit)
     case .and(let operands): .and(operands.map(map))
@@ -67,6 +67,16 @@ extension Expression {
   package var conjuncts: [Expression] {
     if case .and(let operands) = self { return operands.flatMap(\.conjuncts) }
     return [self]
+  }
+
+  /// Whether it reads a column or a placeholder, and so may differ from row to row.
+  package var readsColumns: Bool {
+    contains { node in
+      switch node {
+      case .column, .placeholder: true
+      default: false
+      }
+    }
   }
 
   /// The positions of the columns that it reads.

@@ -54,7 +54,7 @@ extension FunctionCatalog {
     let fitting = all.filter { isExtended || $0.left == nil || ![$0.left ?? $0.right, $0.right].includeExtension }
     let named = fitting.isEmpty ? all : fitting
     func described() -> String {
-      (left.map { "\($0.kind.sqlName) " } ?? "") + name + " \(right.kind.sqlName)"
+      (left.map { "\($0.sqlName) " } ?? "") + name + " \(right.sqlName)"
     }
 
     // An unknown operand is first taken to be of the other's type.
@@ -100,10 +100,10 @@ extension FunctionCatalog {
     }
     let kinds = arguments.map(\.kind)
     if !kinds.contains(.unknown), let exact = candidates.first(where: { $0.types == kinds }) {
-      return try exact.call(arguments, described(name, kinds))
+      return try exact.call(arguments, described(name, arguments))
     }
     if arguments.count == 1, let cast = try castCall(name, arguments[0]) { return cast }
-    return try resolve(name, arguments, candidates, casts).call(arguments, described(name, kinds))
+    return try resolve(name, arguments, candidates, casts).call(arguments, described(name, arguments))
   }
 
   /// `text(5)`, `date('2024-05-17')`: where no function fits exactly, the name of a type converts the argument, if that takes
@@ -136,7 +136,7 @@ extension FunctionCatalog {
     let winner = try resolve(name, arguments, candidates, casts)
     let id = AggregateID(winner.function.id.rawValue)
     guard tables.aggregates[id] != nil else {
-      throw .notImplemented("the aggregate \(described(name, arguments.map(\.kind)))")
+      throw .notImplemented("the aggregate \(described(name, arguments))")
     }
     if tables.aggregates[id]?.kind == .collectJSON(isObject: true) { try requireJSONKey(arguments[0]) }
     let (types, result) = try winner.settled(arguments)
@@ -151,8 +151,8 @@ extension FunctionCatalog {
     return arguments.map(\.kind).includeExtension ? named : named.filter { !$0.argumentTypes.includeExtension }
   }
 
-  private static func described(_ name: String, _ kinds: [TypeKind]) -> String {
-    "\(name)(\(kinds.map(\.sqlName).joined(separator: ", ")))"
+  private static func described(_ name: String, _ types: [SQLType]) -> String {
+    "\(name)(\(types.map(\.sqlName).joined(separator: ", ")))"
   }
 
   private static func resolve(
@@ -164,11 +164,11 @@ extension FunctionCatalog {
     case .one(let winner): return winner
     case .none:
       throw SQLError(
-        .undefinedFunction, "function \(described(name, kinds)) does not exist",
+        .undefinedFunction, "function \(described(name, arguments)) does not exist",
         hint: "No function matches the given name and argument types. You might need to add explicit type casts.")
     case .several:
       throw SQLError(
-        .ambiguousFunction, "function \(described(name, kinds)) is not unique",
+        .ambiguousFunction, "function \(described(name, arguments)) is not unique",
         hint: "Could not choose a best candidate function. You might need to add explicit type casts.")
     }
   }

@@ -12,6 +12,11 @@ extension TypeKind {
   }
 }
 
+extension SQLType {
+  /// The same, with the name of a composite type.
+  var sqlName: String { composite == nil ? kind.sqlName : TypeCatalog.format(self) }
+}
+
 extension FunctionCatalog {
   struct TypePair: Hashable {
     var from: TypeKind

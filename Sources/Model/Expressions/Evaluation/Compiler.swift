@@ -7,6 +7,7 @@ func compile(_ expression: Expression) -> Lane {
     if let box = IntegerBox(type.kind), let value = try? box.unbox(datum) { return .integer({ _, _ in value }, box) }
     return .value { _, _ in datum }
   case .column(let index, let type): return compileColumn(index, type)
+  case .placeholder(let own, _): return .value { (_, _) throws(SQLError) -> Datum in throw .unresolved(own) }
   case .parameter(let index, _):
     return .value { (_, context) throws(SQLError) -> Datum in try context.parameter(index) }
   case .call(let id, let arguments, _):

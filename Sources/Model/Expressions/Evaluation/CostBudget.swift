@@ -27,7 +27,7 @@ package struct CostBudget {
   package mutating func charge(_ expression: Expression?) {
     guard let expression, left >= 0 else { return }
     switch expression {
-    case .column, .parameter: left -= 1
+    case .column, .placeholder, .parameter: left -= 1
     // `1e131071` is short, and a sum with it is not.
     case .constant(.numeric(let value), _): left -= 1 + abs(value.weight) + value.displayScale / 4
     case .constant(let value, _): left -= 1 + value.heapSizeEstimate / Self.bytesPerUnit

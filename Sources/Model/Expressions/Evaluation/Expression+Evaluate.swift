@@ -29,6 +29,7 @@ extension Expression {
     switch self {
     case .constant(let datum, _): return datum
     case .column(let index, _): return try row.column(index)
+    case .placeholder(let own, _): throw .unresolved(own)
     case .parameter(let index, _): return try context.parameter(index)
     case .call(let id, let arguments, _): return try Expression.call(id, arguments, row, context, depth + 1)
     case .cast(let operand, let type, let isExplicit):

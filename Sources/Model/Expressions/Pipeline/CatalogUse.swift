@@ -7,7 +7,7 @@ extension Expression {
   /// Of an expression that is folded for an execution.
   package var needsCatalog: Bool {
     switch self {
-    case .constant, .column, .parameter: false
+    case .constant, .column, .placeholder, .parameter: false
     case .inSession(let session, let node) where !session.isFixed:
       node.asksCatalog(session.settings.names) || node.needsCatalog
     default: operands.contains(where: \.needsCatalog)
@@ -21,10 +21,10 @@ extension Expression {
   package var mayNeedCatalog: Bool {
     contains { node in
       guard node.ownVolatility == .stable, !node.operands.isEmpty,
-        !node.columnsUsed.isEmpty || node.volatility == .volatile
+        node.readsColumns || node.volatility == .volatile
       else { return false }
       let folded = node.mapOperands {
-        $0.columnsUsed.isEmpty && $0.volatility < .volatile ? .constant(.null, $0.type) : $0
+        !$0.readsColumns && $0.volatility < .volatile ? .constant(.null, $0.type) : $0
       }
       return folded.asksCatalog(nil) || folded.contains { $0.type.composite != nil }
     }

@@ -41,6 +41,9 @@ extension ByteWriter {
     case .subscription(let own):
       write(UInt8(7))
       write(own)
+    case .statistics(let own):
+      write(UInt8(8))
+      write(own)
     }
   }
 
@@ -86,6 +89,7 @@ extension ByteReader {
     case 5: return .publication(try readPublication())
     case 6: return .publicationMember(try readPublicationMember())
     case 7: return .subscription(try readSubscription())
+    case 8: return .statistics(try readStatisticsObject())
     default: throw .malformed(what: "kind of an auxiliary object")
     }
   }

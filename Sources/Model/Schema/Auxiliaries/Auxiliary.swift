@@ -2,8 +2,8 @@ import Expressions
 import Keys
 import Values
 
-/// An object that is no relation, type or function: a text search configuration or dictionary, an operator, a cast, a publication, or a
-/// subscription.
+/// An object that is no relation, type or function: a text search configuration or dictionary, an operator, a cast, a publication, a
+/// subscription, or a statistics object.
 package struct Auxiliary: Sendable {
   package enum Definition: Sendable {
     /// The dictionaries of each kind of token. Built-in ones go by their object ids.
@@ -15,6 +15,7 @@ package struct Auxiliary: Sendable {
     case publication(PublicationDescriptor)
     case publicationMember(PublicationMember)
     case subscription(SubscriptionDescriptor)
+    case statistics(StatisticsObject)
   }
 
   /// As statements and messages name it.
@@ -23,6 +24,7 @@ package struct Auxiliary: Sendable {
     case dictionary = "text search dictionary"
     case `operator`, cast, publication, subscription
     case publicationMember = "publication member"
+    case statistics = "statistics object"
   }
 
   package typealias Option = (name: String, value: String)
@@ -48,6 +50,7 @@ package struct Auxiliary: Sendable {
     case .publication: .publication
     case .publicationMember: .publicationMember
     case .subscription: .subscription
+    case .statistics: .statistics
     }
   }
 
@@ -59,7 +62,7 @@ package struct Auxiliary: Sendable {
   /// What messages have behind its kind.
   package var shownName: String {
     switch definition {
-    case .configuration, .dictionary, .publication, .publicationMember, .subscription: name
+    case .configuration, .dictionary, .publication, .publicationMember, .subscription, .statistics: name
     case .operator(let own): "\(name)(\(own.left.map(TypeCatalog.format) ?? "NONE"),\(TypeCatalog.format(own.right)))"
     case .cast(let own): "from \(TypeCatalog.format(own.source)) to \(TypeCatalog.format(own.target))"
     }

@@ -78,9 +78,7 @@ enum ComposedFunction {
     """,
     "pg_filenode_relation":
       "oid::regclass FROM pg_catalog.pg_class WHERE relfilenode = $2 AND $2 <> 0 AND $1 IS NOT NULL",
-    // There are no statistics objects, and the log goes to standard error.
-    "pg_get_statisticsobjdef": "NULL::text",
-    "pg_get_statisticsobjdef_expressions": "NULL::text[]",
+    // The log goes to standard error.
     "pg_current_logfile": "NULL::text",
     "pg_database_collation_actual_version": "datcollversion FROM pg_catalog.pg_database WHERE oid = $1",
     "pg_indexam_has_property": """

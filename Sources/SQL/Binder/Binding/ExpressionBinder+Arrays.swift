@@ -115,7 +115,7 @@ extension ExpressionBinder {
     guard let element = value.type.kind.subscripted else {
       throw SQLError(
         .datatypeMismatch,
-        "cannot subscript type \(TypeCatalog.format(SQLType(value.type.kind))) because it does not support subscripting",
+        "cannot subscript type \(TypeCatalog.format(value.type.unmodified)) because it does not support subscripting",
         at: location)
     }
     guard subscripts.count <= ArrayValue.dimensionCountMax else { throw ArrayValue.tooManyDimensions(subscripts.count) }

@@ -95,7 +95,7 @@ extension ExpressionBinder {
     context.sessionLog.note(source)
     let number = subqueries?.count ?? 0
     subqueries?.append(call)
-    return .column(SubqueryPlan.valueBase + number, type)
+    return .placeholder(.subquery(number), type)
   }
 
   /// Whether the statement's own `set_config` may change what the expression at hand gives: its role, time zone or styles.
@@ -121,7 +121,7 @@ extension ExpressionBinder {
     var arguments: [Expression] = []
     let own = value.replacing { node in
       switch node {
-      case .column, .parameter: arguments.append(node)
+      case .column, .placeholder, .parameter: arguments.append(node)
       default: return nil
       }
       return .column(arguments.count - 1, node.type)

@@ -174,7 +174,7 @@ extension ExpressionBinder {
   /// Whether an aggregate and its subqueries read columns of a query around this one, and none of this one.
   private func readsOnlyOuterColumns(_ call: AggregateCall) -> Bool {
     let inputs = call.parts + (subqueries?.inputs(of: call.parts) ?? [])
-    return inputs.flatMap(\.columnsUsed).allSatisfy { $0 >= SubqueryPlan.valueBase }
+    return !inputs.contains(where: \.readsInput)
       && inputs.contains { $0.contains(where: parameters.isOuterColumn) }
   }
 

@@ -33,7 +33,7 @@ extension ExpressionBinder {
   func readsVolatileCall(_ value: Expression) -> Bool {
     if value.contains(where: parameters.isVolatileSlot) { return true }
     guard let subqueries, !subqueries.isEmpty else { return false }
-    return subqueries.asked(by: value.columnsUsed).contains {
+    return subqueries.asked(by: [value]).contains {
       subqueries[$0].hasEffects || subqueries[$0].query.isVolatile
     }
   }
@@ -47,7 +47,7 @@ extension ExpressionBinder {
       if case .parameter(let parameter, _) = slot { outer.append(OuterValue(parameter: parameter, value: input)) }
       return slot
     }
-    let inner = value.replacing { node -> Expression? in if case .column = node { passed(node) } else { nil } }
+    let inner = value.replacing { $0.operands.isEmpty && $0.readsColumns ? passed($0) : nil }
     // A subquery that reads nothing of the row runs once.
     if outer.isEmpty { _ = passed(.constant(.bool(true), .boolean)) }
     var query = SelectPlan(allOf: .nothing, [])
@@ -56,7 +56,7 @@ extension ExpressionBinder {
       kind: .scalar, query: query, outer: outer, type: value.type, isOverGroups: grouping != nil && !isInsideAggregate,
       writing: writing(of: [value]), runsFirst: hasNoRow, guards: [.constant(.bool(true), .boolean)])
     subqueries?.append(subquery)
-    return .column(SubqueryPlan.valueBase + number, value.type)
+    return .placeholder(.subquery(number), value.type)
   }
 
   /// Binds an expression that computes each of some operands once, however often it reads them.
@@ -71,7 +71,7 @@ extension ExpressionBinder {
       return try bind(&self, named)
     }
     for (number, place) in volatile.enumerated() {
-      named[place] = .column(SubqueryPlan.valueBase + number, operands[place].type)
+      named[place] = .placeholder(.subquery(number), operands[place].type)
     }
     let body = try bind(&self, named)
     try context.catalog.requireUpgrade(for: "volatile operands of \(construct) in \(clause)")
@@ -98,13 +98,13 @@ extension ExpressionBinder {
 
 extension Expression {
   /// The same value as a `ValueQuery`, which computes its inputs once. This form needs no query around it.
-  /// - Parameter operands: what the columns from `SubqueryPlan.valueBase` on stand for.
+  /// - Parameter operands: what its placeholders of subqueries stand for.
   /// - Returns: nil where the query would hide a call that the session makes, or an object that a restore renumbers.
   fileprivate func valueQuery(over operands: [Expression]) -> Expression? {
     let hidesObject = contains { node in
       switch node {
       case .call(.routine, _, _), .call(.nextValue, _, _): true
-      case .constant, .column, .parameter, .when: false
+      case .constant, .column, .placeholder, .parameter, .when: false
       default: ([node] + node.operands).contains { $0.type.ownObject != nil }
       }
     }
@@ -112,9 +112,8 @@ extension Expression {
     var inputs = operands
     let body = replacing { node in
       switch node {
-      case .column(let place, let type) where place >= SubqueryPlan.valueBase:
-        return .parameter(place - SubqueryPlan.valueBase, type)
-      case .constant, .column, .parameter:
+      case .placeholder(.subquery(let number), let type): return .parameter(number, type)
+      case .constant, .column, .placeholder, .parameter:
         inputs.append(node)
         return .parameter(inputs.count - 1, node.type)
       default: return nil

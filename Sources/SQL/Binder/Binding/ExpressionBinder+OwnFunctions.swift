@@ -90,11 +90,10 @@ extension ExpressionBinder {
     do throws(SQLError) {
       value = try binder.result(of: function, from: [try binder.bindUnsettled(syntax)])
     } catch { throw error.inside(function) }
-    let counts = value.columnCounts
-    guard counts.keys.allSatisfy({ $0 < SubqueryPlan.valueBase }) else { return nil }
-    if losesContext(of: call, in: value) { return nil }
+    if value.hasPlaceholder() || losesContext(of: call, in: value) { return nil }
     // A stored expression has no slots.
     if storesRoutines, binder.parameters.slots.count > parameters.slots.count { return nil }
+    let counts = value.columnCounts
     for (place, argument) in arguments.enumerated() where argument.isVolatile {
       if (counts[place] ?? 0) + (counts[place + arguments.count] ?? 0) > 1 { return nil }
     }
@@ -120,7 +119,11 @@ extension ExpressionBinder {
     guard let number = subqueries?.count else {
       throw .unsupported(
         "the query of the function \(call.function.name) in \(clause)",
-        hint: "Here it has to be IMMUTABLE, and may read its arguments with functions such as unnest, but no tables.",
+        hint: """
+          Here it has to be IMMUTABLE, and may read its arguments with functions such as unnest. Its query cannot have tables, joins, \
+          WITH, VALUES, windows, DISTINCT ON, grouping sets, OFFSET, UNION, INTERSECT or EXCEPT, nor values of a user's type such as an \
+          enum, a composite type or an array of these.
+          """,
         at: call.location)
     }
     let function = call.function
@@ -143,7 +146,7 @@ extension ExpressionBinder {
         kind: function.returnsSet ? .array : .scalar, query: body, outer: outer, type: type,
         isOverGroups: grouping != nil && !isInsideAggregate, writing: written, runsFirst: hasNoRow,
         guards: call.premise.map { $0.isVolatile ? [] : [$0] } ?? []))
-    return .column(SubqueryPlan.valueBase + number, type)
+    return .placeholder(.subquery(number), type)
   }
 
   /// The function's result, made of the columns that its last statement yields.
@@ -153,7 +156,7 @@ extension ExpressionBinder {
   {
     func converted(_ value: Expression, to type: SQLType, _ declared: DeclaredType?) throws(SQLError) -> Expression {
       guard context.canAssign(value.type, to: type) else {
-        throw .returnMismatch(function, "Actual return type is \(TypeCatalog.format(SQLType(value.type.kind))).")
+        throw .returnMismatch(function, "Actual return type is \(TypeCatalog.format(value.type.unmodified)).")
       }
       let value = try coerce(value, to: type, .assignment, at: nil)
       return checked(value, as: declared)
@@ -185,7 +188,7 @@ extension SQLError {
   package static func returnMismatch(_ function: FunctionDescriptor, _ detail: String) -> SQLError {
     SQLError(
       "42P13",
-      "return type mismatch in function declared to return \(function.declaredResult?.mark ?? TypeCatalog.format(SQLType(function.result.kind)))",
+      "return type mismatch in function declared to return \(function.declaredResult?.mark ?? TypeCatalog.format(function.result.unmodified))",
       detail: detail)
   }
 }

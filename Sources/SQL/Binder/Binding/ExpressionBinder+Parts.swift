@@ -29,7 +29,7 @@ extension ExpressionBinder {
     guard type.kind == .jsonb || type.kind.subscripted != nil else {
       throw SQLError(
         .datatypeMismatch,
-        "cannot subscript type \(TypeCatalog.format(SQLType(type.kind))) because it does not support subscripting",
+        "cannot subscript type \(TypeCatalog.format(type.unmodified)) because it does not support subscripting",
         at: target.location)
     }
     // Each assignment to a part of the column holds the one before it.
@@ -38,8 +38,8 @@ extension ExpressionBinder {
     guard context.canAssign(value.type, to: wanted) else {
       throw SQLError(
         .datatypeMismatch,
-        "subscripted assignment to \"\(column.name)\" requires type \(TypeCatalog.format(SQLType(wanted.kind)))"
-          + " but expression is of type \(TypeCatalog.format(SQLType(value.type.kind)))",
+        "subscripted assignment to \"\(column.name)\" requires type \(TypeCatalog.format(wanted.unmodified))"
+          + " but expression is of type \(TypeCatalog.format(value.type.unmodified))",
         hint: "You will need to rewrite or cast the expression.", at: target.location)
     }
     let new = try coerce(value, to: wanted, .assignment, at: location)

@@ -115,7 +115,7 @@ extension ExpressionBinder {
     }
     throw SQLError(
       .wrongObjectType,
-      "column notation .\(name) applied to type \(TypeCatalog.format(SQLType(bound.type.kind))), which is not a composite type",
+      "column notation .\(name) applied to type \(TypeCatalog.format(bound.type.unmodified)), which is not a composite type",
       at: location)
   }
 

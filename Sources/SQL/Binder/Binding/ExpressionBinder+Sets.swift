@@ -36,20 +36,20 @@ extension ExpressionBinder {
     let key = outer.firstIndex { $0.isInKey && $0.column == place && withFirstSubqueries($0.call).isSame(as: written) }
     if let known = key {
       // Outside of its key the value is not there any more.
-      return seen(.column(SetCall.valueBase + known, type), named: call.name.last ?? "", at: call.location)
+      return seen(.placeholder(.setCall(known), type), named: call.name.last ?? "", at: call.location)
     }
     if clause == "ORDER BY" || clause == "SELECT DISTINCT ON" {
       let sought = withFirstSubqueries(expression)
       let listed = outer.firstIndex { $0.column == place && withFirstSubqueries($0.call).isSame(as: sought) }
-      if let listed { return .column(SetCall.valueBase + listed, type) }
+      if let listed { return .placeholder(.setCall(listed), type) }
     }
     if !expression.isVolatile,
       let known = outer.firstIndex(where: { $0.column == place && [$0.call].fingerprint == [expression].fingerprint })
     {
-      return .column(SetCall.valueBase + known, type)
+      return .placeholder(.setCall(known), type)
     }
     setCalls = outer + [SetCall(call: expression, column: place, type: type, isInKey: clause == "GROUP BY")]
-    return .column(SetCall.valueBase + outer.count, type)
+    return .placeholder(.setCall(outer.count), type)
   }
 
   /// What a polymorphic column of a function's rows is in this call.
@@ -60,7 +60,7 @@ extension ExpressionBinder {
 }
 
 extension Expression {
-  var readsSets: Bool { columnsUsed.contains { $0 >= SetCall.valueBase } }
+  var readsSets: Bool { hasPlaceholder { if case .setCall = $0 { true } else { false } } }
 }
 
 extension BindingContext {

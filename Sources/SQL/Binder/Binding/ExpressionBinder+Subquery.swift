@@ -4,7 +4,7 @@ import Syntax
 import Values
 
 extension ExpressionBinder {
-  /// Binds a query inside of an expression; its value becomes a column that is numbered apart (see `SubqueryPlan`).
+  /// Binds a query inside of an expression; a placeholder stands for its value.
   /// - Parameter isSingleRow: whether it is compared as a row, as in `(a, b) < (SELECT …)`.
   package mutating func subquery(_ syntax: SubquerySyntax, isSingleRow: Bool = false) throws(SQLError) -> Expression {
     guard subqueries != nil else {
@@ -71,7 +71,7 @@ extension ExpressionBinder {
         isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow,
         // With a guard of its own it gets those of AND and OR, too.
         guards: query.callsVolatile ? [.constant(.bool(true), .boolean)] : []))
-    return .column(SubqueryPlan.valueBase + number, type)
+    return .placeholder(.subquery(number), type)
   }
 
   /// One column of `SET (a, b) = (SELECT …)`. Where two runs of the query could differ, all columns read the row of one run.
@@ -88,7 +88,7 @@ extension ExpressionBinder {
       _ = try subquery(own)
     }
     guard let subqueries, let number = subqueries.firstIndex(where: { $0.writing == writing }),
-      let fields = fields(of: .column(SubqueryPlan.valueBase + number, subqueries[number].type)),
+      let fields = fields(of: .placeholder(.subquery(number), subqueries[number].type)),
       fields.indices.contains(column - 1)
     else { throw SQLError(.internalError, "an assigned row lacks the column \(column)") }
     return fields[column - 1].value
@@ -97,12 +97,10 @@ extension ExpressionBinder {
   /// The expression with the first of those subqueries in it that are written alike: to find it among others.
   func withFirstSubqueries(_ expression: Expression) -> Expression {
     guard let subqueries, subqueries.count > 1 else { return expression }
-    return expression.replacing { node in
-      guard case .column(let place, let type) = node, place >= SubqueryPlan.valueBase, place < SubqueryPlan.resultBase
-      else { return nil }
-      let writing = subqueries[place - SubqueryPlan.valueBase].writing
+    return expression.replacingSubqueries { number, type in
+      let writing = subqueries[number].writing
       let first = writing.isEmpty ? nil : subqueries.firstIndex { $0.writing == writing }
-      return first.map { .column(SubqueryPlan.valueBase + $0, type) }
+      return first.map { .placeholder(.subquery($0), type) }
     }
   }
 
@@ -140,7 +138,7 @@ extension ExpressionBinder {
   private mutating func comparison(
     _ name: String, _ tests: [Expression], with types: [SQLType], _ syntax: ExpressionSyntax, at location: Int?
   ) throws(SQLError) -> Expression {
-    let columns = types.enumerated().map { Expression.column(SubqueryPlan.resultBase + $0.offset, $0.element) }
+    let columns = types.enumerated().map { Expression.placeholder(.subqueryColumn($0), $1) }
     guard tests.count == 1 else {
       let written = tests.map { _ in syntax }
       return try compared(name, RowOperand(tests, written), RowOperand(columns, written), at: location)
@@ -153,7 +151,7 @@ extension ExpressionBinder {
   }
 
   func hasGuardedSubquery(_ expression: Expression) -> Bool {
-    subqueries.map { all in all.asked(by: expression.columnsUsed).contains { !all[$0].guards.isEmpty } } ?? false
+    subqueries.map { all in all.asked(by: [expression]).contains { !all[$0].guards.isEmpty } } ?? false
   }
 
   /// Keeps the subqueries in a branch of CASE or COALESCE from running for rows that take another branch: they might fail.
@@ -165,13 +163,13 @@ extension ExpressionBinder {
   mutating func guardSubqueries(in branch: Expression, skipped: ArraySlice<Expression>, taken: Expression? = nil)
     -> Bool
   {
-    guard subqueries?.isEmpty == false, let asked = subqueries?.asked(by: branch.columnsUsed), !asked.isEmpty else {
+    guard subqueries?.isEmpty == false, let asked = subqueries?.asked(by: [branch]), !asked.isEmpty else {
       return true
     }
     let guards = skipped.map { Expression.not(.isBool($0, expected: true)) } + (taken.map { [$0] } ?? [])
     guard !guards.contains(where: \.isVolatile) else { return false }
-    let last = guards.flatMap(\.columnsUsed).filter { $0 < WindowCall.valueBase }.max() ?? 0
-    for number in asked where last < SubqueryPlan.valueBase + number {
+    let last = guards.flatMap(\.subqueriesUsed).max() ?? -1
+    for number in asked where last < number {
       subqueries?[number].guards.insert(contentsOf: guards, at: 0)
     }
     return true

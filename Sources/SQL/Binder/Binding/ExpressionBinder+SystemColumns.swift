@@ -7,10 +7,11 @@ import Syntax
 import Values
 
 extension ExpressionBinder {
-  /// `ctid`, and `xmax` in RETURNING; nil for any other name.
+  /// `ctid`, `xmax` in RETURNING, and `tableoid` of an outer query; nil for any other name.
   mutating func systemColumn(_ names: [String], at location: Int?) -> Expression? {
     switch names.last {
     case "ctid": return rowAddress(names, at: location)
+    case "tableoid": return outerSystemColumn(names, SQLType(.oid), at: location)
     case "xmax":
       guard let isUpdated = context.isUpdatedByConflict, tableSource(of: "xmax", names) != nil else { return nil }
       // Clients compare it with 0, some of them as an `integer`.
@@ -25,21 +26,30 @@ extension ExpressionBinder {
   /// address, and so a statement that has waited for the row no longer finds it by the old one.
   private mutating func rowAddress(_ names: [String], at location: Int?) -> Expression? {
     if (try? Scopes(scopes.list).resolve(names, at: nil)) != nil { return nil }
-    guard let source = tableSource(of: "ctid", names) else {
-      var outer = self
-      for level in scopes.outer {
-        // PostgreSQL would take the column of this level, or find it ambiguous.
-        if outer.hasStoredRelation(without: "ctid", names) { return nil }
-        outer.scopes = Scopes(level)
-        if outer.tableSource(of: "ctid", names) != nil { return parameters.outerColumn(names, .text, at: location) }
-      }
-      return nil
-    }
+    guard let source = tableSource(of: "ctid", names) else { return outerSystemColumn(names, .text, at: location) }
     for position in source.table.keyPositions { context.authorize(reading: source.scope.columns[position]) }
     let readable = source.table.columns.indices.filter { !source.scope.columns[$0].isForbidden }
     let version = Expression.call(.rowVersion, readable.map(source.scope.value), SQLType(.xid))
     let address = Expression.call(.rowAddress, source.table.keyPositions.map(source.scope.value) + [version], .text)
     return seen(address, named: "ctid", at: location)
+  }
+
+  /// A system column of a table of a query around this one; nil where the name means something else.
+  private mutating func outerSystemColumn(_ names: [String], _ type: SQLType, at location: Int?) -> Expression? {
+    let column = names.last ?? ""
+    var outer = self
+    for level in scopes.outer {
+      // PostgreSQL would take the column of this level, or find it ambiguous.
+      let list = outer.scopes.list
+      if outer.hasStoredRelation(without: column, names) || (try? Scopes(list).resolve(names, at: nil)) != nil
+        || names.count == 2 && list.contains(where: { $0.isNamed && $0.name == names[0] })
+      {
+        return nil
+      }
+      outer.scopes = Scopes(level)
+      if outer.tableSource(of: column, names) != nil { return parameters.outerColumn(names, type, at: location) }
+    }
+    return nil
   }
 
   @inline(never)

@@ -49,12 +49,12 @@ extension ExpressionBinder {
     let sought = bound.mapped(withFirstSubqueries)
     // Each call computes its own volatile arguments, also where another one is written alike.
     let (all, arguments) = (subqueries ?? [], bound.arguments + (bound.aggregate?.parts ?? []))
-    let hasEffects = all.asked(by: Set(arguments.flatMap(\.columnsUsed))).contains { all[$0].hasEffects }
+    let hasEffects = all.asked(by: arguments).contains { all[$0].hasEffects }
     if !hasEffects, let known = outer.firstIndex(where: { sought.isSame(as: $0.mapped(withFirstSubqueries)) }) {
-      return .column(WindowCall.valueBase + known, bound.type)
+      return .placeholder(.window(known), bound.type)
     }
     windowCalls = outer + [bound]
-    return .column(WindowCall.valueBase + outer.count, bound.type)
+    return .placeholder(.window(outer.count), bound.type)
   }
 
   /// With what a named window adds, which may itself stand on one that was named before it.
@@ -91,7 +91,7 @@ extension ExpressionBinder {
     defer { clause = around }
     let given = try bindUnsettled(offset)
     let inputs = [given] + (subqueries?.inputs(of: [given]) ?? [])
-    if inputs.flatMap(\.columnsUsed).contains(where: { $0 < SubqueryPlan.valueBase || $0 >= SetCall.valueBase }) {
+    if inputs.contains(where: { $0.readsInput || $0.readsSets }) {
       throw SQLError(
         .invalidColumnReference, "argument of \(call.countsRows ? "ROWS" : "RANGE") must not contain variables",
         at: offset.location)
@@ -110,7 +110,7 @@ extension ExpressionBinder {
       throw SQLError(
         .featureNotSupported,
         "RANGE with offset PRECEDING/FOLLOWING is not supported for column type "
-          + TypeCatalog.format(SQLType(order.value.type.kind)), at: location)
+          + TypeCatalog.format(order.value.type.unmodified), at: location)
     }
     let measure = try coerce(order.value, to: measured, .implicit, at: location)
     let size = try coerce(given, to: distance, .implicit, at: offset.location)

@@ -149,7 +149,7 @@ package struct ExpressionBinder {
     guard bound.type.kind == .boolean || bound.type.kind == .unknown else {
       throw SQLError(
         .datatypeMismatch,
-        "argument of \(what) must be type boolean, not type \(TypeCatalog.format(SQLType(bound.type.kind)))",
+        "argument of \(what) must be type boolean, not type \(TypeCatalog.format(bound.type.unmodified))",
         at: location)
     }
     var copy = self
@@ -322,7 +322,7 @@ package struct ExpressionBinder {
   /// Notes the columns that a name stands for, which a grouping has to cover.
   mutating func seen(_ value: Expression, named name: String, at location: Int?) -> Expression {
     guard !isInsideAggregate, let keyed = grouping?.withKeys(inside: value) else { return value }
-    for column in keyed.columnsUsed.sorted() where column < GroupingBinder.keyBase {
+    for column in keyed.columnsUsed.sorted() {
       grouping?.sawColumn(column, name: name, at: location)
     }
     return keyed
@@ -427,7 +427,7 @@ package struct ExpressionBinder {
     guard bound.type.kind == .boolean || bound.type.kind == .unknown else {
       throw SQLError(
         .datatypeMismatch,
-        "argument of \(what) must be type boolean, not type \(TypeCatalog.format(SQLType(bound.type.kind)))",
+        "argument of \(what) must be type boolean, not type \(TypeCatalog.format(bound.type.unmodified))",
         at: operand.start)
     }
     return try coerce(bound, to: .boolean, .implicit, at: operand.location)
@@ -521,8 +521,7 @@ package struct ExpressionBinder {
     guard scopes.list.first?.argumentCount == nil else { return nil }
     var (fixed, varying): ([ExpressionSyntax], [ExpressionSyntax]) = ([], [])
     for (element, value) in zip(elements, values) {
-      let read = ([value] + (subqueries?.inputs(of: [value]) ?? [])).flatMap(\.columnsUsed)
-      if read.contains(where: { $0 < SubqueryPlan.valueBase }) {
+      if ([value] + (subqueries?.inputs(of: [value]) ?? [])).contains(where: \.readsInput) {
         varying.append(element)
       } else {
         fixed.append(element)

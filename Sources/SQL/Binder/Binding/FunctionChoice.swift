@@ -61,7 +61,7 @@ struct FunctionChoice {
     case .one(let chosen): return chosen
     case .none: return nil
     case .several:
-      let shown = types.map { TypeCatalog.format(SQLType($0.kind)) }.joined(separator: ", ")
+      let shown = types.map { TypeCatalog.format($0.unmodified) }.joined(separator: ", ")
       throw SQLError(
         .ambiguousFunction, "function \(call.name.joined(separator: "."))(\(shown)) is not unique",
         hint: "Could not choose a best candidate function. You might need to add explicit type casts.",

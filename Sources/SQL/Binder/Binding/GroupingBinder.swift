@@ -5,12 +5,9 @@ import Values
 
 /// How expressions see the input once rows are grouped: grouping keys and aggregates, nothing else.
 ///
-/// While a list is being bound, its columns are numbered apart: a grouping key k is column `keyBase + k`, an aggregate
-/// column `aggregateBase + k`. `settled` turns both into positions of the group row, keys first.
+/// While a list is being bound, placeholders stand for its keys and aggregates, as their count is not known yet. `settled`
+/// turns both into positions of the group row, keys first.
 package struct GroupingBinder {
-  static let keyBase = 1 << 24
-  static let aggregateBase = 1 << 25
-
   /// Over the input row.
   package var keys: [Expression]
   package private(set) var aggregates: [AggregateCall] = []
@@ -31,15 +28,15 @@ package struct GroupingBinder {
   package func missing(_ arguments: [Expression], at location: Int?) throws(SQLError) -> Expression {
     var places: [Int] = []
     for argument in arguments {
-      guard case .column(let place, _) = argument, place >= Self.keyBase, place < Self.aggregateBase else {
+      guard case .placeholder(.groupKey(let place), _) = argument else {
         throw SQLError(
           .groupingError, "arguments to GROUPING must be grouping expressions of the associated query level",
           at: location)
       }
-      places.append(place - Self.keyBase)
+      places.append(place)
     }
     guard let sets else { return .constant(.int4(0), .int4) }
-    let number = Expression.column(Self.keyBase + sets.keyCount, .int4)
+    let number = Expression.placeholder(.groupKey(sets.keyCount), .int4)
     let clauses = sets.sets.enumerated().map { index, set in
       let bits = places.reduce(Int32(0)) { $0 << 1 | (set.contains($1) ? 0 : 1) }
       return WhenClause(
@@ -59,33 +56,30 @@ package struct GroupingBinder {
     let written = overInput(bound)
     guard let key = keys.firstIndex(where: { $0.isSame(as: written) }) else { return nil }
     ungrouped.removeSubrange(ungroupedBefore...)
-    return .column(Self.keyBase + key, bound.type)
+    return .placeholder(.groupKey(key), bound.type)
   }
 
   /// A column that USING has merged or converted, with the keys among its parts in their places.
   func withKeys(inside value: Expression) -> Expression {
-    if case .column = value { return value }
+    if value.operands.isEmpty { return value }
     return value.replacing { node in
       if case .constant = node { return nil }
-      return keys.firstIndex { $0.isSame(as: node) }.map { .column(Self.keyBase + $0, node.type) }
+      return keys.firstIndex { $0.isSame(as: node) }.map { .placeholder(.groupKey($0), node.type) }
     }
   }
 
   /// The expression with what its keys stand for in their places.
   func overInput(_ bound: Expression) -> Expression {
-    bound.replacing { node in
-      guard case .column(let place, _) = node, place >= Self.keyBase, place < Self.aggregateBase else { return nil }
-      return keys[place - Self.keyBase]
-    }
+    bound.replacing { if case .placeholder(.groupKey(let place), _) = $0 { keys[place] } else { nil } }
   }
 
   package mutating func add(_ call: AggregateCall) -> Expression {
     if let fingerprint = call.fingerprint {
-      if let known = places[fingerprint] { return .column(Self.aggregateBase + known, call.type) }
+      if let known = places[fingerprint] { return .placeholder(.aggregate(known), call.type) }
       places[fingerprint] = aggregates.count
     }
     aggregates.append(call)
-    return .column(Self.aggregateBase + aggregates.count - 1, call.type)
+    return .placeholder(.aggregate(aggregates.count - 1), call.type)
   }
 
   /// Columns of a table that depend on the keys because every grouping set holds its whole primary key: they become keys themselves.
@@ -117,13 +111,25 @@ package struct GroupingBinder {
   /// The expression over the group row.
   package func settled(_ expression: Expression) -> Expression {
     expression.replacing { node in
-      guard case .column(let index, let type) = node else { return nil }
-      if index >= SubqueryPlan.valueBase { return node }
-      if index >= Self.aggregateBase { return .column(keys.count + index - Self.aggregateBase, type) }
-      if index >= Self.keyBase { return .column(index - Self.keyBase, type) }
+      switch node {
+      case .placeholder(.groupKey(let place), let type): .column(place, type)
+      case .placeholder(.aggregate(let place), let type): .column(keys.count + place, type)
       // A column that became a key because the primary key is grouped.
-      let key = keys.firstIndex { $0.isSame(as: node) }
-      return .column(key ?? index, type)
+      case .column(let index, let type): .column(keys.firstIndex(where: node.isSame) ?? index, type)
+      default: nil
+      }
+    }
+  }
+}
+
+extension Expression {
+  /// Whether it reads the input row of its query or the row of a group, other than through a subquery, a window or a set.
+  var readsInput: Bool {
+    contains { node in
+      switch node {
+      case .column, .placeholder(.groupKey, _), .placeholder(.aggregate, _): true
+      default: false
+      }
     }
   }
 }

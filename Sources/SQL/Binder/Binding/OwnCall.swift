@@ -196,7 +196,7 @@ extension FunctionDescriptor {
   fileprivate func requireCallable(asProcedure: Bool, with types: [SQLType], at location: Int?) throws(SQLError) {
     if isTrigger { throw SQLError(.featureNotSupported, "trigger functions can only be called as triggers") }
     if traits.isProcedure == asProcedure { return }
-    let shown = "\(name)(\(types.map { TypeCatalog.format(SQLType($0.kind)) }.joined(separator: ", ")))"
+    let shown = "\(name)(\(types.map { TypeCatalog.format($0.unmodified) }.joined(separator: ", ")))"
     throw SQLError(
       .wrongObjectType, "\(shown) is \(asProcedure ? "not " : "")a procedure",
       hint: asProcedure ? "To call a function, use SELECT." : "To call a procedure, use CALL.", at: location)

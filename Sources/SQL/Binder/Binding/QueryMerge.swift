@@ -76,7 +76,7 @@ struct QueryMerge {
     guard admitted.count == conditions.count else { return false }
     merged.filter = Expression.conjunction((view.filter?.conjuncts ?? []) + admitted)
     guard view.isBarrier else { return true }
-    let asked = merged.subqueries.asked(by: Set(conditions.flatMap(\.columnsUsed)))
+    let asked = merged.subqueries.asked(by: conditions)
     for number in asked where merged.subqueries[number].isCorrelated {
       guard case .table = view.source, number >= view.subqueries.count else { return false }
       if let filter = view.filter { merged.subqueries[number].guards.insert(filter, at: 0) }
@@ -87,8 +87,7 @@ struct QueryMerge {
   /// An expression of the query, with the numbers that its subqueries have behind the view's.
   private func renumbered(_ expression: Expression) -> Expression {
     if view.subqueries.isEmpty { return expression }
-    let values = SubqueryPlan.valueBase..<SubqueryPlan.resultBase
-    return expression.mapColumns { values.contains($0) ? $0 + view.subqueries.count : $0 }
+    return expression.replacingSubqueries { .placeholder(.subquery($0 + view.subqueries.count), $1) }
   }
 }
 

@@ -23,28 +23,28 @@ extension SelectPlan {
     var output = shape.projection
     let late = (0..<visibleCount).filter { place in
       !sort.contains { $0.column == place }
-        && subqueries.asked(by: output[place].columnsUsed).contains { isLate(subqueries[$0]) }
+        && subqueries.asked(by: [output[place]]).contains { isLate(subqueries[$0]) }
     }
     if late.isEmpty { return self }
     // The rows that OFFSET skips get their calls, too. Only this query can tell ties.
     let counts = [limit, offset].compactMap { $0 }
-    let counting = subqueries.asked(by: Set(counts.flatMap(\.columnsUsed)))
+    let counting = subqueries.asked(by: counts)
     // It keeps its limit if both queries can compute the counts.
     let keepsLimit =
       !counts.contains(where: \.isVolatile)
       && !counting.contains { subqueries[$0].hasEffects || subqueries[$0].isVolatile }
     let skipsLast = offset != nil && (keepsLimit || !hasTies)
-    let moved = subqueries.asked(by: Set(late.flatMap { output[$0].columnsUsed })).union(skipsLast ? counting : [])
+    let moved = subqueries.asked(by: late.map { output[$0] }).union(skipsLast ? counting : [])
       .sorted()
     /// Has the inner query yield each column that the expression reads.
     func lifted(_ expression: Expression) -> Expression {
       expression.replacing { node in
-        guard case .column(let place, let type) = node, !SubqueryPlan.results.contains(place) else { return nil }
-        if let number = moved.firstIndex(of: place - SubqueryPlan.valueBase) {
-          return .column(SubqueryPlan.valueBase + number, type)
+        if case .placeholder(.subquery(let old), let type) = node, let number = moved.firstIndex(of: old) {
+          return .placeholder(.subquery(number), type)
         }
+        guard node.operands.isEmpty, !node.readsOnlySubqueryRow else { return nil }
         output.append(node)
-        return .column(output.count - 1, type)
+        return .column(output.count - 1, node.type)
       }
     }
     var (inner, outer) = (self, SelectPlan(allOf: .nothing, columns))

@@ -111,7 +111,7 @@ extension ExpressionBinder {
           function: .rowNumber, arguments: [], partition: [], order: [], countsRows: false, start: .unbounded,
           end: .currentRow, type: .int8)
       ]
-      output.append(("ordinality", .column(WindowCall.valueBase, .int8)))
+      output.append(("ordinality", .placeholder(.window(0), .int8)))
     }
     plan.setOutput(output)
     return plan

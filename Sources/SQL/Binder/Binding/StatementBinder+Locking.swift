@@ -99,7 +99,7 @@ extension StatementBinder {
     case .table:
       if let table = plan.source.table.flatMap({ context.catalog.tables[$0] }) { try requireLockable(table) }
       // A tablet cannot test a correlated subquery for the rows that it locks. And it tests each row twice.
-      let tested = plan.subqueries.asked(by: plan.filter?.columnsUsed ?? [])
+      let tested = plan.subqueries.asked(by: plan.filter?.conjuncts ?? [])
       let dropsRows = plan.limit != nil || tested.contains { plan.subqueries[$0].isCorrelated }
       if let table = plan.soleTable,
         dropsRows && plan.subqueries.contains(where: \.isCorrelated) || plan.filter?.mustBeTestedOnce == true

@@ -87,9 +87,9 @@ extension StatementBinder {
       var bound =
         if let key = keysOfItems[place],
           sets != nil || item.value.hasSubquery
-            || keys[key].columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
+            || keys[key].hasPlaceholder()
         {
-          Expression.column(GroupingBinder.keyBase + key, keys[key].type)
+          Expression.placeholder(.groupKey(key), keys[key].type)
         } else {
           try binder.bindUnsettled(item.value)
         }
@@ -275,7 +275,7 @@ extension StatementBinder {
       let key = binder.withFirstSubqueries(bound)
       if !key.isSame(as: bound) {
         // A subquery that now stands for others, too, has to run for their rows.
-        for number in binder.subqueries?.asked(by: key.columnsUsed) ?? [] { binder.subqueries?[number].guards = [] }
+        for number in binder.subqueries?.asked(by: [key]) ?? [] { binder.subqueries?[number].guards = [] }
       }
       var known = keys.firstIndex { $0.isSame(as: key) }
       if query.groupingSets != nil {

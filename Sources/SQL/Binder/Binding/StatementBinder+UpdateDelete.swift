@@ -67,7 +67,7 @@ extension StatementBinder {
   /// - Returns: nil where something has to run at the gateway between finding a row and writing it.
   private func direct(_ given: ChangePlan.Direct, _ plan: ChangePlan) -> ChangePlan.Direct? {
     let table = plan.table
-    let assigned = plan.subqueries.asked(by: Set(plan.assignments.flatMap(\.value.columnsUsed)))
+    let assigned = plan.subqueries.asked(by: plan.assignments.map(\.value))
     // A subquery with effects runs only if there is a row, and a tablet tests a condition twice.
     guard context.optimizes, plan.clauses[0].checks.isEmpty,
       !assigned.contains(where: { plan.subqueries[$0].hasEffects }),
@@ -82,11 +82,11 @@ extension ChangePlan {
   /// The assigned columns whose values have a correlated subquery, and no call that could show when they are computed.
   fileprivate var columnsWithBatchedSubqueries: [Int] {
     let assignments = assignments.filter { !table.columns[$0.column].isGenerated }
-    let asked = subqueries.asked(by: Set(assignments.flatMap(\.value.columnsUsed))).map { subqueries[$0] }
+    let asked = subqueries.asked(by: assignments.map(\.value)).map { subqueries[$0] }
     if asked.containsCall(where: \.isOrdered) || asked.contains(where: \.isVolatile) { return [] }
     return assignments.filter { assignment in
       !assignment.value.isVolatile
-        && subqueries.asked(by: assignment.value.columnsUsed).contains { subqueries[$0].isCorrelated }
+        && subqueries.asked(by: [assignment.value]).contains { subqueries[$0].isCorrelated }
     }.map(\.column)
   }
 

@@ -51,7 +51,10 @@ struct ValueQueryPlanner {
     add(filter: filter, Self.columns(types))
     let sets = plan.sets.map { ValueQuery.Expansion(settled($0.call, values), columns: $0.column..<$0.column + 1) }
     let output = plan.shape.projection.map { value in
-      settled(value.mapColumns { $0 >= SetCall.valueBase ? $0 - SetCall.valueBase + types.count : $0 }, values)
+      let overSets = value.replacing { node in
+        if case .placeholder(.setCall(let place), let type) = node { .column(types.count + place, type) } else { nil }
+      }
+      return settled(overSets, values)
     }
     stages.append(.init(RowPipeline(filter: nil, output: .rows(projection: output, limit: nil)), after: sets))
     addOrder(of: plan, Self.columns(output.map(\.type)))
@@ -102,8 +105,7 @@ struct ValueQueryPlanner {
         || node.type.kind.order.map { $0.oid != PredefinedCollation.defaultOID } == true
     }
     if overColumns.volatility == .stable { isStable = true }
-    if namesObject || overColumns.containsParameter
-      || overColumns.columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
+    if namesObject || overColumns.containsParameter || overColumns.hasPlaceholder()
       || overColumns.promisedImmutable.fixing(.standard)?.volatility != .immutable
     {
       isPossible = false

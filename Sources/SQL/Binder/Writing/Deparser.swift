@@ -5,7 +5,7 @@ import Values
 package struct Deparser {
   /// What stands for each of the input row's columns.
   private let columns: [String]
-  /// The same for columns that are numbered apart, as the values of subqueries.
+  /// The same for further columns, by their ids.
   package var further: [Int: String] = [:]
   /// What stands for parameters that have a name of their own, as columns of an outer query.
   package var parameters: [Int: String] = [:]
@@ -20,6 +20,7 @@ package struct Deparser {
     switch expression {
     case .constant(let datum, let type): return constant(datum, type)
     case .column(let index, _): return columns.indices.contains(index) ? columns[index] : further[index] ?? "?column?"
+    case .placeholder: return "?column?"
     case .parameter(let index, _): return parameters[index] ?? "$\(index + 1)"
     case .call(.ownRange, let arguments, let type): return "\(TypeCatalog.format(type))(\(list(arguments)))"
     case .call(let id, let arguments, _): return call(id, arguments)

@@ -7,7 +7,7 @@ import Schema
 import Syntax
 import Values
 
-/// What the statements about text search objects, operators, casts, publications and subscriptions have in common.
+/// What the statements about text search objects, operators, casts, publications, subscriptions and statistics objects have in common.
 extension Definer {
   func define(_ syntax: AuxiliarySyntax) async throws(SQLError) {
     switch syntax {
@@ -29,20 +29,16 @@ extension Definer {
       let own = try cast(between: try operandTypes(name.types), by: function, context)
       try requireFree(own, in: "pg_catalog")
       try await changes.change(.createObject(TableDescriptor(own, schema: "pg_catalog")))
+    case .createStatistics(let syntax): try await create(syntax)
     case .change(let name, let change):
-      let object = try auxiliary(name)
+      guard let object = try await auxiliary(name, ifExists: false) else { return }
       try rights.requireOwnership(of: shown(object))
       try await apply(change, to: object, by: syntax.command)
     case .drop(let names, let ifExists, let cascade):
       try session.requireWritable(syntax.command)
       var ids: [TableID] = []
       for name in names {
-        let object: TableDescriptor
-        do throws(SQLError) { object = try auxiliary(name) } catch {
-          guard ifExists, error.state == .undefinedObject || error.state == .undefinedFunction else { throw error }
-          try await skip(error.message)
-          continue
-        }
+        guard let object = try await auxiliary(name, ifExists: ifExists) else { continue }
         try rights.requireOwnership(of: shown(object))
         if !ids.contains(object.id) { ids.append(object.id) }
       }
@@ -50,7 +46,7 @@ extension Definer {
     }
   }
 
-  private func targetSchema(of names: [String]) throws(SQLError) -> String {
+  func targetSchema(of names: [String]) throws(SQLError) -> String {
     let name = RelationSyntax(schema: names.dropLast().last, name: names.last ?? "")
     if bindingContext().isTemporary(new: name) { throw .unsupported("such an object in pg_temp") }
     let schema = try TableBuilder.targetSchema(name, bindingContext())
@@ -64,8 +60,22 @@ extension Definer {
     else { return }
     // Migrations catch these codes of PostgreSQL.
     throw SQLError(
-      own.kind == .operator ? "42723" : own.kind == .cast ? .duplicateObject : .uniqueViolation,
+      own.kind == .operator
+        ? "42723" : own.kind == .cast || own.kind == .statistics ? .duplicateObject : .uniqueViolation,
       "\(own.kind.rawValue) \(own.shownName) already exists")
+  }
+
+  /// Nil, after a notice, for a missing object that the statement may skip.
+  ///
+  /// It may skip any statistics object: earlier releases accepted `CREATE STATISTICS` and kept nothing, and an application's later
+  /// migrations still name these objects.
+  private func auxiliary(_ name: AuxiliarySyntax.Name, ifExists: Bool) async throws(SQLError) -> TableDescriptor? {
+    do throws(SQLError) { return try auxiliary(name) } catch {
+      guard ifExists || name.kind == .statistics, error.state == .undefinedObject || error.state == .undefinedFunction
+      else { throw error }
+      try await skip(error.message)
+      return nil
+    }
   }
 
   /// - Throws: 42704 or 42883 where there is none, 42501 for a built-in one.
@@ -74,6 +84,10 @@ extension Definer {
     if name.kind == .subscription { return try subscription(named: name.names.last ?? "") }
     let context = bindingContext()
     try context.requireUsage(ofSchema: name.names.dropLast().last)
+    if name.kind == .statistics {
+      if let object = context.searchObject(.statistics, named: name.names) { return object }
+      throw SQLError(.undefinedObject, "statistics object \"\(name.names.joined(separator: "."))\" does not exist")
+    }
     if name.kind == .configuration || name.kind == .dictionary {
       guard let object = catalog.tables[try searchObject(name.kind, named: name.names)] else {
         throw .denied("permission denied: \"\(name.names.last ?? "")\" is a built-in \(name.kind.rawValue)")
@@ -120,6 +134,7 @@ extension Definer {
     case .move(let name):
       schema = try targetSchema(of: [name, own.name])
       if schema != object.schema { try requireFree(own, in: schema) }
+    case .target(let target): own = try await changed(own, target: target)
     case .options, .map, .replace, .unmap:
       own = try await changed(own, by: change)
       try requireNoCopies(of: object)

@@ -103,6 +103,7 @@ struct Succession {
       try await passOnAccessAndComments(of: member)
       try await passOnSequences(of: member)
       try await changes.passOnPublications(of: member.object.id, to: try successor(of: member).id)
+      try await changes.passOnStatisticsObjects(of: member.object.id, to: try successor(of: member).id)
     }
     try await passOnReaders()
     if let dependent = Dependents(of: [top.object.id], in: changes.catalog).names.first {

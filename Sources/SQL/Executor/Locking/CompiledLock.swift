@@ -15,6 +15,7 @@ struct CompiledLock: Sendable {
   let output: [Int]
   let source: [Int]
   private let lockedScan: LockedScan?
+  private let node: ObjectIdentifier
 
   init(_ plan: LockPlan, at node: PlanNode, inputs: [Opener]) throws(SQLError) {
     let search = Layout(node.inputs[0].columns)
@@ -23,6 +24,7 @@ struct CompiledLock: Sendable {
     output = try search.places(of: plan.output)
     source = try search.places(of: plan.source.map(\.column))
     lockedScan = LockedScan(node)
+    self.node = ObjectIdentifier(node)
   }
 
   func open(_ executor: Executor, _ demand: Demand) async throws(SQLError) -> any Operator {
@@ -36,9 +38,10 @@ struct CompiledLock: Sendable {
     }
     let mayStopEarly = demand.bound != nil || demand.expected != nil
     let wanted = demand.bound ?? (mayStopEarly ? 1 : .max)
-    // Only the gateway leaves out the rows that the statement or its triggers have changed.
+    let link = executor.cursorLink?.lockNode == node ? executor.cursorLink : nil
+    // Only the gateway leaves out the rows that the statement or its triggers have changed, or statements between two fetches.
     let hasWritten = executor.beginning.map { transaction.hasWritten(to: plan.locks[0].table.id, since: $0) } ?? false
-    if let locked = lockedScan, !hasWritten {
+    if let locked = lockedScan, !hasWritten, link == nil {
       let reader = executor.counting(locked.node)
       if mayStopEarly {
         guard let locker = try await TableLocker(locked, reader) else { return ListedRows([]) }
@@ -58,7 +61,11 @@ struct CompiledLock: Sendable {
       }
     }
     try await transaction.takeSnapshot()
-    return OrderedLocks(JoinLocker(self, mayStopEarly: mayStopEarly, executor), batching(executor), wanted: wanted).rows
+    let locker = JoinLocker(self, mayStopEarly: mayStopEarly, executor)
+    let locks = OrderedLocks(locker, batching(executor), wanted: wanted, for: link)
+    link?.locks = locks
+    link?.locker = locker
+    return locks.rows
   }
 
   /// Whether one tablet's scan meets the rows in the query's order.

@@ -36,6 +36,11 @@ final class JoinLocker: RowLocker {
     }
   }
 
+  /// Runs a search that has begun to its end, so that later calls of `candidates` read no table.
+  func keepCandidates() async throws(SQLError) {
+    found = try await found?.kept(by: "A cursor", executor.limits).reader
+  }
+
   private struct Pending {
     var output: Row
     var source: Row

@@ -40,6 +40,7 @@ final class OrderedLocks {
   private let batching: Batching
   /// How many more rows its reader is sure to take. Behind these it locks one row at a time.
   private var wanted: Int
+  private let cursor: LockingCursor.Link?
   private var waiting: ArraySlice<LockCandidate> = []
   private var isOver = false
   /// Candidates beyond the wanted ones, for rows that are skipped. It grows with each batch of them.
@@ -47,22 +48,30 @@ final class OrderedLocks {
   /// The most rows that one request locks.
   private static let batchCount = 1_000
 
-  init(_ locker: any RowLocker, _ batching: Batching, wanted: Int) {
-    (self.locker, self.batching, self.wanted) = (locker, batching, wanted)
+  init(_ locker: any RowLocker, _ batching: Batching, wanted: Int, for cursor: LockingCursor.Link? = nil) {
+    self.locker = locker
+    self.batching = batching
+    self.wanted = wanted
+    self.cursor = cursor
   }
 
   var rows: any Operator { AwaitedRows(rows: lockNext) }
 
+  /// - Precondition: no candidate waits.
+  func findCandidates(_ count: Int = 16) async throws(SQLError) {
+    let found = try await locker.candidates(count)
+    waiting = (found ?? [])[...]
+    isOver = found == nil
+  }
+
   private func lockNext() async throws(SQLError) -> [Row]? {
     var (locked, isFirst): ([Row], Bool) = ([], true)
-    while !isOver, locked.isEmpty || wanted > 0 && locked.count < Self.batchCount {
+    let fetchCount = cursor?.fetchCount ?? .max
+    while !isOver, locked.isEmpty || wanted > 0 && locked.count < min(fetchCount, Self.batchCount) {
       if !exchange(&isFirst, with: false) { try await Pace.breathe() }
-      let limit = min(max(wanted, 1), Self.batchCount)
+      let limit = min(max(wanted, 1), fetchCount - locked.count, Self.batchCount)
       let count = min(limit + spareCount, Self.batchCount)
-      if waiting.isEmpty {
-        let found = try await locker.candidates(count)
-        (waiting, isOver) = ((found ?? [])[...], found == nil)
-      }
+      if waiting.isEmpty { try await findCandidates(count) }
       let batch = nextBatch(limit: limit, count: count)
       if batch.count == waiting.count || batch.count == count { spareCount = min(spareCount * 4, Self.batchCount) }
       if batch.isEmpty { continue }

@@ -25,14 +25,17 @@ extension ColumnStatistics {
     let runs = Self.runs(of: known, type)
     let presentRows = rowCount * (1 - nullFraction)
     let single = runs.count { $0.count == 1 }
-    if isUnique || single == known.count {
-      distinctCount = presentRows
-    } else {
-      // Haas and Stokes (1998), as PostgreSQL: values that came once stand for those that did not come.
-      let (n, d, f) = (Double(known.count), Double(runs.count), Double(single))
-      distinctCount = min(presentRows, max(d, n * d / (n - f + f * n / max(n, presentRows))))
-    }
+    distinctCount =
+      isUnique ? presentRows : Self.distinctCount(seen: runs.count, once: single, among: known.count, of: presentRows)
     chooseCommon(known, runs, of: count, isWhole: count >= rowCount)
+  }
+
+  /// The different values of a table's rows, from those of a sample.
+  static func distinctCount(seen: Int, once: Int, among sampleCount: Int, of rowCount: Double) -> Double {
+    if once == sampleCount { return rowCount }
+    // Haas and Stokes (1998), as PostgreSQL: values that came once stand for those that did not come.
+    let (n, d, f) = (Double(sampleCount), Double(seen), Double(once))
+    return min(rowCount, max(d, n * d / (n - f + f * n / max(n, rowCount))))
   }
 
   /// Equal values that follow one another.

@@ -50,14 +50,15 @@ extension TableDescriptor {
     for index in indexes where index.state.isReadable && index.predicate == nil {
       for key in index.keys where key.column == nil {
         let value = key.expression.withoutRecord
-        guard value.type.hasHistogram || value.type.termKind != nil, !all.contains(where: value.isSame) else {
-          continue
-        }
-        all.append(value)
+        if value.isDescribable, !all.contains(where: value.isSame) { all.append(value) }
       }
     }
     return all
   }
+}
+
+extension Expression {
+  var isDescribable: Bool { readsColumns && (type.hasHistogram || type.termKind != nil) }
 }
 
 extension SQLType {

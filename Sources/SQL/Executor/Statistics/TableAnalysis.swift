@@ -7,17 +7,24 @@ import Plan
 import Schema
 import Values
 
-/// ANALYZE of one table: looks at a sample of the rows that are committed, and tells all nodes what it found.
+/// ANALYZE of one table: looks at a sample of its rows, and tells all nodes what it found.
 ///
-/// Tablets step over the rows that they leave out without unpacking them, so it costs a fraction of a scan. It belongs to no
-/// transaction, as nothing depends on its result but the choice of plans.
+/// Tablets step over the rows that they leave out without unpacking them, so it costs a fraction of a scan. It reads the newest rows
+/// and takes no locks, as nothing depends on its result but the choice of plans.
 package struct TableAnalysis: Sendable {
+  /// Binds stored SQL over a table's row; nil where tablets cannot evaluate it.
+  package typealias Binding = @Sendable (_ sql: String, TableDescriptor, CatalogSnapshot) -> Expression?
+
   package let dataPlane: any DataPlane
   package let deadline: Deadline?
   /// The node that runs it.
   let node: NodeID
+  private let bind: Binding
+  /// Set where it sees the changes of a transaction.
+  private var transaction: (any Transaction)?
 
-  package init(dataPlane: any DataPlane, deadline: Deadline?, node: NodeID) {
+  package init(dataPlane: any DataPlane, deadline: Deadline?, node: NodeID, bind: @escaping Binding) {
+    self.bind = bind
     self.node = node
     self.dataPlane = dataPlane
     self.deadline = deadline
@@ -28,14 +35,30 @@ package struct TableAnalysis: Sendable {
   /// Documents are large, and expressions take time.
   private static let expressionSampleSize = 1_500
 
-  /// Does nothing for a table that was dropped, or that only a transaction sees.
+  private var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
+
+  /// Does nothing for a table that was dropped.
   package func run(_ id: TableID) async throws(SQLError) {
-    guard let table = dataPlane.catalog.tables[id], table.isTable else { return }
-    let statistics = try await describe(table, in: [table.wholeRange])
-    let isConfined = dataPlane.catalog.isConfined(table)
+    guard let table = catalog.tables[id], table.isTable else { return }
+    try await publish(try await describe(table, in: [table.wholeRange]), of: id)
+  }
+
+  /// The statistics of a table as a transaction sees it. No other transaction may see them before that one has committed.
+  package func statistics(of table: TableDescriptor, in transaction: any Transaction) async throws(SQLError)
+    -> TableStatistics
+  {
+    var own = self
+    own.transaction = transaction
+    let statistics = try await own.describe(table, in: [table.wholeRange])
+    return own.catalog.isConfined(table) ? statistics.withoutValues : statistics
+  }
+
+  package func publish(_ statistics: TableStatistics, of id: TableID) async throws(SQLError) {
+    guard let table = catalog.tables[id] else { return }
+    let isConfined = catalog.isConfined(table)
     _ = try await dataPlane.change(
-      .describe(table.id, isConfined ? statistics.withoutValues : statistics), deadline: deadline)
-    if isConfined, holdableRanges(of: table) == [table.wholeRange] {
+      .describe(id, isConfined ? statistics.withoutValues : statistics), deadline: deadline)
+    if isConfined, statistics.hasValues, holdableRanges(of: table) == [table.wholeRange] {
       keepValues(of: statistics, in: [table.wholeRange], for: id)
     }
   }
@@ -89,11 +112,15 @@ package struct TableAnalysis: Sendable {
   private func sample(_ projection: [Expression], of table: TableDescriptor, in ranges: [KeyRange], size: Int)
     async throws(SQLError) -> TableSample
   {
-    let rows = try await dataPlane.read(
-      TableRead(
-        table: table.id, schemaVersion: table.version, selection: .ranges(ranges),
-        pipeline: RowPipeline(filter: nil, output: .sample(projection: projection, size: size)),
-        isOrdered: false), deadline: deadline)
+    let read = TableRead(
+      table: table.id, schemaVersion: table.version, selection: .ranges(ranges),
+      pipeline: RowPipeline(filter: nil, output: .sample(projection: projection, size: size)), isOrdered: false)
+    let rows =
+      if let transaction {
+        try await transaction.readCurrent(read, deadline: deadline)
+      } else {
+        try await dataPlane.read(read, deadline: deadline)
+      }
     var sample = TableSample()
     while let batch = try await rows.next() { sample.add(batch) }
     return sample
@@ -108,7 +135,7 @@ package struct TableAnalysis: Sendable {
     let (kept, rowCount) = sample.even()
     var statistics = TableStatistics(storage: table.storage, rowCount: rowCount, columns: [:])
     if table.partitioning != nil {
-      let numbers = dataPlane.catalog.partitions(of: table).filter { !$0.isDivided }.compactMap(\.partition?.number)
+      let numbers = catalog.partitions(of: table).filter { !$0.isDivided }.compactMap(\.partition?.number)
       statistics.setRowCounts(ofPartitions: sample.rowCounts(of: numbers))
     }
     for (place, position) in positions.enumerated() {
@@ -117,19 +144,34 @@ package struct TableAnalysis: Sendable {
         kept.map { $0[place] }, of: table.columns[position].type, rowCount: rowCount,
         isUnique: table.isUnique(position))
     }
-    guard dataPlane.catalog.clusterVersion >= ClusterVersion.derivedStatistics, !kept.isEmpty else { return statistics }
-    let repeating = positions.enumerated().map { (place: $0, id: table.columns[$1].id) }.filter {
+    guard catalog.clusterVersion >= ClusterVersion.derivedStatistics, !kept.isEmpty else { return statistics }
+    let columns = positions.enumerated().map { (place: $0, id: table.columns[$1].id) }
+    let repeating = columns.filter {
       statistics.columns[$0.id].map { $0.distinctCount > 1 && $0.distinctCount < rowCount / 2 } == true
     }
     statistics.dependencies = ColumnDependency.all(among: repeating, in: kept)
-    statistics.expressions = try await describeExpressions(of: table, in: ranges)
+    let objects = catalog.statisticsObjects(within: table).compactMap(\.statisticsObject).filter { $0.target != 0 }
+    for object in objects {
+      let named = columns.filter { object.columns.contains(table.columns[positions[$0.place]].name) }
+      try await statistics.measure(object.kinds, among: named, in: kept)
+    }
+    statistics.expressions = try await describe(table.describedExpressions, of: table, in: ranges)
+    for expression in objects.flatMap(\.expressions).compactMap({ bind($0, table, catalog) })
+    where expression.isDescribable && !statistics.expressions.contains(where: { $0.expression.isSame(as: expression) })
+    {
+      do throws(SQLError) {
+        statistics.expressions += try await describe([expression], of: table, in: ranges)
+      } catch {
+        // Unlike that of an index, this expression may fail for a row. The table still needs its other statistics.
+        guard error.isOfValues else { throw error }
+      }
+    }
     return statistics
   }
 
-  private func describeExpressions(of table: TableDescriptor, in ranges: [KeyRange]) async throws(SQLError)
-    -> [ExpressionStatistics]
+  private func describe(_ subjects: [Expression], of table: TableDescriptor, in ranges: [KeyRange])
+    async throws(SQLError) -> [ExpressionStatistics]
   {
-    let subjects = table.describedExpressions
     if subjects.isEmpty { return [] }
     let (rows, rowCount) = try await sample(subjects, of: table, in: ranges, size: Self.expressionSampleSize).even()
     var all: [ExpressionStatistics] = []
@@ -138,6 +180,25 @@ package struct TableAnalysis: Sendable {
       all.append(ExpressionStatistics(subject, sample: rows.map { $0[place] }, rowCount: rowCount))
     }
     return all
+  }
+}
+
+extension TableStatistics {
+  /// Adds what a statistics object asks for. Dependencies and distinct counts together stand for a list of common combinations.
+  fileprivate mutating func measure(
+    _ kinds: [StatisticsObject.Kind], among columns: [(place: Int, id: UInt16)], in sample: [Row]
+  ) async throws(SQLError) {
+    if kinds != [.distinctCounts] {
+      for own in ColumnDependency.all(among: columns, in: sample)
+      where !dependencies.contains(where: { $0.determining == own.determining && $0.dependent == own.dependent }) {
+        dependencies.append(own)
+      }
+    }
+    if kinds == [.dependencies] { return }
+    for own in try await ColumnGroup.all(among: columns, in: sample, rowCount: rowCount)
+    where !groups.contains(where: { $0.columns == own.columns }) {
+      groups.append(own)
+    }
   }
 }
 

@@ -269,7 +269,7 @@ final class ChangeOperator: WriteOperator {
 
   /// Computes the subqueries of the assignments that are the same for all rows, so that the tablets can make the change.
   private func assignedSubqueries() async throws(SQLError) -> [Expression?] {
-    let assigned = plan.subqueries.asked(by: Set((plan.direct?.assignments ?? []).flatMap(\.value.columnsUsed)))
+    let assigned = plan.subqueries.asked(by: (plan.direct?.assignments ?? []).map(\.value))
     var wanted = plan.subqueries
     for number in wanted.indices where !assigned.contains(number) { wanted[number].isPruned = true }
     return try await executor.results(of: wanted)

@@ -173,9 +173,8 @@ extension ColumnSource {
   /// Whether its value needs the session, a subquery or a sequence.
   fileprivate var waits: Bool {
     switch self {
-    case .value(.constant), .generated, .rowID: false
+    case .value(.constant), .value(.column), .generated, .rowID: false
     case .sequence, .numbered: true
-    case .value(.column(let place, _)): place >= SubqueryPlan.valueBase
     case .value(let value): value.callsRoutine || readsSubquery
     }
   }
@@ -183,7 +182,7 @@ extension ColumnSource {
   fileprivate var needsCatalog: Bool { if case .value(let value) = self { value.storedNeedsCatalog } else { false } }
 
   fileprivate var readsSubquery: Bool {
-    if case .value(let value) = self { value.columnsUsed.contains { $0 >= SubqueryPlan.valueBase } } else { false }
+    if case .value(let value) = self { value.hasPlaceholder() } else { false }
   }
 
   /// Whether it calls a function of a user.

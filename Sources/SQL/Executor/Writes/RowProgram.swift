@@ -24,7 +24,7 @@ struct RowProgram {
         continue
       }
       let applied = Self.apply(subqueries, readBy: [folded], at: &places, behind: width, executor)
-      steps.append((applied, CompiledExpression(folded.mapColumns { places[$0] ?? $0 })))
+      steps.append((applied, CompiledExpression(Self.settled(folded, at: places))))
     }
     subqueryCount = places.count
   }
@@ -35,16 +35,20 @@ struct RowProgram {
     _ executor: Executor
   ) -> [AppliedSubquery] {
     var applied: [AppliedSubquery] = []
-    for column in Set(expressions.flatMap(\.columnsUsed)).sorted() {
-      guard column >= SubqueryPlan.valueBase, column < SubqueryPlan.resultBase, places[column] == nil else { continue }
-      let subquery = subqueries[column - SubqueryPlan.valueBase]
+    for number in Set(expressions.flatMap(\.subqueriesUsed)).sorted() where places[number] == nil {
+      let subquery = subqueries[number]
       applied += apply(subqueries, readBy: subquery.inputs, at: &places, behind: width, executor)
       let place = width + places.count
-      places[column] = place
+      places[number] = place
       let known = places
-      applied.append(AppliedSubquery(subquery, at: place, executor) { $0.mapColumns { known[$0] ?? $0 } })
+      applied.append(AppliedSubquery(subquery, at: place, executor) { settled($0, at: known) })
     }
     return applied
+  }
+
+  /// - Parameter places: those of the subqueries' values in the row.
+  private static func settled(_ expression: Expression, at places: [Int: Int]) -> Expression {
+    expression.replacingSubqueries { number, type in places[number].map { .column($0, type) } }
   }
 
   func values(over row: Row) async throws(SQLError) -> Row {

@@ -10,31 +10,26 @@ struct Block {
   var relation = Relation.oneRow
   /// The columns of its source, and later those of its groups.
   var row: [Expression] = []
-  /// The values of subqueries, window functions and set-returning functions, by the numbers that the binder gives them.
-  var values: [Int: Expression] = [:]
+  /// The values of subqueries, window functions and set-returning functions.
+  var values: [Placeholder: Expression] = [:]
   var isReadAhead = false
 
   init(_ query: SelectPlan) { self.query = query }
 
   /// Whether all values that a bound expression reads are there.
   func knows(_ expression: Expression) -> Bool {
-    !expression.contains { node in
-      guard case .column(let place, _) = node else { return false }
-      return place >= SubqueryPlan.valueBase && !SubqueryPlan.results.contains(place) && values[place] == nil
-    }
+    !expression.hasPlaceholder { if case .subqueryColumn = $0 { false } else { values[$0] == nil } }
   }
 
   /// The numbers of the subqueries that some expressions need and that have no value yet, each behind those that it reads.
   func missingSubqueries(of expressions: [Expression]) -> [Int] {
     guard !query.subqueries.isEmpty else { return [] }
-    return query.subqueries.asked(by: expressions.columnsUsed).sorted().filter {
-      values[SubqueryPlan.valueBase + $0] == nil
-    }
+    return query.subqueries.asked(by: expressions).sorted().filter { values[.subquery($0)] == nil }
   }
 
   /// The conditions under which `OR` and `AND` ask for the value of a subquery: no operand before it has decided.
   func premises(of number: Int) -> [Expression] {
-    let value = Expression.column(SubqueryPlan.valueBase + number, .boolean)
+    let value = Expression.placeholder(.subquery(number), .boolean)
     var readers = query.ownExpressions + query.subqueries.flatMap(\.inputs)
     // Each conjunct of a filter has a place of its own.
     if let filter = query.filter { readers = readers.filter { !$0.isSame(as: filter) } + filter.conjuncts }
@@ -78,18 +73,17 @@ extension TreeBuilder {
   /// - Parameter results: the columns of a subquery that it compares with.
   func translated(_ expression: Expression, in block: Block, results: [Expression]? = nil) -> Expression {
     expression.replacing { node in
+      let value: Expression
       switch node {
       case .parameter(let number, _): return substitutes[number]
-      case .column(let place, _) where SubqueryPlan.results.contains(place):
-        return results?[place - SubqueryPlan.resultBase] ?? node
-      case .column(let place, let type):
-        guard let value = place < SubqueryPlan.valueBase ? block.row[place] : block.values[place] else {
-          planning.fail("the value \(place) of a query is read before it is there")
-          return .constant(.null, type)
-        }
-        return if case .column(let id, _) = value { .column(id, type) } else { value }
+      case .placeholder(.subqueryColumn(let place), _): return results?[place] ?? node
+      case .column(let place, _): value = block.row[place]
+      case .placeholder(let own, let type):
+        if block.values[own] == nil { planning.fail("the value \(own) of a query is read before it is there") }
+        value = block.values[own] ?? .constant(.null, type)
       default: return nil
       }
+      return if case .column(let id, _) = value { .column(id, node.type) } else { value }
     }
   }
 
@@ -112,18 +106,18 @@ extension TreeBuilder {
     if !windows.isEmpty {
       let calls = windows.map { (column: planning.newColumn($0.type), call: $0.mapped { translated($0, in: block) }) }
       block.relation = Relation(.window(calls), [block.relation])
-      for (number, call) in calls.enumerated() { block.values[WindowCall.valueBase + number] = call.column.value }
+      for (number, call) in calls.enumerated() { block.values[.window(number)] = call.column.value }
     }
     // The functions of one level advance together, the innermost first.
     while true {
       addSubqueries(to: &block)
-      let level = sets.filter { block.values[SetCall.valueBase + $0.offset] == nil && block.knows($0.element.call) }
+      let level = sets.filter { block.values[.setCall($0.offset)] == nil && block.knows($0.element.call) }
       if level.isEmpty { return }
       let calls = level.map { _, call in
         (column: planning.newColumn(call.type), call: call.mapped { translated($0, in: block) })
       }
       block.relation = Relation(.expand(calls), [block.relation])
-      for (set, call) in zip(level, calls) { block.values[SetCall.valueBase + set.offset] = call.column.value }
+      for (set, call) in zip(level, calls) { block.values[.setCall(set.offset)] = call.column.value }
     }
   }
 }

@@ -28,7 +28,13 @@ extension [Expression] {
 
 extension Expression {
   func reads(only ids: Set<Int>) -> Bool {
-    !contains { if case .column(let id, _) = $0 { !ids.contains(id) } else { false } }
+    !contains { node in
+      switch node {
+      case .column(let id, _): !ids.contains(id)
+      case .placeholder: true
+      default: false
+      }
+    }
   }
 
   /// Whether some row may make it raise an error.

@@ -50,7 +50,7 @@ struct RowRecheck {
   private var plainConditions: [Expression] {
     (query.filter?.conjuncts ?? []).filter { condition in
       !condition.isVolatile
-        && query.subqueries.asked(by: condition.columnsUsed).allSatisfy { number in
+        && query.subqueries.asked(by: [condition]).allSatisfy { number in
           let subquery = query.subqueries[number]
           return !subquery.isOrderedCall && !subquery.query.isVolatile && subquery.query.innermostLocking == nil
         }

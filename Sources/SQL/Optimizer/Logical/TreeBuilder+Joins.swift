@@ -115,14 +115,14 @@ extension TreeBuilder {
     let numbers = block.missingSubqueries(of: conditions)
     if numbers.isEmpty { return conditions }
     let subqueries = numbers.map { block.query.subqueries[$0] }
-    let read = subqueries.flatMap(\.inputs).columnsUsed.filter { $0 < SubqueryPlan.valueBase }
+    let read = subqueries.flatMap(\.inputs).columnsUsed
     let isPure = !subqueries.contains { $0.hasEffects || $0.isVolatile }
     // A second row of a scalar subquery is an error, which a left row without partners must not meet. PostgreSQL, too, computes one
     // side of an equality for all rows.
     let mayPrecede =
       conditions.allSatisfy { block.knows($0) || $0.isEquality }
       || !subqueries.contains { if case .scalar = $0.kind { true } else { false } }
-    let tested = conditions.filter { !block.knows($0) }.columnsUsed.filter { $0 < SubqueryPlan.valueBase }
+    let tested = conditions.filter { !block.knows($0) }.columnsUsed
     let isOfRight =
       read.isSubset(of: node.right.places) && (mayPrecede || read.isEmpty || tested.isSubset(of: node.right.places))
     if isPure, isOfRight || mayPrecede && read.isSubset(of: node.left.places) {

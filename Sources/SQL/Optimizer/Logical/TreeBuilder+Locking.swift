@@ -48,7 +48,7 @@ extension TreeBuilder {
     var conditions = given.filter?.conjuncts ?? []
     if case .joined(let tree) = given.source { conditions += tree.conditions }
     fixSubqueries(of: conditions, in: &block)
-    var query = given.putting(given.subqueries.indices.map { block.values[SubqueryPlan.valueBase + $0] })
+    var query = given.putting(given.subqueries.indices.map { block.values[.subquery($0)] })
     for number in query.subqueriesAsked { query.subqueries[number].keepRowsIfVolatile() }
     return query
   }

@@ -32,7 +32,7 @@ extension TreeBuilder {
         // One side of an equality may choose the keys of the other.
         let parts = untested.flatMap { $0.isEquality ? $0.operands : [$0] }
         let places = parts.filter { block.missingSubqueries(of: [$0]).contains(number) }.columnsUsed
-        let awaited = places.filter { $0 < SubqueryPlan.valueBase }.map { block.row[$0] }.columnsUsed
+        let awaited = places.map { block.row[$0] }.columnsUsed
         addSubquery(number, isOfCondition: true, behind: awaited, to: &block)
       }
       testKnown(&block)
@@ -45,7 +45,7 @@ extension TreeBuilder {
   func addFirstValues(of numbers: some Sequence<Int>, to block: inout Block) {
     let subqueries = block.query.subqueries
     let first = numbers.filter { subqueries[$0].runsFirst && !subqueries[$0].isPruned }
-    let values = first.map { Expression.column(SubqueryPlan.valueBase + $0, subqueries[$0].type) }
+    let values = first.map { Expression.placeholder(.subquery($0), subqueries[$0].type) }
     for number in block.missingSubqueries(of: values) { addInitValue(subqueries[number], as: number, to: &block) }
   }
 
@@ -61,7 +61,7 @@ extension TreeBuilder {
       }
       func isFixed(_ input: Expression) -> Bool {
         let value = translated(input, in: block)
-        return !value.isVolatile && value.columnsUsed.allSatisfy(SubqueryPlan.results.contains)
+        return !value.isVolatile && value.readsOnlySubqueryRow
       }
       if subquery.hasEffects { subquery.guards = subquery.guards.filter(isFixed) }
       if subquery.inputs.allSatisfy(isFixed) { addInitValue(subquery, as: number, to: &block) }
@@ -72,7 +72,7 @@ extension TreeBuilder {
     let rows = joining(subquery, to: .oneRow, in: block, isOfCondition: false)
     let parameter = planning.newParameter()
     initValues.append(InitValue(parameter: parameter, rows: rows))
-    block.values[SubqueryPlan.valueBase + number] = .parameter(parameter, subquery.type)
+    block.values[.subquery(number)] = .parameter(parameter, subquery.type)
   }
 
   /// Puts some of the latest subqueries that run once above a relation, with all that read their values. The others wait for a place
@@ -123,7 +123,7 @@ extension TreeBuilder {
     }
     let rows = joining(subquery, to: block.relation, in: block, isOfCondition: isOfCondition, behind: awaited)
     block.relation = rows.relation
-    block.values[SubqueryPlan.valueBase + number] = rows.output[0]
+    block.values[.subquery(number)] = rows.output[0]
   }
 
   /// A relation with the value of a subquery for each of its rows.
@@ -168,7 +168,7 @@ extension TreeBuilder {
   /// - Returns: false where this subquery is no such condition.
   private func addSemiJoin(_ number: Int, taking conditions: inout [Expression], to block: inout Block) -> Bool {
     let subquery = block.query.subqueries[number]
-    let value = Expression.column(SubqueryPlan.valueBase + number, .boolean)
+    let value = Expression.placeholder(.subquery(number), .boolean)
     guard !subquery.isVolatile, subquery.guards.isEmpty || subquery.hasEffects && !subquery.isCorrelated,
       !subquery.inputs.contains(where: \.isVolatile),
       let place = conditions.firstIndex(where: { $0.isSame(as: value) || $0.isSame(as: .not(value)) })

@@ -220,7 +220,7 @@ final class TreeBuilder {
   private func rowsInFrom(of query: SelectPlan) -> Rows {
     var rows = rows(of: query)
     // The order of the query around it must not decide which row gets which value of `nextval`. No order passes a sort.
-    if query.subqueries.asked(by: query.shape.projection.columnsUsed).contains(where: {
+    if query.subqueries.asked(by: query.shape.projection).contains(where: {
       query.subqueries[$0].isOrderedCall
     }), !rows.relation.isSorted {
       rows.relation = Relation(.sort([]), [rows.relation])
@@ -271,7 +271,7 @@ final class TreeBuilder {
     guard case .functions(let functions, hasOrdinality: false) = block.query.source, functions.count == 1,
       let last = subqueries.last, case .call(.routine(let call, let parameters)) = last.kind, call.function.returnsSet,
       case .call(_, let operands, _) = functions[0].call, operands.count == 1,
-      case .column(SubqueryPlan.valueBase + subqueries.count - 1, _) = operands[0]
+      case .placeholder(.subquery(subqueries.count - 1), _) = operands[0]
     else { return nil }
     addFirstValues(of: subqueries.indices.dropLast(), to: &block)
     let arguments = last.outer.prefix(parameters.count).map { translated($0.value, in: block) }

@@ -12,6 +12,8 @@ struct ColumnFacts: Sendable {
   var expressions: [ExpressionStatistics] = []
   /// How far other columns of its table determine it, by their distances from it.
   var dependencies: [Int: Double] = [:]
+  /// The measured groups whose first column it is: the distances of their columns from it, and their distinct counts.
+  var groups: [(distances: [Int], distinctCount: Double)] = []
 
   /// For a column with the same values and other neighbours.
   var detached: ColumnFacts { ColumnFacts(statistics: statistics, distinctCount: distinctCount) }
@@ -60,8 +62,24 @@ struct Selectivity {
     return min(1, max(fraction * self.fraction(ofEqualities: fixed), 1e-9))
   }
 
-  /// Of equalities on several columns, each with its own part. One on a column that a more selective one determines leaves out less.
+  /// Of equalities on several columns, each with its own part. The largest group whose combinations are counted goes first.
   func fraction(ofEqualities given: [(column: Int, fraction: Double)]) -> Double {
+    let groups = given.flatMap { first in
+      columns[first.column].groups.map { (columns: $0.distances.map { first.column + $0 }, count: $0.distinctCount) }
+    }
+    let covered = groups.filter { $0.columns.allSatisfy(given.map(\.column).contains) }
+    guard let group = covered.max(by: { $0.columns.count < $1.columns.count }) else {
+      return fraction(ofDependent: given)
+    }
+    let members = group.columns.compactMap { column in given.first { $0.column == column } }
+    // The mean part of a combination, scaled by how much more common each value is than its column's mean.
+    let scaled = members.reduce(1 / max(1, group.count)) { $0 * $1.fraction * (columns[$1.column].distinctCount ?? 1) }
+    let own = members.reduce(scaled) { min($0, $1.fraction) }
+    return own * fraction(ofEqualities: given.filter { !group.columns.contains($0.column) })
+  }
+
+  /// An equality on a column that a more selective one determines leaves out less.
+  private func fraction(ofDependent given: [(column: Int, fraction: Double)]) -> Double {
     let all = given.count > 1 ? given.sorted { $0.fraction < $1.fraction } : given
     return all.indices.reduce(1) { product, place in
       let own = all[place]
@@ -78,7 +96,7 @@ struct Selectivity {
     }
   }
 
-  /// Of a column, or of an indexed expression.
+  /// Of a column, or of an expression of an index or a statistics object.
   func statistics(of value: Expression) -> ColumnStatistics? {
     value.plainColumn.flatMap { columns[$0].statistics } ?? described(value)?.values
   }

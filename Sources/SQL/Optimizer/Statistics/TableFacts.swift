@@ -14,7 +14,7 @@ struct TableFacts: Sendable {
   let columns: [ColumnFacts]
 
   init(_ table: TableDescriptor, in catalog: CatalogSnapshot) {
-    // ANALYZE sees no rows of an open transaction, so a table that it found empty may have any number.
+    // A table that ANALYZE found empty is mostly about to be filled.
     let statistics = catalog.statistics(of: table).flatMap { $0.rowCount > 0 ? $0 : nil }
     let rowCount = statistics.map { max(1, $0.rowCount) } ?? Self.unknownRows
     self.rowCount = rowCount
@@ -40,6 +40,11 @@ struct TableFacts: Sendable {
         let dependent = table.columns.firstIndex(where: { $0.id == own.dependent })
       else { continue }
       columns[dependent].dependencies[determining - dependent] = own.degree
+    }
+    for own in statistics?.groups ?? [] {
+      let places = own.columns.compactMap { id in table.columns.firstIndex { $0.id == id && !$0.isHidden } }
+      guard places.count == own.columns.count, let first = places.first else { continue }
+      columns[first].groups.append((places.map { $0 - first }, own.distinctCount))
     }
     self.columns = columns
   }

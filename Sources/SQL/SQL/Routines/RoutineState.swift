@@ -1,3 +1,4 @@
+import Binder
 import Schema
 import Values
 
@@ -6,6 +7,7 @@ final class RoutineState {
   private var catalog: CatalogSnapshot?
   private var catalogNumber = 0
   private var compiled: [CompiledRoutine.Key: CompiledRoutine] = [:]
+  private var former: [CompiledRoutine.Key: FormerStatements] = [:]
   /// The one that was made last.
   var environment: RoutineEnvironment?
   /// The functions that are running and have needed the session, the innermost last.
@@ -34,24 +36,35 @@ final class RoutineState {
   /// The session calls this where it may change what a `RoutineEnvironment` holds.
   func doubtEnvironment() { environment?.isCurrent = false }
 
-  /// Forgets the functions of another catalog.
+  /// Forgets the functions of another catalog, but for their statements.
   @discardableResult
   func number(of current: CatalogSnapshot) -> Int {
     if catalog !== current {
-      (catalog, catalogNumber) = (current, catalogNumber + 1)
+      if let catalog {
+        for (key, routine) in compiled { former[key] = FormerStatements(of: routine, key, compiledIn: catalog) }
+      }
+      former = former.count < Self.countMax ? former.compactMapValues { $0.carried(to: current) } : [:]
+      catalog = current
+      catalogNumber += 1
       doubtEnvironment()
       evictAll()
     }
     return catalogNumber
   }
 
+  /// - Parameter context: made only where it has to compile.
   func routine(
-    _ key: CompiledRoutine.Key, in current: CatalogSnapshot, _ compile: () throws(SQLError) -> CompiledRoutine
+    _ key: CompiledRoutine.Key, in current: CatalogSnapshot, _ context: @autoclosure () -> BindingContext,
+    _ compile: (BindingContext) throws(SQLError) -> CompiledRoutine
   ) throws(SQLError) -> CompiledRoutine {
     number(of: current)
     if let known = compiled[key] { return known }
     if compiled.count >= Self.countMax { evictAll() }
-    let made = try compile()
+    let earlier = former.removeValue(forKey: key)
+    var context = context()
+    if let earlier { context.shapes = earlier.shapes }
+    let made = try compile(context)
+    if let earlier, earlier.statements.count == made.statements.count { made.statements = earlier.statements }
     compiled[key] = made
     return made
   }

@@ -129,13 +129,13 @@ extension SQLSession {
     let key = CompiledRoutine.Key(
       id: call.id, types: function.parameters.map(\.type.kind), declared: function.parameters.map(\.declared),
       fields: call.fields)
-    let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
+    let routine = try routines.routine(key, in: catalog, bindingContext()) { context throws(SQLError) in
       // The plan of a cursor may be older than the catalog.
       var current = function
       if let stored = catalog.tables[call.id]?.function {
         (current.body, current.traits) = (stored.body, stored.traits)
       }
-      return try CompiledRoutine(current, fields: call.fields, in: bindingContext())
+      return try CompiledRoutine(current, fields: call.fields, in: context)
     }
     let site = CallSite(routine, of: catalog.tables[call.id], within: call.caller)
     (site.statement, site.isOfFormula, site.isOfPolicy) = (statement, statement == nil, call.isOfPolicy)

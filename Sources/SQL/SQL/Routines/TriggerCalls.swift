@@ -119,11 +119,12 @@ private final class TriggerFunction {
 
   init(conditionOf event: TriggerEvent, in session: isolated SQLSession) throws(SQLError) {
     let key = CompiledRoutine.Key(id: event.trigger.owner?.partition ?? event.table.id, trigger: event.trigger.name)
-    let routine = try session.routines.routine(key, in: session.catalog) { () throws(SQLError) in
+    let routine = try session.routines.routine(key, in: session.catalog, session.bindingContext()) {
+      context throws(SQLError) in
       guard let function = event.trigger.conditionFunction(on: event.table) else {
         throw SQLError(.internalError, "no condition")
       }
-      return try CompiledRoutine(function, in: session.bindingContext())
+      return try CompiledRoutine(function, in: context)
     }
     site = CallSite(routine, within: FunctionContext(role: event.actionOwner))
     layout = RowLayout(of: event.table, as: nil)
@@ -142,10 +143,11 @@ private final class TriggerFunction {
     let key = CompiledRoutine.Key(
       id: object.id, fields: layout.fields, table: trigger.owner?.partition ?? table.id,
       trigger: trigger.builtIn.map { _ in trigger.name })
-    let routine = try session.routines.routine(key, in: catalog) { [layout] () throws(SQLError) in
+    let routine = try session.routines.routine(key, in: catalog, session.bindingContext()) {
+      [layout] context throws(SQLError) in
       try CompiledRoutine(
         function, fields: key.fields, domains: layout.positions.map { table.columns[$0].domain?.type },
-        in: session.bindingContext())
+        in: context)
     }
     site = CallSite(routine, of: object, within: FunctionContext(role: event.actionOwner))
     site.triggerDepth = event.actionOwner == nil ? 1 : 2

@@ -1,4 +1,5 @@
 import Binder
+import Executor
 import Expressions
 import Keys
 import Optimizer
@@ -24,6 +25,8 @@ final class CachedStatement {
   /// How long it took to bind it.
   private(set) var bindingNanoseconds: UInt64 = 0
   private var plans = PlanCache<PlannedStatement>()
+  /// What these were made with, besides the catalog.
+  private var statistics: OwnStatistics?
   /// Whether the rows of one of its plans come of several reads.
   private(set) var readsInSteps = false
   /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
@@ -41,6 +44,8 @@ final class CachedStatement {
   var callCount = 0
   /// Whether it is the whole text of a Parse message.
   var isOfParse = false
+  /// Whether it is the query of `DECLARE` or `OPEN`.
+  var isOfCursor = false
   /// Of the last catalog for which its plan is known to hold.
   var catalogVersion: UInt64 = 0
   private(set) var basis: PlanBasis?
@@ -62,11 +67,11 @@ final class CachedStatement {
     keep(BoundPlan(plan: lifted.plan, basis: basis), catalogVersion, nil, settingsGeneration, nanoseconds: 0)
   }
 
-  /// Whether it is a client's query or write. Other statements are bound anew after each change of the catalog.
+  /// Whether it is a query or a write of a client or a function. Other statements are bound anew after each change of the catalog.
   var mayOutliveCatalog: Bool {
     switch statement.syntax {
     case .select, .insert, .update, .delete, .merge:
-      arguments == nil && stored == nil && catalogBeforeTable == nil && statement.readTime == nil
+      (arguments != nil || stored == nil) && catalogBeforeTable == nil && statement.readTime == nil
     default: false
     }
   }
@@ -150,6 +155,12 @@ final class CachedStatement {
     self.catalogVersion = catalogVersion
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
+  }
+
+  func forgetPlans(unlessOf current: OwnStatistics?) {
+    if statistics === current { return }
+    statistics = current
+    plans = PlanCache()
   }
 
   /// - Parameter bound: an execution's. The statement may have been bound anew since.

@@ -32,7 +32,7 @@ extension SQLSession {
       try bind { given in
         var context = given
         context.catalog = logging
-        context.searchPath = names.searchPath
+        if given.arguments?.searchPath == nil { context.searchPath = names.searchPath }
         context.shapes = given.shapes.with(logging)
         context.format.names = ObjectNames(SessionNames(names.with(logging), settings: settings))
         return context

@@ -111,7 +111,7 @@ final class PortalRows {
     guard !isWhole, let limits else { return }
     let kept = GrowingRows("A cursor", limits)
     do throws(SQLError) {
-      while let rows = try await next() { try await kept.append(rows) }
+      while let rows = try await next(.max) { try await kept.append(rows) }
     } catch {
       hasFailed = true
       throw error
@@ -128,10 +128,18 @@ final class PortalRows {
     resumeQuery = nil
   }
 
+  var locksAtFetch: Bool { cursor is LockingCursor }
+
+  /// Has a `LockingCursor` find all rows that are left.
+  func keepCandidates() async throws(SQLError) {
+    guard let locking = cursor as? LockingCursor, !locking.hasKeptCandidates, !hasFailed else { return }
+    try await runQuery { () throws(SQLError) in try await locking.keepCandidates() }
+  }
+
   /// At most `count` rows; nil at the end.
   func take(_ count: Int) async throws(SQLError) -> [Row]? {
     if waiting.isEmpty {
-      guard let rows = try await next() else { return nil }
+      guard let rows = try await next(count) else { return nil }
       if rows.count <= count {
         takenCount += rows.count
         return rows
@@ -144,8 +152,20 @@ final class PortalRows {
     return taken
   }
 
+  /// - Parameter count: how many rows the client has asked for. More may come.
+  private func next(_ count: Int) async throws(SQLError) -> [Row]? {
+    try await runQuery { () throws(SQLError) in
+      if let locking = cursor as? LockingCursor {
+        locking.willFetch(count)
+        // The transaction no longer holds the history of the query's snapshot, and a lock finds the newest row in any case.
+        if locking.hasKeptCandidates { transaction?.beginStatement() }
+      }
+      return try await cursor.nextRows()
+    }
+  }
+
   /// After an error, which a savepoint may outlive, the cursor could skip rows.
-  private func next() async throws(SQLError) -> [Row]? {
+  private func runQuery<Result>(_ work: () async throws(SQLError) -> Result) async throws(SQLError) -> Result {
     if hasFailed { throw SQLError(.objectNotInPrerequisiteState, "the cursor has failed, and cannot be run") }
     if isFetching {
       throw SQLError(.objectNotInPrerequisiteState, "a cursor cannot be read by a function that it calls")
@@ -159,7 +179,7 @@ final class PortalRows {
       isFetching = false
     }
     do {
-      return try await cursor.nextRows()
+      return try await work()
     } catch {
       hasFailed = true
       throw error

@@ -33,6 +33,7 @@ extension SQLSession {
         syntax: query, text: outer.statement.text, parameterCount: outer.statement.parameterCount)
       let statement = CachedStatement(parsed, text: outer.text, given: given)
       statement.arguments = outer.arguments
+      statement.isOfCursor = !cursor.isHeld
       return statement
     }
     let (begun, current) = try beginQuery(of: cursor, statement, parameters: parameters)
@@ -122,16 +123,17 @@ extension SQLSession {
     }
   }
 
-  func keepOpenRows(writing: Bool) async throws(SQLError) {
+  /// - Parameter locking: whether a `LockingCursor` locks its rows now, as their table may change. Otherwise it only finds them.
+  func keepOpenRows(writing: Bool, locking: Bool = false) async throws(SQLError) {
     guard let data = transaction?.data, portals.values.contains(where: { $0.rows != nil }),
       Rule.cursorsAreSnapshots.holds
     else { return }
     for portal in portals.values.sorted(by: { $0.number < $1.number }) {
       // The running statement may be that of a function which the portal is calling.
       guard let rows = portal.rows, !rows.isFetching else { continue }
-      if writing || (portal.readsInSteps && data.options.isolation == .readCommitted) {
-        try await rows.keepAll()
-      }
+      let losesSnapshot = (portal.readsInSteps || rows.locksAtFetch) && data.options.isolation == .readCommitted
+      guard writing || losesSnapshot else { continue }
+      if rows.locksAtFetch, !locking { try await rows.keepCandidates() } else { try await rows.keepAll() }
     }
   }
 }

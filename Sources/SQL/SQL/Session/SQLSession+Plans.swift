@@ -13,7 +13,8 @@ extension SQLSession {
   private var planningContext: PlanningContext {
     let readsPast = readTime != nil || settings.stalenessMilliseconds > 0 || transaction?.data?.options.readTime != nil
     var context = PlanningContext(
-      catalog: catalog, settings: settings.planning, optimizes: settings.optimizes, readsPast: readsPast)
+      catalog: transaction?.statistics?.applied(to: catalog) ?? catalog, settings: settings.planning,
+      optimizes: settings.optimizes, readsPast: readsPast)
     context.node = ProcessID.node(of: facts.processID)
     return context
   }
@@ -36,6 +37,7 @@ extension SQLSession {
     -> PlannedStatement?
   {
     let context = planningContext
+    statement.forgetPlans(unlessOf: transaction?.statistics)
     if let known = statement.planned(bound, evaluation, in: context) { return known }
     guard bound.isQuickToPlan, evaluation.hasSmallParameters else { return nil }
     let (made, planned) = Self.plan(bound, evaluation, in: context, clock)

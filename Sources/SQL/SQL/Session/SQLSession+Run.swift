@@ -198,11 +198,13 @@ extension SQLSession {
     if !dataPlane.catalog.tablespaces.isEmpty {
       limits.spillSpace = limits.spillSpace.map(SpillSpace.init(notingSourcesIn:))
     }
-    return Executor(
+    var executor = Executor(
       session: Executor.Session(
         dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard),
       evaluation: evaluation(parameters: parameters),
       deadline: statementDeadline(), limits: limits, sequenceValues: sequenceValues)
+    executor.ownStatistics = transaction?.statistics
+    return executor
   }
 
   func statementDeadline() -> Deadline? {
@@ -233,7 +235,7 @@ extension SQLSession {
     if case .utility(let syntax) = execution.plan.body {
       if !syntax.isFreeOfSnapshots {
         transaction?.hasQueried = true
-        if syntax.writes { try await keepOpenRows(writing: true) }
+        if syntax.writes { try await keepOpenRows(writing: true, locking: syntax.changesSchema) }
         // What changes the schema wants the newest rows.
         if !syntax.changesSchema { try await dataTransaction(for: .none, writes: false)?.fixSnapshot() }
       }
@@ -272,13 +274,15 @@ extension SQLSession {
       let locking = plan.innermostLocking
       if let locking { try requireWritable("SELECT \(locking.strength.clause)") }
       let rows: any Operator
-      if case .done(let locked) = try await send(execution) {
+      let isOfCursor = execution.statement.isOfCursor
+      if !isOfCursor, case .done(let locked) = try await send(execution) {
         transaction?.noteWrite(of: locked.returned.count)
         rows = ListedRows(locked.returned)
       } else if locking != nil {
         transaction?.noteWrite(of: 0)
         transaction?.watchLocks(of: &execution.executor)
-        rows = try await open(plan, of: execution)
+        let cursor = isOfCursor ? try await LockingCursor(plan, execution.executor, on: queryLoop) : nil
+        rows = if let cursor { cursor } else { try await open(plan, of: execution) }
       } else {
         rows = try await open(plan, of: execution)
       }

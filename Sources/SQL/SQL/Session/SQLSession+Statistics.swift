@@ -1,20 +1,33 @@
+import Binder
 import Definitions
 import Executor
+import Expressions
 import Keys
 import Operations
 import Runtime
 import Scheduling
 import Schema
 import SessionState
+import SystemCatalog
 import Values
 
 extension SQLSession {
   /// ANALYZE of tables, one after the other. It computes on a thread for queries.
   func analyze(_ tables: [TableDescriptor]) async throws(SQLError) {
-    let analysis = TableAnalysis(
-      dataPlane: dataPlane, deadline: statementDeadline(), node: ProcessID.node(of: facts.processID))
-    try await queryLoop.compute { () throws(SQLError) in
-      for table in tables { try await analysis.run(table.id) }
+    let analysis = analysis(deadline: statementDeadline())
+    for table in tables where table.isTable {
+      guard let transaction, let data = transaction.data,
+        data.changesSchema || data.hasWritten(to: table.id, since: SavepointMark(sequence: 0))
+          || transaction.rowsChanged[table.id] != nil
+      else {
+        try await queryLoop.compute { () throws(SQLError) in try await analysis.run(table.id) }
+        continue
+      }
+      var all = transaction.statistics?.tables ?? [:]
+      all[table.id] = try await queryLoop.compute { () throws(SQLError) in
+        try await analysis.statistics(of: table, in: data)
+      }
+      transaction.statistics = OwnStatistics(all)
     }
     for table in tables {
       registry.rowsChanged.begin(table.id)
@@ -29,6 +42,19 @@ extension SQLSession {
         // After any other error the old index stays, and the next analysis tries again.
         if error.state == .queryCanceled { throw error }
       }
+    }
+  }
+
+  /// After the commit of their transaction, which a failure here must not put in doubt.
+  func publish(_ statistics: OwnStatistics) async {
+    let analysis = analysis(deadline: statementDeadline())
+    for (id, own) in statistics.tables.sorted(by: { $0.key < $1.key }) { try? await analysis.publish(own, of: id) }
+  }
+
+  private func analysis(deadline: Deadline?) -> TableAnalysis {
+    TableAnalysis(dataPlane: dataPlane, deadline: deadline, node: ProcessID.node(of: facts.processID)) {
+      [facts] sql, table, catalog in
+      CatalogNames(catalog: catalog, searchPath: [], facts: facts).bindingContext.measurable(sql, over: table)
     }
   }
 
@@ -50,7 +76,7 @@ extension SQLSession {
       counts.rows += changes
       guard registry.rowsChanged.add(changes, to: table, in: catalog), limits.analyzesByItself else { continue }
       let loop = admission?.scheduler.threads.makeBackgroundLoop() ?? queryLoop
-      let node = ProcessID.node(of: facts.processID)
+      let analysis = analysis(deadline: nil)
       let retraining = retraining(deadline: nil, shownAs: SessionActivity(facts: facts, startMicroseconds: 0), on: loop)
       loop.spawn { [clock, dataPlane, changed = registry.rowsChanged] in
         // A load often comes in several transactions.
@@ -59,7 +85,7 @@ extension SQLSession {
           changed.begin(table)
           let began = clock.monotonicNanoseconds()
           // Where it fails, the next change tries again.
-          if (try? await TableAnalysis(dataPlane: dataPlane, deadline: nil, node: node).run(table)) != nil {
+          if (try? await analysis.run(table)) != nil {
             changed.noteAnalysis(of: table, isAutomatic: true, at: clock.wallMicroseconds())
             try? await retraining.run(table)
           }
@@ -76,7 +102,7 @@ extension SQLSession {
     guard !catalog.tablespaces.isEmpty, limits.analyzesByItself,
       registry.rowsChanged.beginCompleting(facts.database, at: catalog.version)
     else { return }
-    let analysis = TableAnalysis(dataPlane: dataPlane, deadline: nil, node: ProcessID.node(of: facts.processID))
+    let analysis = analysis(deadline: nil)
     queryLoop.spawn { [changed = registry.rowsChanged, database = facts.database] in
       // Where it fails, the next version tries again.
       try? await analysis.completeConfinedTables()

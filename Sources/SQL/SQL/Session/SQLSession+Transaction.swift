@@ -49,6 +49,7 @@ extension SQLSession {
     haveCommitted(ending, began: began)
     await publish(ending.channels, in: ending.notificationTurn)
     await advisoryLocks.transactionEnded()
+    if let statistics = ending.statistics { await publish(statistics) }
   }
 
   private func haveCommitted(_ ending: SessionTransaction, began: UInt64? = nil) {
@@ -66,7 +67,7 @@ extension SQLSession {
   /// - Returns: whether it was one.
   func endImplicitTransactionAtOnce() -> Bool {
     guard let ending = transaction, ending.phase == .implicit, ending.data == nil, ending.droppedAtCommit.isEmpty,
-      ending.channels.isEmpty, !advisoryLocks.hasThoseOfTransaction,
+      ending.channels.isEmpty, ending.statistics == nil, !advisoryLocks.hasThoseOfTransaction,
       !portals.values.contains(where: { $0.hold == .wanted })
     else { return false }
     haveCommitted(ending)
@@ -315,7 +316,7 @@ extension SQLSession {
       tableLockCount: activity.tableLockCount, settings: settings,
       portalNumber: nextPortalNumber, channels: transaction?.channels ?? ChannelChanges(),
       droppedAtCommit: transaction?.droppedAtCommit ?? [], savepointBytes: transaction?.savepointBytes ?? 0,
-      deferred: transaction?.deferred?.events.mark ?? DeferredEvents.Mark())
+      deferred: transaction?.deferred?.events.mark ?? DeferredEvents.Mark(), statistics: transaction?.statistics)
     transaction?.savepoints.append(savepoint)
     transaction?.savepointBytes += SessionTransaction.bytesPerSavepoint
     return (transaction?.savepoints.count ?? 1) - 1
@@ -342,6 +343,7 @@ extension SQLSession {
     transaction.savepointBytes = savepoint.savepointBytes + SessionTransaction.bytesPerSavepoint
     self.transaction?.phase = .block
     self.transaction?.channels = savepoint.channels
+    transaction.statistics = savepoint.statistics
     self.transaction?.deferred?.events.rollBack(to: savepoint.deferred)
     self.transaction?.droppedAtCommit = savepoint.droppedAtCommit
     settings.restore(savepoint.settings)

@@ -45,6 +45,7 @@ final class SessionTransaction {
     /// Of the transaction, before this one.
     var savepointBytes: Int
     var deferred: DeferredEvents.Mark
+    var statistics: OwnStatistics?
   }
 
   var phase = Phase.implicit
@@ -93,6 +94,7 @@ final class SessionTransaction {
   var deferred: (events: DeferredEvents, sink: any ResultSink)?
   /// Rows that it has written or deleted, for the tables' statistics.
   var rowsChanged: [TableID: RowChanges] = [:]
+  var statistics: OwnStatistics?
 
   init(startTime: Int64, startNanoseconds: UInt64, settingsBefore: Settings) {
     self.startTime = startTime

@@ -215,3 +215,34 @@ select '(1,2)'::record;
 ERROR: 0A000: input of anonymous composite types is not implemented
 POSITION: 8
 
+# Errors call a composite type by its name.
+CREATE TYPE named_pair AS (a int, b int);
+----
+
+SELECT WHERE (1, 2)::named_pair;
+----
+
+SELECT ((1, 2)::named_pair)[1];
+----
+
+SELECT no_such_function((1, 2)::named_pair);
+----
+
+SELECT lower((1, 2)::named_pair);
+----
+
+SELECT (1, 2)::named_pair + 1;
+----
+
+SELECT (1, 2)::named_pair::int;
+----
+
+SELECT coalesce((1, 2)::named_pair, 1);
+----
+
+CREATE FUNCTION not_a_pair() RETURNS int LANGUAGE sql AS 'SELECT (1, 2)::named_pair';
+----
+
+CREATE TABLE not_pairs (n int DEFAULT (1, 2)::named_pair);
+----
+

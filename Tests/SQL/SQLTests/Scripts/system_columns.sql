@@ -132,3 +132,14 @@ ERROR: 0A000: the order of xmin is not supported
 POSITION: 116
 HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
 
+# A subquery reads the `tableoid` of an outer table.
+CREATE TABLE outer_rows AS SELECT 1 AS k;
+----
+SELECT 1
+
+SELECT (SELECT h.tableoid::regclass), (SELECT g.tableoid) IS NULL AS absent FROM outer_rows h LEFT JOIN outer_rows g ON false;
+----
+
+SELECT (SELECT h.tableoid FROM (SELECT 1) h) FROM outer_rows h;
+----
+

@@ -30,7 +30,7 @@ final class TabletChange: @unchecked Sendable {
   init?(_ change: ChangePlan, _ operation: RowOperation, _ executor: Executor) throws(SQLError) {
     guard let direct = change.direct else { return nil }
     let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
-    guard expressions.allSatisfy({ $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase } }) else { return nil }
+    if expressions.contains(where: { $0.hasPlaceholder() }) { return nil }
     // The tablets would see what a trigger or a function of the statement has written.
     if let mark = executor.beginning, executor.transaction?.hasWritten(to: change.table.id, since: mark) == true {
       return nil

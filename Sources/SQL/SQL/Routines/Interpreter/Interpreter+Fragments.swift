@@ -34,6 +34,7 @@ extension Interpreter {
   func cached(_ fragment: Fragment, _ session: isolated SQLSession) -> CachedStatement {
     if let known = frame.routine.statements[fragment.number], known.arguments?.searchPath == frame.firstPath,
       fragment.mentioned.allSatisfy({ known.given[$0] == frame.declarations[$0].type }),
+      fragment.mentioned.allSatisfy({ known.arguments?.declared[$0] == frame.declarations[$0].declared }),
       known.arguments?.tables.allSatisfy({ own in frame.tables.contains { $0 == own } }) ?? true
     {
       return known

@@ -54,6 +54,7 @@ CREATE TABLE by_numeric_1 PARTITION OF by_numeric FOR VALUES WITH (MODULUS 3, RE
 CREATE TABLE by_numeric_2 PARTITION OF by_numeric FOR VALUES WITH (MODULUS 3, REMAINDER 2)
 INSERT INTO by_numeric SELECT (n * 37.125 - 400)::numeric FROM generate_series(1, 20) n UNION ALL VALUES (0), (0.00), (0.00001), (10000), (1e20), ('NaN'::numeric), (NULL)
 SELECT tableoid::regclass::text, k FROM by_numeric
+SELECT k, (SELECT h.tableoid::regclass::text), (SELECT (SELECT tableoid = h.tableoid)), (SELECT count(*) FROM by_numeric WHERE tableoid = h.tableoid) FROM by_numeric h
 CREATE TABLE by_double (k float8) PARTITION BY HASH (k)
 CREATE TABLE by_double_0 PARTITION OF by_double FOR VALUES WITH (MODULUS 3, REMAINDER 0)
 CREATE TABLE by_double_1 PARTITION OF by_double FOR VALUES WITH (MODULUS 3, REMAINDER 1)

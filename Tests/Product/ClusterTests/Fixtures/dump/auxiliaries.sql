@@ -32,3 +32,6 @@ CREATE INDEX ON notes ((body *** 2));
 INSERT INTO notes (id, body, letters) VALUES (1, 'Hôtels de la Méditerranée', ARRAY[textrange('', 'b')]);
 CREATE VIEW a_notes AS
   SELECT body OPERATOR(tools.===) mood AS says, id::mood, to_tsvector('tools.words', body) AS words, tools.unaccent('plain', body) FROM notes;
+CREATE STATISTICS tools.of_notes (ndistinct, mcv) ON id, title, lower(body), (id + 1) FROM notes;
+ALTER STATISTICS tools.of_notes SET STATISTICS 50;
+COMMENT ON STATISTICS tools.of_notes IS 'for reports';
