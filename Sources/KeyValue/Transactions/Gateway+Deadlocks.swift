@@ -87,6 +87,7 @@ extension Gateway {
     let transport = router.transport
     let loop = router.loop
     serveLeaderReads()
+    parts.serve(through: self)
     serveNotificationTurns()
     // The frame of the answer has this node's clock.
     transport.handle(NodeService.clock.rawValue, on: loop) { _, _, _ in [] }

@@ -29,6 +29,7 @@ package final class Gateway: DataPlane, Sendable {
   let claims = TableClaims()
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()
+  let parts = PartService()
   let history = HistoryRegistry()
   /// Waits for transactions that use or change a table.
   package let tableWaits = Mutex(Histogram())

@@ -37,6 +37,9 @@ package protocol DataPlane: Sendable {
   /// Lets this node run the plans that other nodes send.
   func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder)
 
+  /// Lets this node run the parts of queries that gateways send.
+  func acceptParts(runBy runner: @escaping PartRunner)
+
   /// Lets this node run the programs that other nodes send with their writes.
   func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder)
 
@@ -118,6 +121,7 @@ extension DataPlane {
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
   package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
+  package func acceptParts(runBy runner: @escaping PartRunner) {}
   package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {}
 
   // What a data plane of one node has to say.

@@ -116,6 +116,11 @@ package protocol Transaction: AnyObject, Sendable {
   /// As `DataPlane.run`.
   func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
 
+  /// Has a tablet's leader run a part of a query at the statement's snapshot.
+  /// - Returns: nil where the caller has to run it.
+  func run(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
+    -> PartAnswer?
+
   /// Carries a statement out in one call of its tablet's leader.
   /// - Returns: nil, with nothing done, where it takes several steps.
   func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
@@ -194,6 +199,11 @@ extension Transaction {
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
+  package func run(
+    _ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?
+  )
+    async -> PartAnswer?
+  { nil }
   package func attempt(_ write: LeaderWrite) -> MutationResult? { nil }
 
   package func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {

@@ -1,4 +1,5 @@
 import Batches
+import Keys
 import Operations
 import Plan
 import Schema
@@ -60,27 +61,41 @@ package final class ExecutionCounters: Sendable {
 
   func count(rowsRead: Int, in node: PlanNode) { change(node) { $0.add(rowsRead: rowsRead) } }
 
-  /// The counts as a leader sends them: one row for each node of the tree.
+  /// The counts as a node sends them: one row for each operator of the tree.
   func rows(for root: PlanNode) -> [Row] {
     root.nodes.map { node in
       guard let count = self[node] else { return [] }
-      return [count.rows, count.runs, Int(count.first), Int(count.total), count.rowsRead ?? -1].map { .int8(Int64($0)) }
+      let rowsRead = count.rowsRead ?? meters.withLock { $0[ObjectIdentifier(node)] }?.figures.rowsRead
+      return [count.rows, count.runs, Int(count.first), Int(count.total), rowsRead ?? -1].map { .int8(Int64($0)) }
     }
   }
 
-  /// Takes over what a leader has counted.
+  /// Takes over what a leader has counted of a whole query.
   package func add(_ rows: [Row], for root: PlanNode) {
+    add(rows, for: root) { node, rowsRead in count(rowsRead: rowsRead, in: node) }
+    reads.count(rowsReturned: self[root]?.rows ?? 0)
+  }
+
+  /// Adds what a leader has counted of one run of an exchange.
+  func add(_ answer: PartAnswer, to exchange: PlanNode) {
+    add(answer.counts, for: exchange.inputs[0]) { node, rowsRead in
+      meter(of: node).countAnswer(of: answer.node, rowsRead: rowsRead, rowsReturned: 0)
+    }
+    meter(of: exchange).countAnswer(of: answer.node, rowsRead: 0, rowsReturned: answer.rows.count)
+  }
+
+  private func add(_ rows: [Row], for root: PlanNode, scanned: (PlanNode, _ rowsRead: Int) -> Void) {
     for (node, row) in zip(root.nodes, rows) {
       let figures = row.compactMap(\.integer)
       guard figures.count == 5 else { continue }
       change(node) { count in
-        count = Count(
-          rows: Int(figures[0]), runs: Int(figures[1]), first: UInt64(clamping: figures[2]),
-          total: UInt64(clamping: figures[3]))
-        if figures[4] >= 0 { count.rowsRead = Int(figures[4]) }
+        count.rows &+= Int(figures[0])
+        count.runs &+= Int(figures[1])
+        count.first &+= UInt64(clamping: figures[2])
+        count.total &+= UInt64(clamping: figures[3])
       }
+      if figures[4] >= 0 { scanned(node, Int(figures[4])) }
     }
-    reads.count(rowsReturned: self[root]?.rows ?? 0)
   }
 
   fileprivate func change(_ node: PlanNode, _ change: (inout Count) -> Void) {

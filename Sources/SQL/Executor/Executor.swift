@@ -91,6 +91,8 @@ package struct Executor: Sendable {
   package var writing: WritingStatement?
   /// The scan whose reads these are, for the counters.
   private var countedScan: PlanNode?
+  /// Set below an exchange: its divided scans read only these hashes.
+  var hashes: Range<Int>?
   /// Rows of WITH that several places read.
   package var commonRows = CommonRows()
   /// Where a statement that writes began. Its queries do not see what the transaction has written since.
@@ -201,6 +203,10 @@ package struct Executor: Sendable {
 
   func open(_ query: SelectPlan, _ demand: Demand) async throws(SQLError) -> any Operator {
     guard let tree = query.tree else { throw SQLError(.internalError, "a query without a plan") }
+    return try await open(tree, demand)
+  }
+
+  func open(_ tree: QueryTree, _ demand: Demand) async throws(SQLError) -> any Operator {
     if tree.readsInSteps { try await transaction?.takeSnapshot() }
     func compile() throws(SQLError) -> Opener {
       var compiler = PlanCompiler(for: tree.root, isAtLeader: false, isCounted: counters != nil)
@@ -231,8 +237,8 @@ package struct Executor: Sendable {
     _ table: TableDescriptor, _ selection: KeySelection, _ pipeline: RowPipeline, direction: ScanDirection?
   ) -> TableRead {
     var read = TableRead(
-      table: table.id, schemaVersion: version(of: table.id, planned: table.version), selection: selection,
-      pipeline: pipeline,
+      table: table.id, schemaVersion: version(of: table.id, planned: table.version),
+      selection: hashes.map { selection.restricted(to: $0, of: table) } ?? selection, pipeline: pipeline,
       isOrdered: direction != nil)
     (read.isBackward, read.meter, read.ownWritesThrough) = (direction == .backward, meter, beginning)
     return read

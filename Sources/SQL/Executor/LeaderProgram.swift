@@ -80,24 +80,9 @@ package final class LeaderProgram: LeaderPlan {
   }
 
   private func encoding() -> EncodedPlan? {
-    let all = tree.root.nodes.flatMap(\.expressions)
-    // A parameter counts as stable, though it needs no session.
-    var stable = all.filter { expression in
-      expression.replacing { if case .parameter(_, let type) = $0 { .constant(.null, type) } else { nil } }.volatility
-        > .immutable
-    }
-    // The session decides how these write times and names.
-    for call in tree.root.nodes.flatMap(\.aggregates) where call.type.kind == .json || call.type.kind == .jsonb {
-      stable += call.arguments
-    }
-    let needsNames = stable.contains { expression in
-      expression.contains { node in
-        let kind = node.type.kind.element ?? node.type.kind
-        return node.type.ownObject != nil || kind.isObjectName || kind == .record
-      }
-    }
-    return needsNames || stable.contains(where: \.storedNeedsCatalog)
-      ? nil : EncodedPlan(bytes: tree.encoded(isCounted: isCounted), readsSession: !stable.isEmpty)
+    let uses = tree.root.nodes.map(\.readsSession)
+    return uses.contains(nil)
+      ? nil : EncodedPlan(bytes: tree.encoded(isCounted: isCounted), readsSession: uses.contains(true))
   }
 
   /// Whether the snapshot of a transaction is too old for the plan.

@@ -187,8 +187,14 @@ final class TreeDescriber {
       let keys = grouping.keys.map(deparser.text)
       name(plan.columns, keys + grouping.aggregates.map(deparser.text))
       let isSorted = !grouping.presorted.isEmpty && grouping.method == .rows
-      return input.aggregated(by: Array(keys.prefix(grouping.sets?.keyCount ?? .max)), isSorted: isSorted).standing(
-        for: plan)
+      let mode =
+        switch grouping.stage {
+        case .whole: "Simple"
+        case .partial: "Partial"
+        case .merging: "Finalize"
+        }
+      return input.aggregated(by: Array(keys.prefix(grouping.sets?.keyCount ?? .max)), mode: mode, isSorted: isSorted)
+        .standing(for: plan)
     case .window(let calls):
       defer { name(plan.columns.suffix(calls.count), calls.map { _ in "(window)" }) }
       return node("WindowAgg", plan)
@@ -230,6 +236,10 @@ final class TreeDescriber {
       nearest = search
       // After a run, the plan that has answered.
       return describe(plan.inputs[scans.executor.counters?[plan.inputs[1]] == nil ? 0 : 1])
+    case .exchange:
+      var gather = node("Gather", plan)
+      gather.reads = plan
+      return gather
     case .readAhead: return node("Materialize", plan)
     case .present: return describe(plan.inputs[0])
     }

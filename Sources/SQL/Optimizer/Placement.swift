@@ -19,14 +19,11 @@ struct Placement {
     place.suitsLeader = planning.context.optimizes && work(of: root).total <= Self.workMax
     for node in nodes {
       switch node.operation {
-      case .scan, .values, .project, .hashJoin, .nestedLoop, .initPlan, .sort, .unique, .limit, .append, .window,
-        .setOperation, .functions, .expand:
-        break
-      case .group(let grouping):
-        guard grouping.sets == nil else { return nil }
-        if grouping.method == .columns { place.suitsLeader = false }
       case .nearest: place.suitsLeader = false
-      case .routine, .systemView, .common, .hashed, .call, .lock, .readAhead, .present: return nil
+      case .scan: break
+      case _ where !node.canTravel: return nil
+      case .group(let grouping) where grouping.method == .columns: place.suitsLeader = false
+      default: break
       }
       var budget = LoopBudget()
       budget.charge(node.expressions) { !planning.values.lacksParameter(of: $0) }

@@ -50,6 +50,11 @@ final class Planning {
 
   var usesColumnCache: Bool { context.optimizes && catalog.clusterVersion >= ClusterVersion.columnCache }
 
+  private(set) lazy var usesExchanges =
+    context.optimizes && !context.readsPast && context.settings.disabledRule != .exchange
+    && catalog.clusterVersion >= ClusterVersion.physicalPlans
+    && (catalog.nodes.count > 1 || context.settings.forcesExchange)
+
   /// Whether some of a relation's rows have no replica in the gateway's region.
   func isDistant(_ relation: TableDescriptor) -> Bool {
     guard let own = context.node.flatMap({ catalog.nodes[$0]?.place }), catalog.tablespaces[relation.tablespace] != nil

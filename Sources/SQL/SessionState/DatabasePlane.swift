@@ -278,6 +278,12 @@ private final class DatabaseTransaction: Transaction {
 
   func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { cluster.runAtOnce(read) }
 
+  func run(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
+    -> PartAnswer?
+  {
+    await cluster.run(part, reading: relations, atLeaderOf: tablet, deadline: deadline)
+  }
+
   func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
     try await cluster.run(read, deadline: deadline)
   }

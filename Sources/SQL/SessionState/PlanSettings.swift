@@ -22,7 +22,7 @@ package struct PlanSettings: Equatable, Sendable {
     case custom = "force_custom_plan"
   }
 
-  /// A rewrite of the logical tree, by its name in `apus.disabled_rule`.
+  /// A rewrite of a plan, by its name in `apus.disabled_rule`.
   package enum Rule: String, CaseIterable, Sendable {
     case filterPushdown = "filter_pushdown"
     case decorrelation
@@ -30,12 +30,15 @@ package struct PlanSettings: Equatable, Sendable {
     case pruning
     case limitBelowWindow = "limit_below_window"
     case lateRows = "late_rows"
+    case exchange
   }
 
   package private(set) var disabledMethods: Set<Method> = []
   package private(set) var cacheMode = CacheMode.auto
   package private(set) var disabledRule: Rule?
   package private(set) var prunesPartitions = true
+  /// `force_parallel_mode`: the optimizer takes an exchange wherever it can, whatever it costs.
+  package private(set) var forcesExchange = false
 
   package init() {}
 
@@ -44,6 +47,7 @@ package struct PlanSettings: Equatable, Sendable {
     disabledMethods = Set(Method.allCases.filter { value($0.rawValue) == "off" })
     cacheMode = CacheMode(rawValue: value("plan_cache_mode")) ?? .auto
     prunesPartitions = value("enable_partition_pruning") != "off"
+    forcesExchange = value("force_parallel_mode") != "off"
     disabledRule = Rule(rawValue: value("apus.disabled_rule"))
   }
 }

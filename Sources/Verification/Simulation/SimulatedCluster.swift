@@ -6,6 +6,7 @@ import Logging
 import Node
 import RedisWire
 import Runtime
+import SQL
 import Scheduling
 import Schema
 import Storage
@@ -250,6 +251,7 @@ package final class SimulatedCluster {
         let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
         front.acceptBatches(besides: LeaderProgram.decoder, WritePrograms.decoder)
         core.serveIndexShares()
+        QueryParts.accept(on: core.gateway, runtime: runtime, scheduler: core.scheduler)
         registry.started(core, with: front, as: node, start: start)
       } catch {
         registry.failed(node, "cannot start: \(error)")

@@ -24,6 +24,7 @@ WAYS = {
     "split": ("split", ""),
     "looping": ("split", "SET enable_hashjoin = off; SET enable_hashagg = off"),
     "spread": ("spread", ""),
+    "gathering": ("colocated", "SET force_parallel_mode = on"),
     "self-check": ("postgresql", OTHER_PLANS),
 }
 
@@ -41,17 +42,23 @@ def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator
             "split": servers.apus(directory / "split", port + 1, 3, is_built=True),
             "spread": servers.apus(directory / "spread", port + 4, 3, is_built=True),
         }
-        ports: dict[str, int] = {}
+        running: dict[str, servers.Server] = {}
+        loaded: set[str] = set()
 
-        def connect(name: str, settings: str) -> Session:
-            if name not in ports:
-                server = stack.enter_context(starts[name])
-                ports[name] = server.port
-                setup = ["CREATE DATABASE shop", f"CREATE ROLE {ROLE}", *(tablespaces() if name == "split" else [])]
-                administer(server, "postgres" if name == "postgresql" else "apus", *setup)
-                with closing(Session(server.port, "shop", timeout=600)) as loader:
-                    shop.load(loader, {"split": TABLESPACES, "spread": ("pg_default",)}.get(name, ()))
-            session = stack.enter_context(closing(Session(ports[name], "shop", timeout + 60)))
+        def connect(layout: str, settings: str) -> Session:
+            name = "spread" if layout == "colocated" else layout
+            first_database = "postgres" if name == "postgresql" else "apus"
+            if name not in running:
+                running[name] = stack.enter_context(starts[name])
+                administer(running[name], first_database, f"CREATE ROLE {ROLE}", *(tablespaces() if name == "split" else []))
+            server = running[name]
+            if layout not in loaded:
+                loaded.add(layout)
+                administer(server, first_database, f"CREATE DATABASE {layout}")
+                with closing(Session(server.port, layout, timeout=600)) as loader:
+                    places = {"split": TABLESPACES, "spread": ("pg_default",)}.get(layout, ())
+                    shop.load(loader, places, is_distributed=layout == "colocated")
+            session = stack.enter_context(closing(Session(server.port, layout, timeout + 60)))
             own = settings.format(rule=RULES[shop.seed % len(RULES)])
             must(session, f"{LOGIN}; {own}; SET statement_timeout = {int(timeout * 1000)}")
             return session

@@ -23,6 +23,8 @@ TABLES = {
     "notes": "id int PRIMARY KEY, org_id int NOT NULL, order_id bigint, stars int, body text NOT NULL",
     "events": "id int, at timestamp, user_id int, kind text NOT NULL, amount int, PRIMARY KEY (id, at)",
 }
+# The two tables with keys of type bigint form one colocation group, and the others a second one.
+DISTRIBUTED = {"orders": "id", "items": "order_id", "orgs": "id", "notes": "id"}
 INDEXES = (
     "UNIQUE INDEX ON users (email)",
     "INDEX ON users (org_id)",
@@ -130,7 +132,7 @@ class Shop:
                 case "events":
                     yield number, moment(age), sometimes(user, 0.95), f"kind{skewed(12)}", sometimes(skewed(500))
 
-    def load(self, session: Session, tablespaces: tuple[str, ...] = ()) -> None:
+    def load(self, session: Session, tablespaces: tuple[str, ...] = (), is_distributed: bool = False) -> None:
         """With tablespaces, which need Apus, the tables and partitions alternate between them, and have three tablets each."""
 
         def place(number: int) -> str:
@@ -145,6 +147,8 @@ class Shop:
             else:
                 split = f" SPLIT AT VALUES (({self.count(table) // 9}), ({self.count(table) // 2}))" if tablespaces else ""
                 must(session, f"CREATE TABLE {table} ({columns}){place(number)}{split}")
+            if is_distributed and table in DISTRIBUTED:
+                must(session, f"SELECT create_distributed_table('{table}', '{DISTRIBUTED[table]}', shard_count => 3)")
             lines = ("\t".join("\\N" if value is None else str(value) for value in row) + "\n" for row in self.rows(table))
             must(session, f"COPY {table} FROM STDIN", "".join(lines).encode())
         for sql in (*(f"CREATE {index}" for index in self.indexes), *VIEWS_AND_POLICIES, f"VACUUM ANALYZE {', '.join(TABLES)}"):

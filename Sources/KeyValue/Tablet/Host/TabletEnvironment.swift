@@ -330,6 +330,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case snapshotTime = 45
   /// A whole query, for its tablet's leader.
   case leaderRead = 46
+  /// The work of a query on one range of hashes, for the leader of that range.
+  case queryPart = 47
   /// The rows of `pg_stat_statements` that a node has counted.
   case statements = 50
   /// `pg_stat_statements_reset`.

@@ -11,6 +11,7 @@ package final class EvaluationContext: Sendable {
   package let parameters: [Datum]
   /// By the numbers of parameters whose subqueries have failed. Their values are NULL.
   let failures: [Int: SQLError]
+  package var hasFailures: Bool { !failures.isEmpty }
   /// 64 uniformly distributed bits (`random`, `gen_random_uuid`).
   package let random: @Sendable () -> UInt64
   /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).

@@ -9,6 +9,8 @@ final class ColumnGroupOperator: Operator {
   private let groups: ColumnGroups
   /// A key whose equal values follow each other in the input: the groups before its latest value are complete.
   private let sortedKey: BatchExpression?
+  /// Whether it yields the states of its aggregates. It then needs no files.
+  private let isPartial: Bool
   private let run: Run
   private let context: EvaluationContext
   private let demand: Demand
@@ -25,11 +27,11 @@ final class ColumnGroupOperator: Operator {
 
   init(
     _ input: BatchInput, by keys: [Expression], _ aggregates: [AggregateCall], sortedBy sortedKey: Expression?,
-    _ run: Run,
-    _ context: EvaluationContext, _ demand: Demand
+    isPartial: Bool, _ run: Run, _ context: EvaluationContext, _ demand: Demand
   ) throws(SQLError) {
     self.input = input
     self.sortedKey = sortedKey.map { BatchExpression($0) }
+    self.isPartial = isPartial
     self.run = run
     self.context = context
     self.demand = demand
@@ -56,7 +58,7 @@ final class ColumnGroupOperator: Operator {
     if let step = try input.gather(round) { return step }
     let batches = input.take(round)
     guard let batch = batches.first else {
-      results = try groups.takeResults(demand)
+      results = isPartial ? ListedRows(try groups.takePartialRows()) : try groups.takeResults(demand)
       isOver = true
       return nil
     }
@@ -79,7 +81,7 @@ final class ColumnGroupOperator: Operator {
   }
 
   private func spill() async throws(SQLError) {
-    try await groups.spill(limits)
+    if isPartial { results = ListedRows(try groups.takePartialRows()) } else { try await groups.spill(limits) }
     memory.hold(0)
   }
 

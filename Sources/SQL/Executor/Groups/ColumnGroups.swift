@@ -58,7 +58,7 @@ final class ColumnGroups {
     return ListedRows(try merger.finish())
   }
 
-  private func takePartialRows() throws(SQLError) -> [Row] {
+  func takePartialRows() throws(SQLError) -> [Row] {
     let rows = try own.partialRows() + (shared.take()?.partialRows() ?? [])
     own = try newTable()
     return rows

@@ -1,4 +1,5 @@
 import Expressions
+import Plan
 import Runtime
 import Values
 
@@ -9,13 +10,12 @@ final class GroupOperator: Operator {
     let keys: [Expression]
     let aggregates: [AggregateCall]
     let empty: GroupTable
-    /// Whether the input has partial groups.
-    let merges: Bool
+    let stage: Grouping.Stage
 
-    init(by keys: [Expression], _ aggregates: [AggregateCall], merges: Bool = false) throws(SQLError) {
+    init(by keys: [Expression], _ aggregates: [AggregateCall], stage: Grouping.Stage = .whole) throws(SQLError) {
       self.keys = keys
       self.aggregates = aggregates
-      self.merges = merges
+      self.stage = stage
       empty = try GroupTable(by: keys, aggregates: aggregates)
     }
   }
@@ -47,7 +47,7 @@ final class GroupOperator: Operator {
         case .rows(let rows): waiting = rows[...]
         case .end:
           guard let spilled else {
-            groups = ListedRows(try table.takeResults())
+            groups = ListedRows(grouping.stage == .partial ? table.takePartialRows() : try table.takeResults())
             continue
           }
           groups = spilled.groups
@@ -58,11 +58,15 @@ final class GroupOperator: Operator {
       let bytesMax = memory?.bytesMax ?? .max
       let count = waiting.count
       while table.memoryEstimate <= bytesMax, let row = waiting.popFirst() {
-        if grouping.merges { try table.merge(row) } else { try table.add(row, context) }
+        if grouping.stage == .merging { try table.merge(row) } else { try table.add(row, context) }
       }
       guard let memory, let limits = run.limits else { continue }
       try run.charge((count - waiting.count) / 2)
-      if memory.holds(table.memoryEstimate) { continue }
+      if memory.holds(table.memoryEstimate) || table.groupCount == 0 { continue }
+      if grouping.stage == .partial {
+        memory.hold(0)
+        return .rows(table.takePartialRows())
+      }
       if spilled == nil { spilled = try SpilledGroups(by: grouping.keys, aggregates: grouping.aggregates, limits) }
       return .wait(spill)
     }

@@ -77,6 +77,11 @@ struct PlanCompiler {
           return if let found { ListedRows(found) } else { try inputs[1](run, context, demand) }
         }
       }
+    case .exchange(let exchange):
+      let compiled = try ExchangeOperator.Compiled(node, input: try compile(node.inputs[0]))
+      return { run, context, demand throws(SQLError) in
+        try ExchangeOperator.open(compiled, run, context, demand, bound: exchange.keepsFirstRows ? demand.bound : nil)
+      }
     case .project, .call, .group, .hashed, .window, .expand, .sort, .unique, .limit, .readAhead, .present:
       return try opener(of: node, over: try compile(node.inputs[0]), Layout(node.inputs[0].columns))
     }
@@ -129,7 +134,7 @@ struct PlanCompiler {
       let places = try input.places(of: keys)
       let sorter = RowSorter(keys: places, types: types)
       guard presortedCount > 0 else {
-        let isTop = if case .top? = node.inputs[0].scan?.output { !isAtLeader } else { false }
+        let isTop = !isAtLeader && node.inputs[0].keepsFirstRows
         return { run, context, demand throws(SQLError) in
           SortOperator(
             try open(run, context, Demand(bound: isTop ? demand.bound : nil, sieves: demand.sieves)), sorter, run,
@@ -189,11 +194,12 @@ struct PlanCompiler {
     let lookups = sharesReads ? try LookupScan(scan) { $0.reads(anyOf: varying) } : nil
     var merge: GroupOperator.Compiled?
     if case .groups(let keys, let aggregates) = scan.output {
-      merge = try GroupOperator.Compiled(by: keys, aggregates, merges: true)
+      merge = try GroupOperator.Compiled(by: keys, aggregates, stage: .merging)
     }
     let columns = node.columns.map(\.id)
     return { [merge] run, context, demand throws(SQLError) in
-      let executor = try run.executor(context).counting(node)
+      var executor = try run.executor(context).counting(node)
+      if !scan.isDivided { executor.hashes = nil }
       if let rows = try lookups?.open(executor, run, demand) { return rows }
       let own = merge == nil ? demand : Demand(sieves: demand.sieves)
       let rows = TabletScan.open(scan, columns: columns, executor, own, proposed: run.proposedKeys)
@@ -204,11 +210,15 @@ struct PlanCompiler {
   private func opener(of grouping: Grouping, at node: PlanNode, over open: @escaping Opener, _ input: Layout)
     throws(SQLError) -> Opener
   {
+    guard grouping.stage != .merging else {
+      let compiled = try GroupOperator.Compiled(by: grouping.keys, grouping.aggregates, stage: .merging)
+      return { run, context, _ throws(SQLError) in GroupOperator(try open(run, context, .all), compiled, run, context) }
+    }
     let keys = grouping.keys.map(input.settled)
     let aggregates = grouping.aggregates.map { $0.mapped(input.settled) }
     let passed = grouping.sets == nil ? Self.passedColumns(node.columns, grouping.keys) : [:]
     guard grouping.method == .columns else {
-      let compiled = try GroupOperator.Compiled(by: keys, aggregates)
+      let compiled = try GroupOperator.Compiled(by: keys, aggregates, stage: grouping.stage)
       let ties = grouping.presorted.isEmpty ? nil : TiesOperator.Keys(grouping.presorted.map { keys[$0] })
       let rowsOfGroup = min(1e6, max(1, node.inputs[0].estimate.rows / max(1, node.estimate.rows)))
       return { run, context, demand throws(SQLError) in
@@ -230,7 +240,8 @@ struct PlanCompiler {
         return try GroupingSetsOperator(rows, sets, by: own, calls, run, context)
       }
       return try ColumnGroupOperator(
-        rows, by: own, calls, sortedBy: grouping.presorted.first.map { own[$0] }, run, context, demand)
+        rows, by: own, calls, sortedBy: grouping.presorted.first.map { own[$0] }, isPartial: grouping.stage == .partial,
+        run, context, demand)
     }
   }
 
@@ -352,6 +363,12 @@ extension Expression {
 }
 
 extension PlanNode {
+  /// Whether it can leave out the rows that a sort above it would drop.
+  fileprivate var keepsFirstRows: Bool {
+    if case .exchange(let exchange) = operation { return exchange.keepsFirstRows }
+    return if case .top? = scan?.output { true } else { false }
+  }
+
   fileprivate var hasEffects: Bool {
     switch operation {
     case .call(let call): call.hasEffects || call.isOrderedCall

@@ -26,6 +26,8 @@ enum Cost {
   /// One run of a loop's inner side, beside that side's own cost, and a row that the loop yields.
   static let run = 1.0
   static let looped = 0.3
+  /// One run of an exchange: its request, and the compilation of its plan.
+  static let part = 100.0
   static let sessionCall = 20.0
   static let systemView = 100.0
   /// Of a method that a setting has turned off.

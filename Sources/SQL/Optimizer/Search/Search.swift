@@ -35,7 +35,8 @@ final class Search {
       planning.fail("a relation has no plan")
       return PlanNode(.values([]), columns: relation.columns)
     }
-    let kept = KeptPaths(search: self).best(for: relation, goal, otherwise: node)
+    let placed = ExchangePaths(planning: planning).best(for: relation, goal, otherwise: node)
+    let kept = KeptPaths(search: self).best(for: relation, goal, otherwise: placed)
     known[ObjectIdentifier(relation), default: []].append((relation, goal, kept))
     return kept
   }

@@ -83,6 +83,7 @@ package final class PlanNode: Sendable {
     case readAhead
     /// Its input reads the present, also in a statement that reads the past. Policies judge so.
     case present
+    case exchange(Exchange)
   }
 
   package let operation: Operation
@@ -136,12 +137,14 @@ package final class PlanNode: Sendable {
     case .nestedLoop(let loop): loop.parameters.map(\.value) + [loop.premise, loop.type.comparison].compactMap { $0 }
     case .call(let call): call.inputs
     case .hashed(let keys): keys.flatMap { [$0.left, $0.right] }
-    case .group(let grouping): grouping.keys + grouping.aggregates.flatMap(\.parts)
+    case .group(let grouping): grouping.stage == .merging ? [] : grouping.keys + grouping.aggregates.flatMap(\.parts)
     case .window(let calls): calls.flatMap { $0.expressions + $0.frameExpressions }
     case .expand(let calls): calls.map(\.call)
     case .limit(let limit): [limit.limit, limit.offset].compactMap { $0 }
     case .nearest(let search): [search.target]
-    case .systemView, .common, .initPlan, .sort, .unique, .append, .setOperation, .lock, .readAhead, .present: []
+    case .systemView, .common, .initPlan, .sort, .unique, .append, .setOperation, .lock, .readAhead, .present,
+      .exchange:
+      []
     }
   }
 
@@ -160,8 +163,17 @@ package struct Grouping: Sendable {
     case columns
   }
 
+  package enum Stage: Sendable {
+    case whole
+    /// Below an exchange. It yields the states of the aggregates, and may yield a group several times.
+    case partial
+    /// Above an exchange. Its input has partial groups, and its expressions are those of the partial stage.
+    case merging
+  }
+
   package var keys: [Expression]
   package var aggregates: [AggregateCall]
+  package var stage = Stage.whole
   package var sets: GroupingSets?
   package var method = Method.rows
   /// The places of keys by which the input is sorted. A group is complete when one of them changes.

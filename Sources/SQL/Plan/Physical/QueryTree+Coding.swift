@@ -4,27 +4,34 @@ import Keys
 import Schema
 import Values
 
-/// The binary form of a tree that a leader can run. It names relations by id and version, and leaves out estimates.
+/// The binary form of a tree that another node can run. It names relations by id and version.
 extension QueryTree {
-  /// No plan of cluster version 12 begins so: it would have more parameters than that release accepts.
-  private static let mark: UInt64 = 1 << 18
+  /// What runs the tree there. The form begins with its number, and no plan of cluster version 12 does: it would have more parameters
+  /// than that release accepts.
+  package enum Runner: UInt64 {
+    /// It needs no estimates. So plans that differ only in these have the same bytes, and a node gets them once.
+    case leader = 0x4_0000
+    case queryThread = 0x4_0001
+  }
 
-  /// - Parameter isCounted: whether the leader is to yield what the operators have counted, in place of the rows.
-  package func encoded(isCounted: Bool) -> [UInt8] {
+  /// - Parameter isCounted: whether the node is to send what the operators have counted.
+  package func encoded(isCounted: Bool, for runner: Runner = .leader) -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
-    writer.writeVarint(Self.mark)
+    writer.writeVarint(runner.rawValue)
     writer.writeCount(parameterCount)
     writer.write(isCounted)
-    writer.write(root)
+    writer.write(root, for: runner)
     return writer.bytes
   }
 
   /// - Throws: `malformed` also where the catalog has another version of a relation.
-  package static func decoding(_ bytes: [UInt8], in catalog: CatalogSnapshot) throws(CodingError) -> (
-    tree: QueryTree, isCounted: Bool
-  ) {
-    var decoder = PlanDecoder(reader: ByteReader(bytes), catalog: catalog)
-    guard try decoder.reader.readVarint() == mark else { throw .malformed(what: "form of a plan") }
+  package static func decoding(_ bytes: [UInt8], for runner: Runner = .leader, in catalog: CatalogSnapshot)
+    throws(CodingError) -> (
+      tree: QueryTree, isCounted: Bool
+    )
+  {
+    var decoder = PlanDecoder(reader: ByteReader(bytes), catalog: catalog, runner: runner)
+    guard try decoder.reader.readVarint() == runner.rawValue else { throw .malformed(what: "form of a plan") }
     decoder.parameterCount = try decoder.number(below: 1 << 17)
     let isCounted = try decoder.reader.readBool()
     let root = try decoder.node()
@@ -34,11 +41,41 @@ extension QueryTree {
 }
 
 extension ByteWriter {
-  fileprivate mutating func write(_ node: PlanNode) {
+  fileprivate mutating func write(_ node: PlanNode, for runner: QueryTree.Runner) {
     writeArray(node.columns) { $0.write($1) }
-    writeArray(node.inputs) { $0.write($1) }
+    writeArray(node.inputs) { $0.write($1, for: runner) }
+    write(node.operation)
+    if runner == .queryThread { writeMethods(of: node) }
+  }
+
+  /// What only the operators of a query thread look at.
+  private mutating func writeMethods(of node: PlanNode) {
+    write(node.estimate.rows)
     switch node.operation {
-    case .routine, .systemView, .common, .hashed, .call, .lock, .nearest, .readAhead, .present:
+    case .scan(let scan):
+      write(scan.direction != nil)
+      write(scan.isDivided)
+      write(scan.rowsLookedAt)
+      write(scan.rowsPassing)
+      let order = if case .top(_, let keys) = scan.output { keys } else { [SortKey]() }
+      writeArray(order) { $0.write($1) }
+      writeOptional(scan.fallback) { writer, fallback in
+        writer.writeCount(fallback.entriesMax)
+        writer.write(fallback.keys)
+      }
+      if case .index(let path) = scan.access { write(path.isWholeCondition) }
+    case .group(let grouping):
+      write(grouping.method == .columns)
+      write(grouping.stage == .partial)
+    case .hashJoin(let join): for key in join.keys { writeCount(key.sieveValuesMax) }
+    case .nestedLoop(let loop): write(loop.key.map { [$0.left, $0.right] } ?? [])
+    default: break
+    }
+  }
+
+  private mutating func write(_ operation: PlanNode.Operation) {
+    switch operation {
+    case .routine, .systemView, .common, .hashed, .call, .lock, .nearest, .readAhead, .present, .exchange:
       write(UInt8(0))
     case .scan(let scan):
       write(UInt8(1))
@@ -235,13 +272,52 @@ extension ByteWriter {
 private struct PlanDecoder {
   var reader: ByteReader
   let catalog: CatalogSnapshot
+  let runner: QueryTree.Runner
   var parameterCount = 0
   var depth = 0
 
   mutating func node() throws(CodingError) -> PlanNode {
     let columns = try list { decoder throws(CodingError) in try decoder.column() }
     let inputs = try list { decoder throws(CodingError) in try decoder.node() }
-    return PlanNode(try operation(inputCount: inputs.count), inputs, columns: columns)
+    let operation = try operation(inputCount: inputs.count)
+    guard runner == .queryThread else { return PlanNode(operation, inputs, columns: columns) }
+    let estimate = Estimate(rows: try rowCount(), startup: 0, total: 0)
+    return PlanNode(try withMethods(operation), inputs, columns: columns, estimate)
+  }
+
+  private mutating func withMethods(_ operation: PlanNode.Operation) throws(CodingError) -> PlanNode.Operation {
+    switch operation {
+    case .scan(var scan):
+      if try !reader.readBool() { scan.direction = nil }
+      scan.isDivided = try reader.readBool()
+      scan.rowsLookedAt = try rowCount()
+      scan.rowsPassing = try rowCount()
+      let order = try sortKeys()
+      if !order.isEmpty { scan.output = .top(scan.output.expressions, order) }
+      if try reader.readBool() { scan.fallback = (try number(), try keys(of: scan.access.table)) }
+      if case .index(var path) = scan.access {
+        path.isWholeCondition = try reader.readBool()
+        scan.access = .index(path)
+      }
+      return .scan(scan)
+    case .group(var grouping):
+      grouping.method = try reader.readBool() ? .columns : .rows
+      grouping.stage = try reader.readBool() ? .partial : .whole
+      return .group(grouping)
+    case .hashJoin(var join):
+      for place in join.keys.indices { join.keys[place].sieveValuesMax = try number(below: 1 << 30) }
+      return .hashJoin(join)
+    case .nestedLoop(var loop):
+      let sides = try reader.readExpressions()
+      if sides.count == 2 { loop.key = JoinKey(left: sides[0], right: sides[1]) }
+      return .nestedLoop(loop)
+    default: return operation
+    }
+  }
+
+  private mutating func rowCount() throws(CodingError) -> Double {
+    let count = try reader.readDouble()
+    return count >= 0 ? min(count, 1e15) : 0
   }
 
   private mutating func operation(inputCount: Int) throws(CodingError) -> PlanNode.Operation {

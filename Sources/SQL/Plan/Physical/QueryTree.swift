@@ -34,6 +34,7 @@ package final class QueryTree: Sendable {
     case .common(let table):
       let count = table.queries.reduce(0) { $0 + ($1.tree?.readCount ?? 0) }
       return count > 0 ? 2 : 0
+    case .exchange: return 2
     case .lock where LockedScan(node) != nil: return readCount(of: node.inputs[0])
     default:
       // An operator with several inputs may reach its only table long after its first row.

@@ -31,6 +31,8 @@ package struct TableScan: Sendable {
   package var alias: String?
   /// Whether it reads only the rows that the `nearest` operator above it proposes.
   package var isProposed = false
+  /// Whether it reads only the hashes of one run of the `Exchange` above it.
+  package var isDivided = false
   /// Set for a scan by an index whose share of the rows is a guess. With more entries than these, the gateway reads the table by these keys.
   package var fallback: (entriesMax: Int, keys: KeyPlan)?
   /// Estimates for one run: the rows and entries that it looks at, and the rows that pass its filter.

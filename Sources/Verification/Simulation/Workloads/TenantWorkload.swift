@@ -42,7 +42,8 @@ package final class TenantWorkload: Workload {
         await reshape(client)
       } else if client.oneIn(3) {
         let tenant = client.oneIn(4) ? nil : client.random(below: Self.tenantCount)
-        if case .answer(let rows) = await run(Self.audit(of: tenant), client) { judge(audit: rows) }
+        let setting = "SET force_parallel_mode = \(client.oneIn(2) ? "on" : "off");"
+        if case .answer(let rows) = await run(setting + Self.audit(of: tenant), client) { judge(audit: rows) }
       } else {
         await book(Int64(client.number * 1_000_000 + step), client)
       }

@@ -1,0 +1,131 @@
+import Coding
+import Keys
+import Operations
+import Runtime
+import Schema
+import Synchronization
+import Tablet
+import Transport
+import Values
+
+/// Sends the parts of a query to the leaders of their tablets, and runs the parts that other nodes send.
+///
+/// A part reads through its node's own gateway, at the snapshot of its query. So it gets the same rows wherever it runs, also after a
+/// split or an election. The node keeps nothing of it.
+final class PartService: Sendable {
+  private struct Request: Sendable {
+    var part: QueryPart
+    var tablet: TabletID
+    var snapshot: HybridTime
+  }
+
+  private let runner = Mutex<PartRunner?>(nil)
+
+  /// A part may compute for long. The loss of its node shows sooner, by the connection.
+  private static let timeoutNanoseconds: UInt64 = 3_600_000_000_000
+
+  func install(_ runner: @escaping PartRunner) { self.runner.withLock { $0 = runner } }
+
+  /// - Returns: nil where the caller has to run the part, which also reports what is wrong.
+  func ask(
+    _ part: QueryPart, atLeaderOf tablet: TabletID, snapshot: HybridTime, through gateway: Gateway, deadline: Deadline?
+  ) async -> PartAnswer? {
+    let router = gateway.router
+    let request = Request(part: part, tablet: tablet, snapshot: snapshot)
+    guard let members = gateway.catalog.tablets[tablet]?.members,
+      !router.runtime.faults.perturb("run a part of a query at its gateway")
+    else { return nil }
+    let answer: TabletAnswer<PartAnswer?>? = try? await router.ask(tablet, members: members, deadline: deadline) {
+      node, _ in
+      if node == router.node { return .answer(await self.answer(request, through: gateway)) }
+      let attempt = await router.remote(
+        node, leading: tablet, .queryPart, Self.encoded(request), timeout: Self.timeoutNanoseconds
+      ) { try Self.answer(decoding: $0, of: node) }
+      // Another leader would begin anew, and might be lost as well.
+      return if case .lost(mayHaveRun: true, _) = attempt { .answer(.moved) } else { attempt }
+    }
+    guard case .done(let found?)? = answer else { return nil }
+    router.runtime.faults.probe("a leader runs a part of a query")
+    return found
+  }
+
+  func serve(through gateway: Gateway) {
+    let router = gateway.router
+    router.transport.handle(NodeService.queryPart.rawValue, on: router.loop) { _, bytes, _ in
+      let answer = await self.answer(try Self.request(decoding: bytes), through: gateway)
+      return answer.encoded(clusterVersion: gateway.catalog.clusterVersion) { writer, found in
+        writer.writeOptional(found) { writer, found in
+          writer.write(found.rows)
+          writer.write(found.counts)
+        }
+      }
+    }
+  }
+
+  private func answer(_ request: Request, through gateway: Gateway) async -> TabletAnswer<PartAnswer?> {
+    let host = gateway.router.tablets.host(of: request.tablet)
+    let leadership = await host.membership(MembershipRequest(tablet: request.tablet))
+    guard case .done = leadership, let run = runner.withLock({ $0 }) else { return leadership.map { _ in nil } }
+    let transaction = gateway.beginTransaction(TransactionOptions(isReadOnly: true))
+    transaction.state.withLock { $0.snapshot = request.snapshot }
+    var found = await run(request.part, transaction)
+    found?.node = gateway.router.node
+    await transaction.rollback()
+    return .done(found)
+  }
+
+  private static func encoded(_ request: Request) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: request.part.plan.count + 128)
+    writer.writeVarint(request.tablet.rawValue)
+    writer.writeFixed(request.snapshot.rawValue)
+    request.part.write(to: &writer)
+    return writer.bytes
+  }
+
+  private static func request(decoding bytes: [UInt8]) throws(CodingError) -> Request {
+    var reader = ByteReader(bytes)
+    let tablet = TabletID(try reader.readVarint())
+    let snapshot = HybridTime(rawValue: try reader.readFixed())
+    return Request(part: try QueryPart(from: &reader), tablet: tablet, snapshot: snapshot)
+  }
+
+  private static func answer(decoding bytes: [UInt8], of node: NodeID) throws(CodingError) -> TabletAnswer<PartAnswer?>
+  {
+    try TabletAnswer(decoding: bytes) { reader throws(CodingError) in
+      try reader.readOptional { reader throws(CodingError) in
+        var found = PartAnswer(rows: try reader.readRows(), counts: try reader.readRows())
+        found.node = node
+        return found
+      }
+    }
+  }
+}
+
+extension Gateway {
+  package func acceptParts(runBy runner: @escaping PartRunner) { parts.install(runner) }
+}
+
+extension GatewayTransaction {
+  package func run(
+    _ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?
+  )
+    async -> PartAnswer?
+  {
+    guard let snapshot = sharedSnapshot(for: relations) else { return nil }
+    hasRead(at: snapshot)
+    return await gateway.parts.ask(part, atLeaderOf: tablet, snapshot: snapshot, through: gateway, deadline: deadline)
+  }
+
+  /// Nil unless another transaction that reads at this time sees the same rows of these relations, and this one need not know which.
+  private func sharedSnapshot(for relations: [RelationUse]) -> HybridTime? {
+    guard options.readTime == nil, options.isolation < .serializable || options.isReadOnly, !isHomeRegionOnly,
+      !seesOwnCatalog
+    else { return nil }
+    for use in relations {
+      guard let relation = try? table(use.table, version: use.version),
+        (try? requireSnapshot(has: use.columns, of: relation)) != nil
+      else { return nil }
+    }
+    return state.withLock { $0.phase == .active && $0.written.isEmpty && $0.participants.isEmpty ? $0.snapshot : nil }
+  }
+}
