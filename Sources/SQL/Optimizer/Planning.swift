@@ -32,6 +32,7 @@ final class Planning {
   /// By the ids of the columns.
   private(set) var facts: [ColumnFacts] = []
   private var types: [SQLType] = []
+  private var knownSharedValues: [[Int]: SharedValues] = [:]
   /// Estimates that other values of the parameters would change.
   private(set) var probes: [ValueProbe] = []
   /// Set once a plan holds a value of this execution.
@@ -108,6 +109,16 @@ final class Planning {
   func fail(_ what: String) {
     assertionFailure(what)
     hasFailed = true
+  }
+
+  /// Nil where the two columns have no common values.
+  func sharedValues(of left: Int, _ right: Int) -> SharedValues? {
+    guard let first = facts[left].statistics, let second = facts[right].statistics, !first.common.isEmpty,
+      !second.common.isEmpty
+    else { return nil }
+    let found = knownSharedValues[[left, right]] ?? SharedValues(first, second)
+    knownSharedValues[[left, right]] = found
+    return found
   }
 
   func add(_ probe: ValueProbe) { probes.append(probe) }

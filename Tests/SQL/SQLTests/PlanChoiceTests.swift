@@ -35,6 +35,19 @@ import Testing
     ("SELECT * FROM parcels p WHERE 1 IS NULL OR EXISTS (SELECT FROM users u WHERE u.id = p.id AND u.id = 7)", 100),
     ("SELECT * FROM parcels ORDER BY weight, id LIMIT 5 OFFSET 300", 320),
     ("SELECT (SELECT id FROM users o WHERE o.name = u.name ORDER BY -id LIMIT 1) FROM users u", 400),
+    ("SELECT * FROM parcels JOIN (VALUES (41, 20), (43, 21)) v (receiver, weight) USING (receiver, weight)", 20),
+    (
+      "SELECT * FROM parcels WHERE (receiver, id) IN (\((1...300).map { "(\($0), \($0 * 9))" }.joined(separator: ", ")))",
+      100
+    ),
+    ("SELECT * FROM parcels WHERE weight < 3 OR weight > 797", 30),
+    ("SELECT * FROM parcels p WHERE EXISTS (SELECT FROM users WHERE id = receiver AND id < 3 AND id < weight)", 99),
+    (
+      "SELECT * FROM parcels WHERE (weight, id) < (SELECT weight, id FROM parcels WHERE id = 90) ORDER BY weight DESC, id DESC LIMIT 5",
+      99
+    ),
+    ("SELECT b.* FROM parcels a JOIN parcels b ON b.id < a.weight WHERE a.id = 900 ORDER BY b.id DESC LIMIT 5", 99),
+    ("SELECT * FROM parcels FULL JOIN users USING (id) WHERE id = 300", 5),
     ("SELECT * FROM parcels WHERE NOT (id > 10 OR status = 'lost')", 100),
     ("SELECT * FROM parcels WHERE ctid IN (SELECT ctid FROM parcels WHERE receiver = 7)", 100),
     (

@@ -7,6 +7,8 @@ import Values
 /// One run of a loop's inner plan, with the rows that it has found. All outer rows with the same parameters may read it.
 final class InnerRun {
   private let wanted: Int?
+  /// The rows after which the loop's reader will probably stop.
+  private let expected: Int?
   private let open: (Demand) throws(SQLError) -> any Operator
   private var source: (any Operator)?
   private var rows: [Row] = []
@@ -22,8 +24,9 @@ final class InnerRun {
   private var obstacle: Result<Step, SQLError>?
 
   /// - Parameter wanted: it ends with so many rows.
-  init(wanted: Int?, _ open: @escaping (Demand) throws(SQLError) -> any Operator) {
+  init(wanted: Int?, expected: Int?, _ open: @escaping (Demand) throws(SQLError) -> any Operator) {
     self.wanted = wanted
+    self.expected = expected
     self.open = open
   }
 
@@ -31,14 +34,14 @@ final class InnerRun {
 
   func rows(from position: Int) -> ArraySlice<Row> { rows[(position - droppedCount)...] }
 
-  func again() -> InnerRun { InnerRun(wanted: wanted, open) }
+  func again() -> InnerRun { InnerRun(wanted: wanted, expected: expected, open) }
 
   /// - Returns: nil where it has more rows or is over, and otherwise what to wait for.
   func advance() throws(SQLError) -> Step? {
     if let step = try obstacle.take()?.get() {
       guard case .lookup(let lookup) = step, lookup.isServed else { return step }
     }
-    let own = if let source { source } else { try open(.first(wanted)) }
+    let own = if let source { source } else { try open(Demand(bound: wanted, expected: wanted ?? expected)) }
     source = own
     switch try own.next() {
     case .rows(let more):

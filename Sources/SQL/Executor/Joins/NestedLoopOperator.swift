@@ -49,6 +49,8 @@ final class NestedLoopOperator: Operator {
   private let loop: Compiled
   private let run: Run
   private let context: EvaluationContext
+  /// Set where the reader will probably stop early, and each partner makes a row.
+  private let expectedPartners: Int?
   private var stepRows: Int
   private var waiting: ArraySlice<Row> = []
   private var turns: ArraySlice<Turn> = []
@@ -64,6 +66,8 @@ final class NestedLoopOperator: Operator {
   private static let widthMax = 1_024
   /// A run that is not the first one stops with so many rows.
   private static let rowsAheadMax = 256
+  /// Most runs should end with their first read.
+  private static let partnersMin = 32
   private static let stepBytesMax = 1 << 20
 
   init(_ outer: any Operator, _ loop: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) {
@@ -71,6 +75,7 @@ final class NestedLoopOperator: Operator {
     self.loop = loop
     self.run = run
     self.context = context
+    expectedPartners = loop.plan.type.yieldsPartners ? demand.expected.map { max($0, Self.partnersMin) } : nil
     stepRows = min(max(1, demand.expected ?? .max), Batch.usualCount)
     width = min(stepRows, Self.widthMax)
     known = KnownRuns(loop.plan, run.limits)
@@ -162,7 +167,7 @@ final class NestedLoopOperator: Operator {
       run.weigh(bytes: value.heapSizeEstimate)
     }
     try run.charge(1)
-    let partners = InnerRun(wanted: loop.plan.type.partnersWanted) {
+    let partners = InnerRun(wanted: loop.plan.type.partnersWanted, expected: expectedPartners) {
       [loop, run, own = context.with(parameters: parameters)] demand throws(SQLError) in
       try loop.inner(run, own, demand)
     }

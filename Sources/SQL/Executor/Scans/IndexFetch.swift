@@ -28,11 +28,13 @@ final class IndexFetch {
   private var pending: ArraySlice<[UInt8]> = []
   /// Rows that a limit still allows.
   private var left: Int
+  /// How many rows the next read looks up. It grows while a limit is not filled.
+  private var lookupCount: Int
   private var isFinished = false
 
   private static let lookupsMax = 4096
   /// Where few rows are wanted, most entries lead to one of them.
-  private static let lookupsMin = 64
+  fileprivate static let lookupsMin = 64
 
   /// - Parameters:
   ///   - keys: the document keys of the first rows, in index order.
@@ -64,6 +66,7 @@ final class IndexFetch {
       visibleCount = nil
     }
     self.pipeline = pipeline
+    lookupCount = max(Self.lookupsMin, min(left, Self.lookupsMax))
   }
 
   var found: any Operator { AwaitedRows(rows: fetch) }
@@ -74,8 +77,9 @@ final class IndexFetch {
         guard let batch = try await entries?.next() else { break }
         pending = try table.documentKeys(batch)[...]
       }
-      let keys = Array(
-        pending.prefix(left == .max ? Self.lookupsMax : max(Self.lookupsMin, min(left, Self.lookupsMax))))
+      let keys = Array(pending.prefix(lookupCount))
+      // More locks than rows would be held to no purpose.
+      if locking == nil { lookupCount = min(4 * lookupCount, Self.lookupsMax) }
       pending = pending.dropFirst(keys.count)
       var rows = try await self.rows(at: keys)
       if rows.isEmpty { continue }
@@ -166,7 +170,10 @@ extension Executor {
     if let selection {
       // Where every entry's row passes, no more entries are wanted than rows.
       var limit: Int?
-      if case .rows(_, let rows?) = pipeline.output, path.isWholeCondition { limit = rows }
+      var expected = expected
+      if case .rows(_, let rows?) = pipeline.output {
+        if path.isWholeCondition { limit = rows } else { expected = max(rows, IndexFetch.lookupsMin) }
+      }
       var read = entryRead(path, selection, limit: limit, direction: direction)
       read.expectedRows = expected
       if expected == nil, let found = transaction.readAtOnce(read) {

@@ -8,6 +8,7 @@ extension TreeBuilder {
   func filter(_ block: inout Block, by given: [Expression]) {
     let conditions = simplified(given, in: block)
     fixSubqueries(of: conditions, in: &block)
+    fixRows(of: conditions, in: &block)
     test(conditions, in: &block)
   }
 
@@ -68,11 +69,36 @@ extension TreeBuilder {
     }
   }
 
+  /// The same for the columns of a row, as in `(at, id) < (SELECT at, id FROM t WHERE id = $1)`. The subquery runs for each column, so
+  /// it must have no choice of rows.
+  private func fixRows(of conditions: [Expression], in block: inout Block) {
+    for number in block.missingSubqueries(of: conditions) where planning.context.optimizes {
+      let subquery = block.query.subqueries[number]
+      let query = subquery.query
+      guard let comparison = subquery.comparison, query.isSingleRow, case .table = query.source,
+        case .plain(let output) = query.shape, query.limit == nil, query.offset == nil, query.distinctOn.isEmpty,
+        query.windows.isEmpty, query.subqueries.isEmpty, query.locking == nil, !query.isVolatile,
+        subquery.guards.isEmpty, !subquery.isCorrelated, block.knows(comparison), !comparison.isVolatile
+      else { continue }
+      var scalar = subquery
+      scalar.kind = .scalar
+      let values = (0..<query.visibleCount).map { place -> Expression in
+        scalar.type = output[place].type
+        return initValue(of: scalar, column: place, in: block)
+      }
+      block.values[.subquery(number)] = translated(comparison, in: block, results: values)
+    }
+  }
+
   func addInitValue(_ subquery: SubqueryPlan, as number: Int, to block: inout Block) {
-    let rows = joining(subquery, to: .oneRow, in: block, isOfCondition: false)
+    block.values[.subquery(number)] = initValue(of: subquery, in: block)
+  }
+
+  private func initValue(of subquery: SubqueryPlan, column: Int = 0, in block: Block) -> Expression {
+    let rows = joining(subquery, column: column, to: .oneRow, in: block, isOfCondition: false)
     let parameter = planning.newParameter()
     initValues.append(InitValue(parameter: parameter, rows: rows))
-    block.values[.subquery(number)] = .parameter(parameter, subquery.type)
+    return .parameter(parameter, subquery.type)
   }
 
   /// Puts some of the latest subqueries that run once above a relation, with all that read their values. The others wait for a place
@@ -128,7 +154,8 @@ extension TreeBuilder {
 
   /// A relation with the value of a subquery for each of its rows.
   private func joining(
-    _ subquery: SubqueryPlan, to left: Relation, in block: Block, isOfCondition: Bool, behind awaited: Set<Int> = []
+    _ subquery: SubqueryPlan, column: Int = 0, to left: Relation, in block: Block, isOfCondition: Bool,
+    behind awaited: Set<Int> = []
   ) -> Rows {
     if subquery.isCall {
       let column = planning.newColumn(subquery.type)
@@ -143,7 +170,7 @@ extension TreeBuilder {
       !$0.isSame(as: .constant(.bool(true), .boolean))
     }
     .reduce(nil) { before, own in before.map { own.guarded(by: $0) } ?? own }
-    var value = right.output.first ?? .constant(.null, subquery.type)
+    var value = right.output.dropFirst(column).first ?? .constant(.null, subquery.type)
     switch subquery.kind {
     case .scalar, .call: join.type = .single
     case .exists: join.type = .exists(planning.newColumn(.boolean))

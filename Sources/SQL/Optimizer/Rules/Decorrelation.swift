@@ -20,12 +20,25 @@ struct Decorrelation: RewriteRule {
     case .inner, .left: break
     case .full, .single, .exists, .array, .quantified: return relation
     }
-    guard !join.parameters.isEmpty, join.type.yieldsPartners || !join.conditions.contains(where: \.mayFail),
+    if join.parameters.isEmpty { return asInner(join, of: relation.inputs) ?? relation }
+    guard join.type.yieldsPartners || !join.conditions.contains(where: \.mayFail),
       let plain = Self.pulling(join, outOf: right)
     else { return relation }
     join.conditions += plain.conditions
     join.parameters = []
-    return Relation(.join(join), [relation.inputs[0], plain.relation])
+    let sides = [relation.inputs[0], plain.relation]
+    return asInner(join, of: sides) ?? Relation(.join(join), sides)
+  }
+
+  /// A semi join in which no row has a second partner is an inner join, whose relations may come in any order.
+  private func asInner(_ given: Relation.Join, of sides: [Relation]) -> Relation? {
+    guard case .semi = given.type, given.premise == nil, !sides[0].isSorted, !sides.contains(where: \.isVolatile),
+      !given.conditions.contains(where: \.mayFail),
+      sides[1].hasOneRowAtMost(where: given.conditions, in: planning.catalog)
+    else { return nil }
+    var join = given
+    join.type = .inner
+    return Relation(.join(join), sides)
   }
 
   /// A relation that has a row if this one has.

@@ -140,7 +140,10 @@ struct FilterPushdown: RewriteRule {
       join.conditions = (join.conditions + conditions).strengthened(for: [leftIDs, rightIDs])
       toLeft = take(leftIDs)
       toRight = take(rightIDs)
-    case .full: above = conditions
+    case .full:
+      above = conditions
+      let implied = conditions.flatMap(join.sides)
+      (toLeft, toRight) = implied.divided { $0.reads(only: leftIDs) }
     case .left, .anti, .semi, .single, .exists, .array, .quantified:
       (toLeft, above) = conditions.divided { $0.reads(only: leftIDs) }
       // A condition of the join decides about partners, not about the left side's rows.
@@ -178,6 +181,16 @@ extension Expression {
 }
 
 extension Relation.Join {
+  /// Of a full join by `a = b`, as USING makes it: `a = 1` and `b = 1` for the condition `COALESCE(a, b) = 1`.
+  fileprivate func sides(of condition: Expression) -> [Expression] {
+    guard condition.isEquality, case .coalesce(let merged, _) = condition.operands[0], merged.count == 2,
+      case .column(let a, _) = merged[0], case .column(let b, _) = merged[1],
+      conditions.contains(where: { $0.equalColumns.map { Set([$0, $1]) } == [a, b] })
+    else { return [] }
+    let own = merged.map { side in condition.mapOperands { $0.readsColumns ? side : $0 } }
+    return condition.operands[1].readsColumns || own.contains(where: { $0.fixedColumn == nil }) ? [] : own
+  }
+
   /// Of a left join: whether a condition holds for just the rows without a partner.
   fileprivate func lacksPartner(where condition: Expression, _ right: Relation) -> Bool {
     guard case .isNull(.column(let id, _)) = condition, right.ids.contains(id), !right.isVolatile,

@@ -51,27 +51,8 @@ struct Pruning: RewriteRule {
     case .single, .exists, .array, .quantified: return true
     case .inner, .full, .semi, .anti: return false
     case .left:
-      // For the right side, the left row's columns are fixed values.
-      let conditions = join.conditions.map { condition in
-        condition.replacing { node in
-          guard case .column(let id, let type) = node, !right.ids.contains(id) else { return nil }
-          return .parameter(0, type)
-        }
-      }
-      return !conditions.contains(where: \.isVolatile) && hasOneRowAtMost(right, where: conditions)
-    }
-  }
-
-  private func hasOneRowAtMost(_ relation: Relation, where conditions: [Expression]) -> Bool {
-    let fixed = conditions.compactMap(\.fixedColumn)
-    switch relation.operation {
-    case .scan(var scan):
-      scan.conditions += conditions
-      return scan.findsOneRow(in: planning.catalog)
-    case .group(let group): return group.sets == nil && group.keys.allSatisfy { fixed.contains($0.column.id) }
-    case .unique(let columns): return columns.allSatisfy(fixed.contains)
-    case .compute, .filter, .barrier, .sort, .limit, .window: return hasOneRowAtMost(relation.input, where: conditions)
-    default: return false
+      return !join.conditions.contains(where: \.isVolatile)
+        && right.hasOneRowAtMost(where: join.conditions, in: planning.catalog)
     }
   }
 }

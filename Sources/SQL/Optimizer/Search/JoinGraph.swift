@@ -259,7 +259,10 @@ struct JoinGraph {
     guard step.join.parameters.isEmpty else { return 0.5 }
     let unit = units[step.unit]
     let keys = step.join.conditions.compactMap { JoinKey($0, isOfRight: unit.relation.ids.contains) }
-    let shares = keys.map { min(distinctCount(of: $0.right), unit.rows) / distinctCount(of: $0.left) }
+    let shares = keys.map { key in
+      let even = min(distinctCount(of: key.right), unit.rows) / distinctCount(of: key.left)
+      return max(even, sharedValues(of: key)?.matched(among: unit.rows) ?? 0)
+    }
     return min(keys.count == step.join.conditions.count ? 1 : 0.5, partners, shares.min() ?? 1)
   }
 
@@ -284,9 +287,15 @@ struct JoinGraph {
         keys.append(key)
       }
     }
+    var least = 1.0
     for key in keys {
-      equal /= max(
-        distinctCount(of: key.left, isFiltered: hasFixedKey), distinctCount(of: key.right, isFiltered: hasFixedKey))
+      let even =
+        1
+        / max(
+          distinctCount(of: key.left, isFiltered: hasFixedKey), distinctCount(of: key.right, isFiltered: hasFixedKey))
+      let part = sharedValues(of: key)?.pairs(otherwise: even) ?? even
+      equal *= part
+      least = min(least, part)
       partners.append(mask(of: key.left.columnsUsed))
     }
     // The columns of a key depend on one another: the whole key finds one row.
@@ -299,12 +308,30 @@ struct JoinGraph {
         Set(partners).count == 1
         ? units[partners[0].trailingZeroBitCount].storedRows
         : owners.map { units[$0].storedRows }.max() ?? own.storedRows
-      equal = max(equal, 1 / max(1, min(own.storedRows, stored)))
+      // The smaller of two tables has all keys. A list or a subquery has only some.
+      let areTables = (partners.map(\.trailingZeroBitCount) + [number]).allSatisfy {
+        units.indices.contains($0) && units[$0].relation.scannedTable != nil
+      }
+      let keyCount = areTables ? min(own.storedRows, stored) : max(own.storedRows, stored)
+      equal = min(least, max(equal, 1 / max(1, keyCount)))
     }
     // Two bounds from one row are a range.
     let bounds = others.filter { Comparison.isBound($0) && !$0.reads(only: own.relation.ids) }
     let range = bounds.count > 1 ? Selectivity.equality / planning.selectivity.fraction(of: bounds) : 1
     return equal * min(1, range * planning.selectivity.fraction(of: others))
+  }
+
+  /// Nil unless both sides are columns of tables whose conditions leave these columns alone.
+  private func sharedValues(of key: JoinKey) -> SharedValues? {
+    var columns: [(id: Int, distinctCount: Double?)] = []
+    for side in [key.left, key.right] {
+      guard let id = side.plainColumn, let unit = unitOfColumn[id].map({ units[$0] }),
+        let scan = unit.relation.scannedTable, !scan.conditions.contains(where: { $0.columnsUsed.contains(id) })
+      else { return nil }
+      columns.append((id, unit.distinct == nil ? nil : distinctCount(of: side, isFiltered: true)))
+    }
+    return planning.sharedValues(of: columns[0].id, columns[1].id)?
+      .limited(leftCount: columns[0].distinctCount, rightCount: columns[1].distinctCount)
   }
 
   /// - Parameter isFiltered: whether to count only among the rows that pass the conditions of the value's unit.

@@ -5,12 +5,15 @@ import Values
 /// Finds the order of the joins of a graph, and the method of each.
 ///
 /// For each set of units the cheapest way to it is kept, from the smallest sets to all (Selinger et al. 1979). With more than
-/// `exhaustiveMax` units, the next one is always the cheapest step. Only a nested loop keeps the order of its rows.
+/// `exhaustiveMax` units, the next one is always the cheapest step. Only a nested loop keeps the order of its rows: that of its first
+/// unit, or behind a single row that of its second.
 final class JoinSearch {
   private enum Method {
     case first(Path)
     case hash(PlanNode, HashJoin, then: [[Relation.Computed]])
     case loop(PlanNode, NestedLoop)
+    /// A loop for one row, whose inner side has the goal's order.
+    case orderedLoop(Path, NestedLoop)
   }
 
   /// A set of units, joined.
@@ -67,9 +70,10 @@ final class JoinSearch {
   func best() -> Path? {
     let all = graph.units.indices
     var level = (graph.isFixed || graph.isSorted ? [0] : Array(all)).compactMap(first)
-    for _ in all.dropFirst() {
+    let behindOneRow = goal.order.isEmpty || graph.isFixed || graph.isSorted ? [] : all.flatMap(waysBehindOneRow)
+    for count in all.dropFirst() {
       if graph.units.count > Self.exhaustiveMax { level = level.min { rank($0) < rank($1) }.map { [$0] } ?? [] }
-      var next: [JoinGraph.Units: Way] = [:]
+      var next = Dictionary((count == 1 ? behindOneRow : []).map { ($0.set, $0) }) { cost($0) <= cost($1) ? $0 : $1 }
       for way in level {
         let steps = all.filter { way.set & 1 << $0 == 0 }.compactMap { graph.step(adding: $0, to: way.set) }
         let connected = steps.filter(\.isConnected)
@@ -127,7 +131,33 @@ final class JoinSearch {
     var found: [(method: Method, estimate: Estimate)] = []
     if goal.order.isEmpty, let hash = hashJoin(from: way, by: step, rows: rows.joined) { found.append(hash) }
     if let loop = nestedLoop(from: way, by: step, rows: rows.joined, isOptional: !found.isEmpty) { found.append(loop) }
+    // One look-up by its keys costs little more than a scan at worst, whatever share of the rows the estimate has guessed.
+    if way.rows <= 1, found.count == 2, case .hash(_, let join, _) = found[0].method, join.keys.isEmpty,
+      case .loop(let inner, let loop) = found[1].method, !loop.parameters.isEmpty, planning.penalty(.nestedLoop) == 0,
+      let scan = inner.scan, case .table(let table, let keys) = scan.access, !keys.isWhole(of: table)
+    {
+      found.removeFirst()
+    }
     return found.map { Way(way, step, $0.method, $0.estimate, rows: rows.passing) }
+  }
+
+  /// The ways that begin with a unit of one row, and take their order from the next unit.
+  private func waysBehindOneRow(_ number: Int) -> [Way] {
+    guard graph.units[number].rows <= 1, goal.share < 1, let start = graph.step(adding: number, to: 0),
+      start.relation.hasOneRowAtMost(in: planning.catalog), !start.relation.isVolatile
+    else { return [] }
+    let first = search.plan(start.relation, goal.all(columns(of: number)))
+    let before = Way(nil, start, .first(Path(node: first)), first.estimate, rows: 1)
+    return graph.units.indices.compactMap { other in
+      guard other != number, let step = graph.step(adding: other, to: before.set), step.isConnected,
+        !step.join.isOfSubquery, !step.relation.isVolatile, let order = goal.ordered(within: step.relation.ids)?.order,
+        case (let inner?, let loop) = self.loop(for: step, isOften: false, order: order)
+      else { return nil }
+      let rows = graph.rows(after: step, of: 1)
+      let wait = first.estimate.total + (goal.isRepeated ? 0 : Cost.read) + planning.penalty(.nestedLoop)
+      let estimate = inner.node.estimate.streamed(adding: rows.joined * Cost.looped, rows: rows.joined)
+      return Way(before, step, .orderedLoop(inner, loop), estimate.delayed(by: wait), rows: rows.passing)
+    }
   }
 
   // MARK: Hash joins
@@ -231,7 +261,8 @@ final class JoinSearch {
     let key = StepKey(relation: ObjectIdentifier(step.relation), tested: step.tested, isOften: isOften)
     if loops[key] == nil {
       guard !isOptional || planning.mayCompare() else { return nil }
-      loops[key] = loop(for: step, isOften: isOften)
+      let (inner, loop) = self.loop(for: step, isOften: isOften)
+      loops[key] = inner.map { ($0.node, loop) }
     }
     guard let (inner, loop) = loops[key] else { return nil }
     var runs = way.rows
@@ -260,7 +291,9 @@ final class JoinSearch {
   }
 
   /// The right side with the join's conditions, in which the left row's columns are parameters.
-  private func loop(for step: JoinGraph.Step, isOften: Bool) -> (inner: PlanNode, loop: NestedLoop) {
+  /// - Returns: no path where none has the order.
+  private func loop(for step: JoinGraph.Step, isOften: Bool, order: [OrderKey] = []) -> (inner: Path?, loop: NestedLoop)
+  {
     var loop = NestedLoop(step.join.type, step.join.parameters, premise: step.join.premise)
     let conditions = step.join.conditions.map { condition in
       condition.replacing { node in
@@ -281,7 +314,12 @@ final class JoinSearch {
     if let wanted = loop.type.partnersWanted {
       own.share = min(0.99, Search.orderRisk * Double(wanted) / search.estimator.rows(of: relation))
     }
-    let inner = step.join.element.map { search.plan(relation, yielding: [$0], own) } ?? search.plan(relation, own)
+    if !order.isEmpty {
+      own.order = order
+      own.share = goal.share
+    }
+    let inner =
+      step.join.element.map { Path(node: search.plan(relation, yielding: [$0], own)) } ?? search.any(relation, own)
     if case .quantified(_, let comparison, isAll: false) = loop.type, loop.parameters.isEmpty {
       loop.key = JoinKey(comparison, isOfRight: step.relation.ids.contains)
     }
@@ -317,6 +355,11 @@ final class JoinSearch {
       path = joined(
         .nestedLoop(loop), inner, loop.type, reading: PlanNode(.nestedLoop(loop), columns: []).expressions, for: tested)
       if planning.context.optimizes { path.node = path.node.asExpansion ?? path.node }
+    case .orderedLoop(let inner, let loop):
+      path = joined(
+        .nestedLoop(loop), inner.node, loop.type, reading: PlanNode(.nestedLoop(loop), columns: []).expressions,
+        for: tested)
+      path.sortedCount = inner.sortedCount
     case .hash(let right, let join, let computed):
       let wanted = tested.union(computed.joined().map(\.value).columnsUsed)
       path = joined(

@@ -67,7 +67,9 @@ struct TableAccess {
       return single
     }
     let unions = [conditions, byPartition].flatMap { all in all.indices.compactMap { union(at: $0, of: all, goal) } }
-    return cheapest([single].compactMap { $0 } + unions, goal)
+    let ranges = conditions.flatMap { condition in table.indexes.compactMap { self.ranges(of: condition, in: $0, goal) }
+    }
+    return cheapest([single].compactMap { $0 } + ranges + unions, goal)
   }
 
   /// The way to the rows whose keys a search for neighbours proposes.
@@ -348,6 +350,36 @@ struct TableAccess {
     first.others = paths.dropFirst().map { .index($0) } + keys.map { .keys($0) }
     first.isWholeCondition = false
     return gathering(first, entries: entries, seeks: 3 * Double(ways.count), goal)
+  }
+
+  /// The rows of an OR by one read of an index, with a range for each branch, as for `(a, b) IN (…)`. Nil for any other condition, and
+  /// where the index does not serve each branch.
+  private func ranges(of condition: Expression, in index: IndexDescriptor, _ goal: Goal) -> Way? {
+    guard case .or = condition, !condition.isVolatile, case let branches = condition.disjuncts,
+      branches.count <= Self.branchesOfKeysMax, !index.isInverted, catalog.canRead(index),
+      let relation = catalog.tables[index.relation], table.index(index, hasRowsOf: conditions)
+    else { return nil }
+    let translation = IndexTranslation(index, of: table)
+    let common = conditions.filter { if case .or = $0 { false } else { !$0.isLarger(than: 100) } }
+    var keys = KeyPlan.whole
+    var sampled: [Double] = []
+    for branch in branches {
+      let own = branch.conjuncts.filter { translation($0) != nil }
+      let tested = own + common.filter { translation($0) != nil }
+      let (found, _, used) = KeyPlanner(table: relation).plan(conjuncts: tested.compactMap { translation($0) })
+      guard used.contains(where: own.indices.contains), !found.isWhole(of: table) else { return nil }
+      keys.alternatives.append(found)
+      if sampled.count < Self.branchesMax { sampled.append(selectivity.fraction(of: used.sorted().map { tested[$0] })) }
+    }
+    let entries = facts.rowCount * min(1, sampled.reduce(0, +) * Double(branches.count) / Double(sampled.count))
+    let path = IndexPath(
+      table: table, index: index, relation: relation, keys: keys,
+      entryFilter: .conjunction(conditions.compactMap { translation($0) }), isWholeCondition: false)
+    let work = entries * (Cost.scanned + Cost.fetch + Cost.of(written)) + rows * Cost.row
+    let before = Cost.repeatedRead + distance(of: [relation, table], goal) + planning.penalty(.indexScan)
+    return Way(
+      access: .index(path), filter: .conjunction(written), rowsLookedAt: entries,
+      estimate: estimate(seeks: Double(branches.count), work: work, goal).delayed(by: before), isWhole: false)
   }
 
   private func byKeys(_ alternatives: [KeyPlan], lookedAt: Double, filter: [Expression], _ goal: Goal) -> Way {
