@@ -47,7 +47,7 @@ package struct PlanSettings: Equatable, Sendable {
     disabledMethods = Set(Method.allCases.filter { value($0.rawValue) == "off" })
     cacheMode = CacheMode(rawValue: value("plan_cache_mode")) ?? .auto
     prunesPartitions = value("enable_partition_pruning") != "off"
-    forcesExchange = value("force_parallel_mode") != "off"
+    forcesExchange = ["on", "regress"].contains(value("force_parallel_mode"))
     disabledRule = Rule(rawValue: value("apus.disabled_rule"))
   }
 }

@@ -25,6 +25,7 @@ enum PostgresSettings {
           SettingDefinition(
             name: parts[0], kind: kind, initial: parts[1], category: "Compatibility",
             summary: PlanSettings.Method(rawValue: parts[0]) == nil
+              && !["enable_partition_pruning", "force_parallel_mode"].contains(parts[0])
               ? "Tunes PostgreSQL, and has no effect in Apus." : "Enables the optimizer's use of this kind of plan."))
       }
     }
