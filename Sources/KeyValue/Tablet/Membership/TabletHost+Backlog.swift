@@ -112,13 +112,15 @@ extension TabletHost {
     for replica in keeping.sorted(by: { $0.id < $1.id }) {
       trimBacklog(of: replica)
       guard let oldest = replica.backlog.files.first else { continue }
+      // The store's size lacks the entries of a flush that is under way.
+      let bytes = replica.backlog.byteCount - (replica.isFlushing ? replica.backlog.files.last?.byteCount ?? 0 : 0)
       if isDiskFull {
         giveUpBacklog(of: replica, because: "the disk is full")
       } else if inUse.contains(replica.id) {
         continue
       } else if environment.clock.latest().microseconds >= oldest.created + settings.backlogNanoseconds / 1_000 {
         giveUpBacklog(of: replica, because: "a member has been behind for too long")
-      } else if replica.backlog.byteCount > max(settings.backlogBytesMin, replica.store?.approximateSize ?? 0) {
+      } else if bytes > max(settings.backlogBytesMin, replica.store?.approximateSize ?? 0) {
         giveUpBacklog(of: replica, because: "a checkpoint is smaller")
       }
     }
