@@ -46,6 +46,8 @@ package actor CatalogService {
   /// Tablets that are to take over others, and those that were taken over.
   private var merging = TabletAges()
   private var merged = TabletAges()
+  /// The tablets that no relation uses any more, as of a version of the catalog.
+  private var unused: (version: UInt64, tablets: [TabletDescriptor]) = (0, [])
   /// The version of the catalog in which no relation had to leave a shared tablet, or lacked a bound of its colocation group.
   private var arrangedVersion: UInt64 = 0
   var sequences = SequenceQueues()
@@ -383,7 +385,9 @@ package actor CatalogService {
   }
 
   private func removeTablets(_ isDrained: @Sendable (TabletID) async -> Bool) async {
-    let all = box.current.tablets.values.filter { !box.current.isCurrent($0) }
+    let seen = box.current
+    if seen.version != unused.version { unused = (seen.version, seen.tablets.values.filter { !seen.isCurrent($0) }) }
+    let all = unused.tablets
     let old = merged.olderThan(
       Self.mergedLifetime, among: all.filter(\.isMerged).map(\.id), now: clock.monotonicNanoseconds())
     let kept = all.isEmpty ? [] : box.current.droppedTabletsToKeep(crampedNodes: host.neededHistory.crampedNodes)
