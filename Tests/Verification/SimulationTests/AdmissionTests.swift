@@ -3,6 +3,7 @@ import RedisWire
 import Runtime
 import SQL
 import Scheduling
+import Schema
 import Simulation
 import Tablet
 import Testing
@@ -138,17 +139,24 @@ struct AdmissionTests {
   @Test("refuses Redis commands that wait for a slow leader, where each database has a queue")
   func redisFloodThroughPeer() throws {
     let scene = try Scene(seed: 7, queueLengthMax: 20)
-    let gateway = scene.leader % 3 + 1
-    let first = Flood(of: 1, .redis(["INCR", "n"]), at: gateway, of: scene.cluster)
+    let first = Flood(of: 1, .redis(["INCR", "n"]), at: 1, of: scene.cluster)
     scene.cluster.world.run(until: { first.tally.answered > 0 }, limitNanoseconds: 60_000_000_000)
     let earlier = scene.end(first).answered
     scene.cluster.advance(seconds: 5)
-    scene.cluster.world.starve(scene.leader, jobNanoseconds: 20_000_000)
+    let leader = try scene.cluster.run(on: 1) { core in
+      let catalog = core.catalog.current
+      let table = try #require(catalog.table(schema: "kv0", name: "data"))
+      let leaders = await core.gateway.leaders()
+      return Int(try #require(leaders[catalog.parts(of: table)[0].tablet.id]).rawValue)
+    }
+    let gateway = leader % 3 + 1
+    scene.cluster.world.starve(leader, jobNanoseconds: 50_000_000)
     let flood = Flood(of: 100, .redis(["INCR", "n"]), at: gateway, of: scene.cluster)
-    scene.cluster.world.run(until: { flood.tally.refused > 0 }, limitNanoseconds: 5_000_000_000)
+    scene.cluster.world.run(until: { flood.tally.refused > 0 }, limitNanoseconds: 2_000_000_000)
+    scene.cluster.world.starve(leader, jobNanoseconds: 0)
     let tally = scene.end(flood)
     #expect(tally.refused > 0)
-    let counts = scene.cluster.registry.core(of: scene.leader)?.scheduler.counts
+    let counts = scene.cluster.registry.core(of: leader)?.scheduler.counts
     #expect(counts?[.peers(DatabaseTag(ofRedis: 0))] != nil)
     let replies = try scene.cluster.run(on: gateway) { [registry = scene.cluster.registry] core in
       try await registry.front(of: core)?.execute([["INCRBY", "n", "0"]])

@@ -68,7 +68,7 @@ struct BulkWriteTests {
     try run("CREATE TABLE s (k int PRIMARY KEY, v int) SPLIT AT VALUES ((10), (20), (30))")
     try run("INSERT INTO s SELECT g * 7 % 40, g FROM generate_series(1, 40) g")
     try watch.settle()
-    cluster.world.faults.set("build a small index at the leaders", probability: 1)
+    cluster.world.faults.set("build a small index at the leaders", probability: 0.999_999)
   }
 
   private func expectEntriesOfAllRows(on node: Int = 1) throws {

@@ -56,7 +56,9 @@ extension SQLSession {
     switch kind {
     case .select, .insert, .update, .delete:
       let hasBegun = transaction.map { $0.hasQueried || $0.data != nil } ?? false
-      return AdmissionPass(admission.tag, hasBegun || !advisoryLocks.isEmpty ? .continuing : .new)
+      // No client retries for a subscription or for the console.
+      let isSpared = hasBegun || !advisoryLocks.isEmpty || facts.isSubscriber || facts.isObserver
+      return AdmissionPass(admission.tag, isSpared ? .continuing : .new)
     case .copy, .transaction, .schema, .other: return AdmissionPass(admission.tag, .continuing)
     }
   }
