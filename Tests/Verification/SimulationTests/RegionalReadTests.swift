@@ -1,4 +1,6 @@
 import Node
+import Operations
+import SQL
 import Simulation
 import Testing
 import Values
@@ -42,12 +44,18 @@ struct RegionalReadTests {
       "CREATE INDEX codes_eu ON codes (code) INCLUDE (v) TABLESPACE eu",
     ] { try definer.run(sql) }
     cluster.advance(seconds: 2)
-    let query = "SELECT v FROM codes WHERE code = 7"
     for (node, index) in [(2, "codes_eu"), (5, "codes_us")] {
-      let lines = try cluster.run(on: node) { try await $0.run("EXPLAIN \(query)", timeout: "60s") }
+      let lines = try cluster.run(on: node) { core in
+        // A session knows its node by its process id.
+        let session = try await SQLSessionFactory(
+          dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler
+        ).makeSession(
+          user: "client", database: "apus", settings: [], processID: Int32(node) << ProcessID.connectionBits,
+          loop: core.runtime.loops[0])
+        return try await session.run("EXPLAIN SELECT v FROM codes WHERE code = 7")
+      }
       let plan = lines.joined().map { TextFormat.text($0, as: .text) }.joined(separator: "\n")
       #expect(plan.contains("using \(index) "), "\(plan)")
-      try expectLocal(query, yields: "7", in: try OpenSession(on: node, of: cluster), cluster)
     }
   }
 

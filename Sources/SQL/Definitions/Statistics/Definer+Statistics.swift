@@ -25,6 +25,8 @@ extension Definer {
     }
     var builder = StatisticsBuilder(on: table, context)
     do { try builder.add(syntax) } catch { throw error.located(in: sourceText) }
+    // An object changes no result, so it is no reason to end a migration.
+    if let refusal = builder.refusal { return try await noticeNotKept("for this expression: \(refusal.message)") }
     let plain = syntax.names.last ?? catalog.derivedName(of: builder.object, on: table)
     try await changes.change(.createObject(TableDescriptor(builder.auxiliary(named: plain), schema: schema)))
   }

@@ -14,6 +14,8 @@ struct StatisticsBuilder {
   private(set) var object: StatisticsObject
   /// Its table, and the functions and types of its expressions.
   private var needs: [TableID]
+  /// Set where an expression has something that only PostgreSQL can compute.
+  private(set) var refusal: SQLError?
 
   init(on table: TableDescriptor, _ context: BindingContext) {
     var shape = context.catalog.shape(of: table)
@@ -50,8 +52,12 @@ struct StatisticsBuilder {
     for subject in syntax.subjects {
       if case .column(let names, _) = subject, names.count == 1 {
         try add(column: names[0])
-      } else {
-        try add(expression: subject)
+        continue
+      }
+      try SystemColumns.requireNone(in: subject, over: shape)
+      do throws(SQLError) { try add(expression: subject) } catch {
+        guard error.state == .featureNotSupported else { throw error }
+        return refusal = error
       }
     }
     if let name = syntax.kinds.first(where: { StatisticsObject.Kind(rawValue: $0) == nil }) {
@@ -88,7 +94,6 @@ struct StatisticsBuilder {
   }
 
   private mutating func add(expression syntax: ExpressionSyntax) throws(SQLError) {
-    try SystemColumns.requireNone(in: syntax, over: shape)
     var binder = try ExpressionBinder(over: shape, clause: "statistics expressions", context)
     binder.storesRoutines = true
     let bound = try binder.bind(syntax)

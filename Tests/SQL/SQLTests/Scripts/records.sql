@@ -218,31 +218,54 @@ POSITION: 8
 # Errors call a composite type by its name.
 CREATE TYPE named_pair AS (a int, b int);
 ----
+CREATE TYPE
 
 SELECT WHERE (1, 2)::named_pair;
 ----
+ERROR: 42804: argument of WHERE must be type boolean, not type named_pair
+POSITION: 20
 
 SELECT ((1, 2)::named_pair)[1];
 ----
+ERROR: 42804: cannot subscript type named_pair because it does not support subscripting
+POSITION: 15
 
 SELECT no_such_function((1, 2)::named_pair);
 ----
+ERROR: 42883: function no_such_function(named_pair) does not exist
+POSITION: 8
+HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 SELECT lower((1, 2)::named_pair);
 ----
+ERROR: 42883: function lower(named_pair) does not exist
+POSITION: 8
+HINT: No function matches the given name and argument types. You might need to add explicit type casts.
 
 SELECT (1, 2)::named_pair + 1;
 ----
+ERROR: 42883: operator does not exist: named_pair + integer
+POSITION: 27
+HINT: No operator matches the given name and argument types. You might need to add explicit type casts.
 
 SELECT (1, 2)::named_pair::int;
 ----
+ERROR: 42846: cannot cast type named_pair to integer
+POSITION: 26
 
 SELECT coalesce((1, 2)::named_pair, 1);
 ----
+ERROR: 42804: COALESCE types named_pair and integer cannot be matched
+POSITION: 37
 
 CREATE FUNCTION not_a_pair() RETURNS int LANGUAGE sql AS 'SELECT (1, 2)::named_pair';
 ----
+ERROR: 42P13: return type mismatch in function declared to return integer
+DETAIL: Actual return type is named_pair.
 
 CREATE TABLE not_pairs (n int DEFAULT (1, 2)::named_pair);
 ----
+ERROR: 42804: column "n" is of type integer but default expression is of type named_pair
+POSITION: 39
+HINT: You will need to rewrite or cast the expression.
 

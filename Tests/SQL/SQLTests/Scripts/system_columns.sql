@@ -139,7 +139,12 @@ SELECT 1
 
 SELECT (SELECT h.tableoid::regclass), (SELECT g.tableoid) IS NULL AS absent FROM outer_rows h LEFT JOIN outer_rows g ON false;
 ----
+tableoid:regclass|absent:boolean
+outer_rows|t
+SELECT 1
 
 SELECT (SELECT h.tableoid FROM (SELECT 1) h) FROM outer_rows h;
 ----
+ERROR: 42703: column h.tableoid does not exist
+POSITION: 16
 

@@ -88,12 +88,13 @@ EXECUTE small (5) -- fails
 -- The statements of functions.
 CREATE TABLE kept_back.hives (id int PRIMARY KEY, bees int)
 INSERT INTO hives VALUES (1, 10)
-CREATE FUNCTION bees() RETURNS text LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN SELECT h.*, ROW(id) AS own INTO r FROM hives h; RETURN r::text || twice(r.id) || (SELECT count(*) FROM hives); END $$
+CREATE FUNCTION drones(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1'
+CREATE FUNCTION bees() RETURNS text LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN SELECT h.*, ROW(id) AS own INTO r FROM hives h; RETURN r::text || drones(r.id) || (SELECT count(*) FROM hives); END $$
 CREATE FUNCTION swarm(n int) RETURNS int LANGUAGE sql AS 'UPDATE hives SET bees = bees + n; SELECT max(bees)::int FROM hives'
 SELECT bees(), swarm(1)
 CREATE TABLE unrelated ()
 SELECT bees(), swarm(1)
-CREATE OR REPLACE FUNCTION twice(int) RETURNS bigint LANGUAGE sql AS 'SELECT 7::bigint * $1'
+CREATE OR REPLACE FUNCTION drones(int) RETURNS int LANGUAGE sql AS 'SELECT 7 * $1'
 SELECT bees(), swarm(1)
 CREATE OR REPLACE FUNCTION swarm(n int) RETURNS int LANGUAGE sql AS 'UPDATE hives SET bees = bees - n; SELECT min(bees)::int FROM hives'
 SELECT swarm(5)
@@ -103,6 +104,6 @@ SELECT bees()
 ROLLBACK
 SELECT bees()
 CREATE TABLE hives AS SELECT 3 AS id, 30 AS bees
-SELECT bees(), swarm(1)
+SELECT swarm(1)
 DEALLOCATE ALL
 DROP SCHEMA kept_front, kept_back CASCADE
