@@ -5,11 +5,13 @@ import Values
 
 /// Set in the version of statistics that have expressions, dependencies or groups behind their columns.
 private let derivedFlag: UInt8 = 0x80
+/// Set beside it where they have groups.
+private let groupsFlag: UInt8 = 0x40
 
 extension ByteWriter {
   package mutating func write(_ statistics: TableStatistics) {
     let hasDerived = !statistics.expressions.isEmpty || !statistics.dependencies.isEmpty || !statistics.groups.isEmpty
-    write(SchemaFormat.version | (hasDerived ? derivedFlag : 0))
+    write(SchemaFormat.version | (hasDerived ? derivedFlag : 0) | (statistics.groups.isEmpty ? 0 : groupsFlag))
     write(statistics.storage)
     write(statistics.rowCount)
     writeArray(statistics.columns.sorted { $0.key < $1.key }) { writer, column in
@@ -32,6 +34,7 @@ extension ByteWriter {
       writer.writeVarint(UInt64(own.determining))
       writer.write(own.degree)
     }
+    if statistics.groups.isEmpty { return }
     writeArray(statistics.groups) { writer, own in
       writer.writeArray(own.columns) { $0.writeVarint(UInt64($1)) }
       writer.write(own.distinctCount)
@@ -54,7 +57,7 @@ extension ByteWriter {
 extension ByteReader {
   package mutating func readTableStatistics() throws(CodingError) -> TableStatistics {
     let version = try readByte()
-    guard version & ~derivedFlag == SchemaFormat.version else {
+    guard version & ~(derivedFlag | groupsFlag) == SchemaFormat.version else {
       throw .malformed(what: "format version of table statistics")
     }
     var statistics = TableStatistics(storage: try readStorageID(), rowCount: try readFigure(), columns: [:])
@@ -67,6 +70,7 @@ extension ByteReader {
     statistics.dependencies = try readArray { reader throws(CodingError) in
       ColumnDependency(of: try reader.readNarrow(), on: try reader.readNarrow(), degree: try reader.readFigure())
     }
+    guard version & groupsFlag != 0 else { return statistics }
     statistics.groups = try readArray { reader throws(CodingError) in
       let columns = try reader.readArray { reader throws(CodingError) -> UInt16 in try reader.readNarrow() }
       return ColumnGroup(columns, distinctCount: try reader.readFigure())

@@ -154,6 +154,10 @@ extension Sample {
       ("spent token", .spentToken(7, by: [1, 2])), ("backup note", .note(.status, [1, 2])),
       ("tablet that awaits a link", .tablet(linking)),
       ("derived statistics", .statistics(plain.id, derivedStatistics(of: plain, column))),
+      (
+        "statistics of a group",
+        .statistics(plain.id, derivedStatistics(of: plain, column, groups: [ColumnGroup([1, 2], distinctCount: 40)]))
+      ),
       ("statistics object", .table(statisticsObject(on: plain))),
     ]
   }
@@ -170,7 +174,9 @@ extension Sample {
     return object
   }
 
-  private static func derivedStatistics(of table: TableDescriptor, _ column: ColumnStatistics) -> TableStatistics {
+  private static func derivedStatistics(
+    of table: TableDescriptor, _ column: ColumnStatistics, groups: [ColumnGroup] = []
+  ) -> TableStatistics {
     var described = ExpressionStatistics(.column(0, .int4), values: column)
     described.termKind = .elements
     described.terms = [[1, 2]: 0.5, [3]: 0.25]
@@ -178,7 +184,7 @@ extension Sample {
     var statistics = TableStatistics(storage: table.storage, rowCount: 100, columns: [1: column])
     statistics.expressions = [described]
     statistics.dependencies = [ColumnDependency(of: 2, on: 1, degree: 0.75)]
-    statistics.groups = [ColumnGroup([1, 2], distinctCount: 40)]
+    statistics.groups = groups
     return statistics
   }
 }

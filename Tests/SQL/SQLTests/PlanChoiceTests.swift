@@ -37,7 +37,7 @@ import Testing
     ("SELECT (SELECT id FROM users o WHERE o.name = u.name ORDER BY -id LIMIT 1) FROM users u", 400),
     ("SELECT * FROM parcels JOIN (VALUES (41, 20), (43, 21)) v (receiver, weight) USING (receiver, weight)", 20),
     (
-      "SELECT * FROM parcels WHERE (receiver, id) IN (\((1...300).map { "(\($0), \($0 * 9))" }.joined(separator: ", ")))",
+      "SELECT * FROM parcels WHERE (receiver, id) IN (\((1...300).map { "(\($0 % 200 + 1), \($0 * 11))" }.joined(separator: ", ")))",
       100
     ),
     ("SELECT * FROM parcels WHERE weight < 3 OR weight > 797", 30),
