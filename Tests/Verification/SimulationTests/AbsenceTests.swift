@@ -228,7 +228,8 @@ struct AbsenceTests {
   @Test("gets a checkpoint where that is smaller than what it has missed")
   func tooLarge() throws {
     var scene = try Scene(seed: 1) { settings in
-      settings.backlogBytesMin = 0
+      // The entry of an election in an empty tablet is not what counts here.
+      settings.backlogBytesMin = 1 << 10
       settings.historyMicroseconds = 1_000_000
       settings.garbageBytesMin = 1
       settings.tabletMemtableBytesMax = 1
