@@ -273,7 +273,12 @@ extension Sample {
     var filled = IndexShare.Outcome(isFilled: .success(true))
     filled.rowsRead = 3
     filled.rowsWritten = 4
+    var part = QueryPart(plan: [1, 2], arguments: PlanArguments(parameters: [.int4(3)], session: nil), hashes: 4..<5)
+    part.rowsMax = 6
+    part.memoryBytesMax = 7
+    part.database = "d"
     return try [
+      Sample("query part", part, write: { $1.write(to: &$0) }, read: { try QueryPart(from: &$0) }),
       Sample("index share", share, write: { $1.write(to: &$0) }, read: { try IndexShare(from: &$0) }),
       Sample("filled index share", filled, write: { $1.write(to: &$0) }, read: { try IndexShare.Outcome(from: &$0) }),
       Sample("queue report", queue, write: { $1.write(to: &$0) }, read: { try QueueReport(from: &$0) }),
