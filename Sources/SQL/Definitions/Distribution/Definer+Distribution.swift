@@ -38,7 +38,8 @@ extension Definer {
     let group = try await group(colocation, for: table, column: position, tabletCount: &tabletCount, changes)
     key.split = KeptSplit(tabletCount: tabletCount)
     (key.layout.colocation, key.model) = (group?.colocation, group?.member?.id)
-    try await withoutForeignKeys(to: table.id, losesRows: false, changes) { [key] () async throws(SQLError) in
+    // With a capture list, Swift 6.3 would run the closure outside of the session's actor.
+    try await withoutForeignKeys(to: table.id, losesRows: false, changes) { () async throws(SQLError) in
       try await rekey(try changes.table(table.id), as: key, changes) { columns throws(SQLError) in
         guard table.hasUserKey else { return table.primaryKey.led(byHashOf: position) }
         return try TableBuilder.primaryKey(

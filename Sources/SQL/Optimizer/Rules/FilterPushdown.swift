@@ -142,7 +142,7 @@ struct FilterPushdown: RewriteRule {
       toRight = take(rightIDs)
     case .full:
       above = conditions
-      let implied = conditions.flatMap(join.sides)
+      let implied = conditions.flatMap { join.sides(of: $0, leftIDs: leftIDs) }
       (toLeft, toRight) = implied.divided { $0.reads(only: leftIDs) }
     case .left, .anti, .semi, .single, .exists, .array, .quantified:
       (toLeft, above) = conditions.divided { $0.reads(only: leftIDs) }
@@ -182,9 +182,10 @@ extension Expression {
 
 extension Relation.Join {
   /// Of a full join by `a = b`, as USING makes it: `a = 1` and `b = 1` for the condition `COALESCE(a, b) = 1`.
-  fileprivate func sides(of condition: Expression) -> [Expression] {
+  fileprivate func sides(of condition: Expression, leftIDs: Set<Int>) -> [Expression] {
     guard condition.isEquality, case .coalesce(let merged, _) = condition.operands[0], merged.count == 2,
       case .column(let a, _) = merged[0], case .column(let b, _) = merged[1],
+      leftIDs.contains(a) != leftIDs.contains(b),
       conditions.contains(where: { $0.equalColumns.map { Set([$0, $1]) } == [a, b] })
     else { return [] }
     let own = merged.map { side in condition.mapOperands { $0.readsColumns ? side : $0 } }

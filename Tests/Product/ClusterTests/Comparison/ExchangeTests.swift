@@ -11,7 +11,7 @@ extension ClusterTests {
       """
     private static let distribution = """
       SELECT create_distributed_table('flocks', 'tenant', shard_count => 4);
-      SELECT create_distributed_table('flights', 'tenant', colocate_with => 'flocks')
+      SELECT create_distributed_table(t::regclass, 'tenant', colocate_with => 'flocks') FROM unnest(ARRAY['flights']) t
       """
     private static let rows = [
       "CREATE INDEX ON flights (tenant, flock)",

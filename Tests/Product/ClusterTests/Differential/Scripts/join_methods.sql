@@ -79,3 +79,5 @@ SELECT count(*) FROM parent p JOIN pairs ON k = p.id, generate_series(199, v::in
 SELECT * FROM (SELECT id, row_number() OVER w AS n, lead(id) OVER w FROM parent WINDOW w AS (ORDER BY id DESC)) s WHERE n BETWEEN 3 AND 5
 SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id) AS n, count(*) OVER () FROM parent) s WHERE n < 3
 SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id) AS n FROM parent) s WHERE n <= -1
+SELECT id FROM parent FULL JOIN (SELECT k AS id FROM pairs) s USING (id) WHERE id = 7
+SELECT * FROM (VALUES (1, 1, 2), (2, 1, 1), (3, NULL, 1)) f (k, x, y) FULL JOIN (VALUES (1), (2), (9)) g (k) ON f.k = g.k AND x = y WHERE coalesce(x, y) = 1 ORDER BY 1
