@@ -18,8 +18,11 @@ extension CatalogSnapshot {
       drops[old.until, default: []].append(tablet.id)
     }
     var kept: Set<TabletID> = []
-    for (_, ids) in drops.sorted(by: { $0.key > $1.key }) where kept.count < Self.droppedTabletsMax {
+    var weight = 0
+    for (_, ids) in drops.sorted(by: { $0.key > $1.key }) where weight < Self.droppedTabletsMax {
       kept.formUnion(ids)
+      // A load drops the empty tablets of its table. However many these are, earlier drops have to stay.
+      weight += min(ids.count, Self.droppedTabletsMax / 4)
     }
     return kept
   }

@@ -116,10 +116,17 @@ package struct BacklogFiles: Sendable {
   /// Removes files for good, since they may have values that a placement rule has erased. A file that was never made is no error.
   func remove(_ paths: [String], in directory: String) throws {
     if paths.isEmpty { return }
+    // The other files may have values that a placement rule forbids here, so one failure does not spare them.
+    var failure: (any Error)?
     for path in paths where files.exists(path) {
-      if let encrypted { try encrypted.remove(path) } else { try files.remove(path) }
+      do {
+        if let encrypted { try encrypted.remove(path) } else { try files.remove(path) }
+      } catch {
+        failure = failure ?? error
+      }
     }
     try files.syncDirectory(directory)
+    if let failure { throw failure }
   }
 
   private func create(_ path: String, with bytes: [UInt8]) throws {
