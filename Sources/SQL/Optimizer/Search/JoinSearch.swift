@@ -143,7 +143,7 @@ final class JoinSearch {
 
   /// The ways that begin with a unit of one row, and take their order from the next unit.
   private func waysBehindOneRow(_ number: Int) -> [Way] {
-    guard graph.units[number].rows <= 1, goal.share < 1, let start = graph.step(adding: number, to: 0),
+    guard graph.units[number].rows <= 1, let start = graph.step(adding: number, to: 0),
       start.relation.hasOneRowAtMost(in: planning.catalog), !start.relation.isVolatile
     else { return [] }
     let first = search.plan(start.relation, goal.all(columns(of: number)))
