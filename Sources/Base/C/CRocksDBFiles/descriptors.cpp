@@ -1,5 +1,5 @@
-// An idle database of RocksDB holds descriptors for its lock, its directory, its manifest, its empty log and each table file. A node
-// has thousands of databases, so this file system opens these files only while they are in use.
+// An idle database of RocksDB holds descriptors for its lock, its directory, its manifest, its empty log and each table file. A
+// node has thousands of databases, so this file system opens these files only while they are in use.
 
 #include "descriptors.h"
 
@@ -16,6 +16,7 @@
 
 using namespace rocksdb;
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): the analyzer misses that a status owns its message.
 namespace {
 
 Slice nameOf(const std::string &path) {
@@ -153,8 +154,8 @@ class TableFile final : public FSRandomAccessFile {
 
 // MARK: The other files
 
-/// A manifest, which with our options is written once, or RocksDB's own log, which stays empty. It is open from an append to the next
-/// sync.
+/// A manifest, which with our options is written once, or RocksDB's own log, which stays empty. It is open from an append to the
+/// next sync.
 class SeldomWrittenFile final : public FSWritableFile {
  public:
   SeldomWrittenFile(FileSystem &files, std::string path, const FileOptions &options, std::unique_ptr<FSWritableFile> file)
@@ -294,7 +295,8 @@ class FewDescriptors final : public FileSystemWrapper {
 };
 
 }  // namespace
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
-std::shared_ptr<FileSystem> apus::withFewDescriptors(std::shared_ptr<FileSystem> files) {
-  return std::make_shared<FewDescriptors>(std::move(files));
+std::shared_ptr<FileSystem> apus::withFewDescriptors(const std::shared_ptr<FileSystem> &files) {
+  return std::make_shared<FewDescriptors>(files);
 }

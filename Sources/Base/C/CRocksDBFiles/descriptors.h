@@ -7,7 +7,7 @@ namespace apus {
 
 /// Files of which an idle database holds no descriptor, except for table files. Those of all databases together take at most a
 /// sixth of the process's limit.
-std::shared_ptr<rocksdb::FileSystem> withFewDescriptors(std::shared_ptr<rocksdb::FileSystem> files);
+std::shared_ptr<rocksdb::FileSystem> withFewDescriptors(const std::shared_ptr<rocksdb::FileSystem> &files);
 
 }  // namespace apus
 

@@ -145,7 +145,7 @@ Status verify(Env *environment, const char *path, bool isDirect) {
 }  // namespace
 
 Env *apus::makeEnvironment(std::shared_ptr<FileSystem> files) {
-  return NewCompositeEnv(std::make_shared<Files>(withFewDescriptors(std::move(files)))).release();
+  return NewCompositeEnv(std::make_shared<Files>(withFewDescriptors(files))).release();
 }
 
 void apus_rocksdb_options_use_files(rocksdb_options_t *options, apus_store_files *files) {
