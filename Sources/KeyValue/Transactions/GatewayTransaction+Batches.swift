@@ -136,7 +136,8 @@ extension GatewayTransaction {
     let tickets = chain.map { _ in router.ids.next(in: id) }
     defer { for ticket in tickets { router.ids.finished(ticket.id) } }
     let contexts = chain.map {
-      context(of: statement, in: $0.tablet.id, readTime: readTime, isolation: options.isolation)
+      context(
+        of: statement, in: $0.tablet.id, isBatch: $0.payload.isBatch, readTime: readTime, isolation: options.isolation)
     }
     let requests = zip(chain, zip(tickets, contexts)).map { part, own in
       MutateRequest(

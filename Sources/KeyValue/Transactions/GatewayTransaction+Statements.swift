@@ -162,7 +162,8 @@ extension GatewayTransaction {
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
     do throws(SQLError) {
       try await confirmReshapedParticipants()
-      var context = context(of: statement, in: tablet.id, readTime: readTime, isolation: isolation)
+      var context = context(
+        of: statement, in: tablet.id, isBatch: payload.isBatch, readTime: readTime, isolation: isolation)
       context.isWhole = isWhole
       let answer = try await router.mutate(tablet, payload, whole: whole, transaction: context, deadline: deadline) {
         state.withLock { $0.waits }.contains { router.now < $0.reported + 2_000_000_000 }
@@ -174,7 +175,11 @@ extension GatewayTransaction {
     }
   }
 
-  func context(of statement: UInt32, in tablet: TabletID, readTime: HybridTime?, isolation: IsolationLevel)
+  /// - Parameter isBatch: a batch repeats its changes in new requests, and a tablet answers from memory for those that it has run. Their
+  ///   rows may lie in the tablet of a later split by then, so each request names only the splits that the first one did.
+  func context(
+    of statement: UInt32, in tablet: TabletID, isBatch: Bool, readTime: HybridTime?, isolation: IsolationLevel
+  )
     -> TransactionContext
   {
     state.withLock { state in
@@ -184,6 +189,9 @@ extension GatewayTransaction {
         oldestRunning: min(state.running.min() ?? statement, statement), lastKept: participant?.lastKept ?? 0,
         epoch: participant?.epoch, lockTimeoutMilliseconds: state.lockTimeoutMilliseconds)
       context.knownSplit = participant?.splits.last
+      guard isBatch else { return context }
+      if let first = state.splitsKnownToBatches[statement]?[tablet] { context.knownSplit = first }
+      state.splitsKnownToBatches[statement, default: [:]].updateValue(context.knownSplit, forKey: tablet)
       return context
     }
   }

@@ -78,6 +78,7 @@ extension GatewayTransaction.State {
   /// - Returns: why the statement has to fail, whatever the tablets answered.
   mutating func end(_ statement: UInt32) -> SQLError? {
     running.remove(statement)
+    splitsKnownToBatches[statement] = nil
     waits.removeAll { $0.report.statement == statement }
     if running.isEmpty { searchingSince = nil }
     return interruption

@@ -58,6 +58,8 @@ package final class GatewayTransaction: Transaction {
     var statement: UInt32 = 0
     /// Those that are under way (`begin`): COPY writes several batches at a time.
     var running: Set<UInt32> = []
+    /// For each running batch, by its statement: the last split of each tablet that the gateway knew at its first request there.
+    var splitsKnownToBatches: [UInt32: [TabletID: TabletID?]] = [:]
     /// The time of the snapshot: of the statement in `READ COMMITTED`, otherwise of the transaction.
     var snapshot: HybridTime?
     /// The keys that the snapshot is right for; nil for all keys.
