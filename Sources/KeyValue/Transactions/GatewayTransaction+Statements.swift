@@ -179,9 +179,7 @@ extension GatewayTransaction {
   ///   rows may lie in the tablet of a later split by then, so each request names only the splits that the first one did.
   func context(
     of statement: UInt32, in tablet: TabletID, isBatch: Bool, readTime: HybridTime?, isolation: IsolationLevel
-  )
-    -> TransactionContext
-  {
+  ) -> TransactionContext {
     state.withLock { state in
       let participant = state.participants[tablet]
       var context = TransactionContext(

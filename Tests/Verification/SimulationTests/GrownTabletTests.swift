@@ -86,6 +86,15 @@ struct GrownTabletTests {
     #expect("\(found)" == "\([[Datum.int4(222)]])", "SEED=\(seed)")
   }
 
+  /// Rows and their index entries reach a tablet in one batch. In some of these runs a split falls between the two.
+  @Test("keep the rows of a statement that is under way", arguments: 1...50)
+  func underWay(seed: UInt64) throws {
+    let (cluster, _) = try Self.grown(seed: seed, rows: 300)
+    #expect(try Self.isWhole(cluster, rows: 300), "SEED=\(seed)")
+    let entries = try Self.run("SELECT count(*) FROM t WHERE v > 0", cluster)
+    #expect(entries.first?.first?.integer == 300, "SEED=\(seed)")
+  }
+
   @Test("are cut in a distributed table, too")
   func distributed() throws {
     let (cluster, _) = try Self.grown(seed: 1, rows: 0)
