@@ -415,12 +415,10 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts p 
 QUERY PLAN:text
 Nested Loop (actual rows=5 loops=1)
   Runs At: leader of tablet 1000
-  ->  HashAggregate (actual rows=5 loops=1)
-        Group Key: labels.post
+  ->  Index Scan using labels_pkey on labels (actual rows=5 loops=1)
+        Index Cond: (tag = 3)
+        Tablets: 1 of 1
         Storage Rows Read: 5
-        ->  Index Scan using labels_pkey on labels
-              Index Cond: (tag = 3)
-              Tablets: 1 of 1
   ->  Index Scan using posts_pkey on posts (actual rows=1 loops=5)
         Index Cond: (id = labels.post)
         Storage Rows Read: 5
