@@ -26,7 +26,7 @@ package final class SimulatedFaultPoints: FaultPoints, @unchecked Sendable {
 
   /// Sets a point's probability, whatever the seed says.
   package func set(_ name: String, probability: Double) {
-    thresholds[name] = UInt64(min(max(probability, 0), 1) * 0x1p63) << 1
+    thresholds[name] = probability >= 1 ? .max : UInt64(max(probability, 0) * 0x1p63) << 1
   }
 
   private func drawnThreshold(_ name: String) -> UInt64 {
