@@ -8,6 +8,8 @@ package final class LockingCursor: Operator, @unchecked Sendable {
 
   /// What the cursor and the `lock` operator of its query tell each other.
   final class Link: @unchecked Sendable {
+    // `@unchecked`: the cursor and its operators take turns, and never run at the same time.
+
     let lockNode: ObjectIdentifier
     /// These two are set when the operator opens.
     weak var locks: OrderedLocks?
