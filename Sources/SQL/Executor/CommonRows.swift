@@ -7,7 +7,7 @@ import Values
 /// The rows of the tables of WITH that several places of a statement read: computed by the first, kept for the others.
 package final class CommonRows: Sendable {
   private let rows = Mutex<[ObjectIdentifier: KeptRows]>([:])
-  private let recursions = Mutex<[ObjectIdentifier: Recursion]>([:])
+  private let onDemand = Mutex<[ObjectIdentifier: OnDemandRows]>([:])
   private let systemRows = Mutex<[any AnyObject & Sendable]>([])
   /// Those of the query around a subquery, whose rows do not change with the subquery's parameters.
   private var around: CommonRows? { outer ?? owner }
@@ -19,7 +19,7 @@ package final class CommonRows: Sendable {
     owner = nil
   }
 
-  /// For a step of a recursion. The owner keeps the recursion and its open step, so the step must not keep the owner.
+  /// For the query of `OnDemandRows`. The owner keeps that query open, so the query must not keep the owner.
   package init(ownedBy owner: CommonRows?) {
     outer = nil
     self.owner = owner
@@ -30,9 +30,9 @@ package final class CommonRows: Sendable {
     set { rows.withLock { $0[ObjectIdentifier(table)] = newValue } }
   }
 
-  package subscript(recursion table: CommonTable) -> Recursion? {
-    get { recursions.withLock { $0[ObjectIdentifier(table)] } ?? around?[recursion: table] }
-    set { recursions.withLock { $0[ObjectIdentifier(table)] = newValue } }
+  subscript(onDemand table: CommonTable) -> OnDemandRows? {
+    get { onDemand.withLock { $0[ObjectIdentifier(table)] } ?? around?[onDemand: table] }
+    set { onDemand.withLock { $0[ObjectIdentifier(table)] = newValue } }
   }
 
   /// Keeps the rows of a system relation alive, which the statement may read again.
@@ -47,22 +47,20 @@ package final class CommonRows: Sendable {
 extension Executor {
   func open(_ table: CommonTable, _ demand: Demand) async throws(SQLError) -> any Operator {
     if let rows = commonRows[table] { return rows.reader }
-    if let known = commonRows[recursion: table] { return known.reader(self, demand) }
+    if let known = commonRows[onDemand: table] { return known.reader(self, demand) }
     let owner = table.isCorrelated ? commonRows : commonRows.outermost
-    func onDemand(_ first: SelectPlan, _ next: Recursion.Term?) -> any Operator {
-      let recursion = Recursion(table, first: first, next: next, owner: owner, limits)
-      owner[recursion: table] = recursion
-      return recursion.reader(self, demand)
-    }
     switch table.rows {
     case .query(let plan):
       let mayStopEarly = demand.expected != nil && writing == nil && calls == nil && plan.tree?.root.onlyReads == true
-      if table.mayBeEndless || mayStopEarly && !table.name.isEmpty { return onDemand(plan, nil) }
+      if table.mayBeEndless || mayStopEarly && !table.name.isEmpty {
+        let rows = OnDemandRows(of: plan, named: table.name, owner: owner, limits)
+        owner[onDemand: table] = rows
+        return rows.reader(self, demand)
+      }
       let rows = try await open(plan).kept(by: table.name.isEmpty ? "A join" : "WITH \(table.name)", limits)
       owner[table] = rows
       return rows.reader
-    case .recursion(let first, let next, let working, let isAll):
-      return onDemand(first, Recursion.Term(query: next, working: working, isAll: isAll))
+    case .recursion: throw SQLError(.internalError, "a recursion without a plan")
     case .working: throw SQLError(.internalError, "the rows of a recursion's last step are missing")
     case .change: return try writingStatement.rows(of: table)
     }

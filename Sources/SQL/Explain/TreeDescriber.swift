@@ -110,12 +110,9 @@ final class TreeDescriber {
     guard shownTables.insert(ObjectIdentifier(table)).inserted else { return [] }
     var node: ExplainNode
     switch table.rows {
-    case .working: return []
+    case .working, .recursion: return []
     case .query(let query): node = describe(query)
     case .change(let body): node = describe(body)
-    case .recursion(let first, let next, _, _):
-      node = ExplainNode("Recursive Union", over: describe(first))
-      node.children.append(describe(next))
     }
     node.subplan = ("InitPlan", "CTE \(Deparser.quoted(table.name))")
     return [node]
@@ -169,6 +166,9 @@ final class TreeDescriber {
       scan.members.append(("Relation Name", view.name))
       return scan
     case .common(let table): return describe(table, at: plan)
+    case .recursion(let working, _):
+      defer { name(plan.columns, working.columns.map { qualified($0.name, by: working.name) }) }
+      return node("Recursive Union", plan)
     case .project(let filter, let output): return describe(projection: plan, filter, output)
     case .hashJoin(let join): return describe(join, at: plan)
     case .nestedLoop(let loop): return describe(loop, at: plan)
@@ -258,8 +258,7 @@ final class TreeDescriber {
     if table.name.isEmpty, let root = table.queries.first?.tree?.root {
       return ExplainNode("Materialize", over: describe(root)).standing(for: plan)
     }
-    let isWorking = if case .working = table.rows { true } else { false }
-    var scan = node(isWorking ? "WorkTable Scan" : "CTE Scan", on: Deparser.quoted(table.name), plan)
+    var scan = node(table.isWorking ? "WorkTable Scan" : "CTE Scan", on: Deparser.quoted(table.name), plan)
     scan.children = definition(of: table)
     name(plan.columns, table.columns.map { qualified($0.name, by: table.name) })
     return scan

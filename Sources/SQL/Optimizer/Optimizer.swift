@@ -36,15 +36,16 @@ final class Optimizer {
   private func planned(_ statement: StatementPlan) -> StatementPlan {
     let changes = statement.changes.map(planned)
     return StatementPlan(
-      body: planned(statement.body), parameterTypes: statement.parameterTypes,
+      body: planned(statement.body, onlyReads: !statement.writes && !statement.runsRoutines),
+      parameterTypes: statement.parameterTypes,
       userParameterCount: statement.userParameterCount, slots: statement.slots, columns: statement.columns,
       isReusable: statement.isReusable, changes: changes, runsRoutines: statement.runsRoutines,
       parameterDomains: statement.parameterDomains)
   }
 
-  private func planned(_ body: StatementPlan.Body) -> StatementPlan.Body {
+  private func planned(_ body: StatementPlan.Body, onlyReads: Bool = false) -> StatementPlan.Body {
     switch body {
-    case .select(let query): return .select(planned(query))
+    case .select(let query): return .select(planned(query, isStatement: onlyReads))
     case .insert(var plan):
       if case .query(let query, let sources) = plan.source { plan.source = .query(planned(query), sources) }
       plan.subqueries = planned(plan.subqueries)
@@ -97,7 +98,9 @@ final class Optimizer {
     case .query(let query): rows = .query(planned(query))
     case .change(let body): rows = .change(planned(body))
     case .recursion(let first, let next, let working, let isAll):
-      rows = .recursion(first: planned(first), next: planned(next), working: working, isAll: isAll)
+      var query = SelectPlan(allOf: .common(table), [])
+      query.tree = recursion(.recursion(working: working, isAll: isAll), of: planned(first), planned(next))
+      rows = .query(query)
     }
     let own = CommonTable(
       name: table.name, columns: table.columns, rows: rows, isMaterialized: true, isCorrelated: table.isCorrelated)
@@ -105,11 +108,21 @@ final class Optimizer {
     return own
   }
 
-  private func planned(_ query: SelectPlan) -> SelectPlan {
+  private func recursion(_ operation: PlanNode.Operation, of start: SelectPlan, _ term: SelectPlan) -> QueryTree? {
+    guard let first = start.tree?.root, let next = term.tree?.root else { return nil }
+    let estimate = first.estimate.streamed(
+      adding: RowEstimator.recursionSteps * next.estimate.total,
+      rows: first.estimate.rows + RowEstimator.recursionSteps * next.estimate.rows)
+    let root = PlanNode(operation, [first, next], columns: first.types.map { planning.newColumn($0) }, estimate)
+    return QueryTree(root, parameterCount: planning.parameterCount)
+  }
+
+  /// - Parameter isStatement: whether the query is all that its statement runs.
+  private func planned(_ query: SelectPlan, isStatement: Bool = false) -> SelectPlan {
     let rows = TreeBuilder(planning, planningTables: planned).build(query)
     let relation = Rules.apply(to: rows.relation, needing: rows.output.columnsUsed, planning)
     note(relation)
-    let root = Search(planning).plan(relation, yielding: rows.output, Goal(columns: []))
+    let root = Search(planning, isOfStatement: isStatement).plan(relation, yielding: rows.output, Goal(columns: []))
     var own = query
     own.tree = planning.hasFailed ? nil : QueryTree(root, parameterCount: planning.parameterCount)
     return own

@@ -20,7 +20,8 @@ struct Placement {
     for node in nodes {
       switch node.operation {
       case .nearest: place.suitsLeader = false
-      case .scan: break
+      case .scan, .recursion: break
+      case .common(let table) where table.isWorking: break
       case _ where !node.canTravel: return nil
       case .group(let grouping) where grouping.method == .columns: place.suitsLeader = false
       default: break
@@ -55,6 +56,7 @@ struct Placement {
       let run = part(below[1], loop.type.partnersWanted.map(Double.init) ?? .infinity, of: node.inputs[1])
       let runs = loop.parameters.isEmpty ? 1 : node.inputs[0].estimate.rows
       return (below[0].first, below[0].total + runs * max(1, run))
+    case .recursion: return (below[0].first, below[0].total + RowEstimator.recursionSteps * below[1].total)
     case .initPlan: return (total - (below.last.map { $0.total - $0.first } ?? 0), total)
     default: return (below.reduce(0) { $0 + $1.first }, total)
     }

@@ -7,7 +7,7 @@ import Values
 
 /// A function whose value comes from the session or the cluster, not from its arguments alone: computed once, before the
 /// statement runs, and given to it like a parameter; or for each row (`SubqueryPlan.Kind.call`).
-package enum SlotSource: Sendable {
+package indirect enum SlotSource: Sendable {
   case nextValue(Expression)
   case currentValue(Expression)
   case lastValue
@@ -36,9 +36,9 @@ package enum SlotSource: Sendable {
   /// `pg_stat_statements_reset`: of a user, a database and a query id, as far as they are given.
   case resetStatements([Expression])
   /// Its value is an array where the function returns a set.
-  indirect case routine(RoutineCall, [Expression])
+  case routine(RoutineCall, [Expression])
   /// The state of an aggregate after an array of inputs. The step's operands read the state and the fields of an input.
-  indirect case fold(RoutineCall, operands: [Expression], inputs: Expression, first: Expression)
+  case fold(RoutineCall, operands: [Expression], inputs: Expression, first: Expression)
   /// The value, if it keeps the rules of a domain whose checks call functions.
   case domain(TableID, Expression)
   /// An expression over the row of its arguments, under the settings that the session has by now.
@@ -46,7 +46,7 @@ package enum SlotSource: Sendable {
   /// A column of an outer query: NULL until that one has a row.
   case outerColumn
   /// A call in the body of a function that has its own role or search path.
-  indirect case within(FunctionContext, SlotSource)
+  case within(FunctionContext, SlotSource)
 
   package var arguments: [Expression] {
     switch self {

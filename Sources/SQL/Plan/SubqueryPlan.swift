@@ -107,7 +107,7 @@ package final class CommonTable: Sendable {
     case query(SelectPlan)
     /// `first UNION [ALL] next`, where `next` reads the rows that were found last by way of `working`.
     case recursion(first: SelectPlan, next: SelectPlan, working: CommonTable, isAll: Bool)
-    /// The rows of the recursion's last step; `Recursion` provides them.
+    /// The rows of the recursion's last step.
     case working
     /// What a statement that changes data returns. It runs as far as its rows are read, and to its end behind the statement.
     case change(StatementPlan.Body)
@@ -138,8 +138,10 @@ package final class CommonTable: Sendable {
       }
   }
 
+  package var isWorking: Bool { if case .working = rows { true } else { false } }
+
   /// Whether its rows differ from one run to the next within a statement, and so those of a table that reads it.
-  package var varies: Bool { if case .working = rows { true } else { isCorrelated } }
+  package var varies: Bool { isWorking || isCorrelated }
 
   /// How many places read it. Counted while a statement is bound.
   package var references: Int {

@@ -126,7 +126,7 @@ package struct ChangePlan: Sendable {
 }
 
 /// Which rows UPDATE and DELETE look at: by their keys, or by way of an index.
-package enum RowChoice: Sendable {
+package indirect enum RowChoice: Sendable {
   case keys(KeyPlan)
   case index(IndexPath)
 }

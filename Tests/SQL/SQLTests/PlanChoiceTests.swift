@@ -47,6 +47,19 @@ import Testing
       99
     ),
     ("SELECT b.* FROM parcels a JOIN parcels b ON b.id < a.weight WHERE a.id = 900 ORDER BY b.id DESC LIMIT 5", 99),
+    ("SELECT * FROM parcels WHERE id NOT BETWEEN 5 AND 1595", 100),
+    ("SELECT * FROM (SELECT id, dense_rank() OVER (ORDER BY weight) n FROM parcels) p WHERE 3 >= n", 100),
+    ("SELECT * FROM (SELECT id, count(*) OVER (ORDER BY id) n FROM parcels) p WHERE n < 5", 100),
+    ("SELECT * FROM (SELECT id FROM parcels EXCEPT SELECT weight FROM parcels) p WHERE id < 9", 100),
+    ("SELECT DISTINCT ON (status) id FROM parcels WHERE status = 'delivered' ORDER BY status, id DESC", 100),
+    ("SELECT * FROM users WHERE id = 5 AND (name = 'u5' OR id > (SELECT sum(weight) FROM parcels))", 100),
+    ("SELECT (SELECT max(reverse(status)) FROM parcels WHERE id = u.id OR weight = u.id) FROM users u WHERE id < 30", 250),
+    (
+      """
+      SELECT (WITH RECURSIVE t(n) AS (SELECT u.id UNION ALL SELECT weight / 10 FROM t JOIN parcels ON id = n) SELECT sum(n) FROM t)
+      FROM users u WHERE id > 150
+      """, 200
+    ),
     ("SELECT * FROM parcels FULL JOIN users USING (id) WHERE id = 300", 5),
     ("SELECT * FROM parcels WHERE NOT (id > 10 OR status = 'lost')", 100),
     ("SELECT * FROM parcels WHERE ctid IN (SELECT ctid FROM parcels WHERE receiver = 7)", 100),

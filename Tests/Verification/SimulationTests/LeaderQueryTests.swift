@@ -12,6 +12,10 @@ struct LeaderQueryTests {
     "SELECT count(DISTINCT a.v + b.v) + max(a.v - b.v) FROM a JOIN b ON b.owner = a.k WHERE a.k IN (2, 19)",
     "SELECT count(*) FROM a WHERE k = 18 AND EXISTS (SELECT FROM b WHERE owner = a.k AND v = a.v)",
     "SELECT count(DISTINCT v) FROM (SELECT v FROM a WHERE k = 1 UNION ALL SELECT v FROM b WHERE owner = 20) u",
+    """
+    WITH RECURSIVE t AS (SELECT k, v FROM a WHERE k = 1 UNION ALL SELECT a.k, a.v FROM t JOIN a ON a.k = t.k + 9)
+    SELECT count(DISTINCT v) * count(*) / 3 FROM t
+    """,
   ]
 
   @Test("costs one round trip from another node, also in a transaction")
@@ -39,7 +43,7 @@ struct LeaderQueryTests {
         times.append(runs.sorted()[0])
       }
     }
-    #expect(times.sorted() == [0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1])
+    #expect(times.sorted() == [0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1])
   }
 
   @Test("sees one snapshot while its tablet splits and its leader is lost", arguments: 1...3)

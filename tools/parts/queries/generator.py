@@ -115,7 +115,8 @@ class Generator:
     def condition(self, columns: Sequence[Value], depth: int) -> str:
         value = self.chance.choice(columns)
         if self.chance.random() < 0.15:
-            return f"{self.pick('', '', '', 'NOT ')}({self.condition(columns, depth)} OR {self.condition(columns, 0)})"
+            form = self.pick("({} OR {})", "({} OR {})", "NOT ({} OR {})", "NOT ({} AND {})")
+            return form.format(self.condition(columns, depth), self.condition(columns, 0))
         if not depth or not self.takes("subquery", 0.25):
             return self.comparison(value)
         match self.pick("exists", "in", "scalar"):
@@ -132,6 +133,11 @@ class Generator:
         return " WHERE " + " AND ".join(conditions) if conditions else ""
 
     def scalar(self, outer: Sequence[Value], depth: int, domain: str | None = None) -> Value:
+        users = [column for column in outer if column.domain == "users"]
+        if users and domain in (None, "users") and self.takes("recursion", 0.05):
+            name = self.alias()
+            rows = self.recursion(name, self.chance.choice(users).sql).sql
+            return Value(f"(WITH RECURSIVE {name} AS ({rows}) SELECT max(c0) FROM {name} WHERE c2 = 1)", "users")
         source = self.relation([domain] if domain else [column.domain for column in outer])
         value = self.chance.choice([column for column in source.columns if domain in (None, column.domain)])
         rest = f"FROM {source.sql}{self.where(source.columns, outer if self.chance.random() < 0.8 else (), depth - 1)}"
@@ -185,6 +191,12 @@ class Generator:
         views = [name for name in names if name not in TABLES]
         return sources[self.pick(*(views if views and self.takes("view", 0.15) else [name for name in names if name in TABLES]))]
 
+    def recursion(self, name: str, user: str) -> Query:
+        """The managers of a user, or the users below one."""
+        first = f"SELECT id AS c0, manager_id AS c1, 0 AS c2 FROM users WHERE id = {user}"
+        step = f"SELECT id, manager_id, c2 + 1 FROM users JOIN {name} ON {self.pick('id = c1', 'manager_id = c0')}"
+        return Query(f"{first} {self.pick('UNION', 'UNION ALL')} {step}", ["users", "users", "number"])
+
     def entry(self, depth: int, domains: Sequence[str]) -> Source:
         references = [domain for domain in domains if domain in REFERENCES] or list(domains)
         wanted = [self.pick(*references), "", ""] if references else None
@@ -198,9 +210,7 @@ class Generator:
             return inner.named(name, self.alias())
         if (not domains or "users" in domains) and self.takes("recursion", 0.02):
             name = self.alias()
-            first = f"SELECT id AS c0, manager_id AS c1, 0 AS c2 FROM users WHERE id = {self.parameter('users')}"
-            step = f"SELECT id, manager_id, c2 + 1 FROM users JOIN {name} ON {self.pick('id = c1', 'manager_id = c0')}"
-            self.common.append((name, Query(f"{first} {self.pick('UNION', 'UNION ALL')} {step}", ["users", "users", "number"])))
+            self.common.append((name, self.recursion(name, self.parameter("users"))))
             return self.common[-1][1].named(name, self.alias())
         if not domains and self.takes("function", 0.04):
             domain = self.pick("users", "orders", "time")

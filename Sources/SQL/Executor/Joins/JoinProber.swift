@@ -58,12 +58,12 @@ struct JoinProber: Sendable {
         batch: Batch(count: 0, columns: []), probedRows: probedRows, tableRows: tableRows, testedCount: probedRows.count
       )
     }
-    let (probedRows, tableRows) = table.pairs(&probed.probe)
+    let (probedRows, tableRows) = wantsOnePartner ? table.round(of: &probed.probe) : table.pairs(&probed.probe)
     let isEachOnce = table.hasUniqueKeys && probedRows.count == probed.batch.count
     let both = (isEachOnce ? probed.batch : probed.batch.taking(probedRows)).merged(with: table.rows.taking(tableRows))
     var pairs = Pairs(batch: both, probedRows: probedRows, tableRows: tableRows, testedCount: both.count)
     if let condition { pairs.keep(try condition.truths(both, context)) }
-    if wantsOnePartner, let last = pairs.probedRows.last { probed.probe.skipPartners(of: last) }
+    if wantsOnePartner { table.endRound(of: &probed.probe, matched: pairs.probedRows) }
     return pairs
   }
 

@@ -37,20 +37,13 @@ struct JoinTable: Sendable {
   /// How far the pairing of a batch of the other side has come.
   struct Probe: Sendable {
     /// The rows whose key is here, and the numbers of these keys.
-    fileprivate let rows: [Int32]
-    fileprivate let keys: [Int32]
+    fileprivate var rows: [Int32]
+    fileprivate var keys: [Int32]
     fileprivate var place = 0
-    /// Partners of the row at `place` that were yielded.
+    /// Partners that were yielded: of the row at `place`, or in rounds of each row.
     fileprivate var taken = 0
 
     var isOver: Bool { place == rows.count }
-
-    /// Goes on with the next row, if that one is in the middle of its partners.
-    mutating func skipPartners(of row: Int32) {
-      guard taken > 0, rows[place] == row else { return }
-      place += 1
-      taken = 0
-    }
   }
 
   func probe(_ keys: [Column], rowCount: Int) -> Probe {
@@ -63,6 +56,44 @@ struct JoinTable: Sendable {
   func firstPairs(_ probe: inout Probe) -> (others: [Int32], own: [Int32]) {
     probe.place = probe.rows.count
     return (probe.rows, hasUniqueKeys ? probe.keys : probe.keys.map { byKey[Int(starts[Int($0)])] })
+  }
+
+  /// For a join in which one partner decides: a few more partners of each undecided row, twice as many in each round.
+  func round(of probe: inout Probe) -> (others: [Int32], own: [Int32]) {
+    if hasUniqueKeys { return pairs(&probe) }
+    let count = max(1, min(probe.taken, Batch.usualCount / probe.rows.count))
+    var others: [Int32] = []
+    var own: [Int32] = []
+    for (row, key) in zip(probe.rows, probe.keys) {
+      let first = Int(starts[Int(key)]) + probe.taken
+      for place in first..<min(first + count, Int(starts[Int(key) + 1])) {
+        others.append(row)
+        own.append(byKey[place])
+      }
+    }
+    probe.taken += count
+    return (others, own)
+  }
+
+  /// Drops the rows that have found a partner in a round, or have no more to try.
+  /// - Parameter matched: ascending.
+  func endRound(of probe: inout Probe, matched: [Int32]) {
+    if probe.isOver { return }
+    var next = 0
+    var count = 0
+    for place in probe.rows.indices {
+      let row = probe.rows[place]
+      let key = probe.keys[place]
+      while next < matched.count, matched[next] < row { next += 1 }
+      if next < matched.count && matched[next] == row || starts[Int(key) + 1] - starts[Int(key)] <= probe.taken {
+        continue
+      }
+      probe.rows[count] = row
+      probe.keys[count] = key
+      count += 1
+    }
+    probe.rows.removeSubrange(count...)
+    probe.keys.removeSubrange(count...)
   }
 
   /// The next pairs of rows with equal keys: those of the other side, and its own.

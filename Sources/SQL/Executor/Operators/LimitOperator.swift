@@ -46,13 +46,18 @@ final class LimitOperator: Operator {
   private var remaining: Int
   /// The order in which rows beside the last one count as it does; nil where they do not.
   private let ties: RowSorter?
+  private let countsTiesOnce: Bool
   private var last: Row?
 
   /// - Parameter open: starts the input.
-  init(_ slice: Slice, ties: RowSorter?, _ demand: Demand, _ open: (Demand) throws(SQLError) -> any Operator)
+  init(
+    _ slice: Slice, ties: RowSorter?, countsTiesOnce: Bool, _ demand: Demand,
+    _ open: (Demand) throws(SQLError) -> any Operator
+  )
     throws(SQLError)
   {
     self.ties = ties
+    self.countsTiesOnce = countsTiesOnce
     toSkip = slice.offset
     remaining = slice.limit ?? .max
     func least(_ own: Int?, _ callers: Int?) -> Int? {
@@ -72,17 +77,28 @@ final class LimitOperator: Operator {
         rows.removeFirst(skipped)
         toSkip -= skipped
       }
-      var count = min(rows.count, remaining)
-      remaining -= count
-      if let ties, remaining == 0 {
-        if count > 0 { last = rows[count - 1] }
-        while let last, count < rows.count, ties.compare(last, rows[count]) == 0 { count += 1 }
-        if count < rows.count { last = nil }
-      }
+      let count = take(rows)
       if remaining == 0, last == nil { input = nil }
       if rows.count > count { rows.removeLast(rows.count - count) }
       if !rows.isEmpty { return .rows(rows) }
     }
     return .end
+  }
+
+  /// - Returns: how many of the first rows lie within the limit.
+  private func take(_ rows: [Row]) -> Int {
+    var count = countsTiesOnce ? 0 : min(rows.count, remaining)
+    remaining -= count
+    guard let ties else { return count }
+    if count > 0 { last = rows[count - 1] }
+    for row in rows[count...] {
+      if last.map({ ties.compare($0, row) }) != 0 {
+        last = remaining > 0 ? row : nil
+        if last == nil { break }
+        remaining -= 1
+      }
+      count += 1
+    }
+    return count
   }
 }

@@ -52,9 +52,14 @@ struct PlanCompiler {
     case .common(let table):
       let open = Self.awaiting { executor, demand throws(SQLError) in try await executor.open(table, demand) }
       return { run, context, demand throws(SQLError) in
-        if case .memory(let rows)? = run.executor?.commonRows[table] { return ListedRows(rows) }
+        if case .memory(let rows)? = run.rows(of: table) { return ListedRows(rows) }
         return try open(run, context, demand)
       }
+    case .recursion(let working, let isAll):
+      let inputs = try compileInputs(of: node)
+      let compiled = RecursionOperator.Compiled(
+        working: working, isAll: isAll, types: node.types.map(\.kind), first: inputs[0], term: inputs[1])
+      return { run, context, demand throws(SQLError) in try RecursionOperator(compiled, run, context, demand) }
     case .hashJoin(let join): return try opener(of: join, at: node)
     case .nestedLoop(let loop): return try opener(of: loop, at: node)
     case .initPlan(let parameters): return try opener(of: node, setting: parameters)
@@ -159,7 +164,8 @@ struct PlanCompiler {
         RowSorter(keys: try input.places(of: keys), types: types)
       }
       return { run, context, demand throws(SQLError) in
-        try LimitOperator(Slice(clause, context), ties: ties, demand) { below throws(SQLError) in
+        try LimitOperator(Slice(clause, context), ties: ties, countsTiesOnce: clause.countsTiesOnce, demand) {
+          below throws(SQLError) in
           try open(run, context, below)
         }
       }

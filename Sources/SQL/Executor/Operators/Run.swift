@@ -1,5 +1,6 @@
 import Expressions
 import Operations
+import Plan
 import Values
 
 /// What the operators of one execution share, and what keeps them from holding up their thread.
@@ -18,6 +19,8 @@ final class Run {
   var proposedKeys: [[UInt8]] = []
   /// In rows: what is left of a leader's budget, or at the gateway until the next pause.
   private(set) var workLeft: Int
+  /// At a leader: the rows of the last step of each recursion.
+  private var workingRows: [ObjectIdentifier: KeptRows] = [:]
   /// What one row costs: more than 1 where expressions read long values beside it.
   private var rowCost = 1
   private let context: EvaluationContext
@@ -72,6 +75,23 @@ final class Run {
     part.lookups = lookups
     part.proposedKeys = proposedKeys
     return part
+  }
+
+  /// The rows of a table of WITH, if all of them are there.
+  func rows(of table: CommonTable) -> KeptRows? { executor?.commonRows[table] ?? workingRows[ObjectIdentifier(table)] }
+
+  /// At a leader, where all steps of a recursion share one run with its budget.
+  func setWorkingRows(_ rows: KeptRows, of working: CommonTable) {
+    if executor == nil { workingRows[ObjectIdentifier(working)] = rows }
+  }
+
+  /// For one step of a recursion. The tables of WITH inside its term get new rows, too.
+  func step(reading rows: KeptRows, as working: CommonTable) -> Run {
+    setWorkingRows(rows, of: working)
+    return part { executor in
+      executor.commonRows = CommonRows(around: executor.commonRows)
+      executor.commonRows[working] = rows
+    }
   }
 
   /// The gateway's executor, with the parameters of an operator.

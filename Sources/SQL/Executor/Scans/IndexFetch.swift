@@ -126,7 +126,7 @@ extension Executor {
   func requireReadable(_ access: TableScan.Access) throws(SQLError) {
     switch access {
     case .table(let table, _): try requirePartitions(of: table)
-    case .index(let path), .indexOnly(let path): try requireReadable(path.index)
+    case .index(let path), .indexOnly(let path): for way in path.ways { try requireReadable(way.index) }
     }
   }
 

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Operations
 import Plan
+import Runtime
 import Schema
 import SessionState
 import Values
@@ -9,8 +10,8 @@ import Values
 /// A `TableScan` inside of a loop at the gateway, whose runs share their reads (`Lookups`).
 struct LookupScan: Sendable {
   private let scan: TableScan
-  /// Set where an index leads to the rows.
-  private let entries: LookupSite?
+  /// Where indexes lead to the rows: one for each search of the scan. They yield primary keys.
+  private let entries: [LookupSite]
   private let rows: LookupSite
   /// The conditions that read no row. They may be what keeps a key from failing.
   private let gate: CompiledExpression?
@@ -19,17 +20,21 @@ struct LookupScan: Sendable {
   /// A run that looks at more rows is better off with a scan of its own, in which the tablets do all the work.
   private static let rowsMax = 1_000.0
 
-  /// Nil for a scan whose keys are not one selection.
+  /// Nil for a scan by terms or by proposed keys.
   /// - Parameter varies: whether an expression reads a parameter that differs between the runs.
   init?(_ scan: TableScan, varies: (Expression) -> Bool) throws(SQLError) {
     guard !scan.isProposed else { return nil }
-    var entries: LookupSite?
+    var entries: [LookupSite] = []
     if case .index(let path) = scan.access {
-      guard path.isOneRead else { return nil }
-      let key = path.index.layout(of: path.table).primaryKeyPositions.map {
-        Expression.column($0, path.relation.columns[$0].type)
+      guard path.ways.allSatisfy({ $0.termCondition == nil }) else { return nil }
+      func site(_ relation: TableDescriptor, _ positions: some Sequence<Int>, _ filter: Expression?) -> LookupSite {
+        let key = positions.map { Expression.column($0, relation.columns[$0].type) }
+        return LookupSite(relation, key, where: filter, direction: scan.direction, varies: varies)
       }
-      entries = LookupSite(path.relation, key, where: path.entryFilter, direction: scan.direction, varies: varies)
+      entries = ([.index(path)] + path.others).map { way in
+        guard case .index(let own) = way else { return site(path.table, path.table.keyPositions, nil) }
+        return site(own.relation, own.index.layout(of: own.table).primaryKeyPositions, own.entryFilter)
+      }
     }
     let relation = scan.access.relation
     var output = scan.output.expressions
@@ -54,17 +59,18 @@ struct LookupScan: Sendable {
     if case .rows = scan.output { demand = Demand(bound: given.bound, expected: given.expected) }
     let share = demand.expected.map { min(1, Double($0) / max(1, scan.rowsPassing)) } ?? 1
     guard executor.transaction != nil, scan.rowsLookedAt * share <= Self.rowsMax else { return nil }
-    let (relation, keys) = scan.access.searches[0]
     try executor.requireReadable(scan.access)
     let context = executor.evaluation
     var found: any Operator = ListedRows([])
-    if try gate?.isTrue([], context) ?? true, let selection = try keys.selection(in: relation, context) {
-      executor.count(Scan(relation, keys, isOrdered: scan.direction != nil))
-      found = KeyedRows(selection, at: entries ?? rows, expecting: demand.expected, executor, run)
-      if let entries {
-        let keys = ProjectOperator(found, entries.projection, run, context, demand.unbounded)
-        found = KeyedRows(behind: keys, at: rows, executor, run)
+    if try gate?.isTrue([], context) ?? true {
+      var branches: [any Operator] = []
+      for ((relation, keys), site) in zip(scan.access.searches, entries.isEmpty ? [rows] : entries) {
+        guard let selection = try keys.selection(in: relation, context) else { continue }
+        executor.count(Scan(relation, keys, isOrdered: scan.direction != nil))
+        found = KeyedRows(selection, at: site, expecting: demand.expected, executor, run)
+        if site !== rows { branches.append(ProjectOperator(found, site.projection, run, context, demand.unbounded)) }
       }
+      if !branches.isEmpty { found = KeyedRows(behind: branches, at: rows, executor, run) }
       found = ProjectOperator(found, rows.projection, run, context, demand)
     }
     return grouping.map { GroupOperator(found, $0, run, context) } ?? found
@@ -82,6 +88,9 @@ private final class KeyedRows: Operator {
   private var ranges: [KeyRange] = []
   /// Yields the primary keys of further rows.
   private var entries: (any Operator)?
+  /// Set where several branches of an OR may lead to one row.
+  private var seen: (keys: Set<[UInt8]>, memory: MemoryShare)?
+  private var seenBytes = 0
   /// Nil for all.
   private var pageRows: Int?
 
@@ -98,9 +107,10 @@ private final class KeyedRows: Operator {
     }
   }
 
-  convenience init(behind entries: any Operator, at site: LookupSite, _ executor: Executor, _ run: Run) {
+  convenience init(behind branches: [any Operator], at site: LookupSite, _ executor: Executor, _ run: Run) {
     self.init(.points([]), at: site, expecting: nil, executor, run)
-    self.entries = entries
+    entries = branches.count == 1 ? branches[0] : AppendOperator(branches)
+    if branches.count > 1 { seen = ([], MemoryShare(of: executor.limits.memory)) }
   }
 
   func next() throws(SQLError) -> Step {
@@ -121,6 +131,10 @@ private final class KeyedRows: Operator {
         let step = try entries?.next() ?? .end
         guard case .rows(let keys) = step else { return step }
         points = try site.relation.documentKeys(keys)[...]
+        guard let memory = seen?.memory else { continue }
+        points.removeAll { seen?.keys.insert($0).inserted == false }
+        seenBytes += keys.reduce(0) { $0 + $1.sizeEstimate }
+        guard memory.holds(seenBytes) else { throw .tooMuchMemory("An OR of indexes", memory) }
       }
     }
   }

@@ -41,17 +41,34 @@ package struct RowKeeper {
   }
 
   package mutating func append(_ more: [Row]) async throws(SQLError) {
-    if let spilled { return try await spilled.append(more) }
-    for row in more { size += row.sizeEstimate }
+    if !add(more) { try await spill() }
+  }
+
+  /// - Returns: false where `spill` has to follow.
+  mutating func add(_ more: [Row]) -> Bool {
     rows += more
-    if memory.holds(size) { return }
+    guard spilled == nil else { return false }
+    for row in more { size += row.sizeEstimate }
+    return memory.holds(size)
+  }
+
+  mutating func spill() async throws(SQLError) {
     guard let space = limits.spillSpace else { throw .tooMuchMemory(what, memory) }
-    let file = SpilledRows(in: space, memoryMax: limits.memoryBytesMax)
+    let file = spilled ?? SpilledRows(in: space, memoryMax: limits.memoryBytesMax)
     try await file.append(rows)
+    removeAll()
     spilled = file
+  }
+
+  mutating func removeAll() {
     rows = []
+    size = 0
+    spilled = nil
     memory.hold(0)
   }
+
+  /// All rows; nil where they are in a file.
+  var inMemory: [Row]? { spilled == nil ? rows : nil }
 
   package func finish() async throws(SQLError) -> KeptRows {
     if let spilled { return .file(try await spilled.finish()) }

@@ -87,7 +87,8 @@ extension Expression {
   /// Of an equality of two columns of one type, from which others may follow.
   var equalColumns: (Int, Int)? {
     guard case .call(let function, let operands, _) = self, operands.count == 2, Comparison(function) == .equal,
-      case .column(let a, let first) = operands[0], case .column(let b, let second) = operands[1], a != b,
+      case .column(let a, let first) = operands[0].withoutRelabelling,
+      case .column(let b, let second) = operands[1].withoutRelabelling, a != b,
       first.kind == second.kind, KeyPlanner.hasExactKeys(first.kind), first.kind.hasSameOrder(as: second.kind),
       !first.kind.equatesOtherBytes
     else { return nil }

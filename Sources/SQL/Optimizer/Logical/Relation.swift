@@ -8,7 +8,7 @@ import Values
 ///
 /// Expressions name columns by ids that are unique in the statement, so a rule can move one without changing it.
 final class Relation {
-  enum Operation {
+  indirect enum Operation {
     case scan(Scan)
     case source(Source)
     /// All conditions hold, and are tested in their order.
@@ -63,6 +63,8 @@ final class Relation {
     var columns: [PlanColumn]
     var rowCount: Double
     var cost = 0.0
+    /// Of a recursion that nothing else reads: its plan, which may run in this place and keep no rows.
+    var recursion: (root: PlanNode, readsOuterRow: Bool)?
   }
 
   struct Computed {

@@ -5,11 +5,23 @@ import Values
 
 /// A subquery becomes a join with the rows that ask for its value, or else a parameter.
 extension TreeBuilder {
-  func filter(_ block: inout Block, by given: [Expression]) {
+  func filter(_ block: inout Block, by given: [Expression], mayWaitForRow: Bool = false) {
     let conditions = simplified(given, in: block)
-    fixSubqueries(of: conditions, in: &block)
-    fixRows(of: conditions, in: &block)
+    if !mayWaitForRow || !asksOnceAtMost(conditions, in: block) {
+      fixSubqueries(of: conditions, in: &block)
+      fixRows(of: conditions, in: &block)
+    }
     test(conditions, in: &block)
+  }
+
+  /// Whether one row at most reaches the subqueries of a statement's conditions. They need not choose keys then, and run only if it asks.
+  private func asksOnceAtMost(_ conditions: [Expression], in block: Block) -> Bool {
+    let subqueries = block.query.subqueries
+    guard depth == 1, !subqueries.isEmpty, !subqueries.contains(where: { $0.isCall || $0.hasEffects }) else {
+      return false
+    }
+    let known = conditions.filter(block.knows).map { translated($0, in: block) }
+    return block.relation.hasOneRowAtMost(where: known, in: planning.catalog)
   }
 
   /// Leaves out the subqueries that a switch turns off, unless some have effects.
@@ -241,6 +253,7 @@ extension TreeBuilder {
   func bind(_ outer: [OuterValue], of queries: [SelectPlan]) -> [OuterValue] {
     // A table of WITH has a plan of its own, which reads the parameters themselves.
     let keepsAll = !outer.isEmpty && queries.contains(where: \.readsVaryingTable)
+    latestOuterParameters = outer.map(\.parameter)
     return outer.filter { own in
       let isSet = keepsAll || own.value.readsColumns || own.value.isVolatile
       substitutes[own.parameter] = isSet ? nil : own.value

@@ -26,6 +26,8 @@ final class TreeBuilder {
   /// What stands for parameters by which a subquery reads values that are the same for all its runs.
   var substitutes: [Int: Expression] = [:]
   var initValues: [InitValue] = []
+  /// Those by which the latest subquery reads its outer row.
+  var latestOuterParameters: [Int] = []
   /// How many queries lie around the one at hand.
   private(set) var depth = 0
 
@@ -67,7 +69,7 @@ final class TreeBuilder {
       scan.isLocked = true
       block.relation = Relation(.scan(scan))
     }
-    filter(&block, by: query.filter?.conjuncts ?? [])
+    filter(&block, by: query.filter?.conjuncts ?? [], mayWaitForRow: !isLocked && query.locking == nil)
     if case .grouped(let keys, let aggregates, let having, _) = query.shape {
       group(&block, by: keys, aggregates)
       filter(&block, by: having?.conjuncts ?? [])
@@ -203,7 +205,7 @@ final class TreeBuilder {
     case .subquery(let query): return rowsInFrom(of: query)
     case .setOperation(let operation): return rows(of: operation)
     case .common(let table):
-      guard let query = table.inlined else { return rows(ofKept: table) }
+      guard let query = table.inlined ?? table.rowOfValues else { return rows(ofKept: table) }
       guard query.isVolatile || query.callsVolatile || query.innermostLocking != nil else {
         return rowsInFrom(of: query)
       }
@@ -240,16 +242,24 @@ final class TreeBuilder {
   private func rows(ofKept table: CommonTable) -> Rows {
     let planned = plan(table)
     let types = table.columns.map(\.type)
-    let roots = planned.queries.compactMap(\.tree?.root)
     // The step of a recursion is taken to be small.
-    guard let first = roots.first else { return rows(.common(planned), types, count: planned.changedRowCount ?? 10) }
-    let count = first.estimate.rows + 10 * (roots.dropFirst().first?.estimate.rows ?? 0)
-    let facts = first.columns.map { column in
-      var known = roots.count == 1 ? planning.facts[column.id].detached : ColumnFacts()
+    guard let root = planned.queries.first?.tree?.root else {
+      return rows(.common(planned), types, count: planned.changedRowCount ?? 10)
+    }
+    let count = root.estimate.rows
+    let facts = root.columns.map { column in
+      var known = planning.facts[column.id].detached
       known.distinctCount = min(count, known.distinctCount ?? count)
       return known
     }
-    return rows(.common(planned), types, facts.count == types.count ? facts : nil, count: count)
+    var kept = rows(.common(planned), types, facts.count == types.count ? facts : nil, count: count)
+    guard case .recursion = table.rows, table.references == 1, root.onlyReads,
+      case let expressions = root.nodes.flatMap(\.expressions), !expressions.contains(where: \.isVolatile),
+      case .source(var source) = kept.relation.operation
+    else { return kept }
+    source.recursion = (root, !expressions.parametersUsed.isDisjoint(with: latestOuterParameters))
+    kept.relation = Relation(.source(source))
+    return kept
   }
 
   private func rows(of operation: SetOperationPlan) -> Rows {
@@ -289,6 +299,14 @@ extension FunctionSource {
 }
 
 extension CommonTable {
+  /// The query of a table that only names some values. Each reader may compute them, and choose keys by them.
+  fileprivate var rowOfValues: SelectPlan? {
+    guard case .query(let query) = rows, !varies, references > 1, query.isRowOfValues, query.subqueries.isEmpty,
+      query.shape.projection.allSatisfy({ $0.isCheap && !$0.isVolatile })
+    else { return nil }
+    return query
+  }
+
   /// The rows that a write in WITH is expected to return.
   fileprivate var changedRowCount: Double? {
     guard case .change(let body) = rows else { return nil }

@@ -70,10 +70,13 @@ struct FilterPushdown: RewriteRule {
         return passes && (!isBehindOther || condition.isLeakproof) ? condition.putting(columns: keys) : nil
       }
     case .setOperation(let operation):
-      // Other conditions could tell equal values apart, as 1.0 and 1.00.
+      // A condition could tell other equal values apart, as 1.0 and 1.00.
+      let read = conditions.columnsUsed
       let treatsEqualsAlike =
-        conditions.allSatisfy { $0.fixedColumn != nil }
-        && operation.columns.allSatisfy { KeyPlanner.hasExactKeys($0.type.kind) }
+        !conditions.contains(where: \.mayFail)
+        && operation.columns.allSatisfy {
+          !read.contains($0.id) || KeyPlanner.hasExactKeys($0.type.kind) && !$0.type.kind.equatesOtherBytes
+        }
       let passes =
         (operation.kind == .union || treatsEqualsAlike) && !operation.branches.joined().contains(where: \.isVolatile)
       let inputs = zip(relation.inputs, operation.branches).map { input, branch in

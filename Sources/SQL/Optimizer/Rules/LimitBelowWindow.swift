@@ -24,9 +24,14 @@ struct LimitBelowWindow: RewriteRule {
     guard case .window(let calls) = window.operation, !window.isVolatile,
       let less = FunctionCatalog.comparison("<", of: .int8)
     else { return nil }
-    let numbers = calls.filter { [.rowNumber, .rank].contains($0.call.function) && $0.call.partition.isEmpty }
-    for case .call(let function, let operands, _) in conditions
-    where [.less, .lessOrEqual, .equal].contains(Comparison(function)) {
+    let numbers = calls.filter { ($0.call.ranks || $0.call.countsRowsSoFar) && $0.call.partition.isEmpty }
+    for case .call(let function, var operands, _) in conditions where operands.count == 2 {
+      var comparison = Comparison(function)
+      if !operands[0].readsColumns {
+        operands.reverse()
+        comparison = comparison?.commuted
+      }
+      guard [.less, .lessOrEqual, .equal].contains(comparison) else { continue }
       guard let number = numbers.first(where: { $0.column.value.isSame(as: operands[0]) }), !operands[1].readsColumns,
         [.int4, .int8].contains(operands[1].type.kind)
       else { continue }
@@ -36,7 +41,8 @@ struct LimitBelowWindow: RewriteRule {
         limit: .when(
           [WhenClause(condition: .call(less, [zero, count], .boolean), result: count)], otherwise: zero, .int8))
       // The peers of the last row have its rank.
-      if number.call.function == .rank { limit.ties = [] }
+      if [.rank, .denseRank].contains(number.call.function) { limit.ties = [] }
+      limit.countsTiesOnce = number.call.function == .denseRank
       return limit
     }
     return nil
@@ -94,4 +100,10 @@ struct LimitBelowWindow: RewriteRule {
 
 extension WindowCall {
   fileprivate var ranks: Bool { [.rowNumber, .rank, .denseRank].contains(function) }
+
+  /// Whether it is a `count(*)` that is never less than the row's number.
+  fileprivate var countsRowsSoFar: Bool {
+    guard let aggregate, case .unbounded = start, case .currentRow = end, exclusion == nil else { return false }
+    return aggregate.parts.isEmpty && FunctionCatalog.aggregate(aggregate.function)?.name == "count"
+  }
 }

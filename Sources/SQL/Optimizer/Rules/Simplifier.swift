@@ -60,7 +60,7 @@ struct Simplifier {
     return rest.first ?? .constant(.bool(!decisive), .boolean)
   }
 
-  private static func negated(_ condition: Expression) -> Expression {
+  static func negated(_ condition: Expression) -> Expression {
     switch condition {
     case .not(let operand): return operand
     case .or(let branches): return .and(branches.map(negated))

@@ -18,6 +18,8 @@ struct GroupPaths {
   /// fewer than this many.
   private static let rowsOfGroupMin = 50.0
   private static let manyRowsMin = 20_000.0
+  /// The aggregates that yield one end of their values.
+  private static let takesGreatest = ["min": false, "max": true, "bool_and": false, "every": false, "bool_or": true]
 
   init(_ relation: Relation, _ group: Relation.Group, _ search: Search) {
     self.relation = relation
@@ -110,13 +112,13 @@ struct GroupPaths {
     let columns = relation.input.columns.filter { relation.columnsRead.contains($0.id) }
     var branches: [PlanNode] = []
     for call in group.aggregates.map(\.call) {
-      let name = FunctionCatalog.aggregate(call.function)?.name
-      guard name == "min" || name == "max", call.filter == nil, call.order.isEmpty,
+      guard let isGreatest = Self.takesGreatest[FunctionCatalog.aggregate(call.function)?.name ?? ""],
+        call.filter == nil, call.order.isEmpty,
         let value = call.arguments.first?.withoutRelabelling
       else { return nil }
       let present = FilterPushdown(planning).push([.not(.isNull(value))], into: relation.input, everywhere: false)
       var first = goal.all(relation.columnsRead)
-      first.order = [OrderKey(value, descending: name == "max", nullsFirst: name == "max")]
+      first.order = [OrderKey(value, descending: isGreatest, nullsFirst: isGreatest)]
       first.share = min(0.99, Search.orderRisk / inputRows)
       guard let node = search.path(present, first)?.node else { return nil }
       let limit = RowLimit(limit: .constant(.int8(1), .int8))

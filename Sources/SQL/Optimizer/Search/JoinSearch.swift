@@ -5,7 +5,7 @@ import Values
 /// Finds the order of the joins of a graph, and the method of each.
 ///
 /// For each set of units the cheapest way to it is kept, from the smallest sets to all (Selinger et al. 1979). With more than
-/// `exhaustiveMax` units, the next one is always the cheapest step. Only a nested loop keeps the order of its rows: that of its first
+/// `exhaustiveMax` units, each of several first units goes on with its cheapest step. Only a nested loop keeps the order of its rows: that of its first
 /// unit, or behind a single row that of its second.
 final class JoinSearch {
   private enum Method {
@@ -22,6 +22,7 @@ final class JoinSearch {
     let step: JoinGraph.Step
     let method: Method
     let set: JoinGraph.Units
+    let firstUnit: Int
     /// Of the join, and the rows behind the step's filter.
     let estimate: Estimate
     let rows: Double
@@ -33,6 +34,7 @@ final class JoinSearch {
       self.estimate = estimate
       self.rows = rows
       set = (before?.set ?? 0) | 1 << step.unit
+      firstUnit = before?.firstUnit ?? step.unit
     }
   }
 
@@ -52,6 +54,7 @@ final class JoinSearch {
   private var unnested: [Int: Decorrelation.Unnested?] = [:]
 
   private static let exhaustiveMax = 8
+  private static let greedyStartsMax = 6
   private static let wholeScansMin = 2.0
   private static let manyRunsMin = 50.0
   /// Under a limit, a hash join gathers no more left rows before it opens its right side.
@@ -72,7 +75,7 @@ final class JoinSearch {
     var level = (graph.isFixed || graph.isSorted ? [0] : Array(all)).compactMap(first)
     let behindOneRow = goal.order.isEmpty || graph.isFixed || graph.isSorted ? [] : all.flatMap(waysBehindOneRow)
     for count in all.dropFirst() {
-      if graph.units.count > Self.exhaustiveMax { level = level.min { rank($0) < rank($1) }.map { [$0] } ?? [] }
+      if graph.units.count > Self.exhaustiveMax { level = bestOfEachStart(level) }
       var next = Dictionary((count == 1 ? behindOneRow : []).map { ($0.set, $0) }) { cost($0) <= cost($1) ? $0 : $1 }
       for way in level {
         let steps = all.filter { way.set & 1 << $0 == 0 }.compactMap { graph.step(adding: $0, to: way.set) }
@@ -95,6 +98,14 @@ final class JoinSearch {
 
   /// What comes out has to be joined with all that follows.
   private func rank(_ way: Way) -> Double { cost(way) + way.rows * goal.share * Cost.fetch }
+
+  /// The unit with the fewest rows may have the most partners, so one start is not enough.
+  private func bestOfEachStart(_ ways: [Way]) -> [Way] {
+    var starts: Set<Int> = []
+    return ways.sorted { rank($0) < rank($1) }.filter {
+      starts.count < Self.greedyStartsMax && starts.insert($0.firstUnit).inserted
+    }
+  }
 
   /// What a unit has to yield.
   /// - Parameter tested: the conditions that the unit's own plan tests.

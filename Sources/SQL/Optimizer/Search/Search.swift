@@ -10,6 +10,8 @@ import Values
 final class Search {
   let planning: Planning
   let estimator: RowEstimator
+  /// Whether its tree is all that the statement runs. Any other one may run many times, or beside writes.
+  private let isOfStatement: Bool
   /// The plans without an order. The relations stay alive with them, so their addresses stay theirs.
   private var known: [ObjectIdentifier: [(relation: Relation, goal: Goal, node: PlanNode)]] = [:]
 
@@ -17,7 +19,8 @@ final class Search {
   /// the rows that it expects.
   static let orderRisk = 2.0
 
-  init(_ planning: Planning) {
+  init(_ planning: Planning, isOfStatement: Bool = false) {
+    self.isOfStatement = isOfStatement
     self.planning = planning
     estimator = RowEstimator(planning: planning)
   }
@@ -77,7 +80,7 @@ final class Search {
       scan.conditions = first + safe
       return path(Relation(.scan(scan)).filtered(by: above), goal)
     case .scan(let scan): return ScanPaths(scan, rows: rows, planning).best(for: goal)
-    case .source(let source): return isOrdered ? nil : Path(node: node(of: source, where: []))
+    case .source(let source): return isOrdered ? nil : Path(node: node(of: source, where: [], goal))
     case .filter(let conditions): return path(ofFilter: relation, conditions, goal)
     case .compute(let computed): return path(of: relation, computing: computed, goal)
     case .join: return JoinGraph(relation, planning).flatMap { JoinSearch($0, goal, self).best() }
@@ -105,6 +108,9 @@ final class Search {
     case .sort(let keys):
       let count = relation.sortedCount(of: goal.order)
       return isOrdered && count == 0 ? nil : Path(node: sorted(relation.input, by: keys, goal), sortedCount: count)
+    case .unique(let columns)
+    where planning.context.optimizes && !relation.isVolatile && columns.allSatisfy(relation.hasOneValue):
+      return path(Relation(.limit(RowLimit(limit: .constant(.int8(1), .int8))), relation.inputs), goal)
     case .unique(let columns):
       if isOrdered, relation.input.sortedCount(of: goal.order) == 0 { return nil }
       return over(input(of: relation, goal), .unique(columns), cost: Cost.passed)
@@ -135,10 +141,16 @@ final class Search {
 
   // MARK: Rows and columns
 
-  private func node(of source: Relation.Source, where conditions: [Expression]) -> PlanNode {
+  private func node(of source: Relation.Source, where conditions: [Expression], _ goal: Goal) -> PlanNode {
     var operation = source.operation
     var estimate = Estimate(
       rows: source.rowCount, startup: source.cost, total: source.cost + source.rowCount * Cost.passed)
+    if let (root, readsOuterRow) = source.recursion, isOfStatement, planning.context.optimizes,
+      readsOuterRow || !goal.isRepeated
+    {
+      // The single run of a recursion costs the same in every plan, also where its rows are kept.
+      return PlanNode(root.operation, root.inputs, columns: source.columns, readsOuterRow ? root.estimate : estimate)
+    }
     if case .systemView(let view, _) = operation {
       let first = source.columns.first?.id ?? 0
       let own = conditions.filter { !$0.isVolatile }.map { condition in condition.mapColumns { $0 - first } }
@@ -156,7 +168,7 @@ final class Search {
     }
     var below: Path?
     if case .source(let source) = relation.input.operation, goal.order.isEmpty {
-      below = Path(node: node(of: source, where: conditions))
+      below = Path(node: node(of: source, where: conditions, goal))
     }
     guard var path = below ?? input(of: relation, goal) else { return nil }
     let rows = min(estimator.rows(of: relation), path.node.estimate.rows)

@@ -311,8 +311,9 @@ struct TableAccess {
 
   /// A way that has the keys of all its rows before it reads one.
   private func gathering(_ path: IndexPath, entries: Double, seeks: Double, _ goal: Goal) -> Way {
-    // The runs of a loop cannot share such reads.
-    let startup = 2 * Cost.read + seeks * Cost.seek + entries * Cost.scanned + planning.penalty(.bitmapScan)
+    // The runs of a loop cannot share the reads of terms.
+    let read = goal.isRepeated && path.ways.allSatisfy { $0.termCondition == nil } ? Cost.repeatedRead : Cost.read
+    let startup = 2 * read + seeks * Cost.seek + entries * Cost.scanned + planning.penalty(.bitmapScan)
     let total = startup + entries * (Cost.fetch + Cost.of(written)) + rows * Cost.row
     return Way(
       access: .index(path), filter: .conjunction(written), rowsLookedAt: entries,

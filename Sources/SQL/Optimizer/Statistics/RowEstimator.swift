@@ -9,6 +9,8 @@ struct RowEstimator {
 
   /// Of a column of which nothing is known, as PostgreSQL's `DEFAULT_NUM_DISTINCT`.
   static let unknownDistinct = 200.0
+  /// As in PostgreSQL, a recursion is taken to have so many steps.
+  static let recursionSteps = 10.0
   private static let rowsMax = 1e15
 
   func rows(of relation: Relation) -> Double {

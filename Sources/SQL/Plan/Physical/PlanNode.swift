@@ -37,7 +37,7 @@ package struct Estimate: Sendable {
 
 /// One operator of a physical plan, with the operators below it. The executor runs this tree, and EXPLAIN prints it.
 package final class PlanNode: Sendable {
-  package enum Operation: Sendable {
+  package indirect enum Operation: Sendable {
     case scan(TableScan)
     case values([[Expression]])
     /// The rows of functions, side by side.
@@ -48,6 +48,9 @@ package final class PlanNode: Sendable {
     case systemView(VirtualTable, filter: Expression?)
     /// Rows that are computed once for the statement: a table of WITH, or a part of a loop that no outer row changes.
     case common(CommonTable)
+    /// The rows of its first input, and then those of the second one for as long as that yields new ones. Each run of the second input
+    /// reads the rows of the run before it as the `common` table `working`.
+    case recursion(working: CommonTable, isAll: Bool)
     /// Finds rows of its `common` input by a hash table, which the runs of a loop share. The left keys read no row. Where memory does not
     /// hold the table, all rows come.
     case hashed([JoinKey])
@@ -143,7 +146,7 @@ package final class PlanNode: Sendable {
     case .limit(let limit): [limit.limit, limit.offset].compactMap { $0 }
     case .nearest(let search): [search.target]
     case .systemView, .common, .initPlan, .sort, .unique, .append, .setOperation, .lock, .readAhead, .present,
-      .exchange:
+      .exchange, .recursion:
       []
     }
   }
@@ -192,6 +195,8 @@ package struct RowLimit: Sendable {
   package var offset: Expression?
   /// The order in which rows beside the last one come, too; nil without `WITH TIES`.
   package var ties: [SortKey]?
+  /// Whether all rows that tie count as one, as for `dense_rank`.
+  package var countsTiesOnce = false
   /// Whether the rows that OFFSET skips come, too.
   package var keepsSkippedRows = false
   /// So many rows come beyond the limit.

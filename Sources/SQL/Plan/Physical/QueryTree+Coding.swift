@@ -41,10 +41,13 @@ extension QueryTree {
 }
 
 extension ByteWriter {
-  fileprivate mutating func write(_ node: PlanNode, for runner: QueryTree.Runner) {
+  /// - Parameter around: the working tables of the recursions above it. Their places in this list name them.
+  fileprivate mutating func write(_ node: PlanNode, for runner: QueryTree.Runner, within around: [CommonTable] = []) {
+    var workingTables = around
+    if case .recursion(let working, _) = node.operation { workingTables.append(working) }
     writeArray(node.columns) { $0.write($1) }
-    writeArray(node.inputs) { $0.write($1, for: runner) }
-    write(node.operation)
+    writeArray(node.inputs) { $0.write($1, for: runner, within: workingTables) }
+    write(node.operation, workingTables)
     if runner == .queryThread { writeMethods(of: node) }
   }
 
@@ -73,9 +76,9 @@ extension ByteWriter {
     }
   }
 
-  private mutating func write(_ operation: PlanNode.Operation) {
+  private mutating func write(_ operation: PlanNode.Operation, _ workingTables: [CommonTable]) {
     switch operation {
-    case .routine, .systemView, .common, .hashed, .call, .lock, .nearest, .readAhead, .present, .exchange:
+    case .routine, .systemView, .hashed, .call, .lock, .nearest, .readAhead, .present, .exchange:
       write(UInt8(0))
     case .scan(let scan):
       write(UInt8(1))
@@ -100,7 +103,7 @@ extension ByteWriter {
       write(UInt8(6))
       write(numbers: columns)
     case .limit(let limit):
-      write(UInt8(7))
+      write(UInt8(limit.countsTiesOnce ? 18 : 7))
       write(optional: limit.limit)
       write(optional: limit.offset)
       writeOptional(limit.ties) { writer, keys in writer.writeArray(keys) { $0.write($1) } }
@@ -147,6 +150,14 @@ extension ByteWriter {
     case .window(let calls):
       write(UInt8(15))
       writeArray(calls) { $1.write(to: &$0) }
+    case .common(let table):
+      guard let place = workingTables.lastIndex(where: { $0 === table }) else { return write(UInt8(0)) }
+      write(UInt8(16))
+      writeCount(place)
+    case .recursion(_, let isAll):
+      write(UInt8(17))
+      writeCount(workingTables.count - 1)
+      write(isAll)
     }
   }
 
@@ -275,6 +286,8 @@ private struct PlanDecoder {
   let runner: QueryTree.Runner
   var parameterCount = 0
   var depth = 0
+  /// Those that were read, and whose recursions have yet to come.
+  var workingTables: [Int: CommonTable] = [:]
 
   mutating func node() throws(CodingError) -> PlanNode {
     let columns = try list { decoder throws(CodingError) in try decoder.column() }
@@ -321,7 +334,8 @@ private struct PlanDecoder {
   }
 
   private mutating func operation(inputCount: Int) throws(CodingError) -> PlanNode.Operation {
-    switch (try reader.readByte(), inputCount) {
+    let tag = try reader.readByte()
+    switch (tag, inputCount) {
     case (1, 0): return .scan(try scan())
     case (2, 0): return .values(try list { decoder throws(CodingError) in try decoder.reader.readExpressions() })
     case (3, 1): return .project(filter: try optional(), try reader.readExpressions())
@@ -333,11 +347,12 @@ private struct PlanDecoder {
       let keys = try sortKeys()
       return .sort(keys, presortedCount: try number(below: keys.count + 1))
     case (6, 1): return .unique(try numbers(below: 1 << 30))
-    case (7, 1):
+    case (7, 1), (18, 1):
       var limit = RowLimit(limit: try optional(), offset: try optional())
       limit.ties = try reader.readBool() ? try sortKeys() : nil
       limit.keepsSkippedRows = try reader.readBool()
       limit.extraCount = try number()
+      limit.countsTiesOnce = tag == 18 && limit.ties != nil
       return .limit(limit)
     case (8, _): return .append(order: try sortKeys())
     case (9, 2): return .nestedLoop(try loop())
@@ -370,8 +385,19 @@ private struct PlanDecoder {
       let calls = try list { decoder throws(CodingError) in try WindowCall(from: &decoder.reader) }
       guard !calls.isEmpty else { throw .malformed(what: "window of a plan") }
       return .window(calls)
+    case (16, 0): return .common(workingTable(at: try number()))
+    case (17, 2):
+      let place = try number()
+      defer { workingTables[place] = nil }
+      return .recursion(working: workingTable(at: place), isAll: try reader.readBool())
     default: throw .malformed(what: "operator of a plan")
     }
+  }
+
+  private mutating func workingTable(at place: Int) -> CommonTable {
+    let table = workingTables[place] ?? CommonTable(name: "", columns: [], rows: .working, isMaterialized: true)
+    workingTables[place] = table
+    return table
   }
 
   private mutating func loop() throws(CodingError) -> NestedLoop {

@@ -3,8 +3,27 @@ import Plan
 import Values
 
 extension Expression {
-  /// What `ctid = …` and `ctid IN (…)` say of the key's columns, so that the rows are looked up.
+  /// What follows from a condition in a form that can choose keys. The condition itself stays, as an index may have it as its predicate.
   var conditionsOnKey: [Expression] {
+    switch self {
+    case .not(.and(let parts)) where isLeakproof: return [.or(parts.map(Simplifier.negated))]
+    case .call(let function, let sides, _) where Comparison(function) != nil && isLeakproof:
+      guard let comparison = Comparison(function), sides[0].readsColumns, !sides[1].readsColumns else { break }
+      let form: (Comparison, Expression)? =
+        switch (sides[0].type.kind, sides[1].type.kind) {
+        case (.boolean, .boolean) where comparison == .notEqual: (.equal, .not(sides[1]))
+        case (.float8, .float4): (comparison, .cast(sides[1], to: .float8, isExplicit: false))
+        default: nil
+        }
+      guard let (own, value) = form else { break }
+      return (try? [FunctionCatalog.bindOperator(own.rawValue, left: sides[0], right: value)]) ?? []
+    default: break
+    }
+    return conditionsOfAddress
+  }
+
+  /// What `ctid = …` and `ctid IN (…)` say of the key's columns, so that the rows are looked up.
+  private var conditionsOfAddress: [Expression] {
     guard let tested = operands.first(where: { if case .call(.rowAddress, _, _) = $0 { true } else { false } }),
       case let others = operands.filter({ !$0.readsColumns && !$0.isVolatile }), others.count == operands.count - 1,
       let texts = TypeKind.text.array

@@ -1,0 +1,35 @@
+-- Plans that stop early, or choose keys by another form of a condition.
+CREATE TABLE marks (id int PRIMARY KEY, kind int, peer int, flag boolean, score float8, amount numeric)
+CREATE INDEX ON marks (kind)
+CREATE INDEX ON marks (peer)
+CREATE INDEX ON marks (flag)
+CREATE INDEX ON marks (score)
+INSERT INTO marks SELECT g, nullif(g % 300, 2), nullif(g * 7 % 3001, 14), CASE WHEN g % 9 > 0 THEN g % 500 = 0 END, g / 10.0, round(g % 5, g % 2) FROM generate_series(1, 3000) g
+ANALYZE marks
+SELECT id FROM marks WHERE peer NOT BETWEEN 5 AND 2995
+SELECT id FROM marks WHERE id NOT BETWEEN 5 AND NULL
+SELECT id FROM marks WHERE NOT (id <> 2 AND peer <> 21)
+SELECT id FROM marks WHERE flag <> false
+SELECT id FROM marks WHERE score = 0.5::float4 OR score = 0.1::float4
+SELECT id FROM marks WHERE score <= 0.7::float4
+SELECT bool_or(flag), bool_and(flag), every(flag) FROM marks
+SELECT bool_or(flag) FROM marks WHERE flag IS NULL
+SELECT id, r FROM (SELECT id, dense_rank() OVER (ORDER BY kind DESC) r FROM marks) m WHERE r <= 3
+SELECT id, r, n FROM (SELECT id, dense_rank() OVER w r, count(*) OVER w n FROM marks WINDOW w AS (ORDER BY kind)) m WHERE 2 = r
+SELECT count(*) FROM (SELECT dense_rank() OVER (ORDER BY flag) r FROM marks) m WHERE r < 3
+SELECT count(*) FROM (SELECT dense_rank() OVER () r FROM marks) m WHERE r = 1
+SELECT id, n FROM (SELECT id, count(*) OVER (ORDER BY kind) n FROM marks) m WHERE 25 > n
+SELECT id, n FROM (SELECT id, count(kind) OVER (ORDER BY id) n FROM marks) m WHERE n <= 3
+SELECT count(*) FROM (SELECT count(*) OVER (ORDER BY id ROWS 1 PRECEDING) n FROM marks) m WHERE n <= 2
+SELECT * FROM (SELECT DISTINCT ON (kind) kind, id FROM marks ORDER BY kind, id DESC) m WHERE kind = 7
+SELECT * FROM (SELECT kind FROM marks EXCEPT ALL SELECT peer FROM marks) m WHERE kind < 2 OR kind IS NULL
+SELECT count(*) FROM (SELECT amount FROM marks WHERE id = 1 EXCEPT SELECT amount FROM marks WHERE id = 6) m WHERE amount::text = '1.0'
+SELECT id FROM marks WHERE id = 5 AND (kind = 5 OR peer = (SELECT id FROM marks))
+SELECT id FROM marks WHERE id = 5 AND (kind = 6 OR peer = (SELECT id FROM marks)) -- fails
+WITH p AS (SELECT 2995 AS since, 2997 AS own) SELECT id, q.own FROM marks JOIN p ON id > since LEFT JOIN p q ON id = q.own
+SELECT sum(id * (SELECT sum(id) FROM marks WHERE id = o.id OR peer = o.peer OR kind = o.id)) FROM marks o WHERE id < 700
+SET enable_nestloop = off
+SELECT count(*), sum(id) FROM marks a WHERE EXISTS (SELECT FROM marks b WHERE b.flag = a.flag AND b.id > 2 * a.peer)
+SELECT count(*), sum(id) FROM marks a WHERE NOT EXISTS (SELECT FROM marks b WHERE b.kind = a.kind AND b.peer > a.peer)
+SELECT count(*) FROM marks a WHERE id < 200 AND id * 20 < ANY (SELECT peer + 0 FROM marks)
+RESET enable_nestloop
