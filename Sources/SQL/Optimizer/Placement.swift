@@ -56,7 +56,9 @@ struct Placement {
       let run = part(below[1], loop.type.partnersWanted.map(Double.init) ?? .infinity, of: node.inputs[1])
       let runs = loop.parameters.isEmpty ? 1 : node.inputs[0].estimate.rows
       return (below[0].first, below[0].total + runs * max(1, run))
-    case .recursion: return (below[0].first, below[0].total + RowEstimator.recursionSteps * below[1].total)
+    case .recursion:
+      let steps = node.estimate.rows / max(1, node.inputs[1].estimate.rows)
+      return (below[0].first, below[0].total + steps * below[1].total)
     case .initPlan: return (total - (below.last.map { $0.total - $0.first } ?? 0), total)
     default: return (below.reduce(0) { $0 + $1.first }, total)
     }

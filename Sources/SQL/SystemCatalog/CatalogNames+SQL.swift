@@ -29,7 +29,9 @@ extension CatalogNames {
 
   /// A message with names in the place of its marks.
   package func naming(message: String) -> String {
-    message.replacing(#/(?:'#\d+'::)?"#\d+"/#) { naming(String($0.0)) }
+    // Each use of the pattern compiles it again.
+    guard message.utf8.contains(UInt8(ascii: "#")) else { return message }
+    return message.replacing(#/(?:'#\d+'::)?"#\d+"/#) { naming(String($0.0)) }
   }
 
   /// The query of a view, as `pg_get_viewdef` shows it; or the statements of a function in standard SQL.

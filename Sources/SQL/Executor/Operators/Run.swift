@@ -23,6 +23,8 @@ final class Run {
   private var workingRows: [ObjectIdentifier: KeptRows] = [:]
   /// What one row costs: more than 1 where expressions read long values beside it.
   private var rowCost = 1
+  /// That of the executor. Reading it there would copy the executor for each row.
+  private var budget: RowBudget?
   private let context: EvaluationContext
   /// The `workLeft` at which a leader reads the clock again, and its first reading.
   private var nextCheck = 0
@@ -52,6 +54,7 @@ final class Run {
     self.executor = executor
     tablet = nil
     limits = executor.limits
+    budget = executor.budget
     context = executor.evaluation
     counters = executor.counters
     workLeft = Self.workBetweenPauses
@@ -106,7 +109,7 @@ final class Run {
     workLeft -= work
     guard tablet != nil else {
       // The pause moves the query from the session's loop to a query thread.
-      if executor?.budget?.runsOut(with: work) == true { workLeft = -1 }
+      if budget?.runsOut(with: work) == true { workLeft = -1 }
       return
     }
     guard workLeft < nextCheck else { return }

@@ -43,6 +43,7 @@ struct GroupPaths {
       paths += [inOrder([OrderKey(key.column.value)], goal)].compactMap { $0 }
     }
     if let extremes = extremes(goal) { paths.append(Path(node: hashed(extremes))) }
+    paths += extremesOfGroups(goal).map { Path(node: hashed($0)) }
     return paths.cheapest(for: goal).map { Path(node: $0.node) }
   }
 
@@ -104,6 +105,30 @@ struct GroupPaths {
       sortedCount: input.sortedCount)
   }
 
+  /// For one key, and at most one `min` or `max`: the ways to the one row of each group that decides.
+  private func extremesOfGroups(_ goal: Goal) -> [PlanNode] {
+    guard group.keys.count == 1, group.sets == nil, group.aggregates.count <= 1,
+      let key = planning.column(group.keys[0].value)
+    else { return [] }
+    var ends: [SortKey] = []
+    if let call = group.aggregates.first?.call {
+      guard let end = Self.end(for: call), let column = planning.column(end.value) else { return [] }
+      ends = [SortKey(column: column.id, descending: end.descending, nullsFirst: false)]
+    }
+    return (ends.isEmpty ? [false] : [false, true]).compactMap { descending in
+      let order = [SortKey(column: key.id, descending: descending, nullsFirst: descending)] + ends
+      return SkipPaths(search: search).firstRows(of: relation.input, by: order, goal.all(relation.columnsRead))
+    }
+  }
+
+  /// The order whose first value an aggregate yields, NULLs aside; nil for an aggregate that needs other values, too.
+  private static func end(for call: AggregateCall) -> OrderKey? {
+    guard let isGreatest = takesGreatest[FunctionCatalog.aggregate(call.function)?.name ?? ""], call.filter == nil,
+      call.order.isEmpty, let value = call.arguments.first?.withoutRelabelling
+    else { return nil }
+    return OrderKey(value, descending: isGreatest, nullsFirst: isGreatest)
+  }
+
   /// For aggregates that are all `min` or `max`: one row for each, from the end of its order. They have the same values over these
   /// rows as over all.
   private func extremes(_ goal: Goal) -> PlanNode? {
@@ -112,19 +137,15 @@ struct GroupPaths {
     let columns = relation.input.columns.filter { relation.columnsRead.contains($0.id) }
     var branches: [PlanNode] = []
     for call in group.aggregates.map(\.call) {
-      guard let isGreatest = Self.takesGreatest[FunctionCatalog.aggregate(call.function)?.name ?? ""],
-        call.filter == nil, call.order.isEmpty,
-        let value = call.arguments.first?.withoutRelabelling
-      else { return nil }
-      let present = FilterPushdown(planning).push([.not(.isNull(value))], into: relation.input, everywhere: false)
+      guard let end = Self.end(for: call) else { return nil }
+      let present = FilterPushdown(planning).push([.not(.isNull(end.value))], into: relation.input, everywhere: false)
       var first = goal.all(relation.columnsRead)
-      first.order = [OrderKey(value, descending: isGreatest, nullsFirst: isGreatest)]
+      first.order = [end]
       first.share = min(0.99, Search.orderRisk / inputRows)
       guard let node = search.path(present, first)?.node else { return nil }
-      let limit = RowLimit(limit: .constant(.int8(1), .int8))
       let estimate = Estimate(rows: 1, startup: node.estimate.startup, total: node.estimate.cost(of: first.share))
       let own = node.yielding(columns.map { .init(column: $0, value: $0.value) })
-      branches.append(PlanNode(.limit(limit), [own], columns: columns, estimate))
+      branches.append(PlanNode(.limit(.one), [own], columns: columns, estimate))
     }
     return branches.count == 1 ? branches[0] : .append(branches, columns: columns, order: [])
   }

@@ -8,7 +8,7 @@ import Values
 /// `exhaustiveMax` units, each of several first units goes on with its cheapest step. Only a nested loop keeps the order of its rows: that of its first
 /// unit, or behind a single row that of its second.
 final class JoinSearch {
-  private enum Method {
+  private indirect enum Method {
     case first(Path)
     case hash(PlanNode, HashJoin, then: [[Relation.Computed]])
     case loop(PlanNode, NestedLoop)
@@ -44,12 +44,29 @@ final class JoinSearch {
     var isOften = false
   }
 
+  /// The part of a hash join that is the same for all ways to its left side.
+  private final class HashSide {
+    let form: Decorrelation.Unnested
+    let join: HashJoin
+    let right: PlanNode
+    /// The right rows that agree with a left row in the keys; 0 where the join's own estimate counts.
+    let candidates: Double
+
+    init(_ form: Decorrelation.Unnested, _ join: HashJoin, right: PlanNode, candidates: Double) {
+      self.form = form
+      self.join = join
+      self.right = right
+      self.candidates = candidates
+    }
+  }
+
   private let graph: JoinGraph
   private let goal: Goal
   private let search: Search
   /// The columns that the joins read themselves, or their reader.
   private let joinColumns: Set<Int>
   private var loops: [StepKey: (inner: PlanNode, loop: NestedLoop)] = [:]
+  private var hashSides: [StepKey: HashSide?] = [:]
   private var partnerCounts: [StepKey: Double] = [:]
   private var unnested: [Int: Decorrelation.Unnested?] = [:]
 
@@ -140,7 +157,8 @@ final class JoinSearch {
     partnerCounts[key] = partners
     let rows = graph.rows(after: step, of: way.rows, partners: partners)
     var found: [(method: Method, estimate: Estimate)] = []
-    if goal.order.isEmpty, let hash = hashJoin(from: way, by: step, rows: rows.joined) { found.append(hash) }
+    if goal.order.isEmpty, hashSides[key] == nil { hashSides[key] = hashSide(of: step) }
+    if case let side?? = hashSides[key] { found.append(hashJoin(from: way, with: side, rows: rows.joined)) }
     if let loop = nestedLoop(from: way, by: step, rows: rows.joined, isOptional: !found.isEmpty) { found.append(loop) }
     // One look-up by its keys costs little more than a scan at worst, whatever share of the rows the estimate has guessed.
     if way.rows <= 1, found.count == 2, case .hash(_, let join, _) = found[0].method, join.keys.isEmpty,
@@ -173,7 +191,7 @@ final class JoinSearch {
 
   // MARK: Hash joins
 
-  private func hashJoin(from way: Way, by step: JoinGraph.Step, rows: Double) -> (method: Method, estimate: Estimate)? {
+  private func hashSide(of step: JoinGraph.Step) -> HashSide? {
     var form = Decorrelation.Unnested(type: step.join.type, right: step.relation, conditions: step.join.conditions)
     if !step.join.parameters.isEmpty {
       guard planning.context.optimizes else { return nil }
@@ -210,25 +228,33 @@ final class JoinSearch {
     join.condition = .conjunction(others)
     let read = columns(of: step.unit).union((form.conditions + form.computed.joined().map(\.value)).columnsUsed)
     let right = search.plan(form.right, goal.all(read))
+    var share = join.keys.isEmpty ? 1.0 : 0
+    if !others.isEmpty, !join.keys.isEmpty, step.join.parameters.isEmpty {
+      let equalities = form.conditions.filter { condition in !others.contains(where: condition.isSame) }
+      share = graph.fraction(of: equalities, joining: step.unit)
+    }
+    return HashSide(form, join, right: right, candidates: right.estimate.rows * share)
+  }
+
+  private func hashJoin(from way: Way, with side: HashSide, rows: Double) -> (method: Method, estimate: Estimate) {
+    var join = side.join
+    let right = side.right
     let count = right.estimate.rows
     let gathers = way.rows < (goal.share < 1 ? Self.firstRowsMax : Double(HashJoin.gatheredRowsMax))
-    let kept = addSieves(to: &join, over: form.right, leftRows: gathers ? way.rows : .infinity)
+    let kept = addSieves(to: &join, over: side.form.right, leftRows: gathers ? way.rows : .infinity)
     let sent = right.estimate.total < count * Cost.row ? Cost.rowInColumns : Cost.row
     let spared = min(0.8 * right.estimate.total, count * (1 - kept) * sent)
     // Without keys, a loop over one row does the same work, and yields its first row sooner.
     let delay = join.keys.isEmpty && way.rows <= 1 ? 2 * Cost.read : 0
     let build =
       delay + right.estimate.total - spared + count * kept * Cost.hashed + Cost.hashTable
-      + (form.type.comparison == nil ? planning.penalty(.hashJoin) : 0)
-    var pairs = join.keys.isEmpty ? way.rows * count : rows
-    if !others.isEmpty, !join.keys.isEmpty, step.join.parameters.isEmpty {
-      let equalities = form.conditions.filter { condition in !others.contains(where: condition.isSame) }
-      pairs = max(rows, way.rows * count * graph.fraction(of: equalities, joining: step.unit))
-    }
-    let probe = way.rows * Cost.hashed + pairs * (Cost.passed + Cost.of(others)) + rows * Cost.passed
+      + (join.type.comparison == nil ? planning.penalty(.hashJoin) : 0)
+    let pairs = max(rows, way.rows * side.candidates)
+    let probe =
+      way.rows * Cost.hashed + pairs * (Cost.passed + Cost.of(join.condition?.conjuncts ?? [])) + rows * Cost.passed
     let startup = (gathers ? way.estimate.total : way.estimate.startup) + build
     return (
-      .hash(right, join, then: form.computed),
+      .hash(right, join, then: side.form.computed),
       Estimate(rows: rows, startup: startup, total: way.estimate.total + build + probe)
     )
   }

@@ -12,6 +12,7 @@ struct ScanPaths {
 
   /// Each part of a merge is a read of its own.
   private static let partsMax = 100
+  private static let gatedRowsMin = 1_000.0
 
   init(_ scan: Relation.Scan, rows: Double, _ planning: Planning) {
     self.scan = scan
@@ -47,7 +48,9 @@ struct ScanPaths {
     if case .indexOnly(let path) = way.access {
       output = IndexTranslation(path.index, of: scan.table)(all: output) ?? output
     }
-    var read = TableScan(way.access, filter: way.filter, output: .rows(output), direction: way.direction)
+    let gates = way.rowsLookedAt >= Self.gatedRowsMin && planning.context.optimizes ? gates(of: conditions) : []
+    let filter = gates.isEmpty ? way.filter : .conjunction((way.filter?.conjuncts ?? []) + gates)
+    var read = TableScan(way.access, filter: filter, output: .rows(output), direction: way.direction)
     read.alias = scan.alias
     read.fallback = way.fallback
     read.isProposed = scan.proposedCount != nil
@@ -55,6 +58,26 @@ struct ScanPaths {
     read.rowsPassing = rows
     let columns = positions.map { PlanColumn(scan.firstID + $0, types[$0]) }
     return Path(node: PlanNode(.scan(read), columns: columns, way.estimate), sortedCount: way.sortedCount)
+  }
+
+  /// What follows from some conditions and reads no row, as `$1 > 5` from `a = $1 AND a > 5`. Where it is false, the scan reads nothing.
+  private func gates(of conditions: [Expression]) -> [Expression] {
+    var values: [Int: Expression] = [:]
+    var others: [Expression] = []
+    for condition in conditions where condition.isLeakproof && condition.readsColumns {
+      if case .isNull(.column(let place, _)) = condition, scan.table.keyPositions.contains(place) {
+        return [.constant(.bool(false), .boolean)]
+      }
+      guard let place = condition.fixedColumn, values[place] == nil, case let kind = scan.table.types[place].kind,
+        KeyPlanner.hasExactKeys(kind), let value = condition.operands.first(where: { !$0.readsColumns }),
+        value.type.kind == kind, value.type.kind.hasSameOrder(as: kind), !kind.equatesOtherBytes
+      else {
+        others.append(condition)
+        continue
+      }
+      values[place] = value
+    }
+    return others.map { $0.putting(columns: values) }.filter { !$0.readsColumns }
   }
 
   /// The conditions of each part, for each way to divide the rows so that a key may give every part an order which it does not give

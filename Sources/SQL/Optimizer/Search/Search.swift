@@ -110,10 +110,14 @@ final class Search {
       return isOrdered && count == 0 ? nil : Path(node: sorted(relation.input, by: keys, goal), sortedCount: count)
     case .unique(let columns)
     where planning.context.optimizes && !relation.isVolatile && columns.allSatisfy(relation.hasOneValue):
-      return path(Relation(.limit(RowLimit(limit: .constant(.int8(1), .int8))), relation.inputs), goal)
+      return path(Relation(.limit(.one), relation.inputs), goal)
     case .unique(let columns):
       if isOrdered, relation.input.sortedCount(of: goal.order) == 0 { return nil }
-      return over(input(of: relation, goal), .unique(columns), cost: Cost.passed)
+      guard let all = over(input(of: relation, goal), .unique(columns), cost: Cost.passed) else { return nil }
+      guard case .sort(let keys) = relation.input.operation, columns == keys.prefix(1).map(\.column),
+        let first = SkipPaths(search: self).firstRows(of: relation.input.input, by: keys, goal)
+      else { return all }
+      return [all, Path(node: first, sortedCount: all.sortedCount)].cheapest(for: goal)
     case .limit(let limit):
       let count = relation.input.sortedCount(of: goal.order)
       return isOrdered && count == 0 ? nil : Path(node: node(of: relation, limit, goal.unordered), sortedCount: count)

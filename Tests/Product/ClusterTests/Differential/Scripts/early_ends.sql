@@ -33,3 +33,22 @@ SELECT count(*), sum(id) FROM marks a WHERE EXISTS (SELECT FROM marks b WHERE b.
 SELECT count(*), sum(id) FROM marks a WHERE NOT EXISTS (SELECT FROM marks b WHERE b.kind = a.kind AND b.peer > a.peer)
 SELECT count(*) FROM marks a WHERE id < 200 AND id * 20 < ANY (SELECT peer + 0 FROM marks)
 RESET enable_nestloop
+-- Skip scans, with NULLs in the skipped column and in the next one.
+CREATE TABLE readings (sensor int, at int, site varchar(9), level int, PRIMARY KEY (sensor, at))
+CREATE INDEX ON readings (site, level DESC NULLS LAST)
+INSERT INTO readings SELECT g % 4, g, 's' || nullif(g % 4, 1), CASE WHEN g % 4 > 0 AND g % 7 > 0 THEN g END FROM generate_series(1, 4000) g
+ANALYZE readings
+SELECT DISTINCT sensor FROM readings
+SELECT DISTINCT site FROM readings
+SELECT DISTINCT site FROM readings WHERE site > 's0'
+SELECT sensor, max(at) FROM readings GROUP BY 1
+SELECT sensor, min(at) FROM readings WHERE level > 100 GROUP BY 1
+SELECT site, max(level) FROM readings GROUP BY 1
+SELECT site, min(level) FROM readings GROUP BY 1
+SELECT DISTINCT ON (sensor) *, at + 1 FROM readings ORDER BY sensor DESC, at DESC -- ordered
+SELECT DISTINCT ON (sensor) * FROM readings ORDER BY sensor, at DESC -- ordered
+SELECT DISTINCT ON (site) site, level FROM readings ORDER BY site NULLS FIRST, level DESC -- ordered
+SELECT id, (SELECT sum(at) FROM (SELECT DISTINCT ON (sensor) at FROM readings WHERE at > id ORDER BY sensor, at) r) FROM marks WHERE id < 9
+SELECT count(*) FROM marks WHERE id IS NULL
+SELECT count(*) FROM readings WHERE level = 5 AND level > 5
+SELECT count(*) FROM readings WHERE level = 5 AND level IN (4, 5)
