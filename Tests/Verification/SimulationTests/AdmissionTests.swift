@@ -1,3 +1,4 @@
+import Keys
 import Node
 import RedisWire
 import Runtime
@@ -5,12 +6,37 @@ import SQL
 import Scheduling
 import Schema
 import Simulation
+import Synchronization
 import Tablet
 import Testing
+import Transport
 import Values
 
 @Suite("A node with more clients than it can serve")
 struct AdmissionTests {
+  /// Calls that continue some work, so that a full queue does not refuse them.
+  private final class Calls: Sendable {
+    let ended = Atomic(0)
+    let refused = Atomic(0)
+
+    init(_ count: Int, of service: UInt8, from core: NodeCore, to node: Int) {
+      for _ in 0..<count {
+        core.runtime.loops[0].spawn {
+          do throws(TransportError) {
+            _ = try await core.transport.call(
+              service, [], to: NodeID(UInt32(node)), timeoutNanoseconds: 70_000_000_000, origin: .unknown)
+          } catch {
+            if error == .overloaded { self.refused.add(1, ordering: .relaxed) }
+          }
+          self.ended.add(1, ordering: .relaxed)
+        }
+      }
+    }
+
+    var endedCount: Int { ended.load(ordering: .relaxed) }
+    var refusedCount: Int { refused.load(ordering: .relaxed) }
+  }
+
   private struct Scene {
     let cluster: SimulatedCluster
     let leader: Int
@@ -134,6 +160,59 @@ struct AdmissionTests {
     #expect(written.refused > 0 && read.refused > 0 && written.answered > 0)
     #expect(scene.refused(.peers(DatabaseTag(of: "apus"))) > 0)
     #expect(try open.run("SELECT count(*) - 1, sum(v)::bigint FROM t") == "\(written.answered) 11")
+  }
+
+  @Test("refuses any request of another node that has waited for 3 s")
+  func expiry() throws {
+    let scene = try Scene(seed: 9, queueLengthMax: 10)
+    let gateway = try #require(scene.cluster.registry.core(of: scene.leader % 3 + 1))
+    let leader = try #require(scene.cluster.registry.core(of: scene.leader))
+    let service = NodeService.queryPart.rawValue
+    let loop = leader.runtime.loops[0]
+    leader.transport.handle(service, on: loop) { _, _, _ in
+      for _ in 0..<10 { loop.execute {} }
+      return []
+    }
+    scene.cluster.world.starve(scene.leader, jobNanoseconds: 500_000)
+    let calls = Calls(2_000, of: service, from: gateway, to: scene.leader)
+    scene.cluster.advance(seconds: 2)
+    #expect(calls.refusedCount == 0)
+    scene.cluster.advance(seconds: 3)
+    #expect(calls.refusedCount > 0 && calls.endedCount == 2_000)
+    #expect(scene.refused(.peers(.unknown)) == calls.refusedCount && scene.waiting(.peers(.unknown)) == 0)
+  }
+
+  @Test("keeps a quarter of its calls for commits, and gives up on a transaction's statement after a minute")
+  func fullLink() throws {
+    let scene = try Scene(seed: 10, queueLengthMax: 1_000)
+    let gateway = scene.leader % 3 + 1
+    let committing = try OpenSession(on: gateway, of: scene.cluster)
+    let continuing = try OpenSession(on: gateway, of: scene.cluster)
+    try committing.run("BEGIN; INSERT INTO t VALUES (2, 0); SELECT * FROM t")
+    try continuing.run("BEGIN; INSERT INTO t VALUES (3, 0); SELECT * FROM t")
+    let leader = try #require(scene.cluster.registry.core(of: scene.leader))
+    let slowService = UInt8.max
+    leader.transport.handle(slowService, on: leader.runtime.loops[0]) { [runtime = leader.runtime] _, _, _ in
+      await runtime.sleep(nanoseconds: 65_000_000_000)
+      return []
+    }
+    let core = try #require(scene.cluster.registry.core(of: gateway))
+    let calls = Calls(4_096, of: slowService, from: core, to: scene.leader)
+    scene.cluster.advance(seconds: 1)
+    #expect(calls.refusedCount == 1_024)
+    #expect(try scene.milliseconds(of: "COMMIT", in: committing) < 500)
+
+    func secondsToRefusal(in session: OpenSession) -> UInt64 {
+      let began = scene.cluster.world.nowNanoseconds
+      let error = #expect(throws: SQLError.self) { try session.run("UPDATE t SET v = 1 WHERE k = 1") }
+      #expect(error?.state == .insufficientResources)
+      return (scene.cluster.world.nowNanoseconds - began) / 1_000_000_000
+    }
+    #expect(secondsToRefusal(in: committing) == 0)
+    #expect((59...61).contains(secondsToRefusal(in: continuing)))
+    scene.cluster.world.run(until: { calls.endedCount == 4_096 }, limitNanoseconds: 20_000_000_000)
+    try continuing.run("ROLLBACK")
+    #expect(try continuing.run("SELECT max(k), max(v) FROM t") == "2 0")
   }
 
   @Test("refuses Redis commands that wait for a slow leader, where each database has a queue")
