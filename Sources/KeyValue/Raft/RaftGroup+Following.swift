@@ -96,7 +96,10 @@ extension RaftGroup {
     answer(rejection: AppendReply.Rejection(index: previous.index, hint: hint), effects: &effects)
   }
 
-  private mutating func acknowledge(effects: inout [Effect]) { answer(rejection: nil, effects: &effects) }
+  /// Tells the leader where this follower stands. It promises nothing new, so the shell may call it at any time.
+  package mutating func acknowledge(effects: inout [Effect]) {
+    if !isLeader { answer(rejection: nil, effects: &effects) }
+  }
 
   /// Acknowledges what has become durable since the last answer.
   mutating func acknowledgeIfNews(effects: inout [Effect]) {

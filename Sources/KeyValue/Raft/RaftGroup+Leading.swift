@@ -261,6 +261,13 @@ extension RaftGroup {
 
   // MARK: Status
 
+  /// Up to here the log is committed, and on the disks of all members. Nil unless this replica leads.
+  ///
+  /// It changes nothing, but a caller copies the whole group for a call that is not `mutating`.
+  package mutating func commonIndex() -> LogIndex? {
+    leadership?.replications.reduce(commitIndex) { min($0, $1.match) }
+  }
+
   /// How replication to each member stands; empty unless this replica leads.
   package func progress() -> [ReplicaProgress] {
     guard let leadership else { return [] }

@@ -307,12 +307,16 @@ extension Sample {
       "timeout now": .timeoutNow(round: 7), "read request": .readRequest(request: 7),
       "read reply": .readReply(request: 7, position: position),
     ]
-    return bodies.map { name, body in
+    func sample(_ name: String, _ body: Message.Body, clusterVersion: UInt32) -> Sample {
       let envelope = TurnOutput.Envelope(
         tablet: TabletID(1_005), from: ReplicaID(1), to: ReplicaID(2), message: Message(term: Term(6), body: body),
-        senderRests: true)
-      return Sample(name, bytes: RaftFrame.encode([envelope])) { RaftFrame.encode(try RaftFrame.decode($0)[...]) }
+        senderRests: true, commonIndex: LogIndex(5))
+      return Sample(name, bytes: RaftFrame.encode([envelope], clusterVersion: clusterVersion)) {
+        RaftFrame.encode(try RaftFrame.decode($0)[...], clusterVersion: clusterVersion)
+      }
     }
+    return bodies.map { sample($0, $1, clusterVersion: 12) }
+      + [sample("common index", .timeoutNow(round: 7), clusterVersion: 13)]
   }
 
   private static func aggregate(_ oid: UInt32, as type: SQLType) -> AggregateCall {

@@ -78,7 +78,7 @@ struct AbsenceTests {
     try scene.cluster.start(away)
     try scene.settle()
     #expect(scene.checkpointCount == checkpoints && scene.count("a follower catches up from a backlog") > 0)
-    scene.cluster.advance(seconds: 65)
+    scene.cluster.advance(seconds: 2)
     for node in scene.cluster.members { #expect(try scene.backlogFiles(on: node) == [], "node \(node)") }
   }
 
@@ -111,6 +111,27 @@ struct AbsenceTests {
     #expect(scene.checkpointCount == checkpoints && scene.count("a follower gets entries from a file") > 0)
     try scene.cluster.start(scene.leader)
     try scene.settle()
+  }
+
+  @Test("gets them from a follower that has never noticed the absence", arguments: [false, true])
+  func unnoticed(followerRestarts: Bool) throws {
+    var scene = try Scene(seed: 1) { $0.logTailBytes = followerRestarts ? 1 << 20 : 0 }
+    let away = scene.followers[0]
+    let heir = scene.followers[1]
+    try scene.write(on: scene.leader, batches: 2)
+    try scene.settle()
+    let checkpoints = scene.checkpointCount
+    scene.cluster.world.network.partition([[away], [scene.leader, heir]])
+    try scene.write(on: scene.leader, batches: 3)
+    for node in [away, scene.leader] { scene.cluster.crash(node, .powerCut) }
+    if followerRestarts {
+      scene.cluster.crash(heir, .powerCut)
+      try scene.cluster.start(heir)
+    }
+    scene.cluster.world.network.heal()
+    try scene.cluster.start(away)
+    try scene.write(on: heir, batches: 1)
+    #expect(scene.checkpointCount == checkpoints && scene.count("a follower gets entries from a file") > 0)
   }
 
   @Test("replaces with them the entries that it had appended as a leader without a majority", arguments: 1...3)

@@ -1,10 +1,65 @@
 import Node
 import Runtime
 import Simulation
+import Tablet
 import Testing
 
 @Suite("A group that rests")
 struct RestTests {
+  /// The Raft messages of all running nodes in the next second. The catalog's group has about 20.
+  private func messageRate(of cluster: SimulatedCluster) -> UInt64 {
+    func count() -> UInt64 {
+      cluster.members.compactMap(cluster.registry.core).flatMap(\.tablets.hosts).reduce(0) { $0 + $1.counters.messages }
+    }
+    let before = count()
+    cluster.advance(seconds: 1)
+    return count() - before
+  }
+
+  private func writeToTwelveTablets(of cluster: SimulatedCluster) throws {
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("CREATE TABLE IF NOT EXISTS u (k int, PRIMARY KEY (k HASH)) SPLIT INTO 12 TABLETS")
+    try session.run("INSERT INTO u SELECT (SELECT count(*) FROM u) + g FROM generate_series(1, 60) g")
+  }
+
+  @Test("does so beside a lost node, too, and brings it up to date without a request when it is back")
+  func absentMember() throws {
+    let (cluster, watch) = try SimulatedCluster.withTable(seed: 3) { $0.restTicks = 10 }
+    try writeToTwelveTablets(of: cluster)
+    cluster.crash(3, .kill)
+    try writeToTwelveTablets(of: cluster)
+    cluster.advance(seconds: 10)
+    #expect(messageRate(of: cluster) < 30)
+    try cluster.start(3)
+    try watch.settle()
+    try watch.checkStores()
+  }
+
+  @Test("keeps its leader where one follower reaches only the other")
+  func partialPartition() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 3) { $0.restTicks = 10 }
+    let leader = try cluster.leaderOfTable()
+    func term() throws -> UInt64? {
+      try cluster.run(on: leader) { core in
+        let tablet = try PairTable("t", at: core).tablets[0]
+        return await core.tablets.status().first { $0.tablet == tablet }?.term
+      }
+    }
+    let before = try term()
+    cluster.world.network.cutBoth(leader, leader % 3 + 1)
+    cluster.advance(seconds: 20)
+    #expect(try term() == before)
+  }
+
+  @Test("does so early where many are awake", arguments: [false, true])
+  func manyAwake(isCrowded: Bool) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 3) { $0.awakeReplicasMax = isCrowded ? 1 : 256 }
+    try writeToTwelveTablets(of: cluster)
+    cluster.advance(seconds: 8)
+    let rate = messageRate(of: cluster)
+    #expect(isCrowded ? rate < 30 : rate > 240, "\(rate) messages")
+  }
+
   @Test("elects another leader when the leader's node is lost, without any request", arguments: [true, false])
   func losesLeader(isSilent: Bool) throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 3)

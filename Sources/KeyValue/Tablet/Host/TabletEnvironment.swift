@@ -85,6 +85,8 @@ package struct TabletSettings: Sendable {
   package var horizonIdleTicks = 10
   /// Ticks without a request after which the whole group rests.
   package var restTicks = 150
+  /// While more replicas of a loop are awake, its groups rest after `horizonIdleTicks`.
+  package var awakeReplicasMax = 256
   /// Ticks between two looks at the sizes of memtables; asking the engine costs microseconds for each tablet.
   package var flushTicks = 2
   /// Ticks between two looks for documents of relations that were dropped.

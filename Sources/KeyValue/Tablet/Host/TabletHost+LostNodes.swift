@@ -2,14 +2,19 @@ import Keys
 import Runtime
 
 extension TabletHost {
+  func connected(to node: NodeID) {
+    if isStopped { return }
+    rest.connected.insert(node)
+    for id in replicas.keys.sorted() { replicas[id]?.wakeIfLeading(node) }
+  }
+
   /// The connection to a node broke, as it does at once when the node's process ends: what waits for that node is told
   /// sooner than its silence would tell it.
   ///
   /// Nothing relies on the node being gone. If it is alive, it keeps what it leads, and a heartbeat saves its transactions.
   func disconnected(from node: NodeID) {
     if isStopped { return }
-    backlogs.connectedSince[node] = nil
-    backlogs.wereLost.insert(node)
+    rest.connected.remove(node)
     for id in replicas.keys.sorted() { replicas[id]?.disconnected(from: node) }
     let lastWord = environment.runtime.clock.monotonicNanoseconds() + Self.lastWordNanoseconds
     loop.schedule(after: environment.settings.lostGatewayNanoseconds) { [weak self] in

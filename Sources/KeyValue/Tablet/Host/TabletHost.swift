@@ -42,6 +42,7 @@ package actor TabletHost {
   var definitions = SeenDefinitions()
   var scrub = Scrub()
   private(set) var rota: Rota
+  var rest = RestRule()
   /// The replica whose store is being rewritten.
   var compacting: TabletReplica?
   /// The tasks that remove its files once that is over.
@@ -131,7 +132,8 @@ package actor TabletHost {
       rota.advance(replicaCount: replicas.count, catalogVersion: environment.catalog.current.version)
     }
     let tended = tendedTablets
-    for id in tended { replicas[id]?.tick(mayCampaign: false) }
+    rest.awakeCount = tended.count { replicas[$0]?.isResting == false }
+    for id in tended { replicas[id]?.tick(mayCampaign: false, rest: rest) }
     beginDueCampaigns(among: tended)
     tendTransactions(among: tended)
     tendFullDisk()
@@ -209,7 +211,7 @@ package actor TabletHost {
     for (node, envelopes) in output.messages.sorted(by: { $0.key < $1.key }) where !isStopped {
       let bytesMax = environment.settings.frameBytesMax
       RaftFrame.cut(envelopes, bytesMax: bytesMax) { part in
-        let frame = RaftFrame.encode(part)
+        let frame = RaftFrame.encode(part, clusterVersion: environment.catalog.current.clusterVersion)
         if frame.count > bytesMax, environment.runtime.faults.perturb("drop a frame above its limit") { return }
         environment.counters.sent(messages: part.count)
         environment.post(node, frame)

@@ -31,8 +31,10 @@ extension TabletLeader {
     guard tablet.raft.role == .leader, !hasTriedPreference, case let preferred = preferred, !preferred.isEmpty else {
       return false
     }
-    // A suspicion lapses only while the group ticks.
-    if tablet.isResting, preferred.contains(where: lag.isSuspect) { tablet.wake() }
+    // A suspicion lapses only while the group ticks, and the member answers.
+    if tablet.isResting, preferred.contains(where: { answersSince[$0.node] != nil && lag.isSuspect($0) }) {
+      tablet.wake()
+    }
     guard fitsHandOver,
       case let progress = tablet.raft.progress(),
       let heir = preferred.first(where: { wanted in

@@ -43,8 +43,13 @@ package struct Backlog: Sendable {
   package private(set) var byteCount = 0
   /// It has outgrown a limit. A member whose position is unknown has missed the dropped entries, so later ones are of no use to it.
   var isGivenUp = false
+  /// All members have the log up to here, as far as leaders have said since this replica was opened.
+  private(set) var commonIndex = LogIndex.zero
 
   package init() {}
+
+  /// A new leader knows nothing of an absent member, so the greatest index counts.
+  mutating func learn(commonIndex index: LogIndex?) { commonIndex = max(commonIndex, index ?? .zero) }
 
   var isEmpty: Bool { files.isEmpty }
   /// The index that the first entry follows.

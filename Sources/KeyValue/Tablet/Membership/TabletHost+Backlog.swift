@@ -11,10 +11,6 @@ import Storage
 struct HostBacklogs {
   /// Names the newest file.
   var fileCount = 0
-  /// Since when each node has been connected, in monotonic nanoseconds.
-  var connectedSince: [NodeID: UInt64] = [:]
-  /// The nodes whose connection has broken since this node's start.
-  var wereLost: Set<NodeID> = []
   /// The followers that are being sent a backlog, and those that wait for their turn.
   var sending: Set<CheckpointKey> = []
   var waiting: Deque<CheckpointKey> = []
@@ -25,20 +21,9 @@ struct HostBacklogs {
 
 /// Which entries a replica keeps in its `Backlog`, and for how long.
 extension TabletHost {
-  /// How long followers keep entries for a node that has come back. Only the leader knows when it has caught up.
-  private static var returnNanoseconds: UInt64 { 60_000_000_000 }
-
   package var backlogBytes: Int { replicas.values.reduce(0) { $0 + $1.backlog.byteCount } }
 
-  func connected(to node: NodeID) { backlogs.connectedSince[node] = environment.runtime.clock.monotonicNanoseconds() }
-
-  /// Whether a member's node is away, or has just come back. A backlog tells of an absence from before this node's start.
-  private func mayLag(_ member: ReplicaID, behind replica: TabletReplica) -> Bool {
-    guard member != replica.replica else { return false }
-    guard let since = backlogs.connectedSince[member.node] else { return true }
-    return replica.now < since + Self.returnNanoseconds
-      && (backlogs.wereLost.contains(member.node) || !replica.backlog.isEmpty)
-  }
+  private var hasLastingBacklogs: Bool { environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs }
 
   /// Takes over the backlog that a replica had when its node ended.
   /// - Parameter base: where the replica's log begins; nil for one that begins anew, and keeps nothing.
@@ -55,12 +40,11 @@ extension TabletHost {
 
   /// Saves the replica's meta record, for a flush or a checkpoint that the caller hands to the flusher next.
   ///
-  /// After a restart the log begins at that record. So the entries that an absent member lacks go to the backlog first.
+  /// After a restart the log begins at that record. So the entries that a member has not acknowledged go to the backlog
+  /// first: its node may be lost already, which shows only seconds later.
   func saveMeta(of replica: TabletReplica) throws -> TabletReplica.FlushMark? {
     guard let mark = try replica.saveMeta() else { return nil }
-    if !replica.backlog.isEmpty || replica.raft.configuration.members.contains(where: { mayLag($0, behind: replica) }) {
-      extendBacklog(of: replica, through: mark.position.index)
-    }
+    if hasLastingBacklogs { extendBacklog(of: replica, through: mark.position.index) }
     return mark
   }
 
@@ -81,7 +65,7 @@ extension TabletHost {
     // Each loop of the node has an equal part of the share.
     let freeBytesMin = UInt64(backlogBytes * environment.runtime.loops.count * Self.freeBytesPerBacklogByte)
     let files = environment.backlogFiles
-    let hasTable = environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs
+    let hasTable = hasLastingBacklogs
     let folder = environment.directory
     flusher.submit(on: loop) { () throws -> [BacklogExtent] in
       guard try files.files.freeByteCount(folder) >= freeBytesMin else {
@@ -156,7 +140,7 @@ extension TabletHost {
     // A checkpoint has replaced the log.
     if let end = replica.backlog.end, end < base { dropBacklog(of: replica) }
     let start = replica.backlog.start ?? base
-    let positions = positionsOfMembers(of: replica)
+    let positions = positionsOfMembers(of: replica, keptFrom: start)
     if !positions.contains(nil) { replica.backlog.isGivenUp = false }
     let unknown = replica.backlog.isGivenUp ? nil : start
     // A member that lacks earlier entries than these needs a checkpoint in any case.
@@ -166,7 +150,7 @@ extension TabletHost {
   }
 
   /// How far the logs of the members go for which the replica keeps entries; nil for one of which it does not know that.
-  private func positionsOfMembers(of replica: TabletReplica) -> [LogIndex?] {
+  private func positionsOfMembers(of replica: TabletReplica, keptFrom start: LogIndex) -> [LogIndex?] {
     let progress = replica.raft.progress()
     var positions: [LogIndex?] = []
     for member in replica.raft.configuration.members where member != replica.replica {
@@ -175,9 +159,9 @@ extension TabletHost {
       if let match = progress.first(where: { $0.id == member })?.match {
         let position = max(match, replica.checkpoints[member] ?? .zero)
         positions.append(position > .zero ? position : nil)
-      } else if mayLag(member, behind: replica) {
-        // This follower may lead by the time that the member is back.
-        positions.append(nil)
+      } else if hasLastingBacklogs {
+        // This follower may lead by the time that the member is back. A common index before the start tells only of the slowest member.
+        positions.append(replica.backlog.commonIndex >= start ? replica.backlog.commonIndex : nil)
       }
     }
     return positions

@@ -5,9 +5,12 @@ import Raft
 
 /// Raft messages of any tablets that leave for one node in one turn.
 ///
-/// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · whether the sender rests.
+/// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · flags · the common index, if any.
+/// Flag 1 says that the sender rests. Flag 2, from cluster version 13 on, says that the index follows.
 package enum RaftFrame {
   private static let formatVersion = Format.raftFrame.version
+  private static let restsFlag: UInt8 = 1
+  private static let commonIndexFlag: UInt8 = 2
 
   /// Packs messages into frames, in order. Only a single message may exceed `bytesMax`: the transport drops what is too
   /// large, and a follower that is far behind in many tablets would get nothing.
@@ -26,7 +29,7 @@ package enum RaftFrame {
     send(envelopes[start...])
   }
 
-  package static func encode(_ envelopes: ArraySlice<TurnOutput.Envelope>) -> [UInt8] {
+  package static func encode(_ envelopes: ArraySlice<TurnOutput.Envelope>, clusterVersion: UInt32) -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.write(formatVersion)
     writer.writeCount(envelopes.count)
@@ -35,7 +38,10 @@ package enum RaftFrame {
       writer.writeFixed(envelope.from.raw)
       writer.writeFixed(envelope.to.raw)
       envelope.message.encode(into: &writer)
-      writer.write(envelope.senderRests)
+      let commonIndex = clusterVersion >= ClusterVersion.lastingBacklogs ? envelope.commonIndex : nil
+      let flags: UInt8 = (envelope.senderRests ? restsFlag : 0) | (commonIndex == nil ? 0 : commonIndexFlag)
+      writer.write(flags)
+      if let commonIndex { writer.writeVarint(commonIndex.raw) }
     }
     return writer.bytes
   }
@@ -47,8 +53,12 @@ package enum RaftFrame {
       let tablet = TabletID(try reader.readVarint())
       let from = ReplicaID(try reader.readFixed())
       let to = ReplicaID(try reader.readFixed())
+      let message = try Message(from: &reader)
+      let flags = try reader.readByte()
+      guard flags <= restsFlag | commonIndexFlag else { throw .malformed(what: "flags of a Raft message") }
       return TurnOutput.Envelope(
-        tablet: tablet, from: from, to: to, message: try Message(from: &reader), senderRests: try reader.readBool())
+        tablet: tablet, from: from, to: to, message: message, senderRests: flags & restsFlag != 0,
+        commonIndex: flags & commonIndexFlag == 0 ? nil : LogIndex(try reader.readVarint()))
     }
   }
 }

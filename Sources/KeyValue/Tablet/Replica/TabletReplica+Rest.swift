@@ -4,13 +4,13 @@ import Raft
 /// An idle group stops its clocks: it sends nothing and writes nothing ("An idle group" on the module's page).
 extension TabletReplica {
   /// Whether this leader's next heartbeat may be its last one for now.
-  var mayRest: Bool {
+  func mayRest(by rule: RestRule) -> Bool {
     let settings = environment.settings
-    guard let leader, id != .catalog, ticksUnused >= settings.restTicks, ticksAwake > settings.raft.electionTicks,
+    guard let leader, id != .catalog, ticksUnused >= rule.idleTicks(settings), ticksAwake > settings.raft.electionTicks,
       leader.isQuiet, leader.splitting == nil, leader.handOver == nil, ledger.isEmpty, raft.membershipIsSettled,
       obstacle(Void.self) == nil
     else { return false }
-    return raft.progress().allSatisfy { $0.isActive && $0.match == raft.appliedIndex }
+    return raft.progress().allSatisfy { rule.canSpare($0, logEnd: raft.appliedIndex) }
   }
 
   /// Starts the clock again. A leader sends a round at once, for a new lease.
@@ -29,13 +29,20 @@ extension TabletReplica {
       isResting = true
     } else if !rests, isResting {
       wake()
+      // The sender may not reach the leader. Without heartbeats this follower would soon help to elect another one.
+      if sender != raft.leader { raft.acknowledge(effects: &effects) }
     }
+  }
+
+  /// Wakes a leader that has a member on a node which has come or gone.
+  func wakeIfLeading(_ node: NodeID) {
+    if leads, raft.configuration.members.contains(where: { $0.node == node }) { wake() }
   }
 
   /// The connection to a node broke, or the node fell silent. In a group that rests, no missing heartbeat shows that.
   func disconnected(from node: NodeID) {
     self.leader?.answersSince[node] = nil
-    if leads, raft.configuration.members.contains(where: { $0.node == node }) { return wake() }
+    wakeIfLeading(node)
     guard let leader = raft.leader, leader.node == node else { return }
     raft.disconnected(from: leader)
     guard isResting else { return }

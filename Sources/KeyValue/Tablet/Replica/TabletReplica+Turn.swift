@@ -12,13 +12,19 @@ package struct TurnOutput {
     package var to: ReplicaID
     package var message: Message
     package var senderRests: Bool
+    /// From a leader: all members have the log up to here.
+    package var commonIndex: LogIndex?
 
-    package init(tablet: TabletID, from: ReplicaID, to: ReplicaID, message: Message, senderRests: Bool) {
+    package init(
+      tablet: TabletID, from: ReplicaID, to: ReplicaID, message: Message, senderRests: Bool,
+      commonIndex: LogIndex? = nil
+    ) {
       self.tablet = tablet
       self.from = from
       self.to = to
       self.message = message
       self.senderRests = senderRests
+      self.commonIndex = commonIndex
     }
   }
   package struct Persisted: Sendable {
@@ -114,9 +120,12 @@ extension TabletReplica {
   }
 
   private func post(_ messages: [(to: ReplicaID, message: Message)], into output: inout TurnOutput) {
+    let commonIndex = raft.commonIndex()
+    backlog.learn(commonIndex: commonIndex)
     for (to, message) in messages {
       output.messages[to.node, default: []].append(
-        TurnOutput.Envelope(tablet: id, from: replica, to: to, message: message, senderRests: isResting))
+        TurnOutput.Envelope(
+          tablet: id, from: replica, to: to, message: message, senderRests: isResting, commonIndex: commonIndex))
     }
   }
 

@@ -210,6 +210,7 @@ package final class TabletReplica {
     default: break
     }
     raft.receive(message, from: sender, now: now, effects: &effects)
+    backlog.learn(commonIndex: envelope.commonIndex)
     heard(from: sender, whichRests: envelope.senderRests)
     turns.mark(self)
   }
@@ -221,13 +222,13 @@ package final class TabletReplica {
   }
 
   /// - Parameter mayCampaign: false where the host paces elections.
-  package func tick(mayCampaign: Bool = true) {
+  package func tick(mayCampaign: Bool = true, rest: RestRule = RestRule()) {
     if unwritten != nil || dueFork != nil || dueRuns != nil {
       applyCommitted()
       turns.mark(self)
     }
     if isResting { return }
-    isResting = mayRest
+    isResting = mayRest(by: rest)
     ticksAwake += 1
     recentWrites?.idleTicks += 1
     if recentWrites?.idleTicks == RecentWrites.idleTicksMax { recentWrites = nil }
