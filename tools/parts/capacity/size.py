@@ -4,6 +4,7 @@ import os
 import re
 import signal
 import time
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -11,6 +12,7 @@ from parts.capacity.clients import Database
 from parts.workloads import shop, ycsb
 
 TABLETS_OF_TABLE = 100
+REST_SECONDS = 40
 
 
 @dataclass
@@ -28,9 +30,15 @@ class Cluster:
         fields = Path(f"/proc/{self.process(node)}/stat").read_text().rsplit(") ", 1)[1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
-    def free_bytes(self) -> int:
-        space = os.statvfs(self.directory)
-        return space.f_bfree * space.f_frsize
+    def table_files(self) -> dict[int, int]:
+        """Sizes by inode, so that linked files count once."""
+        sizes = {}
+        for path in self.directory.rglob("*.sst"):
+            # A compaction may remove it meanwhile.
+            with suppress(FileNotFoundError):
+                status = path.stat()
+                sizes[status.st_ino] = status.st_size
+        return sizes
 
 
 def many_tablets(cluster: Cluster, count: int, seconds: int) -> None:
@@ -43,7 +51,7 @@ def many_tablets(cluster: Cluster, count: int, seconds: int) -> None:
             f"INSERT INTO {table} SELECT generate_series(1, {10 * TABLETS_OF_TABLE})",
         )
     # Leaders settle, and their groups come to rest.
-    time.sleep(6 * seconds)
+    time.sleep(REST_SECONDS)
     before = cluster.cpu_seconds(1)
     time.sleep(seconds)
     share = (cluster.cpu_seconds(1) - before) / seconds
@@ -79,10 +87,9 @@ def branch(cluster: Cluster, scale: int) -> None:
     Database(cluster.port, name).run(shop.SCHEMA, shop.rows(scale))
     # The first branch also flushes the origin's rows.
     owner.run(f"CREATE DATABASE {name}_first TEMPLATE {name}")
-    free = cluster.free_bytes()
+    before = cluster.table_files()
     began = time.monotonic()
     owner.run(f"CREATE DATABASE {name}_second TEMPLATE {name}")
-    print(
-        f"scale {scale}: a branch takes {time.monotonic() - began:.2f} s, "
-        f"and {(free - cluster.free_bytes()) / 2**20:.0f} MiB of the disk"
-    )
+    took = time.monotonic() - began
+    added = sum(size for _, size in cluster.table_files().items() - before.items())
+    print(f"scale {scale}: a branch takes {took:.2f} s, and {added / 2**20:.1f} MiB of new table files", flush=True)

@@ -35,4 +35,5 @@ def workloads(rows: int) -> dict[str, dict[str, int]]:
         "D": {f"\\set id {rows} - {rank}\n{read}": 95, insert: 5},
         "E": {key + scan: 95, insert: 5},
         "F": {key + read: 50, key + read + update: 50},
+        "C without skew": {f"\\set id random(0, {rows - 1})\n{read}": 100},
     }
