@@ -100,6 +100,8 @@ struct SurrogateUses {
       // Each `xmin` is greater than these, as each transaction's id is.
       if case .constant(.integer(0...2), _)? = operands.last { return }
       try withCatalogs.requireOrder(of: operands)
+    // The sign of a difference is an order, too.
+    case "-": try requireOrder(of: operands)
     case "=", "<>":
       guard operands.contains(where: { surrogate($0) == .transactionID }) else { return }
       try withCatalogs.requireNoVersion(among: operands, "comparing xmin with the id of a transaction")
