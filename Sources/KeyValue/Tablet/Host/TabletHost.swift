@@ -133,6 +133,7 @@ package actor TabletHost {
     }
     let tended = tendedTablets
     rest.awakeCount = tended.count { replicas[$0]?.isResting == false }
+    rest.followersWakeLeaders = environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs
     for id in tended { replicas[id]?.tick(mayCampaign: false, rest: rest) }
     beginDueCampaigns(among: tended)
     tendTransactions(among: tended)

@@ -159,7 +159,7 @@ extension TabletHost {
       if let match = progress.first(where: { $0.id == member })?.match {
         let position = max(match, replica.checkpoints[member] ?? .zero)
         positions.append(position > .zero ? position : nil)
-      } else if hasLastingBacklogs {
+      } else if hasLastingBacklogs || !rest.connected.contains(member.node) {
         // This follower may lead by the time that the member is back. A common index before the start tells only of the slowest member.
         positions.append(replica.backlog.commonIndex >= start ? replica.backlog.commonIndex : nil)
       }
