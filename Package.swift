@@ -18,13 +18,14 @@ let strict: [SwiftSetting] =
   common + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
 /// Settings that shorten the optimized build, unless it is for a package.
-func lessOptimized(_ level: String) -> [SwiftSetting] {
-  isForPackage ? strict : strict + [.unsafeFlags([level], .when(configuration: .release))]
+func lessOptimized(_ flags: String...) -> [SwiftSetting] {
+  isForPackage ? strict : strict + [.unsafeFlags(flags, .when(configuration: .release))]
 }
 
 /// For modules that no read or write of rows waits for, and for tests whose time goes into what they test. They are built in a quarter of
-/// the time.
-let cold = lessOptimized("-Onone")
+/// the time, by one job that emits the helper functions of all their files once.
+let cold = lessOptimized(
+  "-Onone", "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission")
 
 /// For modules that loop over rows or plan queries, and that a statement with a kept plan does not run. They inline less. Turning
 /// the specializer off would gain more, but Swift 6.3.1 then crashes on some asynchronous functions.
@@ -51,6 +52,9 @@ let staticRuntime: [LinkerSetting] =
 
 /// Aligns the program's code so that a node can map it with huge pages (`HugePage`).
 let hugePages: LinkerSetting = .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "max-page-size=2097152"])
+
+/// Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
+let allocator: LinkerSetting = .linkedLibrary("tcmalloc_minimal")
 
 let nio: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
@@ -338,12 +342,11 @@ let modules: [Target] = [
       "CCommit", logging, argumentParser,
     ],
     swiftSettings: cold,
-    // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
-    linkerSettings: [.linkedLibrary("tcmalloc_minimal"), hugePages] + staticRuntime),
+    linkerSettings: [allocator, hugePages] + staticRuntime),
 ]
 
 let suites: [Target] = [
-  .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: strict),
+  .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: strict, linkerSettings: [allocator]),
   suite("Base/CodingTests", ["Coding"]),
   suite("Base/ValuesTests", ["Coding", "Values"]),
   suite("Base/KeysTests", ["Keys", "TestSupport", "Values"], settings: strict),
