@@ -53,13 +53,18 @@ import Testing
     ("SELECT * FROM (SELECT id FROM parcels EXCEPT SELECT weight FROM parcels) p WHERE id < 9", 100),
     ("SELECT DISTINCT ON (status) id FROM parcels WHERE status = 'delivered' ORDER BY status, id DESC", 100),
     ("SELECT * FROM users WHERE id = 5 AND (name = 'u5' OR id > (SELECT sum(weight) FROM parcels))", 100),
-    ("SELECT (SELECT max(reverse(status)) FROM parcels WHERE id = u.id OR weight = u.id) FROM users u WHERE id < 30", 250),
+    (
+      "SELECT (SELECT max(reverse(status)) FROM parcels WHERE id = u.id OR weight = u.id) FROM users u WHERE id < 30",
+      250
+    ),
     (
       """
       SELECT (WITH RECURSIVE t(n) AS (SELECT u.id UNION ALL SELECT weight / 10 FROM t JOIN parcels ON id = n) SELECT sum(n) FROM t)
       FROM users u WHERE id > 150
       """, 200
     ),
+    ("SELECT status, max(id) FROM parcels GROUP BY status", 100),
+    ("SELECT * FROM parcels WHERE id IS NULL", 100),
     ("SELECT * FROM parcels FULL JOIN users USING (id) WHERE id = 300", 5),
     ("SELECT * FROM parcels WHERE NOT (id > 10 OR status = 'lost')", 100),
     ("SELECT * FROM parcels WHERE ctid IN (SELECT ctid FROM parcels WHERE receiver = 7)", 100),
@@ -107,6 +112,15 @@ import Testing
         #expect(found.split(separator: "\n").dropFirst(2).dropLast().sorted() == expected, "\(rule): \(query)")
       }
     }
+  }
+
+  @Test("A skip scan stops seeking where the values are many more than its statistics say")
+  func staleSkipScan() async throws {
+    let session = try await begin()
+    _ = await session.transcript("UPDATE parcels SET status = id WHERE id <= 200")
+    let plan = await session.transcript("EXPLAIN ANALYZE SELECT DISTINCT status FROM parcels")
+    #expect(plan.contains("Recursive Union") && plan.contains("rows=202 "), "\(plan)")
+    #expect(plan.matches(of: /loops=(\d+)/).allSatisfy { Int($0.1) ?? .max < 30 }, "\(plan)")
   }
 
   @Test("Estimates follow statistics objects, and the rows of their own transaction")

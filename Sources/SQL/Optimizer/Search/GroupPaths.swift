@@ -42,8 +42,7 @@ struct GroupPaths {
     if let key = group.keys.first, goal.share < 1 || planning.penalty(.hashAggregate) > 0 {
       paths += [inOrder([OrderKey(key.column.value)], goal)].compactMap { $0 }
     }
-    if let extremes = extremes(goal) { paths.append(Path(node: hashed(extremes))) }
-    paths += extremesOfGroups(goal).map { Path(node: hashed($0)) }
+    if let extremes = extremes(goal) ?? extremesOfGroups(goal) { paths.append(Path(node: hashed(extremes))) }
     return paths.cheapest(for: goal).map { Path(node: $0.node) }
   }
 
@@ -105,20 +104,17 @@ struct GroupPaths {
       sortedCount: input.sortedCount)
   }
 
-  /// For one key, and at most one `min` or `max`: the ways to the one row of each group that decides.
-  private func extremesOfGroups(_ goal: Goal) -> [PlanNode] {
+  /// For one key, and at most one `min` or `max`: the one row of each group that decides.
+  private func extremesOfGroups(_ goal: Goal) -> PlanNode? {
     guard group.keys.count == 1, group.sets == nil, group.aggregates.count <= 1,
       let key = planning.column(group.keys[0].value)
-    else { return [] }
-    var ends: [SortKey] = []
+    else { return nil }
+    var order = [SortKey(column: key.id, descending: false, nullsFirst: false)]
     if let call = group.aggregates.first?.call {
-      guard let end = Self.end(for: call), let column = planning.column(end.value) else { return [] }
-      ends = [SortKey(column: column.id, descending: end.descending, nullsFirst: false)]
+      guard let end = Self.end(for: call), let column = planning.column(end.value) else { return nil }
+      order.append(SortKey(column: column.id, descending: end.descending, nullsFirst: false))
     }
-    return (ends.isEmpty ? [false] : [false, true]).compactMap { descending in
-      let order = [SortKey(column: key.id, descending: descending, nullsFirst: descending)] + ends
-      return SkipPaths(search: search).firstRows(of: relation.input, by: order, goal.all(relation.columnsRead))
-    }
+    return SkipPaths.firstRows(of: relation.input, by: order, goal.all(relation.columnsRead), search)
   }
 
   /// The order whose first value an aggregate yields, NULLs aside; nil for an aggregate that needs other values, too.

@@ -70,7 +70,7 @@ struct ScanPaths {
       }
       guard let place = condition.fixedColumn, values[place] == nil, case let kind = scan.table.types[place].kind,
         KeyPlanner.hasExactKeys(kind), let value = condition.operands.first(where: { !$0.readsColumns }),
-        value.type.kind == kind, value.type.kind.hasSameOrder(as: kind), !kind.equatesOtherBytes
+        value.type.kind == kind || kind == .varchar, value.type.kind.hasSameOrder(as: kind), !kind.equatesOtherBytes
       else {
         others.append(condition)
         continue

@@ -114,8 +114,8 @@ final class Search {
     case .unique(let columns):
       if isOrdered, relation.input.sortedCount(of: goal.order) == 0 { return nil }
       guard let all = over(input(of: relation, goal), .unique(columns), cost: Cost.passed) else { return nil }
-      guard case .sort(let keys) = relation.input.operation, columns == keys.prefix(1).map(\.column),
-        let first = SkipPaths(search: self).firstRows(of: relation.input.input, by: keys, goal)
+      guard case .sort(let keys) = relation.input.operation, columns.count == 1, columns[0] == keys.first?.column,
+        let first = SkipPaths.firstRows(of: relation.input.input, by: keys, goal, self)
       else { return all }
       return [all, Path(node: first, sortedCount: all.sortedCount)].cheapest(for: goal)
     case .limit(let limit):

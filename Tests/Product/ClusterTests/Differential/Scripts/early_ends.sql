@@ -52,3 +52,7 @@ SELECT id, (SELECT sum(at) FROM (SELECT DISTINCT ON (sensor) at FROM readings WH
 SELECT count(*) FROM marks WHERE id IS NULL
 SELECT count(*) FROM readings WHERE level = 5 AND level > 5
 SELECT count(*) FROM readings WHERE level = 5 AND level IN (4, 5)
+-- More values than the statistics know.
+UPDATE readings SET site = 's1' || at / 2 WHERE at < 200
+SELECT DISTINCT site FROM readings
+SELECT DISTINCT ON (site) site, level FROM readings ORDER BY site, level DESC -- ordered
