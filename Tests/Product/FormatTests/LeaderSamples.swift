@@ -29,6 +29,11 @@ extension Sample {
     root = node(.group(Grouping(by: [Example.number], [])), node(.project(filter: nil, [Example.number]), root))
     root = node(.unique([0]), node(.sort(order, presortedCount: 0), root))
     root = node(.initPlan(parameters: [2]), scan, node(.limit(RowLimit(limit: .constant(.int8(5), .int8))), root))
+    let working = CommonTable(name: "", columns: [], rows: .working, isMaterialized: true)
+    var ranks = RowLimit(limit: .constant(.int8(5), .int8))
+    ranks.ties = order
+    ranks.countsTiesOnce = true
+    let recursion = node(.recursion(working: working, isAll: false), scan, node(.limit(ranks), node(.common(working))))
 
     var request = RemoteLeaderRequest(
       tablet: TabletID(1_001), planID: RequestID(client: 7, sequence: 8), plan: [9],
@@ -45,6 +50,9 @@ extension Sample {
     answer.keys = [(table.id, .ranges([Example.range]))]
     return [
       Sample("physical plan", bytes: QueryTree(root, parameterCount: 3).encoded(isCounted: false)) {
+        try QueryTree.decoding($0, in: catalog).tree.encoded(isCounted: false)
+      },
+      Sample("physical plan of a recursion", bytes: QueryTree(recursion, parameterCount: 1).encoded(isCounted: false)) {
         try QueryTree.decoding($0, in: catalog).tree.encoded(isCounted: false)
       },
       Sample("leader read", bytes: request.encoded()) { try RemoteLeaderRequest(decoding: $0).encoded() },

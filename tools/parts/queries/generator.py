@@ -250,7 +250,8 @@ class Generator:
         clause = f" GROUP BY {listed(keys)}" if keys else ""
         if keys and self.takes("grouping-sets", 0.1):
             clause = f" GROUP BY {self.pick('ROLLUP', 'CUBE')} ({listed(keys)})"
-            # PostgreSQL 15 drops a sort key that a condition has fixed, though a grouping set gives it NULL. It keeps an expression.
+            # PostgreSQL 15 drops a sort key that a condition has fixed, though a grouping set gives it NULL.
+            # It keeps a key that is an expression.
             keys = [Value(f"coalesce({key.sql})", key.domain) for key in keys]
         if not keys or self.chance.random() < 0.25:
             bound = self.scalar(keys, depth, "number").sql if depth and self.takes("subquery", 0.2) else self.pick("0", "0", "2")
