@@ -64,7 +64,6 @@ import Testing
       """, 200
     ),
     ("SELECT status, max(id) FROM parcels GROUP BY status", 100),
-    ("SELECT * FROM parcels WHERE id IS NULL", 100),
     ("SELECT * FROM parcels FULL JOIN users USING (id) WHERE id = 300", 5),
     ("SELECT * FROM parcels WHERE NOT (id > 10 OR status = 'lost')", 100),
     ("SELECT * FROM parcels WHERE ctid IN (SELECT ctid FROM parcels WHERE receiver = 7)", 100),
@@ -112,6 +111,12 @@ import Testing
         #expect(found.split(separator: "\n").dropFirst(2).dropLast().sorted() == expected, "\(rule): \(query)")
       }
     }
+  }
+
+  @Test("A condition that no row can meet reads none")
+  func contradiction() async throws {
+    let plan = try await begin().transcript("EXPLAIN ANALYZE SELECT * FROM parcels WHERE id IS NULL")
+    #expect(plan.contains("Execution Time") && !plan.contains("Storage Rows Read"), "\(plan)")
   }
 
   @Test("A skip scan stops seeking where the values are many more than its statistics say")

@@ -101,7 +101,7 @@ struct LeaderQueryTests {
     let cluster = try begin(seed: 1)
     cluster.world.faults.set("stop a query at its node", probability: 0.25)
     let write =
-      "UPDATE a SET v = v + 1 WHERE k IN (1, 2, 18, 19); UPDATE b SET v = v + 1 WHERE owner IN (2, 18, 19, 20)"
+      "UPDATE a SET v = v + 1 WHERE k IN (1, 2, 10, 18, 19); UPDATE b SET v = v + 1 WHERE owner IN (2, 18, 19, 20)"
     for reader in cluster.members {
       let (session, writer) = (
         try OpenSession(on: reader, of: cluster), try OpenSession(on: reader % 3 + 1, of: cluster)
