@@ -21,7 +21,9 @@ extension StorageID {
       return KeyRange(lower: [], upper: StorageID(table: tablespaceMark).keyPrefix)
     }
     let first = StorageID(0, in: tablespace)
-    return KeyRange(lower: first.keyPrefix, upper: StorageID(table: first.table + 1).keyPrefix)
+    // A drain may leave a tablet without keys at the greatest number, which no other follows.
+    let end = first.table == .max ? StorageID(table: .max, index: .max) : StorageID(table: first.table + 1)
+    return KeyRange(lower: first.keyPrefix, upper: end.keyPrefix)
   }
 
   private static var tablespaceMark: UInt32 { 1 << 31 }

@@ -9,6 +9,13 @@ struct TabletMapTests {
     TabletDescriptor(id: TabletID(id), table: nil, lower: range.lower, upper: range.upper, replicas: [])
   }
 
+  @Test("has a part of the key space for a tablet that a drain has left behind all keys")
+  func behindAllKeys() {
+    let nowhere: [UInt8] = [0xff, 0xff, 0xff, 0xff]
+    let home = tablet(1_000, KeyRange(lower: nowhere, upper: nowhere)).homeOfKeys
+    #expect(StorageID.keys(of: home).lower.starts(with: nowhere))
+  }
+
   @Test(
     "covers the key space exactly once, and gives each key to the newest tablet that has it", arguments: Seed.sample(16)
   )
