@@ -97,8 +97,9 @@ struct SurrogateUses {
   private func check(_ name: String, _ operands: [ExpressionSyntax]) throws(SQLError) {
     switch name {
     case "<", "<=", ">", ">=":
-      // Each `xmin` is greater than these, as each transaction's id is.
-      if case .constant(.integer(0...2), _)? = operands.last { return }
+      // Each `xmin` is greater than these, as each transaction's id is. A value that is computed from one need not be.
+      let isComputed = if case .operation? = operands.first { true } else { false }
+      if !isComputed, case .constant(.integer(0...2), _)? = operands.last { return }
       try withCatalogs.requireOrder(of: operands)
     // The sign of a difference is an order, too.
     case "-": try requireOrder(of: operands)

@@ -95,6 +95,12 @@ ERROR: 0A000: the order of xmin is not supported
 POSITION: 28
 HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
 
+SELECT id FROM seeds WHERE xmin::text::bigint + -700 > 0;
+----
+ERROR: 0A000: the order of xmin is not supported
+POSITION: 28
+HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
+
 SELECT max(version) FROM versions;
 ----
 ERROR: 0A000: the order of xmin is not supported
