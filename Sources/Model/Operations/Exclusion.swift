@@ -91,25 +91,26 @@ package struct Exclusion: Sendable {
     }
   }
 
-  /// The key of a stored row that conflicts with one of a few rows that are not written.
+  /// For each of a few rows that are not written, the key of a stored row that conflicts with it.
   /// - Parameter replaced: the keys of stored rows that do not count.
-  package func obstacle(to rows: [Row], besides replaced: [[UInt8]] = [], reading read: Reader) async throws(SQLError)
-    -> [UInt8]?
+  package func obstacles(to rows: [Row], besides replaced: [[UInt8]] = [], reading read: Reader) async throws(SQLError)
+    -> [[UInt8]?]
   {
     let found = try await candidates(for: try subjects(rows).map(\.keys), reading: read)
     let others = try await self.rows(at: found.filter { !replaced.contains($0) }, reading: read)
-    return try obstacle(to: rows, among: others)
+    return try obstacles(to: rows, among: others)
   }
 
   /// The same among these stored rows.
-  package func obstacle(to rows: [Row], among others: [Row]) throws(SQLError) -> [UInt8]? {
-    let own = try subjects(rows)
-    for other in try subjects(others) {
-      for (_, keys) in own where try conflict.isTrue(keys + other.keys, IndexEntries.context) {
+  package func obstacles(to rows: [Row], among stored: [Row]) throws(SQLError) -> [[UInt8]?] {
+    let others = try subjects(stored)
+    return try rows.map { row throws(SQLError) in
+      guard !others.isEmpty, let keys = try subjects([row]).first?.keys else { return nil }
+      for other in others where try conflict.isTrue(keys + other.keys, IndexEntries.context) {
         return try table.documentKey(for: other.row)
       }
+      return nil
     }
-    return nil
   }
 
   /// The primary keys of the rows that may conflict with these keys of the index.

@@ -60,9 +60,9 @@ final class TermList {
     return nil
   }
 
-  /// Those of the rows that have an entry. A range of terms cannot be looked up for a row: all rows pass.
-  func owners(among rows: Batch) async throws(SQLError) -> [Batch] {
-    guard ranges.count <= Self.termsPerRow, ranges.allSatisfy(\.isSingle) else { return [rows] }
+  /// Those of the rows that have an entry. Nil for a range of terms, or for many: these are not looked up for a row.
+  func owners(among rows: Batch) async throws(SQLError) -> [Batch]? {
+    guard ranges.count <= Self.termsPerRow, ranges.allSatisfy(\.isSingle) else { return nil }
     await executor.budget?.charge(rows.count * ranges.count / 4)
     let terms = Set(ranges.map(\.first))
     var points: [[UInt8]] = []

@@ -9,7 +9,7 @@ import Values
 ///
 /// Of several terms that must come together it reads only the rarest whole: it reads each list up to a limit, and raises the limit until
 /// enough lists end. It intersects the rows of these with each other list that is not much longer, and looks them up in the rest.
-struct TermLookup {
+final class TermLookup {
   private indirect enum Search {
     case list(TermList)
     case atLeast(Int, [Search])
@@ -17,8 +17,10 @@ struct TermLookup {
     var reach: [UInt8] { if case .list(let list) = self { list.reach } else { [] } }
   }
 
-  let path: IndexPath
-  let executor: Executor
+  private let path: IndexPath
+  private let executor: Executor
+  /// False once a row has become a candidate without a test of all parts of the query.
+  private(set) var isExact = true
 
   /// So few rows are read for less than another look-up of entries costs.
   private static let fewRows = 24
@@ -27,6 +29,11 @@ struct TermLookup {
   private static let secondLimit = 4_096
   /// What a candidate takes of `work_mem`.
   private static let bytesPerRow = 160
+
+  init(path: IndexPath, executor: Executor) {
+    self.path = path
+    self.executor = executor
+  }
 
   /// The document keys of the candidates; nil where the index does not narrow the rows to as few as memory holds.
   func documentKeys(_ query: TermQuery, atMost countMax: Int = .max) async throws(SQLError) -> [[UInt8]]? {
@@ -80,7 +87,10 @@ struct TermLookup {
     var candidates = given
     for (place, part) in parts.enumerated() {
       let rows = candidates.reaching(needed - (parts.count - place))
-      if rows.count <= Self.fewRows { return rows }
+      if rows.count <= Self.fewRows {
+        if rows.count > 0 { isExact = false }
+        return rows
+      }
       candidates.credit(try await satisfying(part, among: rows, of: candidates.count))
     }
     return candidates.reaching(needed)
@@ -99,7 +109,9 @@ struct TermLookup {
       if worthScanning > firstCount, let all = try await list.owners(limit: worthScanning) {
         return all
       }
-      return try await list.owners(among: rows)
+      if let found = try await list.owners(among: rows) { return found }
+      isExact = false
+      return [rows]
     }
   }
 }

@@ -135,6 +135,8 @@ extension ExplainNode {
   package mutating func rename(to alias: String) {
     guard let place = members.firstIndex(where: { $0.name == "Alias" }), members[place].value != alias else { return }
     members[place].value = alias
+    // A partition has its table as its alias, unless the query names it.
+    if members.contains(where: { $0.name == "Relation Name" && $0.value == alias }) { return }
     title += " \(Deparser.quoted(alias))"
   }
 

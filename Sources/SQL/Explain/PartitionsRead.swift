@@ -9,17 +9,27 @@ import Values
 struct PartitionsRead {
   private let table: TableDescriptor
   private let catalog: CatalogSnapshot
-  /// Nil for a table without partitions, and where they depend on the row of another relation.
+  /// Nil for a table without partitions, and where its keys do not list them.
   private var partitions: [TableDescriptor]?
   /// Whether it reads all of their rows.
   private(set) var isWhole = false
 
-  init(of table: TableDescriptor, by keys: KeyPlan, _ executor: Executor) {
-    (self.table, catalog) = (table, executor.catalog)
-    guard table.partitioning != nil, keys.alternatives.isEmpty, case .values(let choices)? = keys.candidates.first,
-      let values = try? choices.map({ try $0.evaluate(row: [], executor.evaluation) })
+  /// Where they are chosen while the statement runs, it names all that may be read.
+  init(of table: TableDescriptor, by keys: KeyPlan, _ scans: ScanDescriber) {
+    self.table = table
+    catalog = scans.executor.catalog
+    guard table.partitioning != nil, keys.alternatives.isEmpty, case .values(let choices)? = keys.candidates.first
     else { return }
-    let numbers = values.compactMap { if case .int2(let number) = $0 { number } else { nil } }
+    var numbers: Set<Int16> = []
+    for choice in choices {
+      if scans.isVarying(choice) {
+        guard let possible = choice.partitionNumbers else { return }
+        numbers.formUnion(possible)
+      } else {
+        guard let value = try? choice.evaluate(row: [], scans.executor.evaluation) else { return }
+        if case .int2(let number) = value { numbers.insert(number) }
+      }
+    }
     partitions = catalog.partitions(of: table).filter { $0.partition.map { numbers.contains($0.number) } ?? false }
     isWhole = keys.isWhole(of: table)
   }

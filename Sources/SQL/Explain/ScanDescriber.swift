@@ -87,7 +87,7 @@ struct ScanDescriber {
   private func scan(alone path: IndexPath, filter: Expression?, isIndexOnly: Bool) -> ExplainNode {
     let type = isIndexOnly ? "Index Only Scan" : "Index Scan"
     let entries = deparser(verbatim: path.relation.columns.map { shownColumn($0.name, of: path) })
-    let read = PartitionsRead(of: path.table, by: path.keys, executor)
+    let read = PartitionsRead(of: path.table, by: path.keys, self)
     let index = read.name(ofIndex: path.index.name)
     var node = indexScan(type, using: index, on: read.relation, of: path.table)
     let terms = path.termCondition?.conjuncts.map { deparser(path.table.columns.map(\.name)).text($0) }
@@ -116,11 +116,11 @@ struct ScanDescriber {
   }
 
   /// Whether the keys are known only while the statement runs.
-  private func isVarying(_ keys: KeyPlan) -> Bool {
-    keys.expressions.contains { value in
-      value.contains {
-        if case .parameter(let number, _) = $0 { isGeneric || parameterNames[number] != nil } else { false }
-      }
+  private func isVarying(_ keys: KeyPlan) -> Bool { keys.expressions.contains(where: isVarying) }
+
+  func isVarying(_ value: Expression) -> Bool {
+    value.contains {
+      if case .parameter(let number, _) = $0 { isGeneric || parameterNames[number] != nil } else { false }
     }
   }
 
@@ -143,7 +143,7 @@ struct ScanDescriber {
   private func scan(_ table: TableDescriptor, _ keys: KeyPlan, filter: Expression?, isOrdered: Bool = false)
     -> ExplainNode
   {
-    let read = PartitionsRead(of: table, by: keys, executor)
+    let read = PartitionsRead(of: table, by: keys, self)
     let (name, index) = (shownName(read.relation), read.name(ofIndex: table.primaryKey.constraintName))
     let selection = selection(of: keys, table)
     let deparser = self.deparser(table.columns.map(\.name))

@@ -391,7 +391,12 @@ final class TreeDescriber {
   }
 
   private func text(of call: SubqueryPlan) -> String {
-    "\(call.routineCall.map { Deparser.quoted($0.function.name) } ?? "session_call")(\(call.outer.map { deparser.text($0.value) }.joined(separator: ", ")))"
+    let arguments = call.outer.map { deparser.text($0.value) }
+    guard case .call(let source) = call.kind else { return "(SubPlan)" }
+    if case .underSettings(let value, _) = source { return scans.deparser(verbatim: arguments).text(value) }
+    // A call without arguments has a constant in their place.
+    return
+      "\(source.functionName ?? "session_call")(\(arguments.prefix(source.arguments.count).joined(separator: ", ")))"
   }
 }
 

@@ -122,6 +122,8 @@ package struct SetOperationPlan: Sendable {
 /// A query as the binder has resolved it.
 package struct SelectPlan: Sendable {
   package var source: RowSource
+  /// Where its source is one table: the name that the query gives it, for EXPLAIN.
+  package var alias: String?
   /// Over the source's row.
   package var filter: Expression?
   package var shape: Shape

@@ -4,6 +4,7 @@ import Values
 
 /// Turns conditions into the terms that an inverted index has to look for.
 package struct TermSearch: Sendable {
+  private let index: IndexDescriptor
   private let access: (any AccessMethod)?
   private let kinds: [TermKind]
   /// Each key as it is stored, and as it is in a condition whose constants are folded.
@@ -13,6 +14,7 @@ package struct TermSearch: Sendable {
 
   package init(in index: IndexDescriptor, _ context: EvaluationContext? = nil) {
     let folding = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true })
+    self.index = index
     access = index.access
     kinds = index.method?.keys.map(\.terms) ?? []
     keys = index.keys.dropFirst(index.leadingKeyCount).map { key in
@@ -29,7 +31,7 @@ package struct TermSearch: Sendable {
   package func query(for condition: Expression) -> TermQuery {
     switch condition {
     case .inSession(_, let inner): return query(for: inner)
-    case .and(let parts): return .and(joiningBounds(parts.map(query)))
+    case .and(let parts): return .and(index.narrowedToGroup(joiningBounds(parts.map(query))))
     case .or(let parts): return .or(parts.map(query))
     case .call(let function, let operands, _) where operands.count == 2:
       let direct = query(operands[0], FunctionCatalog.operatorName(of: function), operands[1])
@@ -70,7 +72,7 @@ package struct TermSearch: Sendable {
     var (bounds, others): ([Int: TermRange], [TermQuery]) = ([:], [])
     for part in parts {
       guard case .any(let ranges) = part, ranges.count == 1, case let number = Int(ranges[0].first[0]),
-        kinds[number] == .value
+        number < kinds.count, kinds[number] == .value
       else {
         others.append(part)
         continue

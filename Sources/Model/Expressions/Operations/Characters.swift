@@ -24,6 +24,7 @@ package func foldDown(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
 }
 
 package func foldUp(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
+  if scalar.isASCII { return ("a"..."z").contains(scalar) ? Unicode.Scalar(UInt8(scalar.value) - 32) : scalar }
   let mapped = scalar.properties.uppercaseMapping.unicodeScalars
   return mapped.count == 1 ? mapped.first ?? scalar : scalar
 }

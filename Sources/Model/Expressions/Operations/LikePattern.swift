@@ -24,7 +24,12 @@ package struct LikePattern: Sendable {
 
   package init(_ pattern: [UInt8], isBinary: Bool = false) {
     self.isBinary = isBinary
+    if let simple = Self.simpleShape(of: pattern) {
+      shape = simple
+      return
+    }
     var elements: [Element] = []
+    elements.reserveCapacity(pattern.count)
     var index = 0
     while index < pattern.count {
       switch pattern[index] {
@@ -43,28 +48,31 @@ package struct LikePattern: Sendable {
       }
       index += 1
     }
-    let leading = elements.prefix { if case .byte = $0 { true } else { false } }
-    let bytes = leading.compactMap { if case .byte(let byte) = $0 { byte } else { nil } }
-    if leading.count == elements.count {
-      shape = .exact(bytes)
-    } else if let pieces = Self.pieces(of: elements) {
-      shape = .pieces(first: pieces[0], inner: pieces.dropFirst().dropLast(), last: pieces[pieces.count - 1])
-    } else {
-      shape = .general(elements)
-    }
+    shape = .general(elements)
   }
 
-  /// Nil where it has a `_`, or an inner piece so long that the search for it may take long.
-  private static func pieces(of elements: [Element]) -> [[UInt8]]? {
-    var pieces: [[UInt8]] = [[]]
-    for element in elements {
-      switch element {
-      case .byte(let byte): pieces[pieces.count - 1].append(byte)
-      case .anyText: pieces.append([])
-      case .anyOne: return nil
+  /// Nil where it has a `_`, ends in the escape character, or has an inner piece so long that the search for it may take long.
+  private static func simpleShape(of pattern: [UInt8]) -> Shape? {
+    var first: [UInt8]?
+    var inner: [[UInt8]] = []
+    var piece: [UInt8] = []
+    piece.reserveCapacity(pattern.count)
+    var rest = pattern.makeIterator()
+    while let byte = rest.next() {
+      switch byte {
+      case UInt8(ascii: "_"): return nil
+      case UInt8(ascii: "\\"):
+        guard let quoted = rest.next() else { return nil }
+        piece.append(quoted)
+      case UInt8(ascii: "%") where first == nil: first = exchange(&piece, with: [])
+      case UInt8(ascii: "%"):
+        guard piece.count <= 32 else { return nil }
+        if !piece.isEmpty { inner.append(exchange(&piece, with: [])) }
+      default: piece.append(byte)
       }
     }
-    return pieces.dropFirst().dropLast().allSatisfy { $0.count <= 32 } ? pieces : nil
+    guard let first else { return .exact(piece) }
+    return .pieces(first: first, inner: inner, last: piece)
   }
 
   /// - Throws: 54000 where it would take too long, 22025 for an escape character at the end.

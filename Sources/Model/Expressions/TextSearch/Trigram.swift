@@ -56,24 +56,12 @@ package struct Trigram: Hashable, Sendable {
     return Set(words(of: characters).joined())
   }
 
-  /// The same for a regular expression, from the plain characters in front of its first group, set or bound.
-  package static func needed(byRegularExpression pattern: String) -> Set<Trigram> {
-    if pattern.unicodeScalars.contains("|") || pattern.hasPrefix("***") { return [] }
-    var (characters, rest): ([Unicode.Scalar?], ArraySlice<Unicode.Scalar>) = (
-      [nil], ArraySlice(pattern.unicodeScalars)
-    )
-    while let scalar = rest.popFirst(), scalar != "(", scalar != "[" {
-      if "*?{".unicodeScalars.contains(scalar) { characters[characters.count - 1] = nil }
-      if scalar == "{" { break }
-      if scalar == "\\" {
-        // Other escapes have arguments.
-        guard let escaped = rest.popFirst(),
-          CharacterClass.of(escaped) == .other || "dswmMyDSW".unicodeScalars.contains(escaped)
-        else { break }
-      }
-      characters.append("*?+.^$\\".unicodeScalars.contains(scalar) ? nil : scalar)
+  /// Each text that matches a regular expression has all trigrams of one of these sets.
+  package static func needed(byRegularExpression pattern: String) -> [Set<Trigram>] {
+    var known: Set<Set<Trigram>> = []
+    return PatternOutline(of: pattern).alternatives.map { Set(words(of: $0).joined()) }.filter {
+      known.insert($0).inserted
     }
-    return Set(words(of: characters + [nil]).joined())
   }
 
   private static func ratio(shared: Int, _ first: Int, _ second: Int) -> Float {

@@ -131,12 +131,10 @@ package enum TermKind: UInt8, Sendable {
   }
 
   private static func query(_ name: String, _ text: String, _ settings: SearchSettings) -> TermQuery {
-    let trigrams =
-      switch name {
-      case "~~", "~~*": Trigram.needed(byLike: text)
-      case "~", "~*": Trigram.needed(byRegularExpression: text)
-      default: Trigram.all(of: text)
-      }
+    if name == "~" || name == "~*" {
+      return .or(Trigram.needed(byRegularExpression: text).map { .and(TermQuery.terms($0.map(\.bytes))) })
+    }
+    let trigrams = name == "~~" || name == "~~*" ? Trigram.needed(byLike: text) : Trigram.all(of: text)
     let terms = TermQuery.terms(trigrams.map(\.bytes))
     guard name.hasPrefix("%") else { return .and(terms) }
     // No similarity exceeds the share of the text's trigrams that a row has.

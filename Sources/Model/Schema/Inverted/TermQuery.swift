@@ -42,6 +42,8 @@ package enum TermQuery: Sendable {
   /// More parts would take more reads than they save.
   private static let conjunctsMax = 32
   private static let depthMax = 16
+  /// `and` and `or` leave out no part of a query with so few terms.
+  package static let wholeTermsMax = depthMax - 1
 
   package static func and(_ given: [TermQuery]) -> TermQuery {
     var parts: [TermQuery] = []
@@ -80,8 +82,10 @@ package enum TermQuery: Sendable {
 }
 
 extension IndexTerm {
+  package static let storedBytesMax = 255
+
   /// As an entry has it. Cutting a long term keeps the order, and only adds candidates.
-  func stored(behind prefix: IndexTerm) -> IndexTerm { prefix + self.prefix(255) }
+  func stored(behind prefix: IndexTerm) -> IndexTerm { prefix + self.prefix(Self.storedBytesMax) }
 
   /// FNV-1a of the bytes, continuing from an earlier hash. Stored terms depend on it.
   static func fnv(_ bytes: some Sequence<UInt8>, from start: UInt64 = 0xcbf2_9ce4_8422_2325) -> UInt64 {

@@ -149,6 +149,11 @@ extension StatementBinder {
       source: source, filter: filter, shape: shape, sort: sort, isDistinct: syntax.isDistinct && distinctOn.isEmpty,
       limit: try bindCount(syntax.limit, "LIMIT"), offset: try bindCount(syntax.offset, "OFFSET"),
       hasTies: syntax.hasTies, visibleCount: visibleCount, columns: columns)
+    switch source {
+    case .table: plan.alias = scopes.list.first?.name
+    case .subquery(let query) where query.securedTable != nil: plan.alias = scopes.list.first?.name
+    default: break
+    }
     plan.subqueries = subqueries ?? []
     (plan.windows, plan.sets, plan.distinctOn, plan.groupingSets) = (windows, setCalls, distinctOn, sets)
     if locksRows { plan = plan.withPlainViewsMerged }

@@ -39,9 +39,10 @@ final class IndexFetch {
   /// - Parameters:
   ///   - keys: the document keys of the first rows, in index order.
   ///   - entries: the primary keys of the rows behind them.
+  ///   - expected: how many rows the reader probably takes.
   init(
     _ keys: [[UInt8]], then entries: (any RowBatches)?, of table: TableDescriptor, _ pipeline: RowPipeline,
-    direction: ScanDirection?,
+    direction: ScanDirection?, expecting expected: Int?,
     in transaction: any Transaction, isOwner: Bool, locking: RowLocking?, deadline: Deadline?,
     meter: ReadMeter?, ownWritesThrough: SavepointMark?
   ) {
@@ -66,7 +67,7 @@ final class IndexFetch {
       visibleCount = nil
     }
     self.pipeline = pipeline
-    lookupCount = max(Self.lookupsMin, min(left, Self.lookupsMax))
+    lookupCount = max(Self.lookupsMin, min(left, expected ?? .max, Self.lookupsMax))
   }
 
   var found: any Operator { AwaitedRows(rows: fetch) }
@@ -167,6 +168,8 @@ extension Executor {
     let isOwner = self.transaction == nil
     if isOwner { transaction.beginStatement() }
     var (keys, entries): ([[UInt8]], (any RowBatches)?) = ([], nil)
+    var proof = locking == nil ? TermProof(path) : nil
+    if proof?.holds(evaluation) == true { try await transaction.takeSnapshot() } else { proof = nil }
     if let selection {
       // Where every entry's row passes, no more entries are wanted than rows.
       var limit: Int?
@@ -185,16 +188,21 @@ extension Executor {
     } else {
       var reader = self
       reader.transaction = transaction
-      if let found = try await reader.documentKeys(of: path) {
-        keys = found
+      let found = try await reader.candidates(of: path)
+      if found?.isExact != true { proof = nil }
+      if let found {
+        keys = found.keys
       } else if let read = try keyRead(.keys(.whole), of: path.table, where: pipeline.filter) {
         entries = try await reader.read(read)
       }
     }
+    var pipeline = pipeline
+    if let proof { pipeline.filter = proof.rest(of: pipeline.filter, foldedBy: evaluation) }
     var table = path.table
     table.version = version(of: table.id, planned: table.version)
     return IndexFetch(
-      keys, then: entries, of: table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
+      keys, then: entries, of: table, pipeline, direction: direction, expecting: expected, in: transaction,
+      isOwner: isOwner,
       locking: locking, deadline: deadline, meter: meter, ownWritesThrough: beginning
     ).found
   }
@@ -202,13 +210,13 @@ extension Executor {
   /// The keys of the rows that an index leads to; nil where there are none. Their rows may have changed when they are
   /// written, and are tested again then.
   package func keys(of path: IndexPath) async throws(SQLError) -> KeySelection? {
-    guard let keys = try await documentKeys(of: path) else { return try selection(of: .whole, in: path.table) }
+    guard let keys = try await candidates(of: path)?.keys else { return try selection(of: .whole, in: path.table) }
     return keys.isEmpty ? nil : .points(keys)
   }
 
   /// The sorted keys of the rows that an index leads to; nil where they are too many.
   func documentKeys(of path: IndexPath, atMost countMax: Int) async throws(SQLError) -> [[UInt8]]? {
-    guard path.isOneRead else { return try await documentKeys(of: path, termEntriesMax: countMax) }
+    guard path.isOneRead else { return try await candidates(of: path, termEntriesMax: countMax)?.keys }
     guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return [] }
     let entries = try await allRows(of: entryRead(path, selection, limit: countMax + 1, direction: nil))
     await budget?.charge(entries.count)
@@ -225,19 +233,23 @@ extension Executor {
   }
 
   /// Sorted, and each once: a row may satisfy several branches of an OR. Nil where an inverted index leaves all rows to be tested.
-  private func documentKeys(of path: IndexPath, termEntriesMax: Int = .max) async throws(SQLError) -> [[UInt8]]? {
+  /// - Returns: document keys, and `TermLookup.isExact`.
+  private func candidates(of path: IndexPath, termEntriesMax: Int = .max) async throws(SQLError) -> (
+    keys: [[UInt8]], isExact: Bool
+  )? {
     // A concurrent update may take a row from one branch to another.
     if !path.isOneRead { try await transaction?.takeSnapshot() }
     let memory = MemoryShare(of: limits.memory)
     var (keys, size): ([[UInt8]], Int) = ([], 0)
+    var isExact = true
     for way in [.index(path)] + path.others {
       if case .index(let inverted) = way, let condition = inverted.termCondition {
         try requireReadable(inverted.index)
         count(Scan(inverted.relation.id))
         let query = TermSearch(in: inverted.index, evaluation).query(for: condition)
-        guard
-          let found = try await TermLookup(path: inverted, executor: self).documentKeys(query, atMost: termEntriesMax)
-        else { return nil }
+        let lookup = TermLookup(path: inverted, executor: self)
+        guard let found = try await lookup.documentKeys(query, atMost: termEntriesMax) else { return nil }
+        isExact = isExact && lookup.isExact
         keys += found
         size += found.reduce(0) { $0 + $1.count }
         guard memory.holds(size) else { return nil }
@@ -253,7 +265,7 @@ extension Executor {
       }
     }
     keys.sort(by: KeyRange.isLess)
-    return keys.indices.compactMap { $0 > 0 && keys[$0] == keys[$0 - 1] ? nil : keys[$0] }
+    return (keys.indices.compactMap { $0 > 0 && keys[$0] == keys[$0 - 1] ? nil : keys[$0] }, isExact)
   }
 
   /// The read that yields the primary keys of some rows; nil where no row can match.

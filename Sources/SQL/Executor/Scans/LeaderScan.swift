@@ -30,6 +30,8 @@ final class LeaderScan: Operator {
     let relation: TableDescriptor
     let use: RelationUse
     fileprivate let projection: Projection
+    /// Where the entries of an inverted index may prove a part of the filter: the projection without that part.
+    fileprivate let proven: (proof: TermProof, projection: Projection)?
     fileprivate let grouping: GroupOperator.Compiled?
     fileprivate let isBackward: Bool
     fileprivate let node: PlanNode
@@ -69,6 +71,11 @@ final class LeaderScan: Operator {
       } else {
         (projection, grouping) = (Projection(scan.output.expressions, where: scan.filter), nil)
       }
+      if case .index(let path) = scan.access, let proof = TermProof(path) {
+        proven = (proof, Projection(projection.expressions, where: proof.rest(of: scan.filter)))
+      } else {
+        proven = nil
+      }
       isBackward = scan.direction == .backward
       self.node = node
     }
@@ -78,6 +85,7 @@ final class LeaderScan: Operator {
   private let run: Run
   private let tablet: any LeaderRows
   private let context: EvaluationContext
+  private var projection: Projection
   /// The keys that are not read yet; nil at the end.
   private var selection: KeySelection?
   private var remaining: Int
@@ -97,6 +105,7 @@ final class LeaderScan: Operator {
   init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
     (self.scan, self.run, self.tablet, self.context) = (scan, run, tablet, context)
+    projection = scan.projection
     groups = scan.grouping?.empty
     remaining = groups == nil ? demand.bound ?? .max : .max
     batchRows = groups == nil ? max(1, min(remaining, demand.expected ?? .max)) : .max
@@ -117,7 +126,7 @@ final class LeaderScan: Operator {
 
   private func step(through keys: KeySelection) throws(SQLError) {
     selection = try visit(keys, of: isGathered ? nil : scan.searches[0], take)
-    if scan.projection.computes { try run.charge(rows.reduce(0) { $0 + $1.sizeEstimate } >> 10) }
+    if projection.computes { try run.charge(rows.reduce(0) { $0 + $1.sizeEstimate } >> 10) }
     batchRows = min(remaining, batchRows < 1 << 20 ? batchRows * 4 : .max)
     run.counters?.count(rowsRead: rowsRead, in: scan.node)
     rowsRead = 0
@@ -136,9 +145,9 @@ final class LeaderScan: Operator {
   }
 
   private func push(_ row: Row) throws(SQLError) -> Bool {
-    guard try scan.projection.admits(row, context) else { return true }
+    guard try projection.admits(row, context) else { return true }
     if try groups?.add(row, context) != nil { return true }
-    rows.append(try scan.projection.output(of: row, context))
+    rows.append(try projection.output(of: row, context))
     remaining -= 1
     return rows.count < batchRows
   }
@@ -177,7 +186,9 @@ final class LeaderScan: Operator {
       try run.charge((found?.stepCount ?? 0) / Self.stepsPerRow)
       return found?.keys
     }
-    return try terms.entries(context, in: lists)
+    let found = try terms.entries(context, in: lists)
+    if found.isExact, let proven = scan.proven, proven.proof.holds(context) { projection = proven.projection }
+    return found.entries
   }
 
   /// Hands the rows of some keys to `take`, until that returns false.

@@ -29,14 +29,19 @@ struct RareTerms: Sendable {
   }
 
   /// Entries of all rows that satisfy the condition.
+  /// - Returns: with these, whether each of their rows surely satisfies the `TermQuery`.
   /// - Throws: 54000 where no terms are rare enough. No client sees it.
-  func entries(_ context: EvaluationContext, in lists: Lists) throws(SQLError) -> [KeySelection] {
+  func entries(_ context: EvaluationContext, in lists: Lists) throws(SQLError) -> (
+    entries: [KeySelection], isExact: Bool
+  ) {
     var search = search
     search.context = context
-    guard let entries = try entries(of: search.query(for: condition), behind: path.termPrefixes(context), lists) else {
+    let query = search.query(for: condition)
+    guard let entries = try entries(of: query, behind: path.termPrefixes(context), lists) else {
       throw SQLError(.programLimitExceeded, "the terms are too frequent for a leader")
     }
-    return entries
+    if case .any = query { return (entries, true) }
+    return (entries, false)
   }
 
   private func entries(of query: TermQuery, behind prefixes: [Row], _ lists: Lists) throws(SQLError) -> [KeySelection]?

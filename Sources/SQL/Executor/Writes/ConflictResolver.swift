@@ -119,7 +119,7 @@ final class ConflictResolver {
     var (conflicts, inserts, holdsLaterRow) = (found, false, false)
     defer { writer.discard() }
     do throws(SQLError) {
-      for row in rows {
+      for row in try await withoutExcluded(rows, found) {
         switch try conflicts.meet(row) {
         case .nothing:
           inserts = true
@@ -142,6 +142,15 @@ final class ConflictResolver {
     guard writer.foreignWriteCount == lockedAt else { return .needsOrder }
     guard let refusal = try await writer.attemptFlush(mayWait: !holdsLaterRow) else { return .stored }
     return refusal.state == .lockNotAvailable ? .wouldWait : .needsOrder
+  }
+
+  /// For `DO NOTHING` under an exclusion constraint: leaves out the rows that meet stored ones, as one of them would make the write of
+  /// all fail. Above `READ COMMITTED` each such row has to ask the snapshot in its turn.
+  private func withoutExcluded(_ rows: [Row], _ conflicts: Conflicts) async throws(SQLError) -> [Row] {
+    guard arbiter.hasExclusion, update == nil, isReadCommitted, !hasParts else { return rows }
+    var free: [Row] = []
+    for row in rows where try !conflicts.hasKey(of: row) { free.append(row) }
+    return try await store.withoutExcluded(free, by: names)
   }
 
   /// - Returns: nil where the condition leaves the row as it is.

@@ -80,6 +80,9 @@ struct Conflicts {
   /// Whether the look-ups have found no row.
   var isEmpty: Bool { owners.isEmpty }
 
+  /// Whether a row has one of the keys of this proposed one.
+  func hasKey(of row: Row) throws(SQLError) -> Bool { try arbiter.keys(of: row).contains { owners[$0] != nil } }
+
   /// The proposed rows come in their order.
   /// - Throws: 21000 where `DO UPDATE` meets a row that the statement has inserted or changed.
   mutating func meet(_ row: Row) throws(SQLError) -> Meeting {
@@ -103,6 +106,7 @@ struct Conflicts {
 struct Arbiter {
   let table: TableDescriptor
   let hasPrimaryKey: Bool
+  let hasExclusion: Bool
   let updates: Bool
   /// How a row that is met is locked. As in PostgreSQL, the columns that an update names decide: it has no values yet.
   let locking: RowLocking
@@ -125,6 +129,7 @@ struct Arbiter {
     let named = writes.indexes.filter { relations.contains($0.relation.id) }
     guard named.count == relations.count else { throw .tableChanged(writes.table.name) }
     indexes = named.filter { !$0.entries.index.isExclusion }
+    hasExclusion = indexes.count < named.count
   }
 
   /// The document keys, in the table and in the indexes, that no two rows may share.

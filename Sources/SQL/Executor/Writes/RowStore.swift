@@ -109,7 +109,7 @@ struct RowStore: Sendable {
       var obstacle = try await lastingObstacle(to: [row], by: exclusion)
       if obstacle == nil {
         try await lock([row], for: exclusion)
-        obstacle = try await exclusion.obstacle(to: [row], reading: newestRows)
+        obstacle = try await exclusion.obstacles(to: [row], reading: newestRows)[0]
       }
       guard let obstacle else { continue }
       if keyValues.base.options.isolation > .readCommitted,
@@ -120,6 +120,26 @@ struct RowStore: Sendable {
       return true
     }
     return false
+  }
+
+  /// Leaves out the new rows that the newest stored rows exclude by one of some constraints. It takes no lock, so the write may
+  /// still refuse others.
+  func withoutExcluded(_ given: [Row], by names: [String]) async throws(SQLError) -> [Row] {
+    var rows = given
+    for index in writes.indexes where names.contains(index.entries.index.name) {
+      guard let exclusion = index.exclusion else { continue }
+      var kept: [Row] = []
+      for start in stride(from: 0, to: rows.count, by: Exclusion.rowsPerLookup) {
+        let part = Array(rows[start...].prefix(Exclusion.rowsPerLookup))
+        let found = try await exclusion.obstacles(to: part, reading: newestRows)
+        let keys = Set(found.compactMap(\.self)).sorted(by: KeyRange.isLess)
+        let settled = try await keyValues.lock(keys, in: table, Conflicts.watching, seeing: .newest)
+        let lasting = try exclusion.obstacles(to: part, among: keys.compactMap { settled[$0] })
+        for (row, obstacle) in zip(part, lasting) where obstacle == nil { kept.append(row) }
+      }
+      rows = kept
+    }
+    return rows
   }
 
   /// Whether a stored row excludes a new one. It does not look for many rows, whose checks would take twice as long.
@@ -138,9 +158,10 @@ struct RowStore: Sendable {
   private func lastingObstacle(to rows: [Row], besides replaced: [[UInt8]] = [], by exclusion: Exclusion)
     async throws(SQLError) -> [UInt8]?
   {
-    guard let key = try await exclusion.obstacle(to: rows, besides: replaced, reading: newestRows) else { return nil }
+    let found = try await exclusion.obstacles(to: rows, besides: replaced, reading: newestRows)
+    guard let key = found.compactMap(\.self).first else { return nil }
     let settled = try await keyValues.lock([key], in: table, Conflicts.watching, seeing: .newest)
-    return try exclusion.obstacle(to: rows, among: Array(settled.values))
+    return try exclusion.obstacles(to: rows, among: Array(settled.values)).compactMap(\.self).first
   }
 
   private func lock(_ rows: [Row], for exclusion: Exclusion) async throws(SQLError) {

@@ -6,9 +6,6 @@ extension SQLError {
   static let negativeSubstring = SQLError("22011", "negative substring length not allowed")
 }
 
-/// Text as PostgreSQL counts it: an array of code points.
-typealias Scalars = [Unicode.Scalar]
-
 extension String {
   var scalars: Scalars { Array(unicodeScalars) }
 

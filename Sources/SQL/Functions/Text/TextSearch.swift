@@ -1,5 +1,4 @@
 import Expressions
-import Mutants
 import Values
 
 extension FunctionLibrary {
@@ -129,12 +128,11 @@ private func wantedMatch(
   let number = arguments.count > group ? try arguments.count(group, "subexpr", from: 0) : 0
   let pattern = try searchPattern(arguments, flags: flags, function: function, letters)
   let text = try arguments.argument(0).string().scalars
-  var (position, steps) = (start - 1, 0)
-  while position <= text.count, let match = try pattern.firstMatch(in: text, from: position, steps: &steps) {
+  var matches = PatternMatches(of: pattern, in: text, from: start - 1)
+  while let match = try matches.next() {
     left -= 1
     // The whole match is the first group of a pattern without any.
     if left == 0 { return match.group(number == 1 && pattern.captureCount == 0 ? 0 : number) }
-    position = match.range.isEmpty ? match.range.upperBound + 1 : match.range.upperBound
   }
   return nil
 }
@@ -157,12 +155,8 @@ func searchPattern(_ arguments: [Datum], flags index: Int, function: String, _ l
 func forEachMatch(
   of pattern: Pattern, in text: Scalars, from start: Int, _ body: (PatternMatch) throws(SQLError) -> Void
 ) throws(SQLError) {
-  var (position, steps) = (start, 0)
-  while position <= text.count, let match = try pattern.firstMatch(in: text, from: position, steps: &steps) {
-    try body(match)
-    if !Rule.boundsPatternSteps.holds { steps = 0 }
-    position = match.range.isEmpty ? match.range.upperBound + 1 : match.range.upperBound
-  }
+  var matches = PatternMatches(of: pattern, in: text, from: start)
+  while let match = try matches.next() { try body(match) }
 }
 
 /// `regexp_replace`: `\1` to `\9` and `\&` in the replacement stand for what matched.
@@ -200,12 +194,12 @@ private func replaceMatches(
     if result.count > resultBytesMax { throw .resultTooLarge }
   }
 
-  var (position, steps, number) = (start, 0, 0)
-  while position <= text.count, let match = try pattern.firstMatch(in: text, from: position, steps: &steps) {
+  var matches = PatternMatches(of: pattern, in: text, from: start)
+  var number = 0
+  while let match = try matches.next() {
     number += 1
     if which == 0 || number == which { try substitute(match) }
     if number == which { break }
-    position = match.range.isEmpty ? match.range.upperBound + 1 : match.range.upperBound
   }
   return String(scalars: result + text[copied...])
 }

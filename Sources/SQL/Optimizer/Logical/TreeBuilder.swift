@@ -167,7 +167,7 @@ final class TreeBuilder {
       block.relation = relation(of: tree, in: &block)
       return
     }
-    let rows = rows(of: block.query.source, alias: nil, in: block)
+    let rows = rows(of: block.query.source, alias: block.query.alias, in: block)
     block.relation = rows.relation
     block.row = rows.output
   }
@@ -202,7 +202,9 @@ final class TreeBuilder {
       }
       let count = functions.map { RowEstimator.rows(of: $0.call, planning.values) }.max() ?? 1
       return rows(.functions(functions, hasOrdinality: hasOrdinality), source.types, count: count)
-    case .subquery(let query): return rowsInFrom(of: query)
+    case .subquery(var query):
+      if query.securedTable != nil { query.alias = alias }
+      return rowsInFrom(of: query)
     case .setOperation(let operation): return rows(of: operation)
     case .common(let table):
       guard let query = table.inlined ?? table.rowOfValues else { return rows(ofKept: table) }

@@ -19,7 +19,58 @@ extension Expression {
       return (try? [FunctionCatalog.bindOperator(own.rawValue, left: sides[0], right: value)]) ?? []
     default: break
     }
-    return conditionsOfAddress
+    return boundsOfSubnet ?? boundOfArray ?? conditionsOfAddress
+  }
+
+  /// For `column <<= network` and its kin: the first and the last value of the network.
+  private var boundsOfSubnet: [Expression]? {
+    guard case .call(let function, let sides, _) = self, sides.count == 2, sides.allSatisfy({ $0.type.kind == .inet }),
+      let name = FunctionCatalog.operatorName(of: function), ["<<", "<<=", ">>", ">>="].contains(name)
+    else { return nil }
+    let column = sides[name.hasPrefix("<") ? 0 : 1]
+    let network = sides[name.hasPrefix("<") ? 1 : 0]
+    guard case .column = column, !network.readsColumns, !network.isVolatile,
+      let first = try? FunctionCatalog.bindFunction("network", [network]),
+      let broadcast = try? FunctionCatalog.bindFunction("broadcast", [network]),
+      let last = try? FunctionCatalog.bindFunction("set_masklen", [broadcast, .constant(.int4(-1), .int4)])
+    else { return nil }
+    return try? [
+      FunctionCatalog.bindOperator(">=", left: column, right: .cast(first, to: column.type, isExplicit: false)),
+      FunctionCatalog.bindOperator("<=", left: column, right: last),
+    ]
+  }
+
+  /// For `column > ANY (array)` and its kin: the comparison with the least or the greatest element. The elements have to be
+  /// listed, as `ALL` of an empty array holds even for NULL.
+  private var boundOfArray: [Expression]? {
+    guard case .quantified(let function, let column, let array, let isAll) = self, isRangeByArray,
+      let comparison = Comparison(function), let kind = array.type.kind.element
+    else { return nil }
+    let type = SQLType(kind)
+    let takesGreatest = comparison.isLowerBound == isAll
+    let bound: Expression
+    switch array {
+    case .call(.array, let elements, _) where !elements.isEmpty && elements.allSatisfy({ $0.type.kind == kind }):
+      bound = takesGreatest ? .greatest(elements, type) : .least(elements, type)
+    case .constant(.array(let list), _):
+      let sign = takesGreatest ? -1 : 1
+      let values = list.elements.filter { !$0.isNull }
+      guard let value = values.min(by: { sign * Datum.compare($0, $1, as: type) < 0 }) else { return nil }
+      bound = .constant(value, type)
+    default: return nil
+    }
+    return [.call(function, [column, bound], .boolean)]
+  }
+
+  /// Whether it bounds a column by the elements of an array whose order depends on no collation and no time zone.
+  var isRangeByArray: Bool {
+    guard case .quantified(let function, .column(_, let type), let array, _) = self,
+      let comparison = Comparison(function),
+      comparison != .equal, comparison != .notEqual, !array.readsColumns, !array.isVolatile,
+      let kind = array.type.kind.element
+    else { return false }
+    let kinds: [TypeKind] = [.int2, .int4, .int8, .numeric, .float8, .uuid, .date, .time, .timestamp, .timestampTZ]
+    return kinds.contains(kind) && KeyPlanner.areComparable(type.kind, kind)
   }
 
   /// What `ctid = …` and `ctid IN (…)` say of the key's columns, so that the rows are looked up.

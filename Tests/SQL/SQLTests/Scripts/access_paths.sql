@@ -415,12 +415,12 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts p 
 QUERY PLAN:text
 Nested Loop (actual rows=5 loops=1)
   Runs At: leader of tablet 1000
-  ->  Index Scan using labels_pkey on labels (actual rows=5 loops=1)
+  ->  Index Scan using labels_pkey on labels l (actual rows=5 loops=1)
         Index Cond: (tag = 3)
         Tablets: 1 of 1
         Storage Rows Read: 5
-  ->  Index Scan using posts_pkey on posts (actual rows=1 loops=5)
-        Index Cond: (id = labels.post)
+  ->  Index Scan using posts_pkey on posts p (actual rows=1 loops=5)
+        Index Cond: (id = l.post)
         Storage Rows Read: 5
 EXPLAIN
 
@@ -445,14 +445,14 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT p.id, (SELECT jsonb
 QUERY PLAN:text
 Limit (actual rows=2 loops=1)
   Runs At: leader of tablet 1000
-  ->  Index Scan using posts_pkey on posts (actual rows=2 loops=1)
+  ->  Index Scan using posts_pkey on posts p (actual rows=2 loops=1)
         Tablets: 1 of 1
         Storage Rows Read: 2
   SubPlan 1
     ->  Aggregate (actual rows=1 loops=2)
           Storage Rows Read: 10
-          ->  Index Scan using labels_pkey on labels
-                Index Cond: (tag = posts.id)
+          ->  Index Scan using labels_pkey on labels l
+                Index Cond: (tag = p.id)
 EXPLAIN
 
 # The first distinct rows of a join come in the order of a key.

@@ -1,4 +1,3 @@
-import Expressions
 import Values
 
 extension PatternSearch {

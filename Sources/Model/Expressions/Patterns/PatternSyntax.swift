@@ -1,4 +1,3 @@
-import Expressions
 import Mutants
 import Values
 
@@ -23,8 +22,8 @@ indirect enum PatternNode: Sendable {
 }
 
 /// A bracket expression or class escape.
-struct ScalarSet: Sendable {
-  enum Class: Sendable {
+package struct ScalarSet: Sendable {
+  package enum Class: Sendable {
     case alpha, digit, alnum, upper, lower, space, punct, blank, cntrl, graph, print, xdigit, word, ascii
   }
 
@@ -70,7 +69,7 @@ struct ScalarSet: Sendable {
 
   /// As the C library has it in the locale `C.UTF-8`: digits are those of ASCII, and others count as letters; blanks that
   /// do not break a line are no spaces.
-  static func holds(_ set: Class, _ scalar: Unicode.Scalar) -> Bool {
+  package static func holds(_ set: Class, _ scalar: Unicode.Scalar) -> Bool {
     let properties = scalar.properties
     switch set {
     case .alpha: return properties.isAlphabetic || !scalar.isASCII && properties.numericType == .decimal

@@ -1,4 +1,3 @@
-import Expressions
 import Values
 
 // Escapes and bracket expressions (PostgreSQL manual, 9.7.3.2 and 9.7.3.3).
@@ -42,7 +41,9 @@ extension PatternParser {
   /// One digit is a back-reference, and so are several if there are so many groups. Else they are octal.
   private mutating func parseNumberEscape() throws(SQLError) -> PatternNode {
     let digits = rest.prefix { $0.isASCII && ScalarSet.holds(.digit, $0) }
-    if rest.first != "0", let number = Int(String(scalars: digits)), digits.count == 1 || number <= captureCount {
+    if rest.first != "0", let number = Int(String(String.UnicodeScalarView(digits))),
+      digits.count == 1 || number <= captureCount
+    {
       rest = rest.dropFirst(digits.count)
       return try reference(to: number)
     }
@@ -52,7 +53,8 @@ extension PatternParser {
   private mutating func codePoint(digits count: ClosedRange<Int>, radix: Int) throws(SQLError) -> PatternNode {
     let digits = rest.prefix(count.upperBound).prefix { UInt8(String($0), radix: radix) != nil }
     rest = rest.dropFirst(digits.count)
-    guard digits.count >= count.lowerBound, let value = Int32(String(scalars: digits), radix: radix), value < .max
+    guard digits.count >= count.lowerBound, let value = Int32(String(String.UnicodeScalarView(digits)), radix: radix),
+      value < .max
     else {
       throw .invalidEscape
     }
@@ -107,11 +109,11 @@ extension PatternParser {
       guard let scalar = rest.popFirst() else { throw .unbalancedBrackets }
       name.append(scalar)
     }
-    return String(scalars: name)
+    return String(String.UnicodeScalarView(name))
   }
 
   private mutating func collatingElement(until end: String) throws(SQLError) -> Unicode.Scalar {
-    let name = try name(until: end).scalars
+    let name = try name(until: end).unicodeScalars
     guard let first = name.first else { throw .invalidPattern("invalid collating element") }
     guard name.count == 1 else {
       throw SQLError(

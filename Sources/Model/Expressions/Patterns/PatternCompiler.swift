@@ -1,4 +1,3 @@
-import Expressions
 import Values
 
 /// A piece of a pattern with its instructions. The tree of parts is the one by which PostgreSQL divides a match among the

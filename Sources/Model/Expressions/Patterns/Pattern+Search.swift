@@ -1,51 +1,69 @@
-import Expressions
+import Mutants
 import Values
 
 /// Where a pattern matched: the positions of the whole and of each group, in code points.
-struct PatternMatch: Sendable {
-  var range: Range<Int>
+package struct PatternMatch: Sendable {
+  package var range: Range<Int>
   /// By their numbers, from 1; nil for a group that took no part.
-  var groups: [Range<Int>?]
+  package var groups: [Range<Int>?]
 
   /// Group 0 is the whole.
-  func group(_ number: Int) -> Range<Int>? { number == 0 ? range : number < groups.count ? groups[number] : nil }
+  package func group(_ number: Int) -> Range<Int>? {
+    number == 0 ? range : number < groups.count ? groups[number] : nil
+  }
 }
 
 extension Pattern {
   /// Whether it matches anywhere.
   /// - Throws: 2201B where the search takes too long.
-  func matches(_ text: Scalars) throws(SQLError) -> Bool {
+  package func matches(_ text: Scalars) throws(SQLError) -> Bool {
     if root.hasReferences { return try firstMatch(in: text) != nil }
-    var search = PatternSearch(self, text, steps: 0)
+    var search = PatternSearch(self, text)
     return try search.leftmost(from: 0, takesAny: true) != nil
   }
 
-  func firstMatch(in text: Scalars) throws(SQLError) -> PatternMatch? {
-    var steps = 0
-    return try firstMatch(in: text, from: 0, steps: &steps)
+  package func firstMatch(in text: Scalars) throws(SQLError) -> PatternMatch? {
+    var matches = PatternMatches(of: self, in: text)
+    return try matches.next()
+  }
+}
+
+/// The matches of a pattern in one text, one after the other. Their searches share their buffers and one limit of steps.
+package struct PatternMatches {
+  private var search: PatternSearch
+  private var start: Int
+
+  package init(of pattern: Pattern, in text: Scalars, from start: Int = 0) {
+    search = PatternSearch(pattern, text)
+    self.start = start
   }
 
-  /// The first match at or behind a position.
-  /// - Parameter steps: taken so far by the searches of one call, which have one limit together.
-  func firstMatch(in text: Scalars, from start: Int, steps: inout Int) throws(SQLError) -> PatternMatch? {
-    var search = PatternSearch(self, text, steps: steps)
-    defer { steps = search.steps }
-    var (start, lastStart) = (start, text.count)
+  /// Behind an empty match it moves on by a character.
+  package mutating func next() throws(SQLError) -> PatternMatch? {
+    if !Rule.boundsPatternSteps.holds { search.steps = 0 }
+    try search.spend(search.pattern.program.count)
+    let root = search.pattern.root
+    let text = search.text
+    var lastStart = text.count
     while start <= lastStart, let range = try search.leftmost(from: start, takesAny: false),
       range.lowerBound <= lastStart
     {
+      if root.isPlain { return take(range) }
       start = range.lowerBound
       var ends = root.hasReferences ? try search.ends(of: root, in: start..<text.count) : [range.upperBound]
       // PostgreSQL tries no match at the end of the text after a failed one that could end just before it.
       if ends.min() == text.count - 1 { lastStart = text.count - 1 }
       while let end = ends.popLast() {
-        if try search.divide(start..<end, among: root) {
-          return PatternMatch(range: start..<end, groups: search.groups)
-        }
+        if try search.divide(start..<end, among: root) { return take(start..<end) }
       }
       start += 1
     }
     return nil
+  }
+
+  private mutating func take(_ range: Range<Int>) -> PatternMatch {
+    start = range.isEmpty ? range.upperBound + 1 : range.upperBound
+    return PatternMatch(range: range, groups: search.groups)
   }
 }
 
@@ -67,16 +85,19 @@ struct PatternSearch {
 
   let pattern: Pattern
   let text: Scalars
-  private(set) var steps: Int
+  var steps = 0
   var groups: [Range<Int>?]
   /// For each instruction, the generation of the states that it was last added to.
   private var marks: [Int]
   private var generationCount = 0
   /// Instructions still to be followed: a chain of splits may be as long as the program.
   private var pending: [Int] = []
+  /// The states of the last run, for the sake of their buffers.
+  private var idle = (States(), States())
 
-  init(_ pattern: Pattern, _ text: Scalars, steps: Int) {
-    (self.pattern, self.text, self.steps) = (pattern, text, steps + pattern.program.count)
+  init(_ pattern: Pattern, _ text: Scalars) {
+    self.pattern = pattern
+    self.text = text
     groups = Array(repeating: nil, count: pattern.captureCount + 1)
     marks = Array(repeating: 0, count: pattern.program.count)
   }
@@ -90,10 +111,16 @@ struct PatternSearch {
   /// - Parameter takesAny: whether the first one found will do.
   mutating func leftmost(from start: Int, takesAny: Bool) throws(SQLError) -> Range<Int>? {
     let (end, isAnchored) = (pattern.program.count, beginsAtStart)
-    var (now, spare) = (States(), States())
+    var (now, spare) = exchange(&idle, with: (States(), States()))
+    defer { idle = (now, spare) }
     renew(&now)
     var best: Range<Int>?
-    for position in start...text.count {
+    var position = start
+    while true {
+      if best == nil, now.threads.isEmpty, now.matchStart == nil, !isAnchored {
+        position = pattern.start.next(in: text, from: position)
+        renew(&now)
+      }
       if best == nil { try add(Thread(instruction: 0, start: position), at: position, until: end, to: &now) }
       if let first = now.matchStart {
         best = first..<position
@@ -104,6 +131,7 @@ struct PatternSearch {
       }
       if position == text.count || now.threads.isEmpty && (best != nil || isAnchored) { break }
       try step(&now, &spare, over: text[position], to: position + 1, until: end)
+      position += 1
     }
     return best
   }
@@ -127,7 +155,8 @@ struct PatternSearch {
   @discardableResult private mutating func run(
     _ code: Range<Int>, from start: Int, to limit: Int, accepts: (Int) -> Bool
   ) throws(SQLError) -> Bool {
-    var (now, spare) = (States(), States())
+    var (now, spare) = exchange(&idle, with: (States(), States()))
+    defer { idle = (now, spare) }
     renew(&now)
     var position = start
     try add(Thread(instruction: code.lowerBound, start: start), at: start, until: code.upperBound, to: &now)
@@ -142,7 +171,7 @@ struct PatternSearch {
 
   private mutating func renew(_ states: inout States) {
     generationCount += 1
-    states.threads.removeAll(keepingCapacity: true)
+    if !states.threads.isEmpty { states.threads.removeAll(keepingCapacity: true) }
     (states.matchStart, states.generation) = (nil, generationCount)
   }
 

@@ -1,4 +1,3 @@
-import Expressions
 import Values
 
 /// Reads a regular expression, in any of the syntaxes of PostgreSQL's manual, 9.7.3.

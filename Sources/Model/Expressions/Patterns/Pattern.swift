@@ -1,12 +1,15 @@
-import Expressions
+import Synchronization
 import Values
+
+/// Text as PostgreSQL counts it: an array of code points.
+package typealias Scalars = [Unicode.Scalar]
 
 /// A regular expression made ready to run. A search steps all the states that it may be in at once (Thompson, "Regular
 /// Expression Search Algorithm", 1968), so finding a match costs text length times pattern size, whatever the pattern.
 ///
 /// Of several matches the leftmost counts, and of those the longest or the shortest, as the pattern prefers. What the
 /// groups have matched is settled afterwards, part by part (`PatternPart`).
-struct Pattern: Sendable {
+package struct Pattern: Sendable {
   enum Instruction: Sendable {
     case scalar(Unicode.Scalar)
     case any
@@ -19,21 +22,27 @@ struct Pattern: Sendable {
     case jump(Int)
   }
 
-  struct Options: Sendable {
-    enum Syntax: Sendable { case advanced, extended, basic, literal }
+  package struct Options: Equatable, Sendable {
+    package enum Syntax: Sendable { case advanced, extended, basic, literal }
 
-    var ignoresCase = false
-    var letters = Letters.unicode
+    package var ignoresCase: Bool
+    package var letters: Letters
     /// Whether `.` and negated sets leave newlines out, and `^` and `$` match at them.
-    var newlineStopsAny = false
-    var newlineIsAnchor = false
+    package var newlineStopsAny = false
+    package var newlineIsAnchor = false
     /// Whether white space and `#` comments in the pattern are skipped.
-    var isExpanded = false
-    var syntax = Syntax.advanced
+    package var isExpanded = false
+    package var syntax: Syntax
+
+    package init(ignoresCase: Bool = false, letters: Letters = .unicode, syntax: Syntax = .advanced) {
+      self.ignoresCase = ignoresCase
+      self.letters = letters
+      self.syntax = syntax
+    }
 
     /// Reads the flags of a function; `g` is for the caller.
     /// - Throws: 22023 for an unknown letter.
-    mutating func read(_ flags: String) throws(SQLError) {
+    package mutating func read(_ flags: String) throws(SQLError) {
       // As a flag, PostgreSQL takes `e` for `b`.
       for letter in flags.unicodeScalars where letter != "g" && !set(letter == "e" ? "b" : letter) {
         throw SQLError(.invalidParameterValue, "invalid regular expression option: \"\(letter)\"")
@@ -64,15 +73,40 @@ struct Pattern: Sendable {
 
   let program: [Instruction]
   let root: PatternPart
-  let captureCount: Int
+  let start: PatternStart
+  package let captureCount: Int
   let options: Options
 
+  /// A function gets the text of its pattern anew for each row. So the last few small patterns stay compiled, the newest last.
+  private static let recent = Mutex<[(text: String, options: Options, pattern: Pattern)]>([])
+  private static let recentCountMax = 16
+  /// In bytes of the text, and in instructions.
+  private static let recentSizeMax = 1_024
+
   /// - Throws: 2201B for bad syntax or a pattern that is too big.
-  init(_ text: String, options: Options) throws(SQLError) {
-    var parser = PatternParser(text.scalars, options: options)
+  package init(_ text: String, options: Options) throws(SQLError) {
+    let known = Self.recent.withLock { recent in
+      recent.last { $0.options == options && $0.text.utf8.elementsEqual(text.utf8) }?.pattern
+    }
+    if let known {
+      self = known
+      return
+    }
+    let pattern = try Pattern(compiling: text, options: options)
+    self = pattern
+    guard max(text.utf8.count, pattern.program.count) <= Self.recentSizeMax else { return }
+    Self.recent.withLock { recent in
+      if recent.count == Self.recentCountMax { recent.removeFirst() }
+      recent.append((text, options, pattern))
+    }
+  }
+
+  private init(compiling text: String, options: Options) throws(SQLError) {
+    var parser = PatternParser(Array(text.unicodeScalars), options: options)
     var compiler = PatternCompiler()
     root = try compiler.emit(try parser.parse())
     program = compiler.program
+    start = PatternStart(of: compiler.program, parser.options)
     captureCount = parser.captureCount
     self.options = parser.options
   }
