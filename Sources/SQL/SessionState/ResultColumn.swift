@@ -32,16 +32,27 @@ package enum Surrogate: Sendable {
   case addressText
   /// `xmin` tells versions of a row apart, but names no transaction.
   case version
+  /// A number that is computed from `xmin`.
+  case computedVersion
   /// The `xmin` of a system catalog. Database IDEs sort by it and ask for its maximum, which loses no rows.
   case catalogVersion
+  case computedCatalogVersion
   /// `txid_current()` is the `xmin` of no row.
   case transactionID
 }
 
 extension Surrogate {
-  /// What counts for a value that comes from several: the first one, where any other goes before `catalogVersion`.
+  package var isOfTable: Bool { self == .version || self == .computedVersion }
+  package var isOfCatalog: Bool { self == .catalogVersion || self == .computedCatalogVersion }
+  package var isComputed: Bool { self == .computedVersion || self == .computedCatalogVersion }
+
+  /// What arithmetic makes of it.
+  package var computed: Surrogate { isOfTable ? .computedVersion : isOfCatalog ? .computedCatalogVersion : self }
+
+  /// What counts for a value that comes from several: the first one, where any other goes before one of a catalog.
   package static func common(_ sources: [Surrogate]) -> Surrogate? {
-    sources.first { $0 != .catalogVersion } ?? sources.first
+    let first = sources.first { !$0.isOfCatalog } ?? sources.first
+    return sources.contains(where: \.isComputed) ? first?.computed : first
   }
 }
 

@@ -44,7 +44,7 @@ struct SurrogateUses {
     case .caseWhen(_, let clauses, let otherwise, _):
       return first(among: clauses.map(\.result) + [otherwise].compactMap { $0 })
     case .operation(let name, let operands, _) where ["+", "-", "*", "/", "%", "&", "|", "<<", ">>"].contains(name):
-      return first(among: operands)
+      return first(among: operands)?.computed
     case .subquery(let query):
       switch query.kind {
       case .scalar, .array: return binder.firstColumn(of: query)?.surrogate
@@ -54,7 +54,10 @@ struct SurrogateUses {
       switch call.name.last {
       case "txid_current", "txid_current_if_assigned", "pg_current_xact_id", "pg_current_xact_id_if_assigned":
         return .transactionID
-      case "min", "max", "mod", "abs", "int8", "text", "xid", "lpad", "to_number": return first(among: call.arguments)
+      case "min", "max", "abs", "int4", "int8", "float8", "text", "xid", "lpad", "to_number":
+        return first(among: call.arguments)
+      case "mod", "div", "sign", "round", "trunc", "floor", "ceil", "ceiling":
+        return first(among: call.arguments)?.computed
       default: return nil
       }
     default: return nil
@@ -98,8 +101,7 @@ struct SurrogateUses {
     switch name {
     case "<", "<=", ">", ">=":
       // Each `xmin` is greater than these, as each transaction's id is. A value that is computed from one need not be.
-      let isComputed = if case .operation? = operands.first { true } else { false }
-      if !isComputed, case .constant(.integer(0...2), _)? = operands.last { return }
+      if case .constant(.integer(0...2), _)? = operands.last, surrogate(operands[0])?.isComputed != true { return }
       try withCatalogs.requireOrder(of: operands)
     // The sign of a difference is an order, too.
     case "-": try requireOrder(of: operands)
@@ -133,7 +135,7 @@ struct SurrogateUses {
 
   /// For a key of ORDER BY. A later key may be a text, which has no order in time in PostgreSQL either, or follow the primary key.
   func requireOrder(of key: ExpressionSyntax, as type: SQLType, after earlier: [Expression]) throws(SQLError) {
-    guard surrogate(key) == .version, earlier.isEmpty || type.representation != .text else { return }
+    guard surrogate(key)?.isOfTable == true, earlier.isEmpty || type.representation != .text else { return }
     if binder.scopes.list.count == 1, binder.grouping == nil, let source = binder.tableSource(of: "xmin", ["xmin"]),
       source.table.keyPositions.map(source.scope.value).allSatisfy({ earlier.contains(where: $0.isSame) })
     {
@@ -149,8 +151,7 @@ struct SurrogateUses {
 
   private func requireNoVersion(among values: [ExpressionSyntax], _ use: String) throws(SQLError) {
     func isVersion(_ value: ExpressionSyntax) -> Bool {
-      let found = surrogate(value)
-      return found == .version || includesCatalogs && found == .catalogVersion
+      surrogate(value).map { $0.isOfTable || includesCatalogs && $0.isOfCatalog } ?? false
     }
     guard !binder.context.isForDefinition, let version = values.first(where: isVersion) else { return }
     throw .unsupported(

@@ -101,6 +101,18 @@ ERROR: 0A000: the order of xmin is not supported
 POSITION: 28
 HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
 
+SELECT id FROM (SELECT id, (xmin::text::bigint + -700)::numeric AS x FROM seeds) s WHERE x > 0;
+----
+ERROR: 0A000: the order of xmin is not supported
+POSITION: 90
+HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
+
+SELECT id FROM seeds WHERE mod(xmin::text::bigint, 700) > 0;
+----
+ERROR: 0A000: the order of xmin is not supported
+POSITION: 28
+HINT: xmin tells whether a row has changed, not when. Follow changes by a replication slot or a column with a time.
+
 SELECT max(version) FROM versions;
 ----
 ERROR: 0A000: the order of xmin is not supported
