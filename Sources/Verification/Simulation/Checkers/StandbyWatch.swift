@@ -136,8 +136,10 @@ final class StandbyWatch {
 
   private func awaitFollowing(_ cluster: SimulatedCluster, until isThere: (StandbyStatus) -> Bool) throws {
     var status = try execute(.status, on: cluster)
-    for _ in 0..<1_200 {
+    for round in 0..<1_200 {
       if status.state == .following, isThere(status) { return shared.noteCopy() }
+      // A copy is one transaction, and some seeds kill its gateway before every fourth run. Like all crashes, these have to end.
+      if round == 240 { source.world.faults.set(CommitPoint.ingest.death.description, probability: 0) }
       source.world.advance(nanoseconds: 250_000_000)
       source.followChanges()
       try requireNoProblem()
