@@ -51,7 +51,7 @@ extension Executor {
     let owner = table.isCorrelated ? commonRows : commonRows.outermost
     switch table.rows {
     case .query(let plan):
-      let mayStopEarly = demand.expected != nil && writing == nil && calls == nil && plan.tree?.root.onlyReads == true
+      let mayStopEarly = demand.expected != nil && writing == nil && plan.tree?.root.onlyReads == true
       if table.mayBeEndless || mayStopEarly && !table.name.isEmpty {
         let rows = OnDemandRows(of: plan, named: table.name, owner: owner, limits)
         owner[onDemand: table] = rows

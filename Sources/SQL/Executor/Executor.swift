@@ -46,7 +46,7 @@ package protocol SessionCalls: AnyObject, Sendable {
 
 /// Carries out plans for one execution: parameters and time are fixed.
 package struct Executor: Sendable {
-  /// What the session had when the execution began. It lies behind one reference, as each step copies its executor.
+  /// What the session had when the execution began.
   package final class Session: Sendable {
     package let dataPlane: any DataPlane
     package let settings: Settings
@@ -66,35 +66,15 @@ package struct Executor: Sendable {
     }
   }
 
-  package let session: Session
+  var state: ExecutionState
   package var evaluation: EvaluationContext
   package let deadline: Deadline?
-  package var limits: ExecutionLimits
-  var sequenceValues = SequenceValues()
-  /// What reads and writes belong to; nil where each is a transaction of its own.
-  package var transaction: (any Transaction)?
-  package var counters: ExecutionCounters?
-  /// Those of its transaction, which system views show.
-  package var ownStatistics: OwnStatistics?
-  package var loadPermission: LoadPermission?
-  /// Set for a statement that may have `FOR UPDATE` or its kin.
-  package var rowLockFlag: RowLockFlag?
-  /// Set for the query of a `LockingCursor`.
-  var cursorLink: LockingCursor.Link?
-  /// Set while a query runs on the session's loop.
-  var budget: RowBudget?
-  /// Set for a statement that may call functions of the session.
-  package var calls: (any SessionCalls)?
   /// The role that the functions of defaults and checks run as, where that is not the session's.
   package var roleOfStoredCalls: RoleID?
-  /// Set for a statement that changes rows.
-  package var writing: WritingStatement?
   /// The scan whose reads these are, for the counters.
   private var countedScan: PlanNode?
   /// Set below an exchange: its divided scans read only these hashes.
   var hashes: Range<Int>?
-  /// Rows of WITH that several places read.
-  package var commonRows = CommonRows()
   /// Where a statement that writes began. Its queries do not see what the transaction has written since.
   package var beginning: SavepointMark?
 
@@ -103,14 +83,12 @@ package struct Executor: Sendable {
     sequenceValues: SequenceValues = SequenceValues(), transaction: (any Transaction)? = nil,
     counters: ExecutionCounters? = nil, commonRows: CommonRows = CommonRows()
   ) {
-    self.session = session
     self.evaluation = evaluation
     self.deadline = deadline
-    self.limits = limits
-    self.sequenceValues = sequenceValues
-    self.transaction = transaction
-    self.counters = counters
-    self.commonRows = commonRows
+    state = ExecutionState(
+      .init(
+        session: session, limits: limits, sequenceValues: sequenceValues, transaction: transaction, counters: counters,
+        commonRows: commonRows))
   }
 
   package var dataPlane: any DataPlane { session.dataPlane }

@@ -9,12 +9,20 @@ package final class QueryDriver: @unchecked Sendable {
   private let query: SelectPlan
   private let executor: Executor
   private let thread: any Loop
+  private let demand: Demand
   private var root: (any Operator)?
   private var isOver = false
 
+  /// The first batch of a reader that may stop early. Later ones grow.
+  private static let firstRowCount = 200
+
   /// - Parameter loop: set for a query that begins there, which spares it two thread switches for each read. It goes on on the thread
   ///   if it turns out to be long (`RowBudget`).
-  package init(_ query: SelectPlan, _ executor: Executor, on thread: any Loop, beginningOn loop: (any Loop)? = nil) {
+  package init(
+    _ query: SelectPlan, _ executor: Executor, on thread: any Loop, beginningOn loop: (any Loop)? = nil,
+    mayStopEarly: Bool = false
+  ) {
+    demand = Demand(expected: mayStopEarly ? Self.firstRowCount : nil)
     var own = executor
     own.budget = loop.map { RowBudget(on: $0, then: thread) }
     self.query = query
@@ -34,11 +42,11 @@ package final class QueryDriver: @unchecked Sendable {
 
   /// A short query yields all its rows at once.
   private func advance() async throws(SQLError) -> [Row]? {
-    if root == nil { root = try await executor.open(query) }
+    if root == nil { root = try await executor.open(query, demand) }
     var all: [Row] = []
     while let rows = try await root?.nextRows() {
       if all.isEmpty { all = rows } else { all += rows }
-      if isOnThread { return all }
+      if isOnThread || all.count >= demand.expected ?? .max { return all }
     }
     root = nil
     isOver = true

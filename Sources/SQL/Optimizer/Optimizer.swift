@@ -45,7 +45,9 @@ final class Optimizer {
 
   private func planned(_ body: StatementPlan.Body, onlyReads: Bool = false) -> StatementPlan.Body {
     switch body {
-    case .select(let query): return .select(planned(query, isStatement: onlyReads))
+    case .select(let query):
+      let share = planning.context.isOfCursor ? planning.context.settings.cursorShare : 1
+      return .select(planned(query, isStatement: onlyReads, share: share))
     case .insert(var plan):
       if case .query(let query, let sources) = plan.source { plan.source = .query(planned(query), sources) }
       plan.subqueries = planned(plan.subqueries)
@@ -117,12 +119,15 @@ final class Optimizer {
     return QueryTree(root, parameterCount: planning.parameterCount)
   }
 
-  /// - Parameter isStatement: whether the query is all that its statement runs.
-  private func planned(_ query: SelectPlan, isStatement: Bool = false) -> SelectPlan {
+  /// - Parameters:
+  ///   - isStatement: whether the query is all that its statement runs.
+  ///   - share: as `Goal.share`.
+  private func planned(_ query: SelectPlan, isStatement: Bool = false, share: Double = 1) -> SelectPlan {
     let rows = TreeBuilder(planning, planningTables: planned).build(query)
     let relation = Rules.apply(to: rows.relation, needing: rows.output.columnsUsed, planning)
     note(relation)
-    let root = Search(planning, isOfStatement: isStatement).plan(relation, yielding: rows.output, Goal(columns: []))
+    let root = Search(planning, isOfStatement: isStatement).plan(
+      relation, yielding: rows.output, Goal(columns: [], share: share))
     var own = query
     own.tree = planning.hasFailed ? nil : QueryTree(root, parameterCount: planning.parameterCount)
     return own

@@ -86,7 +86,10 @@ extension PlanningContext {
     var settings: PlanSettings
     var optimizes: Bool
     var readsPast: Bool
+    var isOfCursor: Bool
   }
 
-  fileprivate var mode: Mode { Mode(settings: settings, optimizes: optimizes, readsPast: readsPast) }
+  fileprivate var mode: Mode {
+    Mode(settings: settings, optimizes: optimizes, readsPast: readsPast, isOfCursor: isOfCursor)
+  }
 }

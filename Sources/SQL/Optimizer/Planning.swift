@@ -15,6 +15,7 @@ package struct PlanningContext: Sendable {
   package var readsPast: Bool
   /// The gateway.
   package var node: NodeID?
+  package var isOfCursor = false
 
   package init(catalog: CatalogSnapshot, settings: PlanSettings, optimizes: Bool, readsPast: Bool) {
     self.catalog = catalog

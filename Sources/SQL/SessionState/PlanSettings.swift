@@ -39,6 +39,8 @@ package struct PlanSettings: Equatable, Sendable {
   package private(set) var prunesPartitions = true
   /// `force_parallel_mode`: the optimizer takes an exchange wherever it can, whatever it costs.
   package private(set) var forcesExchange = false
+  /// `cursor_tuple_fraction`: the part of its rows that a cursor is planned for.
+  package private(set) var cursorShare = 0.1
 
   package init() {}
 
@@ -48,6 +50,7 @@ package struct PlanSettings: Equatable, Sendable {
     cacheMode = CacheMode(rawValue: value("plan_cache_mode")) ?? .auto
     prunesPartitions = value("enable_partition_pruning") != "off"
     forcesExchange = ["on", "regress"].contains(value("force_parallel_mode"))
+    cursorShare = max(1e-10, Double(value("cursor_tuple_fraction")) ?? cursorShare)
     disabledRule = Rule(rawValue: value("apus.disabled_rule"))
   }
 }

@@ -59,7 +59,11 @@ enum PostgresSettings {
     add(
       .real(-1...Double.greatestFiniteMagnitude),
       "jit_above_cost=100000 jit_inline_above_cost=500000 jit_optimize_above_cost=500000")
-    add(.real(0...1), "cursor_tuple_fraction=0.1 geqo_seed=0 log_statement_sample_rate=1 log_transaction_sample_rate=0")
+    all.append(
+      SettingDefinition(
+        name: "cursor_tuple_fraction", kind: .real(0...1), initial: "0.1", category: "Compatibility",
+        summary: "The part of a cursor's rows that the optimizer expects to be fetched."))
+    add(.real(0...1), "geqo_seed=0 log_statement_sample_rate=1 log_transaction_sample_rate=0")
     add(.real(1.5...2), "geqo_selection_bias=2")
     add(.real(1...1000), "hash_mem_multiplier=2")
     add(.real(0.001...1e6), "recursive_worktable_factor=10")

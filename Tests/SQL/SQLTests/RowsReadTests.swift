@@ -23,6 +23,11 @@ import Testing
     "CREATE INDEX ON tasks (done)",
     "CREATE TABLE cells (x int, y bigint, PRIMARY KEY (x, y))",
     "INSERT INTO cells SELECT g / 60, g % 60 FROM generate_series(1, 1200) g",
+    "CREATE EXTENSION pg_trgm",
+    "CREATE TABLE hosts (id int PRIMARY KEY, address inet, name text)",
+    "INSERT INTO hosts SELECT g, '10.0.0.0'::inet + g * 16, left(md5(g::text), 6) FROM generate_series(1, 1200) g",
+    "CREATE INDEX ON hosts (address)",
+    "CREATE INDEX ON hosts USING gin (name gin_trgm_ops)",
     "ANALYZE",
   ]
 
@@ -42,7 +47,14 @@ import Testing
     "SELECT * FROM posts WHERE author = 900 AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)",
     "SELECT * FROM users WHERE NOT active AND name = 'n100'",
     "SELECT * FROM cells JOIN (VALUES \((0..<20).map { "(\($0), \($0 * 3))" }.joined(separator: ", "))) v (x, y) USING (x, y)",
+    "SELECT * FROM hosts WHERE address <<= '10.0.5.0/24'",
+    "SELECT * FROM hosts WHERE '10.0.5.0/24' >> address",
+    "SELECT * FROM hosts WHERE name ~* 'c4ca|(c8|ec)1e'",
+    "SELECT * FROM hosts WHERE name SIMILAR TO '%(c4ca|c81e)%'",
+    "SELECT * FROM posts WHERE id > ANY (ARRAY[1190, 1195])",
+    "SELECT * FROM posts WHERE author < ALL (ARRAY[900, 9])",
     "SELECT * FROM tasks WHERE NOT done",
+    "SELECT (p).id FROM (SELECT p FROM posts p) s WHERE (p).author = 5",
     "SELECT * FROM tasks WHERE done IS FALSE",
     "SELECT * FROM tasks t JOIN users u USING (id) ORDER BY t.id LIMIT 1 FOR UPDATE OF t SKIP LOCKED",
   ]
@@ -52,6 +64,21 @@ import Testing
     "SELECT * FROM posts WHERE id = coalesce(7, id)",
     "SELECT * FROM posts WHERE CASE WHEN now() IS NULL THEN true ELSE author = 7 END",
   ]
+
+  @Test("The last rows of a table with ranges come from its last partition alone")
+  func lastPartition() async throws {
+    let session = try await TestSession()
+    let partitions = [2, 0, 1].map {
+      "CREATE TABLE days_\($0) PARTITION OF days FOR VALUES FROM (\($0)00) TO (\($0 + 1)00)"
+    }
+    for statement in ["CREATE TABLE days (id int PRIMARY KEY) PARTITION BY RANGE (id)"] + partitions
+      + ["INSERT INTO days SELECT generate_series(0, 299)", "ANALYZE"]
+    {
+      try #require(!(await session.transcript(statement)).contains("ERROR"))
+    }
+    let plan = await session.transcript("EXPLAIN ANALYZE SELECT * FROM days ORDER BY id DESC LIMIT 3")
+    #expect(plan.split(separator: "\n").count { $0.contains("never executed") } == 2, "\(plan)")
+  }
 
   @Test("A query of few rows scans no table", arguments: [false, true])
   func fewRows(hasLeaders: Bool) async throws {

@@ -12,18 +12,18 @@ package struct RowSorter: Sendable {
   /// Negative, 0 or positive. A row that is too short counts as NULL in what it lacks.
   package func compare(_ a: Row, _ b: Row) -> Int {
     for (key, type) in keys {
-      let x = key.column < a.count ? a[key.column] : .null
-      let y = key.column < b.count ? b[key.column] : .null
-      switch (x.isNull, y.isNull) {
-      case (true, true): continue
-      case (true, false): return key.nullsFirst ? -1 : 1
-      case (false, true): return key.nullsFirst ? 1 : -1
-      case (false, false):
-        let order = Datum.compare(x, y, as: type)
-        if order != 0 { return key.descending ? -order : order }
-      }
+      let order = Self.compare(a.value(of: key), b.value(of: key), by: key, as: type)
+      if order != 0 { return order }
     }
     return 0
+  }
+
+  @inline(__always)
+  private static func compare(_ x: Datum, _ y: Datum, by key: SortKey, as type: SQLType) -> Int {
+    if case .null = x { return y.isNull ? 0 : key.nullsFirst ? -1 : 1 }
+    if case .null = y { return key.nullsFirst ? 1 : -1 }
+    let order = Datum.compare(x, y, as: type)
+    return key.descending ? -order : order
   }
 
   /// Sorts; rows with equal keys stay in their order.
@@ -34,10 +34,23 @@ package struct RowSorter: Sendable {
     var entries: [(lead: UInt64, place: Int)] = []
     entries.reserveCapacity(rows.count)
     for (place, row) in rows.enumerated() { entries.append((lead(of: row), place)) }
-    entries.sort { a, b in
-      if a.lead != b.lead { return a.lead < b.lead }
-      let order = compare(rows[a.place], rows[b.place])
-      return order != 0 ? order < 0 : a.place < b.place
+    // One list of all keys spares each comparison the reference counts of two rows.
+    var values: [Datum] = []
+    values.reserveCapacity(rows.count * keys.count)
+    for row in rows { for (key, _) in keys { values.append(row.value(of: key)) } }
+    values.withUnsafeBufferPointer { values in
+      keys.withUnsafeBufferPointer { keys in
+        entries.sort { a, b in
+          if a.lead != b.lead { return a.lead < b.lead }
+          for number in keys.indices {
+            let order = Self.compare(
+              values[a.place * keys.count + number], values[b.place * keys.count + number], by: keys[number].key,
+              as: keys[number].type)
+            if order != 0 { return order < 0 }
+          }
+          return a.place < b.place
+        }
+      }
     }
     rows = entries.map { rows[$0.place] }
   }
@@ -45,12 +58,16 @@ package struct RowSorter: Sendable {
   /// A number that never orders two rows otherwise than `compare` does; it may be equal where that is not.
   fileprivate func lead(of row: Row) -> UInt64 {
     guard let (key, type) = keys.first else { return 0 }
-    let datum = key.column < row.count ? row[key.column] : .null
+    let datum = row.value(of: key)
     // The highest bit keeps NULLs apart.
     if datum.isNull { return key.nullsFirst ? 0 : .max }
     let lead = datum.orderLead(as: type)
     return (key.descending ? ~lead : lead) >> 1 | (key.nullsFirst ? 1 << 63 : 0)
   }
+}
+
+extension Row {
+  fileprivate func value(of key: SortKey) -> Datum { key.column < count ? self[key.column] : .null }
 }
 
 /// Keeps the first `limit` rows of all that come by, in the order of a sorter.

@@ -61,7 +61,7 @@ struct CompiledLock: Sendable {
       }
     }
     try await transaction.takeSnapshot()
-    let locker = JoinLocker(self, mayStopEarly: mayStopEarly, executor)
+    let locker = JoinLocker(self, mayStopEarly: mayStopEarly || link != nil && executor.calls == nil, executor)
     let locks = OrderedLocks(locker, batching(executor), wanted: wanted, for: link)
     link?.locks = locks
     link?.locker = locker

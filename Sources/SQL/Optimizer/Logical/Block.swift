@@ -77,6 +77,7 @@ extension TreeBuilder {
       switch node {
       case .parameter(let number, _): return substitutes[number]
       case .placeholder(.subqueryColumn(let place), _): return results?[place] ?? node
+      case .call(.field, _, _): return node.mapOperands { translated($0, in: block, results: results) }.withoutRow
       case .column(let place, _): value = block.row[place]
       case .placeholder(let own, let type):
         if block.values[own] == nil { planning.fail("the value \(own) of a query is read before it is there") }

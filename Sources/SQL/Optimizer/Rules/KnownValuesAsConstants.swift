@@ -37,6 +37,8 @@ extension Expression {
   fileprivate func matchesKey(of table: TableDescriptor) -> Bool {
     switch self {
     case .and(let parts), .or(let parts): return parts.contains { $0.matchesKey(of: table) }
+    case .quantified(_, .column(let place, _), _, _) where isRangeByArray:
+      return table.keyPositions.contains(place) || table.indexes.contains { $0.keys.contains { $0.column == place } }
     default:
       guard let used = PrefixMatch.operandMatchingParameter(in: self)?.columnsUsed else { return false }
       return !used.isDisjoint(with: table.keyPositions)

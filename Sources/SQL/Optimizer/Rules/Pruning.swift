@@ -32,6 +32,10 @@ struct Pruning: RewriteRule {
       return kept.isEmpty ? nil : .window(kept)
     case .group(var group):
       group.aggregates.removeAll { !needed.contains($0.column.id) && !$0.call.parts.contains(where: \.isVolatile) }
+      for (place, (_, call)) in group.aggregates.enumerated()
+      where FunctionCatalog.aggregate(call.function)?.name == "count" && !call.isDistinct {
+        group.aggregates[place].call.arguments = call.arguments.map { $0.presenceOfRow ?? $0 }
+      }
       return .group(group)
     case .setOperation(var operation) where operation.kind == .union:
       let places = operation.columns.indices.filter { needed.contains(operation.columns[$0].id) }

@@ -13,6 +13,8 @@ enum Cost {
   /// The same in a large table whose columns a node may cache, and in one that it has cached.
   static let cacheable = 0.2
   static let cached = 0.02
+  /// The beginning of such a scan, which moves to another thread.
+  static let columnScan = 300.0
   /// A row that a tablet sends, and the same in columns.
   static let row = 0.35
   static let rowInColumns = 0.08

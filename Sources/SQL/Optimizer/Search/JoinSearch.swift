@@ -73,6 +73,7 @@ final class JoinSearch {
   private static let exhaustiveMax = 8
   private static let greedyStartsMax = 6
   private static let wholeScansMin = 2.0
+  private static let triedPartners = 4.0
   private static let manyRunsMin = 50.0
   /// Under a limit, a hash join gathers no more left rows before it opens its right side.
   private static let firstRowsMax = 4_096.0
@@ -233,7 +234,12 @@ final class JoinSearch {
       let equalities = form.conditions.filter { condition in !others.contains(where: condition.isSame) }
       share = graph.fraction(of: equalities, joining: step.unit)
     }
-    return HashSide(form, join, right: right, candidates: right.estimate.rows * share)
+    var candidates = right.estimate.rows * share
+    // A test such as `<>` lets nearly all pairs pass, so a search for one partner ends soon.
+    if form.type.partnersWanted == 1, candidates > Self.triedPartners, planning.selectivity.fraction(of: others) > 0.9 {
+      candidates = Self.triedPartners
+    }
+    return HashSide(form, join, right: right, candidates: candidates)
   }
 
   private func hashJoin(from way: Way, with side: HashSide, rows: Double) -> (method: Method, estimate: Estimate) {

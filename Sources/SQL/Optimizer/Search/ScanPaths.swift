@@ -12,6 +12,8 @@ struct ScanPaths {
 
   /// Each part of a merge is a read of its own.
   private static let partsMax = 100
+  /// Partitions that follow one another cost only their planning.
+  private static let rangesMax = 400
   private static let gatedRowsMin = 1_000.0
 
   init(_ scan: Relation.Scan, rows: Double, _ planning: Planning) {
@@ -27,8 +29,13 @@ struct ScanPaths {
       return whole
     }
     let keys = goal.order.map(\.sortKey).prefix { $0 != nil }.compactMap { $0 }
-    let merged =
-      keys.isEmpty ? [] : divisions(by: scan.onTable(goal.order[0].value)).compactMap { path(merging: $0, keys, goal) }
+    if keys.isEmpty { return whole }
+    let first = scan.onTable(goal.order[0].value)
+    let ranges = PartitionOrder(of: scan.table, by: first, in: planning.catalog)
+    let merged = divisions(by: first).filter {
+      (1...(ranges == nil ? Self.partsMax : Self.rangesMax)).contains($0.count)
+    }
+    .compactMap { path(merging: $0, keys, ranges, goal) }
     return ([whole].compactMap { $0 } + merged).cheapest(for: goal)
   }
 
@@ -110,10 +117,11 @@ struct ScanPaths {
           return others + [.inList(operand, [values[number]])] + (number == 0 ? [] : [isNew])
         })
     }
-    return all.filter { (1...Self.partsMax).contains($0.count) }
+    return all
   }
 
-  private func path(merging parts: [[Expression]], _ keys: [SortKey], _ goal: Goal) -> Path? {
+  private func path(merging parts: [[Expression]], _ keys: [SortKey], _ ranges: PartitionOrder?, _ goal: Goal) -> Path?
+  {
     var own = goal.adding(Set(keys.map(\.column)))
     own.order = Array(goal.order.prefix(keys.count))
     let selectivity = Selectivity(columns: scan.facts.columns, values: planning.values)
@@ -125,8 +133,11 @@ struct ScanPaths {
     }
     let sortedCount = paths.map(\.sortedCount).min() ?? 0
     let order = Array(keys.prefix(sortedCount))
-    return Path(
-      node: .append(paths.map(\.node), columns: paths[0].node.columns, order: order), sortedCount: sortedCount)
+    let branches =
+      ranges?.chaining(zip(parts, paths).map { ($0.last, $1.node) }, isDescending: keys[0].descending)
+      ?? paths.map(\.node)
+    if branches.count == 1, paths.count > 1 { return Path(node: branches[0], sortedCount: sortedCount) }
+    return Path(node: .append(branches, columns: paths[0].node.columns, order: order), sortedCount: sortedCount)
   }
 }
 

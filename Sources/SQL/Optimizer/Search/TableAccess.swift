@@ -142,17 +142,19 @@ struct TableAccess {
     let order = order(of: table, keys, nil, conditions, goal)
     var perRow = Cost.scanned
     var perOutput = Cost.row
+    var setUp = 0.0
     // A long scan goes over columns, which the node may keep.
     if lookedAt > 5_000, order.count == 0, !goal.isRepeated, planning.usesColumnCache, !isLocked,
       let known = catalog.statistics(of: table)?.local
     {
       perRow = known.isInColumnCache.load(ordering: .relaxed) ? Cost.cached : Cost.cacheable
       perOutput = Cost.rowInColumns
+      setUp = Cost.columnScan
     }
     let unseen = !isWhole ? 0 : facts.isAnalyzed ? Self.unseenRows : 9 * lookedAt
     let work =
       (lookedAt + unseen) * (perRow * order.factor + Cost.of(filter?.conjuncts ?? [])) + min(rows, lookedAt) * perOutput
-    var estimate = estimate(seeks: seekCount(of: keys), work: work, goal)
+    var estimate = estimate(seeks: seekCount(of: keys), work: setUp + work, goal)
     // A loop whose condition finds nothing reads all rows each time.
     if goal.isRepeated, isWhole, filter != nil, order.count == 0 { estimate.startup = estimate.total }
     let penalty = planning.penalty(isWhole && order.count == 0 ? .sequentialScan : .indexScan)

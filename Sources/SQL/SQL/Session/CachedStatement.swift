@@ -44,8 +44,7 @@ final class CachedStatement {
   var callCount = 0
   /// Whether it is the whole text of a Parse message.
   var isOfParse = false
-  /// Whether it is the query of `DECLARE` or `OPEN`.
-  var isOfCursor = false
+  var reader = RowsReader.client
   /// Of the last catalog for which its plan is known to hold.
   var catalogVersion: UInt64 = 0
   private(set) var basis: PlanBasis?

@@ -5,6 +5,16 @@ import Schema
 import SessionState
 import Values
 
+/// Who takes the rows of a query.
+enum RowsReader {
+  /// Is expected to take all of them.
+  case client
+  /// A `FOR` loop of a function.
+  case loop
+  /// Of `DECLARE` or `OPEN`.
+  case cursor
+}
+
 /// A statement with its parameters, and how far it has run. Lives on its session's loop.
 final class Portal {
   let statement: CachedStatement

@@ -33,7 +33,7 @@ extension SQLSession {
         syntax: query, text: outer.statement.text, parameterCount: outer.statement.parameterCount)
       let statement = CachedStatement(parsed, text: outer.text, given: given)
       statement.arguments = outer.arguments
-      statement.isOfCursor = !cursor.isHeld
+      if !cursor.isHeld { statement.reader = .cursor }
       return statement
     }
     let (begun, current) = try beginQuery(of: cursor, statement, parameters: parameters)

@@ -10,12 +10,13 @@ import Values
 
 /// Finds or makes the plan of a bound statement for the values of one execution.
 extension SQLSession {
-  private var planningContext: PlanningContext {
+  private func planningContext(of statement: CachedStatement) -> PlanningContext {
     let readsPast = readTime != nil || settings.stalenessMilliseconds > 0 || transaction?.data?.options.readTime != nil
     var context = PlanningContext(
       catalog: transaction?.statistics?.applied(to: catalog) ?? catalog, settings: settings.planning,
       optimizes: settings.optimizes, readsPast: readsPast)
     context.node = ProcessID.node(of: facts.processID)
+    context.isOfCursor = statement.reader == .cursor
     return context
   }
 
@@ -25,7 +26,7 @@ extension SQLSession {
     -> PlannedStatement
   {
     if let quick = quickPlan(bound, of: statement, evaluation) { return quick }
-    let (made, planned) = try await queryLoop.compute { [context = planningContext, clock] in
+    let (made, planned) = try await queryLoop.compute { [context = planningContext(of: statement), clock] in
       Self.plan(bound, evaluation, in: context, clock)
     }
     statement.keep(planned, for: made, of: bound)
@@ -36,7 +37,7 @@ extension SQLSession {
   func quickPlan(_ bound: StatementPlan, of statement: CachedStatement, _ evaluation: EvaluationContext)
     -> PlannedStatement?
   {
-    let context = planningContext
+    let context = planningContext(of: statement)
     statement.forgetPlans(unlessOf: transaction?.statistics)
     if let known = statement.planned(bound, evaluation, in: context) { return known }
     guard bound.isQuickToPlan, evaluation.hasSmallParameters else { return nil }

@@ -274,14 +274,15 @@ extension SQLSession {
       let locking = plan.innermostLocking
       if let locking { try requireWritable("SELECT \(locking.strength.clause)") }
       let rows: any Operator
-      let isOfCursor = execution.statement.isOfCursor
-      if !isOfCursor, case .done(let locked) = try await send(execution) {
+      let reader = execution.statement.reader
+      let locksAtFetch = reader == .cursor || reader == .loop && plan.limit == nil
+      if !locksAtFetch, case .done(let locked) = try await send(execution) {
         transaction?.noteWrite(of: locked.returned.count)
         rows = ListedRows(locked.returned)
       } else if locking != nil {
         transaction?.noteWrite(of: 0)
         transaction?.watchLocks(of: &execution.executor)
-        let cursor = isOfCursor ? try await LockingCursor(plan, execution.executor, on: queryLoop) : nil
+        let cursor = locksAtFetch ? try await LockingCursor(plan, execution.executor, on: queryLoop) : nil
         rows = if let cursor { cursor } else { try await open(plan, of: execution) }
       } else {
         rows = try await open(plan, of: execution)
@@ -316,10 +317,11 @@ extension SQLSession {
   private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any Operator {
     if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListedRows(rows) }
     if execution.planned?.isLookup == true { return try await execution.executor.open(plan) }
+    let mayStopEarly = execution.statement.reader != .client && plan.tree?.root.onlyReads == true
     guard let planned = execution.planned, planned.beginsShort(execution.executor.evaluation) else {
-      return QueryDriver(plan, execution.executor, on: queryLoop).rows
+      return QueryDriver(plan, execution.executor, on: queryLoop, mayStopEarly: mayStopEarly).rows
     }
-    let driver = QueryDriver(plan, execution.executor, on: queryLoop, beginningOn: loop)
+    let driver = QueryDriver(plan, execution.executor, on: queryLoop, beginningOn: loop, mayStopEarly: mayStopEarly)
     let rows = try await driver.rows.started()
     if driver.isOnThread { planned.wasLong() }
     return rows

@@ -56,3 +56,30 @@ SELECT count(*) FROM readings WHERE level = 5 AND level IN (4, 5)
 UPDATE readings SET site = 's1' || at / 2 WHERE at < 200
 SELECT DISTINCT site FROM readings
 SELECT DISTINCT ON (site) site, level FROM readings ORDER BY site, level DESC -- ordered
+-- Partitions that were not made in the order of their ranges, with a gap, a divided one and a default one.
+CREATE TABLE ticks (at int, id int) PARTITION BY RANGE (at)
+CREATE TABLE ticks_c PARTITION OF ticks FOR VALUES FROM (300) TO (400)
+CREATE TABLE ticks_a PARTITION OF ticks FOR VALUES FROM (MINVALUE) TO (3)
+CREATE TABLE ticks_e PARTITION OF ticks FOR VALUES FROM (498) TO (MAXVALUE)
+CREATE TABLE ticks_b PARTITION OF ticks FOR VALUES FROM (3) TO (299)
+CREATE TABLE ticks_d PARTITION OF ticks FOR VALUES FROM (400) TO (498) PARTITION BY RANGE (id)
+CREATE TABLE ticks_d1 PARTITION OF ticks_d FOR VALUES FROM (0) TO (1000)
+CREATE TABLE ticks_d2 PARTITION OF ticks_d DEFAULT
+CREATE TABLE ticks_rest PARTITION OF ticks DEFAULT
+CREATE INDEX ON ticks (at, id)
+INSERT INTO ticks SELECT nullif(g % 500, 7), g FROM generate_series(1, 3000) g
+ANALYZE ticks
+SELECT ARRAY(SELECT id FROM ticks ORDER BY at, id LIMIT 25)
+SELECT ARRAY(SELECT id FROM ticks ORDER BY at DESC, id DESC LIMIT 25)
+SELECT ARRAY(SELECT id FROM ticks WHERE at > 297 ORDER BY at, id DESC LIMIT 25)
+SELECT n, (SELECT max(at) FROM ticks WHERE at < n), (SELECT min(at) FROM ticks WHERE at > n) FROM unnest(ARRAY[0, 3, 298, 300, 399, 498]) n
+-- Parts of whole rows.
+SELECT (m).id FROM (SELECT m FROM marks m) s WHERE (m).peer = 21
+SELECT count(m), count(t.*), count(DISTINCT t), count(ROW(NULL)) FROM marks m LEFT JOIN ticks t ON t.id = m.kind
+SELECT count((m).id) FROM ticks t LEFT JOIN (SELECT m FROM marks m) s ON (m).id = t.at
+-- Readers that stop early, or go on behind their own writes.
+WITH r AS MATERIALIZED (SELECT id FROM marks ORDER BY peer) SELECT id FROM r WHERE pg_try_advisory_xact_lock(id) LIMIT 1
+CREATE FUNCTION shifted() RETURNS bigint LANGUAGE plpgsql AS $$ DECLARE r record; total bigint := 0; BEGIN FOR r IN SELECT * FROM marks WHERE peer IS NOT NULL ORDER BY peer LOOP total := total + r.peer; IF r.peer = 300 THEN UPDATE marks SET peer = peer + 1 WHERE peer > 2900; END IF; END LOOP; RETURN total; END $$
+SELECT shifted()
+CREATE FUNCTION locked() RETURNS SETOF int LANGUAGE plpgsql AS $$ DECLARE r record; BEGIN FOR r IN SELECT id FROM marks WHERE id < 70 ORDER BY id FOR UPDATE LOOP UPDATE marks SET kind = 1 WHERE id = r.id + 1; RETURN NEXT r.id; END LOOP; END $$
+SELECT * FROM locked()
