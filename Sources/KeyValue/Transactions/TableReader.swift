@@ -29,6 +29,7 @@ actor TableReader: RowBatches {
   /// Of a partitioned table or its index: the table's `readableFrom` when the read began.
   private let partitionsKnownFrom: HybridTime?
   private var shares: [Share]
+  private var fanOut: OrderedFanOut
   private var time: HybridTime?
   private var hasBegun = false
   /// Since when a tablet has refused the relation's version.
@@ -68,6 +69,7 @@ actor TableReader: RowBatches {
     partitionsKnownFrom = base.partitioning == nil ? nil : base.readableFrom
     self.shares = shares.map { Share(tablet: $0.tablet, selection: $0.selection) }
     left = read.rowLimit ?? .max
+    fanOut = OrderedFanOut(of: read, countMax: Self.parallelMax)
   }
 
   deinit { ahead?.answers.cancel() }
@@ -139,10 +141,11 @@ actor TableReader: RowBatches {
       transaction: transaction?.reference(in: share.tablet.id))
   }
 
-  /// Those that are asked next, all at the same time; one alone, if the read is ordered.
+  /// Those that are asked next, all at the same time.
   private var openShares: [Int] {
     let open = shares.indices.filter { !shares[$0].isFinished }
-    return Array(read.isBackward ? open.suffix(1) : open.prefix(read.isOrdered ? 1 : Self.parallelMax))
+    if read.isBackward { return open.suffix(fanOut.count).reversed() }
+    return Array(open.prefix(read.isOrdered ? fanOut.count : Self.parallelMax))
   }
 
   /// The next batch of each open share.
@@ -157,7 +160,10 @@ actor TableReader: RowBatches {
     var rows: [Row] = []
     var moved: [Int] = []
     var isRefused = false
-    for (index, answer) in zip(open, answers) {
+    let usableCount =
+      read.isOrdered || read.isBackward
+      ? fanOut.usableCount(of: answers, isResumed: shares[open[0]].resume != nil) : open.count
+    for (index, answer) in zip(open.prefix(usableCount), answers) {
       if case .success(.schemaMismatch) = answer {
         isRefused = true
         continue

@@ -79,6 +79,8 @@ struct CompiledLock: Sendable {
   private func batching(_ executor: Executor) -> OrderedLocks.Batching {
     guard executor.settings.optimizes, !plan.hasEffectsBehindSort else { return .single }
     guard plan.hasOrder, plan.locks.contains(where: \.locking.policy.waits) else { return .any }
-    return plan.locks.count == 1 ? .ascending(executor.catalog.map) : .single
+    guard plan.locks.count == 1 else { return .single }
+    let mayTryTwice = plan.leftOut == .nothing && plan.locks[0].locking.policy == .wait
+    return .ascending(executor.catalog.map, mayTryTwice ? executor.transaction : nil)
   }
 }

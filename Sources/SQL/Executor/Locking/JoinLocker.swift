@@ -48,7 +48,9 @@ final class JoinLocker: RowLocker {
     var hasChanged = false
   }
 
-  func lock(_ candidates: [LockCandidate], limit: Int) async throws(SQLError) -> (rows: [Row], triedCount: Int) {
+  func lock(_ candidates: [LockCandidate], limit: Int, mayWait: Bool) async throws(SQLError) -> (
+    rows: [Row], triedCount: Int
+  ) {
     var rows: [Pending] = []
     for found in candidates.map(\.row) {
       var row = Pending(output: compiled.output.map { found[$0] }, source: compiled.source.map { found[$0] })
@@ -58,7 +60,7 @@ final class JoinLocker: RowLocker {
       }
       rows.append(row)
     }
-    for lock in plan.locks where !rows.isEmpty { rows = try await self.lock(rows, lock) }
+    for lock in plan.locks where !rows.isEmpty { rows = try await self.lock(rows, lock, mayWait: mayWait) }
     var locked: [Row] = []
     for row in rows {
       if let output = row.hasChanged ? try await output(of: row.source, isTested: false) : row.output {
@@ -80,7 +82,7 @@ final class JoinLocker: RowLocker {
 
   /// - Returns: the rows with the newest version of the table's part; none where that is deleted or skipped, or the
   ///   statement has changed it.
-  private func lock(_ rows: [Pending], _ lock: JoinLock) async throws(SQLError) -> [Pending] {
+  private func lock(_ rows: [Pending], _ lock: JoinLock, mayWait: Bool) async throws(SQLError) -> [Pending] {
     let table = lock.table
     let keys = try rows.map { row throws(SQLError) in try key(of: lock, in: row.source) }
     let columns = table.types.enumerated().map { Expression.column($0.offset, $0.element) }
@@ -88,6 +90,7 @@ final class JoinLocker: RowLocker {
       table, .points(Set(keys).sorted(by: KeyRange.isLess)),
       RowPipeline(filter: nil, output: .rows(projection: columns, limit: nil)), direction: nil)
     var locking = lock.locking
+    if !mayWait { locking.policy = .noWait }
     locking.tellsVersionsSince = beginning
     var newest: [[UInt8]: LockedRow] = [:]
     for answer in try await executor.read(read, locking: locking).all() {

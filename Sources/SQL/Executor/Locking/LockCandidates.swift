@@ -12,7 +12,7 @@ extension Executor {
   /// Where the table or an index has the query's order, each call reads only as far as it is asked to.
   /// - Parameters:
   ///   - pipeline: its rows end with the table's primary key.
-  ///   - mayIncludeOthers: whether candidates may fail the filter.
+  ///   - mayIncludeOthers: whether the first candidates may fail the filter. A read drops such rows for less than a lock does.
   /// - Returns: nil where no row can match.
   func lockCandidates(
     of locked: LockedScan, _ pipeline: RowPipeline, mayIncludeOthers: Bool
@@ -30,9 +30,11 @@ extension Executor {
       let entries = pages(
         of: path.relation, selection, path.entryFilter?.foldConstants(evaluation), direction, leadingTo: table,
         by: Array(path.index.layout(of: table).primaryKeyPositions))
-      if mayIncludeOthers || path.isWholeCondition { return entries }
+      if path.isWholeCondition { return entries }
+      var includesOthers = mayIncludeOthers
       return { count throws(SQLError) in
         guard let keys = try await entries(count) else { return nil }
+        if exchange(&includesOthers, with: false) { return keys }
         let passing = self.pages(
           of: table, .points(keys.sorted(by: KeyRange.isLess)), pipeline.filter, .forward, leadingTo: table,
           by: table.keyPositions)

@@ -1,4 +1,5 @@
 import Keys
+import Operations
 import Schema
 import Values
 
@@ -17,8 +18,11 @@ protocol RowLocker: AnyObject {
   func candidates(_ count: Int) async throws(SQLError) -> [LockCandidate]?
 
   /// Locks at most `limit` rows. A row that has changed is evaluated again, and keeps its place in the order.
+  /// - Parameter mayWait: false makes a row that is locked already an error (55P03).
   /// - Returns: the output of the rows that it could lock and that still pass, and how many of the candidates it has tried.
-  func lock(_ candidates: [LockCandidate], limit: Int) async throws(SQLError) -> (rows: [Row], triedCount: Int)
+  func lock(_ candidates: [LockCandidate], limit: Int, mayWait: Bool) async throws(SQLError) -> (
+    rows: [Row], triedCount: Int
+  )
 }
 
 /// Locks a query's rows above its sort and below its limit, as PostgreSQL's `LockRows` does. So a query locks no row behind its
@@ -29,10 +33,11 @@ final class OrderedLocks {
     /// Any: the request does not wait, or the query has no order.
     case any
     /// Those that follow each other in the key order of one tablet, as its leader takes locks in that order.
-    case ascending(TabletMap)
+    /// With a transaction, any that are all free (`lockIfFree`).
+    case ascending(TabletMap, (any Transaction)?)
     /// One: each row has locks in several tables.
     case single
-    /// More than are wanted, of one tablet. Its leader takes the first free ones (`RowLocking.order`).
+    /// More than are wanted, of one tablet. Its leader takes the first free ones (`RowLocking.order`). Or the wanted ones, of any.
     case chosenByLeader(TabletMap)
   }
 
@@ -43,6 +48,7 @@ final class OrderedLocks {
   private let cursor: LockingCursor.Link?
   private var waiting: ArraySlice<LockCandidate> = []
   private var isOver = false
+  private var hasMetLock = false
   /// Candidates beyond the wanted ones, for rows that are skipped. It grows with each batch of them.
   private var spareCount = 15
   /// The most rows that one request locks.
@@ -75,12 +81,34 @@ final class OrderedLocks {
       let batch = nextBatch(limit: limit, count: count)
       if batch.count == waiting.count || batch.count == count { spareCount = min(spareCount * 4, Self.batchCount) }
       if batch.isEmpty { continue }
-      let (rows, triedCount) = try await locker.lock(Array(batch), limit: min(limit, batch.count))
+      let all = try await lockIfFree(waiting.prefix(limit), inPlaceOf: batch)
+      let (rows, triedCount) =
+        if let all { all } else { try await locker.lock(Array(batch), limit: min(limit, batch.count), mayWait: true) }
       waiting = waiting.dropFirst(triedCount)
       wanted -= min(wanted, rows.count)
       locked += rows
     }
     return locked.isEmpty ? nil : locked
+  }
+
+  /// The order of locks matters only to a query that waits. So one request takes them all, and gives them back if one is not free.
+  /// - Returns: nil where the rows have to be locked in their order.
+  private func lockIfFree(_ candidates: ArraySlice<LockCandidate>, inPlaceOf batch: ArraySlice<LockCandidate>)
+    async throws(SQLError) -> (rows: [Row], triedCount: Int)?
+  {
+    // A failed attempt costs two round trips.
+    guard case .ascending(_, let transaction?) = batching, !hasMetLock, candidates.count > batch.count + 1 else {
+      return nil
+    }
+    let mark = transaction.mark()
+    do throws(SQLError) {
+      return try await locker.lock(Array(candidates), limit: candidates.count, mayWait: false)
+    } catch {
+      guard error.state == .lockNotAvailable || error.state == .programLimitExceeded else { throw error }
+      hasMetLock = true
+      try await transaction.rollback(to: mark)
+      return nil
+    }
   }
 
   private func nextBatch(limit: Int, count: Int) -> ArraySlice<LockCandidate> {
@@ -90,8 +118,9 @@ final class OrderedLocks {
     case .single: return waiting.prefix(1)
     case .chosenByLeader(let map):
       let range = map.part(with: first.key)?.range
-      return waiting.prefix(count).prefix { range?.contains($0.key) ?? true }
-    case .ascending(let map):
+      let neighbours = waiting.prefix(count).prefix { range?.contains($0.key) ?? true }
+      return neighbours.count < limit ? waiting.prefix(limit) : neighbours
+    case .ascending(let map, _):
       let range = map.part(with: first.key)?.range
       var last = first.key
       return waiting.prefix(limit).prefix { candidate in

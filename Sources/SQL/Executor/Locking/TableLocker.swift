@@ -50,9 +50,11 @@ final class TableLocker: RowLocker {
     try await keys(count)?.compactMap { taken.contains($0) ? nil : LockCandidate(key: $0) }
   }
 
-  func lock(_ candidates: [LockCandidate], limit: Int) async throws(SQLError) -> (rows: [Row], triedCount: Int) {
+  func lock(_ candidates: [LockCandidate], limit: Int, mayWait: Bool) async throws(SQLError) -> (
+    rows: [Row], triedCount: Int
+  ) {
     let keys = candidates.map(\.key)
-    let batches = try await lockNewest(keys, limit: limit)
+    let batches = try await lockNewest(keys, limit: limit, mayWait: mayWait)
     var found: [[UInt8]: Row] = [:]
     while let rows = try await batches.next() {
       for row in rows { found[try table.documentKey(keyValues: Array(row.suffix(table.keyPositions.count)))] = row }
@@ -65,13 +67,17 @@ final class TableLocker: RowLocker {
 
   /// In READ COMMITTED the rows may be newer than the snapshot that found them. `SKIP LOCKED` looks for them anew, so that a queue's
   /// workers pass the jobs that others have taken since.
-  private func lockNewest(_ keys: [[UInt8]], limit: Int) async throws(SQLError) -> any RowBatches {
+  private func lockNewest(_ keys: [[UInt8]], limit: Int, mayWait: Bool) async throws(SQLError) -> any RowBatches {
     let resume = locking.policy == .skipLocked ? executor.transaction?.suspendStatement() : nil
     defer { resume?() }
     if resume != nil { executor.transaction?.beginStatement() }
     var locking = locking
-    if leaderChooses { locking.order = keys }
-    let pipeline = RowPipeline(filter: filter, output: .rows(projection: output, limit: leaderChooses ? limit : nil))
+    if !mayWait { locking.policy = .noWait }
+    let isChosen =
+      leaderChooses && executor.catalog.map.part(with: keys[0]).map { keys.allSatisfy($0.range.contains) } ?? true
+    if isChosen || keys.count > limit { locking.order = keys }
+    let pipeline = RowPipeline(
+      filter: filter, output: .rows(projection: output, limit: locking.order.isEmpty ? nil : limit))
     let read = executor.tableRead(table, .points(keys.sorted(by: KeyRange.isLess)), pipeline, direction: nil)
     return try await executor.read(read, locking: locking)
   }
