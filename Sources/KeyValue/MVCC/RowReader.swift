@@ -255,16 +255,28 @@ extension OverlayView {
 
 extension RowReader {
   /// What became of the rows that were at some keys at a time, by the stored versions. Rows that were kept are left out.
+  /// Many keys take one pass, which skips the files that are older than the time.
   package func fates(of documentKeys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> [[UInt8]: RowFate] {
-    let unsure = documentKeys.filter {
+    var unsure = documentKeys.filter {
       if case .known(let newest) = store.rows.look(up: $0) { newest.time > time } else { true }
     }
     if unsure.isEmpty { return [:] }
+    unsure.sort { KeyRange.isLess($0, $1) }
     var fates: [[UInt8]: RowFate] = [:]
     do throws(StorageError) {
-      var cursor = try store.documentCursor(.regular)
+      let isSweep = unsure.count >= RowSweep.keysMin
+      var cursor =
+        isSweep
+        ? try store.cursor(
+          versionsAfter: time, lower: unsure[0],
+          upper: KeyRange.successor(ofPrefix: unsure[unsure.count - 1]) ?? KeyRange.everything.upper)
+        : try store.documentCursor(.regular)
       for key in unsure {
-        try cursor.seek(toVersionOf: key, notAfter: .max)
+        if !isSweep {
+          try cursor.seek(toVersionOf: key, notAfter: .max)
+        } else if try !cursor.step(to: key, stepsMax: RowSweep.stepsBeforeSeek) {
+          try cursor.seek(to: key)
+        }
         // The newest version comes first, and the oldest one that ends a row decides.
         while cursor.isValid, VersionedKey.isVersion(cursor.keySpan, of: key),
           let written = VersionedKey.time(of: cursor.keySpan), written > time

@@ -6,7 +6,7 @@ import Storage
 struct RowSweep: ~Copyable {
   /// Fewer keys are looked up one by one, through the row cache.
   static let keysMin = 16
-  private static let stepsBeforeSeek = 12
+  static let stepsBeforeSeek = 12
 
   private(set) var cursor: Cursor
   /// Grows with each key that steps reach, and shrinks with each that takes a seek.
