@@ -24,6 +24,7 @@ extension BackupService {
     for (place, range) in ranges.enumerated() {
       for part in live.map.parts(of: range) { parts[part.tablet, default: []].append((place, part.range)) }
     }
+    await awaitResolutions(in: parts.sorted { $0.key < $1.key }.map { $0.value.map(\.range) }, at: selection.image.time)
     var sizes = [Int](repeating: 0, count: ranges.count)
     for (tablet, parts) in parts.sorted(by: { $0.key < $1.key }) {
       let measured = await fileBytes(of: parts.map(\.range), in: live.tablets[tablet])
@@ -38,6 +39,17 @@ extension BackupService {
       rest -= sizes[place]
     }
     return linked
+  }
+
+  /// Returns when the transactions that have committed by a time are resolved. Until then their rows count for no size and cannot
+  /// be linked, so the branch would copy them. An error is left to the later steps, which repeat or report it.
+  /// - Parameter shares: the ranges of each tablet.
+  private func awaitResolutions(in shares: [[KeyRange]], at time: HybridTime) async {
+    for share in shares {
+      var ranges = share.sorted { KeyRange.isLess($0.lower, $1.lower) }
+      // An empty span of time has no rows.
+      if (try? await gateway.export(firstOf: &ranges, since: time, at: time)) == nil { return }
+    }
   }
 
   /// Each link costs a tablet.

@@ -48,6 +48,8 @@ package actor CatalogService {
   private var merged = TabletAges()
   /// The tablets that no relation uses any more, as of a version of the catalog.
   private var unused: (version: UInt64, tablets: [TabletDescriptor]) = (0, [])
+  /// The same for the tablets that take over others in a merge.
+  private var successors: (version: UInt64, tablets: [TabletID]) = (0, [])
   /// The version of the catalog in which no relation had to leave a shared tablet, or lacked a bound of its colocation group.
   private var arrangedVersion: UInt64 = 0
   var sequences = SequenceQueues()
@@ -377,8 +379,11 @@ package actor CatalogService {
 
   /// Has tablets go on whose successor does not get ready, as where most of its replicas are down.
   private func giveUpMerges() async {
-    let successors = Set(box.current.tablets.values.compactMap(\.successor)).sorted()
-    for id in merging.olderThan(Self.mergePatience, among: successors, now: clock.monotonicNanoseconds()) {
+    let seen = box.current
+    if seen.version != successors.version {
+      successors = (seen.version, Set(seen.tablets.values.compactMap(\.successor)).sorted())
+    }
+    for id in merging.olderThan(Self.mergePatience, among: successors.tablets, now: clock.monotonicNanoseconds()) {
       logger.notice("a merge of tablets is given up", metadata: ["tablet": "\(id)"])
       await changeInBackground(.change(.mergeTablets(.giveUp(id)), owner: nil))
     }

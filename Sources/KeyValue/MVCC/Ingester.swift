@@ -29,6 +29,9 @@ package protocol Ingester: Sendable {
   /// - Throws: 40001 where the relation has other keys by now; 72000 where a tablet may have forgotten a tombstone.
   func ingest(_ run: SortedRun, into relation: TableID, deadline: Deadline?) async throws(SQLError) -> [SortedRun]
 
+  /// The same in small pieces where the tablet serves other clients, whose writes wait behind each piece.
+  func ingestPaced(_ run: SortedRun, into relation: TableID, deadline: Deadline?) async throws(SQLError) -> [SortedRun]
+
   /// Waits for a change of the table that is under way. Later ones wait for the transaction, as if it had written to the table.
   func willLoad(_ table: TableID, deadline: Deadline?) async throws(SQLError)
 

@@ -85,6 +85,13 @@ package struct SortedRun: Hashable, Sendable {
     /// - Returns: false at the end. The bytes of a run are checked when it is decoded.
     package mutating func next() -> Bool { (try? advance()) ?? false }
 
+    /// The next entries, up to the one that reaches a size. Nil at the end.
+    package mutating func nextPiece(bytes: Int) -> SortedRun? {
+      var piece = SortedRun()
+      while piece.byteCount < bytes, next() { _ = row.withUnsafeBytes { piece.append(key, row: $0) } }
+      return piece.isEmpty ? nil : piece
+    }
+
     fileprivate mutating func advance() throws(CodingError) -> Bool {
       if reader.isAtEnd { return false }
       let shared = try reader.readEntryCount()

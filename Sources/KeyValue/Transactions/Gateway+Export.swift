@@ -48,14 +48,15 @@ extension Gateway {
   ) async throws(SQLError) -> Exported {
     // A query may call a function that makes a whole backup.
     AdmissionPass.current?.endRefusals()
-    var giveUp = router.now + router.settings.retryNanoseconds
+    var giveUp: UInt64?
     while let (tablet, share) = firstShare(of: ranges), let end = share.last?.upper {
       var wanted = ExportRequest(tablet: tablet.id, ranges: share, since: since, time: time)
       wanted.hasFormerRows = withFormerRows
       let request = wanted
       let version = catalog.version
-      let answer = try await router.ask(tablet.id, members: tablet.members, deadline: nil, isLong: true) {
-        node, timeout in
+      let answer = try await router.ask(
+        tablet.id, members: tablet.members, deadline: nil, isLong: true, awaitsResolution: true
+      ) { node, timeout in
         if node == router.node { return .answer(await router.tablets.host(of: tablet.id).export(request)) }
         return await router.remote(node, .export, request.encoded(), timeout: timeout) {
           try TabletAnswer(decoding: $0) { reader throws(CodingError) in try ExportAnswer(from: &reader) }
@@ -72,8 +73,10 @@ extension Gateway {
           ranges: share.intersection(KeyRange(lower: [], upper: end)), bytes: batch.bytes, isWhole: batch.isWhole)
       }
       router.runtime.faults.probe("an export follows its keys to another tablet")
-      guard router.now < giveUp, await router.loop.sleep(nanoseconds: 20_000_000) else { break }
-      if catalog.version != version { giveUp = router.now + router.settings.retryNanoseconds }
+      // Counted from the first refusal: a tablet may split right after a resolution that the request has long waited for.
+      let limit = giveUp ?? router.now + router.settings.retryNanoseconds
+      guard router.now < limit, await router.loop.sleep(nanoseconds: 20_000_000) else { break }
+      giveUp = catalog.version == version ? limit : nil
     }
     throw SQLError(.serializationFailure, "some rows are in no tablet any more", hint: "Try again.")
   }

@@ -55,23 +55,25 @@ package final class Router: Sendable {
   ///   - members: where its replicas are, preferred leader first.
   ///   - needsRoom: whether there is no point in going on while the disks of most members are full.
   ///   - isLong: whether an answer may take long to make, as it does where very many rows are looked at.
+  ///   - awaitsResolution: whether to go on for as long as the leader resolves a large transaction. Not for a request that the log
+  ///     records, since a tablet remembers those for a limited time.
   ///   - waitsForLock: whether a leader has just said that the request waits for a lock. That may take any time.
   func ask<Value: Sendable>(
     _ tablet: TabletID, members: [NodeID], deadline: Deadline?, needsRoom: Bool = false, isLong: Bool = false,
-    waitsForLock: () -> Bool = { false },
+    awaitsResolution: Bool = false, waitsForLock: () -> Bool = { false },
     _ attempt: (NodeID, UInt64) async -> Attempt<Value>
   ) async throws(SQLError) -> TabletAnswer<Value> {
     var mayHaveRun = false
     return try await ask(
-      tablet, members: members, deadline: deadline, needsRoom: needsRoom, isLong: isLong, waitsForLock: waitsForLock,
-      mayHaveRun: &mayHaveRun,
-      attempt)
+      tablet, members: members, deadline: deadline, needsRoom: needsRoom, isLong: isLong,
+      awaitsResolution: awaitsResolution, waitsForLock: waitsForLock, mayHaveRun: &mayHaveRun, attempt)
   }
 
   /// - Parameter mayHaveRun: set when the fate of an attempt is not known.
   func ask<Value: Sendable>(
     _ tablet: TabletID, members: [NodeID], deadline: Deadline?, needsRoom: Bool, isLong: Bool,
-    waitsForLock: () -> Bool = { false }, mayHaveRun: inout Bool, _ attempt: (NodeID, UInt64) async -> Attempt<Value>
+    awaitsResolution: Bool = false, waitsForLock: () -> Bool = { false }, mayHaveRun: inout Bool,
+    _ attempt: (NodeID, UInt64) async -> Attempt<Value>
   ) async throws(SQLError) -> TabletAnswer<Value> {
     let trip = RoundTripMeter.begun()
     defer { trip?.end() }
@@ -122,7 +124,15 @@ package final class Router: Sendable {
           } else {
             target = member(after: node, of: tablet, members)
           }
-        case .notReady: lastReason = "the tablet's leader is not ready"
+        case .notReady:
+          lastReason = "the tablet's leader is not ready"
+          let end = deadline?.nanoseconds ?? .max
+          if awaitsResolution, giveUp < min(end, now + settings.retryNanoseconds / 2),
+            await activity(of: tablet, at: node).resolvesIntents
+          {
+            runtime.faults.probe("a request waits for a long resolution")
+            giveUp = min(end, now + settings.retryNanoseconds)
+          }
         case .noRoom:
           lastReason = "the disk of \(node) is full"
           full.insert(node)
@@ -285,8 +295,8 @@ package final class Router: Sendable {
     // Nothing of a transaction's statement counts before its commit.
     if transaction != nil {
       return try await ask(
-        tablet.id, members: members, deadline: deadline, needsRoom: true, isLong: isLong, waitsForLock: waitsForLock,
-        attempt)
+        tablet.id, members: members, deadline: deadline, needsRoom: true, isLong: isLong, awaitsResolution: true,
+        waitsForLock: waitsForLock, attempt)
     }
     let result: Result<TabletAnswer<MutateAnswer>, SQLError> = await withTaskCancellationHandler {
       do throws(SQLError) {

@@ -1,7 +1,10 @@
 import Node
 import Runtime
+import SQL
 import Schema
+import SessionState
 import Simulation
+import Tablet
 import Testing
 import Values
 
@@ -61,6 +64,39 @@ struct BulkWriteTests {
       }
       #expect(errors.map(\.state) == [.uniqueViolation], "round \(round)")
       try run("DROP INDEX IF EXISTS i; DELETE FROM b WHERE k = 99")
+    }
+  }
+
+  @Test("go in pieces to a tablet that serves clients, and only to such a one", arguments: [false, true])
+  func paced(isBusy: Bool) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 5) { $0 = TabletSettings() }
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("CREATE TABLE w (k int PRIMARY KEY, v text)")
+    try session.run("INSERT INTO w SELECT g, repeat(md5(g::text), 30) FROM generate_series(1, 100) g")
+    for node in cluster.members {
+      cluster.advance(seconds: 2)
+      let before = cluster.world.faults.probeCount("a piece of a run goes to a busy tablet")
+      let findings = try cluster.run(on: node) { core in
+        let loop = core.runtime.loops[0]
+        let client = Task(executorPreference: loop) {
+          while isBusy, await loop.sleep(nanoseconds: 5_000_000) {
+            _ = try? await core.run("UPDATE w SET v = md5(v) WHERE k = 7", timeout: "60s")
+          }
+        }
+        await loop.sleep(nanoseconds: 500_000_000)
+        // With runs of the usual size.
+        let builder = try await SQLSessionFactory(
+          dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler, limits: SessionLimits()
+        ).makeSession(user: "client", database: "apus", settings: [], processID: 1, loop: loop)
+        _ = try await builder.run("CREATE UNIQUE INDEX ON w (v)")
+        client.cancel()
+        await client.value
+        let table = try #require(core.catalog.current.table(schema: "public", name: "w"))
+        return try await core.gateway.inconsistencies(of: table.id, deadline: nil)
+      }
+      #expect(findings == [])
+      let pieces = cluster.world.faults.probeCount("a piece of a run goes to a busy tablet") - before
+      #expect(isBusy ? pieces > 3 : pieces == 0, "\(pieces) pieces from node \(node)")
     }
   }
 

@@ -51,6 +51,37 @@ struct RestTests {
     #expect(try term() == before)
   }
 
+  @Test("shares its frames with all other groups until then", arguments: [12, 96])
+  func sharedFrames(count: Int) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 3) { $0 = TabletSettings() }
+    try OpenSession(on: 1, of: cluster).run("CREATE TABLE u (k int, PRIMARY KEY (k HASH)) SPLIT INTO \(count) TABLETS")
+    cluster.advance(seconds: 8)
+    let hosts = cluster.members.compactMap(cluster.registry.core).flatMap(\.tablets.hosts)
+    let before = hosts.reduce(0) { $0 + $1.counters.frames }
+    let messages = messageRate(of: cluster)
+    let frames = hosts.reduce(0) { $0 + $1.counters.frames } - before
+    // Each of five ticks has one frame and its answer for each of six directions.
+    #expect(messages > 16 * count && frames < 80, "\(messages) messages in \(frames) frames")
+  }
+
+  @Test("gets each tick again when it wakes, also where so many rest that they take turns")
+  func wakesOutOfTurn() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 3) { settings in
+      settings = TabletSettings()
+      settings.restTicks = 15
+    }
+    let session = try OpenSession(on: 1, of: cluster)
+    let tables = ["u", "v", "w"]
+    for table in tables { try session.run("CREATE TABLE \(table) (k int, PRIMARY KEY (k HASH)) SPLIT INTO 90 TABLETS") }
+    cluster.advance(seconds: 10)
+    #expect(messageRate(of: cluster) < 30)
+    try session.run("SELECT count(*) FROM u")
+    #expect(messageRate(of: cluster) > 16 * 90)
+    cluster.crash(3, .kill)
+    try session.run("SET statement_timeout = '10s'")
+    #expect(try session.run(tables.map { "TABLE \($0)" }.joined(separator: " UNION ALL ")) == "")
+  }
+
   @Test("does so early where many are awake", arguments: [false, true])
   func manyAwake(isCrowded: Bool) throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 3) { $0.awakeReplicasMax = isCrowded ? 1 : 256 }

@@ -34,13 +34,13 @@ extension TabletHost {
     guard version == dropped.catalogVersion, !isStopped else { return }
     if dropped.kept.map(kept.drops) ?? true { dropped.generation += 1 }
     dropped.kept = kept
-    dropRelationsFromNextStore()
+    dropRelationsFromNextStore(among: tendedTablets)
   }
 
   /// Has the shared store that has waited longest let go of dropped relations. The node rewrites one store at a time.
-  func dropRelationsFromNextStore() {
+  func dropRelationsFromNextStore(among tablets: [TabletID]) {
     guard let kept = dropped.kept, !isDiskFull else { return }
-    let due = replicas.values.filter {
+    let due = tablets.compactMap { replicas[$0] }.filter {
       $0.droppedThrough < dropped.generation && $0.id != .catalog && $0.descriptor.table == nil && $0.store != nil
         && !$0.isInstalling
     }

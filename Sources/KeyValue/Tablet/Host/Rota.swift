@@ -4,7 +4,9 @@ import Keys
 /// many tablets it has.
 package struct Rota {
   /// About so many resting replicas have their turn together.
-  private static let turnSize = 256
+  private static let turnSize = 64
+  /// A host with at most so many replicas looks at all of them in each tick.
+  private static let uncrowdedCountMax = 256
 
   private var turn: UInt64 = 0
   private var turnCount: UInt64 = 1
@@ -20,7 +22,8 @@ package struct Rota {
   /// Begins the next turn. All replicas have it after a change of the catalog, which may ask something of any of them.
   package mutating func advance(replicaCount: Int, catalogVersion version: UInt64) {
     turn += 1
-    turnCount = version == catalogVersion ? UInt64(max(1, (replicaCount + Self.turnSize - 1) / Self.turnSize)) : 1
+    let takesTurns = version == catalogVersion && replicaCount > Self.uncrowdedCountMax
+    turnCount = takesTurns ? UInt64((replicaCount + Self.turnSize - 1) / Self.turnSize) : 1
     catalogVersion = version
   }
 

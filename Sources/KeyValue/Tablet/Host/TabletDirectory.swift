@@ -128,6 +128,11 @@ package struct TabletDirectory: Sendable {
       let tablet = TabletID(try reader.readVarint())
       return await self.host(of: tablet).closedTime(of: tablet).encoded { $1.write(to: &$0) }
     }
+    transport.handle(NodeService.leaderActivity.rawValue, on: loop) { _, bytes, _ in
+      var reader = ByteReader(bytes)
+      let tablet = TabletID(try reader.readVarint())
+      return await self.host(of: tablet).activity(of: tablet).encoded()
+    }
     transport.handle(NodeService.hasForked.rawValue, on: loop) { _, bytes, _ in
       var reader = ByteReader(bytes)
       let parent = TabletID(try reader.readVarint())

@@ -354,6 +354,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case link = 62
   /// Answers when one of some tablets has a write, for an idle stream of changes.
   case writeWatch = 63
+  /// What a tablet's leader is busy with (`LeaderActivity`).
+  case leaderActivity = 78
 }
 
 /// The one-way messages between nodes.

@@ -13,7 +13,7 @@ extension TabletHost {
 
   func tendFullDisk() {
     let now = environment.runtime.clock.monotonicNanoseconds()
-    let isFull = environment.log.fullSince != nil || replicas.values.contains { $0.storeIsFull }
+    let isFull = environment.log.fullSince != nil || turns.ticking.contains { replicas[$0]?.storeIsFull == true }
     if isFull != isDiskFull {
       fullSince = isFull ? now : nil
       if isFull {

@@ -139,7 +139,7 @@ extension TabletHost {
   package func remove(_ tablet: TabletID) async {
     fetches[tablet] = nil
     if rebuilds[tablet] != nil { return await removeDamaged(tablet) }
-    guard let replica = replicas.removeValue(forKey: tablet) else { return }
+    guard let replica = unregister(tablet) else { return }
     replica.close()
     dropBacklog(of: replica)
     let engine = environment.engine
@@ -206,7 +206,7 @@ extension TabletHost {
   }
 
   func install(_ replica: TabletReplica, leads: Bool) {
-    replicas[replica.id] = replica
+    register(replica)
     replica.definedAt = definitions.unopened.removeValue(forKey: replica.id) ?? .zero
     if leads { replica.campaign() }
     // Some may be for a replica that this node had before.

@@ -23,7 +23,7 @@ package actor TabletHost {
   /// How long versions that are superseded stay readable.
   nonisolated package var historyMicroseconds: UInt64 { environment.settings.historyMicroseconds }
   nonisolated package var historyHoldMicroseconds: UInt64 { environment.settings.historyHoldMicroseconds }
-  var replicas: [TabletID: TabletReplica] = [:]
+  private(set) var replicas: [TabletID: TabletReplica] = [:]
   /// Tablets that are being opened or removed, and what arrived for them meanwhile.
   var opening: Set<TabletID> = []
   /// Tablets whose first store is being linked to the files of another one.
@@ -51,6 +51,10 @@ package actor TabletHost {
   var fullSince: UInt64?
   /// What the tablets have of the node's memory for others, as of the last tick.
   let memoryShare: MemoryShare
+  /// Memtables, and runs since the last flush.
+  var unflushedBytes = ReplicaBytes()
+  /// Logs in memory, and lock tables.
+  var heldBytes = ReplicaBytes()
   private(set) var ticks: UInt64 = 0
   var isStopped = false
   /// The node is about to stop, and leads nothing any more.
@@ -120,9 +124,23 @@ package actor TabletHost {
     }
   }
 
-  /// The replicas that are awake, and the resting ones that have their turn; in order.
+  func register(_ replica: TabletReplica) {
+    replicas[replica.id] = replica
+    turns.ticking.insert(replica.id)
+  }
+
+  @discardableResult
+  func unregister(_ tablet: TabletID) -> TabletReplica? {
+    unflushedBytes.set(0, for: tablet)
+    heldBytes.set(0, for: tablet)
+    turns.ticking.remove(tablet)
+    return replicas.removeValue(forKey: tablet)
+  }
+
+  /// The replicas that need each tick, and the resting ones that have their turn; in order. It touches no replica.
   var tendedTablets: [TabletID] {
-    replicas.values.compactMap { !$0.isResting || rota.includes($0.id) ? $0.id : nil }.sorted()
+    let rota = rota
+    return (replicas.keys.filter { rota.includes($0) } + turns.ticking.lazy.filter { !rota.includes($0) }).sorted()
   }
 
   private func tick() {
@@ -132,6 +150,7 @@ package actor TabletHost {
       rota.advance(replicaCount: replicas.count, catalogVersion: environment.catalog.current.version)
     }
     let tended = tendedTablets
+    turns.ticking = turns.ticking.filter { replicas[$0]?.needsEachTick == true }
     rest.awakeCount = tended.count { replicas[$0]?.isResting == false }
     rest.followersWakeLeaders = environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs
     for id in tended { replicas[id]?.tick(mayCampaign: false, rest: rest) }
@@ -141,10 +160,10 @@ package actor TabletHost {
     if ticksToFlush <= 0 {
       ticksToFlush = environment.settings.flushTicks
       flushWhatIsDue(among: tended)
-      tendBacklogs()
+      tendBacklogs(among: isDiskFull ? replicas.keys.sorted() : tended)
       compactWhatIsDue(among: tended)
       eraseWhatIsDue(among: tended)
-      dropRelationsFromNextStore()
+      dropRelationsFromNextStore(among: tended)
     }
     ticksToDrop -= 1
     if ticksToDrop <= 0 {

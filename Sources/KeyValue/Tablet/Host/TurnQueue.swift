@@ -36,6 +36,8 @@ package enum ReplicaEffect {
 /// The replicas that have something to do at the end of this turn of the loop, and their effects. Used on its loop only.
 package final class TurnQueue {
   let spans = RequestSpans()
+  /// Has every replica that `needsEachTick`. The host removes the others with its next tick.
+  var ticking: Set<TabletID> = []
   private var marked: [TabletReplica] = []
   private var markedForLater: [TabletReplica] = []
   private var effects: [ReplicaEffect] = []

@@ -44,6 +44,7 @@ extension TabletHost {
   /// first: its node may be lost already, which shows only seconds later.
   func saveMeta(of replica: TabletReplica) throws -> TabletReplica.FlushMark? {
     guard let mark = try replica.saveMeta() else { return nil }
+    unflushedBytes.set(0, for: replica.id)
     if hasLastingBacklogs { extendBacklog(of: replica, through: mark.position.index) }
     return mark
   }
@@ -88,12 +89,12 @@ extension TabletHost {
   }
 
   /// Deletes the entries that all members have, and the backlogs that have outgrown a limit.
-  func tendBacklogs() {
-    let keeping = replicas.values.filter { !$0.backlog.isEmpty || $0.backlog.isGivenUp }
+  func tendBacklogs(among tablets: [TabletID]) {
+    let keeping = tablets.compactMap { replicas[$0] }.filter { !$0.backlog.isEmpty || $0.backlog.isGivenUp }
     if keeping.isEmpty { return }
     let inUse = backlogs.tabletsInUse.union(checkpoints.keys.map(\.tablet))
     let settings = environment.settings
-    for replica in keeping.sorted(by: { $0.id < $1.id }) {
+    for replica in keeping {
       trimBacklog(of: replica)
       guard let oldest = replica.backlog.files.first else { continue }
       // The store's size lacks the entries of a flush that is under way.

@@ -33,7 +33,7 @@ extension TabletHost {
     }
     environment.counters.foundDamage()
     guard replica.raft.configuration.members != [replica.replica] else {
-      replicas[replica.id] = nil
+      unregister(replica.id)
       replica.close()
       let error = TabletIsLost(tablet: replica.id, reason: reason)
       return environment.logger.critical(

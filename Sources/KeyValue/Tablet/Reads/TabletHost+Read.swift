@@ -15,7 +15,7 @@ extension TabletHost {
     let span = beginSpan("read", in: request.tablet, table: request.read.table)
     defer { span?.end() }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
-    replica.origins.count(origin ?? environment.node)
+    replica.origins.count(origin ?? environment.node, isBulk: request.resume != nil)
     let catalog = environment.catalog.current
     guard let known = catalog.readableRelation(request.read.table, version: request.read.schemaVersion) else {
       return replica.mismatch(request.read.table)

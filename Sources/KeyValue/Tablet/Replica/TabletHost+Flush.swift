@@ -15,29 +15,22 @@ extension TabletHost {
     // Clients wait for the steps of a split, which need the same thread.
     let isSplitting = tablets.contains { replicas[$0]?.isInSplit == true }
     for id in tablets {
-      guard let replica = replicas[id] else { continue }
-      replica.unflushedBytes = 0
-      guard let store = replica.store else { continue }
+      guard let replica = replicas[id], let store = replica.store else {
+        unflushedBytes.set(0, for: id)
+        continue
+      }
       store.dropSpareCursors()
       let bytes = store.memtableBytes + replica.unflushedRunBytes
-      replica.unflushedBytes = bytes
+      unflushedBytes.set(bytes, for: id)
       let isDisturbed = bytes > 0 && environment.runtime.faults.perturb("flush a tablet early")
       let hasNewCut = replica.durableCutCount < replica.cuts.count
       if bytes > environment.settings.tabletMemtableBytesMax * (isSplitting ? 2 : 1) || isDisturbed || hasNewCut {
         flush(replica)
       }
     }
-    var total = 0
-    var largest: TabletReplica?
-    for replica in replicas.values where replica.unflushedBytes > 0 {
-      total += replica.unflushedBytes
-      if largest.map({ ($0.unflushedBytes, replica.id) < (replica.unflushedBytes, $0.id) }) ?? true {
-        largest = replica
-      }
-    }
-    if let largest {
-      let isWasteful = rota.isCrowded && largest.isResting && largest.unflushedBytes > Self.restingBytesMax
-      if total > environment.settings.memtableBytesMax || isWasteful { flush(largest) }
+    if let (id, bytes) = unflushedBytes.largest, let largest = replicas[id] {
+      let isWasteful = rota.isCrowded && largest.isResting && bytes > Self.restingBytesMax
+      if unflushedBytes.total > environment.settings.memtableBytesMax || isWasteful { flush(largest) }
     }
     // Old log segments live as long as a store has not flushed what they hold.
     let pinned = environment.log.pinned

@@ -40,7 +40,6 @@ extension TabletReplica {
     }
     try store.write(batch, frontier: frontier(at: position, of: store))
     unflushedRunBytes = 0
-    unflushedBytes = 0
     return FlushMark(position: position, cutoff: historyCutoff, cuts: cuts)
   }
 

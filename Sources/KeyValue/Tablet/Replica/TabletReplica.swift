@@ -62,8 +62,6 @@ package final class TabletReplica {
   var observed: ObservedEntry?
   /// Bytes of runs that were applied since the last flush. The log keeps them until the next one.
   var unflushedRunBytes = 0
-  /// These and the bytes of its memtable, as of the host's last look.
-  var unflushedBytes = 0
   /// When it tried last to cut the tablet, in monotonic nanoseconds.
   var splitTried: UInt64 = 0
   /// The new tablet of the last planned split for which it has flushed as a follower.
@@ -98,7 +96,9 @@ package final class TabletReplica {
   /// More is committed than one turn should apply; the next one goes on. Until then it does not serve.
   var isBehind = false
   /// A flush or a write found no room, and none has succeeded since.
-  var storeIsFull = false
+  var storeIsFull = false {
+    didSet { if storeIsFull { turns.ticking.insert(id) } }
+  }
   /// Writes are refused: the disk has been full for a while, and nobody has taken the lead.
   var refusesWrites = false
   /// Ticks with a full disk, and where they and the heir's log stood when this leader tried last to hand over.
@@ -114,7 +114,9 @@ package final class TabletReplica {
   var ticksUnused = 0
   /// Ticks since it was last needed for anything, and whether its Raft group gets none any more.
   var ticksAwake = 0
-  var isResting = false
+  var isResting = false {
+    didSet { if oldValue, !isResting { turns.ticking.insert(id) } }
+  }
   /// Whether a checkpoint is being copied to this node. The replica goes on meanwhile, as far as its log takes it: it may even be
   /// elected.
   var isCopying = false
@@ -155,6 +157,9 @@ package final class TabletReplica {
 
   var now: UInt64 { environment.runtime.clock.monotonicNanoseconds() }
   var leaderNode: NodeID? { raft.leader?.node }
+  /// Of its log in memory, and of its lock table.
+  var heldByteCount: Int { raft.logByteCount + (leader?.locks.memoryEstimate ?? 0) }
+  var needsEachTick: Bool { !isResting || storeIsFull }
   package var leads: Bool { raft.role == .leader }
 
   /// Why this replica cannot serve as leader now; nil if it can. Nothing of what it refuses has any effect.
@@ -230,6 +235,7 @@ package final class TabletReplica {
     if isResting { return }
     isResting = mayRest(by: rest)
     ticksAwake += 1
+    origins.tick()
     recentWrites?.idleTicks += 1
     if recentWrites?.idleTicks == RecentWrites.idleTicksMax { recentWrites = nil }
     leader?.spares.raceAgain()

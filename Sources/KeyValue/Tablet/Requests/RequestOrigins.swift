@@ -14,8 +14,19 @@ struct RequestOrigins {
   private static let quietMax = 10
   /// How often in a row it was asked for no more.
   private(set) var quietLooks: UInt64 = 0
+  /// Small requests of the last ticks. Each tick halves the count.
+  private var recentCount = 0
 
-  mutating func count(_ node: NodeID, times: Int = 1) { counts[node, default: 0] += times }
+  /// - Parameter isBulk: for a run, or a batch of a long scan.
+  mutating func count(_ node: NodeID, times: Int = 1, isBulk: Bool = false) {
+    counts[node, default: 0] += times
+    if !isBulk { recentCount += times }
+  }
+
+  mutating func tick() { recentCount /= 2 }
+
+  /// Whether small requests come at about 30 a second or more.
+  var isSteady: Bool { recentCount >= 8 }
 
   var total: Int { counts.values.reduce(0, +) }
 

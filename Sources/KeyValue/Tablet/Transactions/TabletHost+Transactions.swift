@@ -54,8 +54,8 @@ extension TabletHost {
   func tendTransactions(among tablets: [TabletID]) {
     var reports: [WaitReport] = []
     let written = tablets.reduce(0) { $0 + (replicas[$1]?.leader?.overlayBytes ?? 0) }
-    let held = replicas.values.reduce(written) { $0 + $1.raft.logByteCount + ($1.leader?.locks.memoryEstimate ?? 0) }
-    memoryShare.hold(held)
+    for id in tablets { heldBytes.set(replicas[id]?.heldByteCount ?? 0, for: id) }
+    memoryShare.hold(written + heldBytes.total)
     let isCrowded = written > environment.settings.overlayBytesMax || environment.runtime.memory.isShort
     for id in tablets {
       guard let replica = replicas[id], let leader = replica.leader else { continue }

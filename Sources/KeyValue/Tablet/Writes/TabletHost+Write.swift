@@ -15,7 +15,8 @@ extension TabletHost {
     let span = beginSpan("write", in: request.tablet, table: request.table?.id)
     defer { span?.end() }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
-    replica.origins.count(origin ?? environment.node)
+    let isRun = if case .run = request.payload { true } else { false }
+    replica.origins.count(origin ?? environment.node, isBulk: isRun)
     var (request, found): (MutateRequest, FoundRows?) = (request, nil)
     if request.searches, replica.leader?.hasMet(request) != true {
       if let refusal = await find(rowsOf: &request, &found, at: replica, in: span) { return refusal }

@@ -166,7 +166,7 @@ package final class BulkWriter: @unchecked Sendable {
     sending.append(
       Task(executorPreference: loop) {
         do throws(SQLError) {
-          return .success(try await ingester.ingest(run, into: relation, deadline: deadline))
+          return .success(try await ingester.ingestPaced(run, into: relation, deadline: deadline))
         } catch {
           return .failure(error)
         }

@@ -1,0 +1,42 @@
+import Coding
+import Keys
+
+/// What a tablet's leader is busy with. Asking another node needs `ClusterVersion.admission`.
+package struct LeaderActivity: Sendable {
+  /// Whether it resolves the intents of a large transaction, and has begun a new part in the last seconds.
+  package var resolvesIntents = false
+  /// Whether it has a steady flow of small reads and writes.
+  package var servesClients = false
+
+  package init() {}
+
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    resolvesIntents = try reader.readBool()
+    servesClients = try reader.readBool()
+  }
+
+  func encoded() -> [UInt8] {
+    var writer = ByteWriter()
+    writer.write(resolvesIntents)
+    writer.write(servesClients)
+    return writer.bytes
+  }
+}
+
+extension TabletHost {
+  /// A resolution whose current part is older than this has stalled.
+  private static var partMicrosecondsMax: UInt64 { 10_000_000 }
+
+  /// Says no to everything where this node does not lead the tablet.
+  package func activity(of tablet: TabletID) -> LeaderActivity {
+    var activity = LeaderActivity()
+    guard let replica = replicas[tablet], let leader = replica.leader else { return activity }
+    let oldest = environment.clock.latest().subtracting(microseconds: Self.partMicrosecondsMax)
+    activity.resolvesIntents = leader.resolving.values.contains {
+      $0.effect.transactionOfIntents != nil && $0.time > oldest
+    }
+    activity.servesClients = !replica.isResting && replica.origins.isSteady
+    return activity
+  }
+}
