@@ -27,6 +27,11 @@ extension GatewayTransaction {
     }
   }
 
+  package func holdSnapshot() -> (any AnyObject & Sendable)? {
+    guard !hasFixedSnapshot, let time = state.withLock({ $0.snapshot }) else { return nil }
+    return gateway.history.register(HistoryRegistry.Scan(time: time, processID: options.processID, transaction: id))
+  }
+
   package func takeSnapshot() async throws(SQLError) { _ = try await snapshot() }
 
   package func exportSnapshot() async throws(SQLError) -> HybridTime {

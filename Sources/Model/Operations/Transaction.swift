@@ -178,11 +178,15 @@ package protocol Transaction: AnyObject, Sendable {
   func commit(deadline: Deadline?) async throws(SQLError)
   /// Undoes everything and lets go of all locks. Never waits long, and never fails.
   func rollback() async
+
+  /// Keeps the history of the statement's snapshot for as long as the result lives, also under later statements.
+  func holdSnapshot() -> (any AnyObject & Sendable)?
 }
 
 extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
   package func suspendStatement() -> @Sendable () -> Void { {} }
+  package func holdSnapshot() -> (any AnyObject & Sendable)? { nil }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
   package func confirmSnapshot(of table: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
     !mayMissRows(of: table)

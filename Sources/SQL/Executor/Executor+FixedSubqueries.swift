@@ -84,7 +84,7 @@ extension Executor {
 
 extension SQLError {
   /// Whether it follows from the values that a query has met, or a function has raised it. A second attempt then gets the same.
-  var isOfValues: Bool {
+  package var isOfValues: Bool {
     let kind = state.code.prefix(2)
     // `current_setting` and `currval` raise the last two.
     return kind == "21" || kind == "22" || state == .undefinedObject || state == .objectNotInPrerequisiteState

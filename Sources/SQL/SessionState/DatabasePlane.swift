@@ -265,6 +265,7 @@ private final class DatabaseTransaction: Transaction {
   func beginStatement() { cluster.beginStatement() }
   func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { cluster.beginStatement(reading: scope) }
   func suspendStatement() -> @Sendable () -> Void { cluster.suspendStatement() }
+  func holdSnapshot() -> (any AnyObject & Sendable)? { cluster.holdSnapshot() }
   func fixSnapshot() async throws(SQLError) { try await cluster.fixSnapshot() }
   func takeSnapshot() async throws(SQLError) { try await cluster.takeSnapshot() }
   func exportSnapshot() async throws(SQLError) -> HybridTime { try await cluster.exportSnapshot() }

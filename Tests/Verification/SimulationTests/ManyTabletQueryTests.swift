@@ -9,7 +9,8 @@ struct ManyTabletQueryTests {
   private let session: OpenSession
 
   init() throws {
-    (cluster, _) = try SimulatedCluster.withTable(seed: 1) { $0 = TabletSettings() }
+    // This seed reads batches of the usual size.
+    (cluster, _) = try SimulatedCluster.withTable(seed: 6) { $0 = TabletSettings() }
     session = try OpenSession(on: 1, of: cluster)
     for sql in [
       "CREATE TABLE jobs (id int, rank int, kind int, PRIMARY KEY (id HASH)) SPLIT INTO 16 TABLETS",

@@ -35,10 +35,11 @@ extension Executor {
       return { count throws(SQLError) in
         guard let keys = try await entries(count) else { return nil }
         if exchange(&includesOthers, with: false) { return keys }
-        let passing = self.pages(
-          of: table, .points(keys.sorted(by: KeyRange.isLess)), pipeline.filter, .forward, leadingTo: table,
-          by: table.keyPositions)
-        return keys.filter(Set(try await passing(keys.count) ?? []).contains)
+        let key = table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
+        let passing = self.tableRead(
+          table, .points(keys.sorted(by: KeyRange.isLess)),
+          RowPipeline(filter: pipeline.filter, output: .rows(projection: key, limit: nil)), direction: nil)
+        return keys.filter(Set(try table.documentKeys(try await self.allRows(of: passing))).contains)
       }
     case .index(let path):
       guard let found = try await open(path, pipeline, direction: plan.direction) else { return nil }

@@ -24,7 +24,7 @@ package final class LockingCursor: Operator, @unchecked Sendable {
   private let thread: any Loop
   private var root: (any Operator)?
   private var ready: Step?
-  /// Whether its search has run to its end, so that it needs its snapshot no longer.
+  /// Whether its search has run to its end.
   package private(set) var hasKeptCandidates = false
 
   /// Opens a query, and finds its first rows without locking them.

@@ -214,13 +214,21 @@ final class Search {
       let groups = estimator.groupCount(own.order.prefix(ordered.sortedCount).map(\.value), of: rows)
       hasFewTies = 2 * groups >= rows
       var estimate = node.estimate.streamed(adding: Cost.sort(of: rows, keeping: rows / groups))
-      estimate.startup = estimate.cost(of: 1 / groups)
+      let first = ordered.sortedCount == 1 ? shareOfFirstValue(of: own.order[0], in: relation) : nil
+      estimate.startup = estimate.cost(of: first.flatMap { $0 >= goal.share ? $0 : nil } ?? 1 / groups)
       estimate = estimate.delayed(by: planning.penalty(.incrementalSort))
       node = PlanNode(.sort(keys, presortedCount: ordered.sortedCount), [node], columns: node.columns, estimate)
     }
     // Where the rows are more than expected, the sort reads all of them, and the ordered path still only the first.
     let margin = goal.share < 1 && hasFewTies ? Cost.read : 0
     return node.estimate.cost(of: own.share) <= whole.estimate.cost(of: own.share) + margin ? node : whole
+  }
+
+  /// Nil unless the key is a table's column with few values, of which no condition leaves any out.
+  private func shareOfFirstValue(of key: OrderKey, in relation: Relation) -> Double? {
+    guard case .scan(let scan) = relation.operation, scan.conditions.columnsUsed.isDisjoint(with: key.value.columnsUsed)
+    else { return nil }
+    return planning.selectivity.statistics(of: key.value)?.fraction(ofFirst: key)
   }
 
   /// Lets each tablet of a scan send only its first rows.

@@ -289,6 +289,13 @@ extension ColumnStatistics {
     return own.position == nil && other.position == nil ? Datum.compare(own, other, as: SQLType(type)) : nil
   }
 
+  /// The part of the rows that have the first value of an order; nil unless all values are listed.
+  func fraction(ofFirst key: OrderKey) -> Double? {
+    if key.nullsFirst, nullFraction > 0 { return nullFraction }
+    guard uncommonFraction < 0.01 else { return nil }
+    return common.min { (order($0.value, $1.value) ?? 0) * (key.descending ? -1 : 1) < 0 }?.fraction
+  }
+
   /// The part of the rows that have a smaller value.
   fileprivate func fraction(below value: Datum, isInclusive: Bool) -> Double? {
     var part = 0.0

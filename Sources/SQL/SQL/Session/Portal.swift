@@ -89,6 +89,10 @@ final class PortalRows {
   /// Gives the transaction the query's snapshot back. In `READ COMMITTED`, other statements take their own between two fetches.
   private var resumeQuery: (@Sendable () -> Void)?
   private var waiting: ArraySlice<Row> = []
+  /// Of a `LockingCursor`, whose locks find out what has become of each row since the query's snapshot.
+  private var history: (any AnyObject & Sendable)?
+  /// Set where such a cursor has locked its rows before their fetch: the place behind these locks.
+  private var earlyLocks: (transaction: any Transaction, mark: SavepointMark)?
   private var isWhole = false
   private var hasFailed = false
   /// Whether its query is computing rows.
@@ -109,6 +113,7 @@ final class PortalRows {
   ) {
     self.transaction = transaction
     resumeQuery = transaction?.suspendStatement()
+    if cursor is LockingCursor { history = transaction?.holdSnapshot() }
     self.cursor = cursor
     self.limits = limits
     self.tagName = tagName
@@ -117,17 +122,22 @@ final class PortalRows {
 
   /// Fetches all that is left, so that nothing that happens from now on can show in it.
   /// What `work_mem` does not hold goes to files.
-  func keepAll() async throws(SQLError) {
+  /// - Parameter defersErrors: whether the error of a row waits for the fetch of that row.
+  func keepAll(defersErrors: Bool = false) async throws(SQLError) {
     guard !isWhole, let limits else { return }
     let kept = GrowingRows("A cursor", limits)
+    var failure: SQLError?
     do throws(SQLError) {
       while let rows = try await next(.max) { try await kept.append(rows) }
     } catch {
-      hasFailed = true
-      throw error
+      hasFailed = !defersErrors || !error.isOfValues || locksAtFetch
+      if hasFailed { throw error }
+      failure = error
     }
+    if locksAtFetch, kept.count > 0, let transaction { earlyLocks = (transaction, transaction.mark()) }
     var position = 0
     cursor = AwaitedRows(rows: { () throws(SQLError) in
+      if position == kept.count, let failure { throw failure }
       guard position < kept.count else { return nil }
       let rows = try await kept.rows(from: position)
       position += rows.count
@@ -136,6 +146,7 @@ final class PortalRows {
     isWhole = true
     transaction = nil
     resumeQuery = nil
+    history = nil
   }
 
   var locksAtFetch: Bool { cursor is LockingCursor }
@@ -148,6 +159,12 @@ final class PortalRows {
 
   /// At most `count` rows; nil at the end.
   func take(_ count: Int) async throws(SQLError) -> [Row]? {
+    if let (transaction, mark) = earlyLocks, transaction.hasUndone(before: mark) {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "the cursor has lost its locks",
+        detail: "It locked its remaining rows for a change of a definition, which was rolled back.",
+        hint: "Make that change before the cursor is opened.")
+    }
     if waiting.isEmpty {
       guard let rows = try await next(count) else { return nil }
       if rows.count <= count {
@@ -165,11 +182,7 @@ final class PortalRows {
   /// - Parameter count: how many rows the client has asked for. More may come.
   private func next(_ count: Int) async throws(SQLError) -> [Row]? {
     try await runQuery { () throws(SQLError) in
-      if let locking = cursor as? LockingCursor {
-        locking.willFetch(count)
-        // The transaction no longer holds the history of the query's snapshot, and a lock finds the newest row in any case.
-        if locking.hasKeptCandidates { transaction?.beginStatement() }
-      }
+      (cursor as? LockingCursor)?.willFetch(count)
       return try await cursor.nextRows()
     }
   }

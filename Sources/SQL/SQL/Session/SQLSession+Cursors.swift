@@ -133,7 +133,11 @@ extension SQLSession {
       guard let rows = portal.rows, !rows.isFetching else { continue }
       let losesSnapshot = (portal.readsInSteps || rows.locksAtFetch) && data.options.isolation == .readCommitted
       guard writing || losesSnapshot else { continue }
-      if rows.locksAtFetch, !locking { try await rows.keepCandidates() } else { try await rows.keepAll() }
+      if rows.locksAtFetch, !locking {
+        try await rows.keepCandidates()
+      } else {
+        try await rows.keepAll(defersErrors: portal.statement.plan?.runsRoutines == false)
+      }
     }
   }
 }

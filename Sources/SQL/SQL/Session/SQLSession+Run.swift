@@ -274,8 +274,7 @@ extension SQLSession {
       let locking = plan.innermostLocking
       if let locking { try requireWritable("SELECT \(locking.strength.clause)") }
       let rows: any Operator
-      let reader = execution.statement.reader
-      let locksAtFetch = reader == .cursor || reader == .loop && plan.limit == nil
+      let locksAtFetch = execution.statement.reader == .cursor
       if !locksAtFetch, case .done(let locked) = try await send(execution) {
         transaction?.noteWrite(of: locked.returned.count)
         rows = ListedRows(locked.returned)

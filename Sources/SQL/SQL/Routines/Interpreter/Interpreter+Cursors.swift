@@ -83,11 +83,7 @@ extension Interpreter {
 
   /// Gives a loop its next batch, or its end.
   func fetchRows(of loop: RowLoop, _ session: isolated SQLSession) async throws(SQLError) {
-    if let (_, portal, count) = loop.portal {
-      // PostgreSQL fetches, and so locks, 10 rows first and then 50 at a time.
-      let lockedMax = portal.rows?.locksAtFetch != true ? count : loop.count == 0 ? 10 : 50
-      if let rows = try await portal.take(min(count, lockedMax)) { return loop.take(rows) }
-    }
+    if let (_, portal, count) = loop.portal, let rows = try await portal.take(count) { return loop.take(rows) }
     while loop.portal == nil {
       if let rows = try await loop.cursor?.nextRows() { return loop.take(rows) }
       guard let next = loop.statements.popFirst() else { break }

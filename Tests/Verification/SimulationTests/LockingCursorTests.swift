@@ -1,0 +1,36 @@
+import Simulation
+import Testing
+import Values
+
+@Suite("A cursor with FOR UPDATE")
+struct LockingCursorTests {
+  private let session: OpenSession
+  private let other: OpenSession
+
+  init() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    session = try OpenSession(on: 1, of: cluster)
+    other = try OpenSession(on: 2, of: cluster)
+    for sql in [
+      "CREATE TABLE stock (id bigint PRIMARY KEY, n bigint)", "INSERT INTO stock VALUES (1, 0), (2, 0), (3, 0)",
+      "BEGIN",
+      "DECLARE c CURSOR FOR SELECT * FROM stock ORDER BY id FOR UPDATE", "FETCH c",
+      "UPDATE stock SET n = 1 WHERE id = 1",
+    ] { try session.run(sql) }
+  }
+
+  @Test("does not skip a row that has got another key")
+  func movedRow() throws {
+    try other.run("UPDATE stock SET id = 9 WHERE id = 2")
+    let error = #expect(throws: SQLError.self) { try session.run("FETCH c") }
+    #expect(error?.state == .serializationFailure)
+  }
+
+  @Test("yields no row whose lock a rollback has freed")
+  func lostLocks() throws {
+    for sql in ["SAVEPOINT s", "CREATE TABLE notes (id int)", "ROLLBACK TO s"] { try session.run(sql) }
+    try other.run("UPDATE stock SET n = 100 WHERE id = 2")
+    let error = #expect(throws: SQLError.self) { try session.run("FETCH c") }
+    #expect(error?.state == .objectNotInPrerequisiteState)
+  }
+}
