@@ -15,7 +15,10 @@ package struct MoveLimit: Sendable {
   package func allowsCopy(
     of tablet: TabletDescriptor, to node: NodeID, among tablets: some Sequence<TabletDescriptor>
   ) -> Bool {
-    let moving = tablets.filter { $0.id != tablet.id && $0.replicas.contains(where: \.isJoining) }
+    // A tablet that needs several new replicas holds its first ones while it waits. It waits only for older tablets, or two might wait
+    // for each other.
+    let hasBegun = tablet.replicas.contains(where: \.isJoining)
+    let moving = tablets.filter { (!hasBegun || $0.id < tablet.id) && $0.replicas.contains(where: \.isJoining) }
     let fetched = moving.count { $0.replicas.contains { $0.isJoining && $0.node == node } }
     let source = sender(of: tablet)
     let sent = moving.count { sender(of: $0) == source }

@@ -26,6 +26,13 @@ struct MoveLimitTests {
     #expect(limit.allowsCopy(of: moving[0], to: NodeID(7), among: moving))
   }
 
+  @Test("go on where each tablet needs the node that the others fill")
+  func crosswise() {
+    let moving = (0..<4).map { tablet(10 + UInt8($0), on: [1 + UInt32($0)], joining: $0 < 2 ? 5 : 6) }
+    #expect(limit.allowsCopy(of: moving[0], to: NodeID(6), among: moving))
+    #expect(!limit.allowsCopy(of: moving[2], to: NodeID(5), among: moving))
+  }
+
   @Test("do not count against a lost node that was to lead their tablets")
   func lostLeader() {
     let moving = [tablet(10, on: [20, 1], joining: 5), tablet(11, on: [20, 1], joining: 6)]

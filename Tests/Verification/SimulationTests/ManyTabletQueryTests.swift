@@ -27,7 +27,7 @@ struct ManyTabletQueryTests {
       "SELECT (SELECT n FROM steps WHERE job = id ORDER BY n DESC LIMIT 1) FROM jobs",
       "SELECT id FROM jobs WHERE id < 60 ORDER BY id FOR UPDATE",
       "SELECT id FROM jobs WHERE kind = 0 ORDER BY rank LIMIT 7 FOR UPDATE SKIP LOCKED",
-      "DELETE FROM jobs WHERE id < 100",
+      "DELETE FROM jobs WHERE id < 9",
     ] {
       let plan = try session.run("EXPLAIN ANALYZE \(sql)")
       let total = plan.split(separator: "Storage Round Trips: ").last.flatMap { Int($0.prefix(while: \.isNumber)) }

@@ -81,4 +81,4 @@ SELECT count((m).id) FROM ticks t LEFT JOIN (SELECT m FROM marks m) s ON (m).id 
 WITH r AS MATERIALIZED (SELECT id FROM marks ORDER BY peer) SELECT id FROM r WHERE pg_try_advisory_xact_lock(id) LIMIT 1
 CREATE FUNCTION shifted() RETURNS bigint LANGUAGE plpgsql AS $$ DECLARE r record; total bigint := 0; BEGIN FOR r IN SELECT * FROM marks WHERE peer IS NOT NULL ORDER BY peer LOOP total := total + r.peer; IF r.peer = 300 THEN UPDATE marks SET peer = peer + 1 WHERE peer > 2900; END IF; END LOOP; RETURN total; END $$
 SELECT shifted()
-DO $$ DECLARE r record; BEGIN FOR r IN SELECT 1 / (id - 2900) FROM marks ORDER BY id LOOP BEGIN DELETE FROM marks WHERE false; EXCEPTION WHEN others THEN NULL; END; END LOOP; END $$
+DO $$ DECLARE r record; BEGIN FOR r IN SELECT 1 / (id - 2900) FROM marks ORDER BY id LOOP BEGIN DELETE FROM marks WHERE false; EXCEPTION WHEN others THEN NULL; END; END LOOP; END $$ -- fails
