@@ -20,6 +20,12 @@ final class AdmissionGate: @unchecked Sendable {
   private var releasedCount = 0
   /// Since when rounds have followed each other without a pause.
   private var unpausedSince: UInt64 = 0
+  private(set) var roundCount = 0
+  /// Positive while a database without waiting work has used the loop lately.
+  private var briefRoundsLeft = 0
+
+  /// So many brief rounds do the work of an ordinary one.
+  static let briefRoundsPerRound = 8
 
   /// Long rounds make large batches, and short ones keep other databases from waiting.
   private static let roundNanoseconds: UInt64 = 20_000_000
@@ -42,6 +48,12 @@ final class AdmissionGate: @unchecked Sendable {
     guard lastUser != database else { return }
     if lastUser != nil { sharedRoundsLeft = Self.sharedRoundCount }
     lastUser = database
+  }
+
+  /// Work has begun without a wait. Where only other databases wait, the next rounds are brief: it will need the loop again.
+  func noteDirectStart(of kind: AdmissionQueue.Kind) {
+    guard isBusy, sharedRoundsLeft > 0, !listed.contains(where: { $0.kind == kind }) else { return }
+    briefRoundsLeft = Self.sharedRoundCount
   }
 
   /// Whether a queue may renew its credit without a round: no work waits, and the loop lags by less than a round.
@@ -79,27 +91,31 @@ final class AdmissionGate: @unchecked Sendable {
     for queue in listed { queue.restingRounds = max(0, queue.restingRounds - skipped - 1) }
     let weight = listed.reduce(0) { $0 + $1.weight }
     let length = takeRoundLength()
+    let divisor = briefRoundsLeft > 0 ? Self.briefRoundsPerRound : 1
+    briefRoundsLeft = max(0, briefRoundsLeft - 1)
+    roundCount += 1
     unmeasuredQueueCount = due.count
     releasedCount = 0
     for queue in due {
       let part = length * queue.weight / weight
-      loop.execute { self.serve(queue, for: part) }
+      loop.execute { self.serve(queue, for: part, dividedBy: divisor) }
     }
   }
 
-  private func serve(_ queue: AdmissionQueue, for partNanoseconds: UInt64) {
+  private func serve(_ queue: AdmissionQueue, for partNanoseconds: UInt64, dividedBy divisor: Int) {
     let stopwatch = JobStopwatch(startingOn: loop, clock: clock)
-    let count = queue.release()
+    let count = queue.release(dividedBy: divisor)
     releasedCount += count
     stopwatch.stop { [self] nanoseconds in
-      if count > 0 { queue.learn(count: count, took: nanoseconds, of: partNanoseconds) }
+      if count > 0 { queue.learn(count: count, took: nanoseconds, of: partNanoseconds, dividedBy: divisor) }
       unmeasuredQueueCount -= 1
       if unmeasuredQueueCount == 0 { endRound() }
     }
   }
 
   private func endRound() {
-    if releasedCount > 0, clock.monotonicNanoseconds() - unpausedSince < Self.unpausedNanoseconds {
+    if releasedCount > 0, briefRoundsLeft == 0, clock.monotonicNanoseconds() - unpausedSince < Self.unpausedNanoseconds
+    {
       return beginRound()
     }
     loop.schedule(after: releasedCount > 0 ? Self.pauseNanoseconds : Self.longPauseNanoseconds) { self.beginRounds() }

@@ -51,6 +51,8 @@ package final class AdmissionQueue: @unchecked Sendable {
   /// The credit that a round gives.
   private var allowance = AdmissionQueue.firstAllowance
   private var credit = AdmissionQueue.firstAllowance
+  /// The gate's count of rounds when the credit was last renewed.
+  private var creditRound = 0
 
   private static let firstAllowance = 16
   /// Bounds the work that begins at once when cheap statements are followed by costly ones.
@@ -73,10 +75,14 @@ package final class AdmissionQueue: @unchecked Sendable {
     guard continuing.isEmpty else { return false }
     if rank == .new, !new.isEmpty || holdsNewWork { return false }
     if case .background = kind, gate.isBusy { return false }
-    // The jobs in the loop's queue may be statements whose cost is still to come.
-    if credit <= 0, gate.keepsUp() { credit = allowance - gate.loop.queuedJobCount }
+    if credit <= 0, isBelowItsPart || gate.keepsUp() {
+      // The jobs in the loop's queue may be statements whose cost is still to come.
+      credit = allowance - gate.loop.queuedJobCount
+      creditRound = gate.roundCount
+    }
     guard credit > 0 else { return false }
     credit -= 1
+    gate.noteDirectStart(of: kind)
     return true
   }
 
@@ -112,6 +118,11 @@ package final class AdmissionQueue: @unchecked Sendable {
   /// Also for admitted work that finds a later queue full.
   package func countRefusal() { account?.refused.add(1, ordering: .relaxed) }
 
+  /// Whether the rounds since its last credit would have given it another one.
+  private var isBelowItsPart: Bool {
+    gate.roundCount - creditRound >= AdmissionGate.briefRoundsPerRound + restingRounds
+  }
+
   private var holdsNewWork: Bool { account?.crowdsThreads ?? false }
 
   private func noteUse() { if case .foreground(let database) = kind { gate.noteUse(by: database) } }
@@ -135,19 +146,22 @@ package final class AdmissionQueue: @unchecked Sendable {
   var restingRoundsMin: Int { kind == .background ? 7 : 0 }
 
   /// Renews the credit, and spends it on the waiters.
+  /// - Parameter divisor: above 1 for a brief round, which spends only that fraction.
   /// - Returns: how many have begun.
-  func release() -> Int {
+  func release(dividedBy divisor: Int) -> Int {
     noteUse()
+    let countMax = max(1, allowance / divisor)
     var count = 0
-    while count < allowance, let waiter = continuing.popFirst() {
+    while count < countMax, let waiter = continuing.popFirst() {
       if begin(waiter) { count += 1 }
     }
     // One at least, or busy transactions could keep new ones out for ever.
-    let end = holdsNewWork ? count : max(allowance, count + 1)
+    let end = holdsNewWork ? count : max(countMax, count + 1)
     while count < end, let waiter = new.popFirst() {
       if begin(waiter) { count += 1 }
     }
     credit = allowance - count
+    creditRound = gate.roundCount
     return count
   }
 
@@ -158,11 +172,11 @@ package final class AdmissionQueue: @unchecked Sendable {
   }
 
   /// Sets the allowance to what fits into the queue's part of a round. A queue that has overrun its part rests for as long.
-  func learn(count: Int, took nanoseconds: UInt64, of partNanoseconds: UInt64) {
+  func learn(count: Int, took nanoseconds: UInt64, of partNanoseconds: UInt64, dividedBy divisor: Int) {
     let fitting = Int(clamping: UInt64(count) * partNanoseconds / max(1, nanoseconds))
     allowance = max(kind == .refusals ? Self.firstAllowance : 1, min(fitting, 4 * allowance, Self.allowanceMax))
     credit = min(credit, allowance)
-    let overrun = Int(clamping: nanoseconds / max(1, partNanoseconds)) - 1
+    let overrun = Int(clamping: nanoseconds / max(1, partNanoseconds / UInt64(divisor))) - 1
     restingRounds = max(
       restingRoundsMin, min(overrun, kind == .refusals ? Self.restingRoundsOfRefusals : Self.restingRoundsMax))
   }

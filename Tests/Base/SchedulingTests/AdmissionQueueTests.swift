@@ -110,6 +110,26 @@ struct AdmissionQueueTests {
     #expect((25...35).contains(costly))
   }
 
+  @Test("let a database with little work pass another one's flood, which pauses after each statement")
+  func besideFlood() {
+    bench.run { scheduler, loop in
+      let flood = scheduler.queue(of: .sql(database: "reports"), on: loop)
+      for number in 0..<1_000 {
+        flood.enqueue(.new) { _ in
+          bench.note("flood", spending: 500)
+          guard number % 20 == 19 else { return }
+          // A timer stands for a socket: both wait for a pause.
+          loop.schedule(after: 50_000) {
+            if scheduler.queue(of: shop, on: loop).admitsAtOnce(.new) { bench.note("small") }
+          }
+        }
+      }
+    }
+    let gaps = bench.notes.split(separator: "small", omittingEmptySubsequences: false).map(\.count)
+    #expect(gaps.count == 51)
+    #expect(gaps.dropFirst(5).dropLast().allSatisfy { $0 == 20 }, "\(gaps)")
+  }
+
   /// Has statements arrive together, again and again. Each is noted as "at once" or "waited".
   /// - Parameter isDeferred: whether a statement's cost lies in a later job.
   private func serve(bursts: Int, of count: Int, microseconds: UInt64, isDeferred: Bool) {
