@@ -286,15 +286,22 @@ extension BackupService {
             job.did(count)
             await job.pace(byteCount, since: start, bytesPerSecond: task.order.bytesPerSecond)
           }
-          guard let file, let first = file.ranges.first, let last = file.ranges.last else { continue }
+          let fileRanges = file.flatMap(\.ranges)
+          guard let isWhole = file.first?.isWhole, let first = fileRanges.first, let last = fileRanges.last else {
+            continue
+          }
           // This one was read while the one before was written.
           if let written = try await writing.next() { files.append(written) }
-          let covered = file.isWhole ? file.ranges.merged : [KeyRange(lower: first.lower, upper: last.upper)]
+          let covered = isWhole ? fileRanges.merged : [KeyRange(lower: first.lower, upper: last.upper)]
           let part = "\(task.number).\(files.count)"
           writing.addTask {
             try await job.perform {
-              try repository.put(
-                file.bytes, of: task.name, part: part, at: task.location, ranges: covered, isWhole: file.isWhole)
+              // Not on the event loop, which the copy would hold up for milliseconds.
+              var bytes: [UInt8] = []
+              bytes.reserveCapacity(file.reduce(0) { $0 + $1.bytes.count })
+              for batch in file { bytes += batch.bytes }
+              return try repository.put(
+                bytes, of: task.name, part: part, at: task.location, ranges: covered, isWhole: isWhole)
             }
           }
         }
@@ -308,22 +315,21 @@ extension BackupService {
     }
   }
 
-  /// Reads the content of one file, and takes it off the ranges.
+  /// Reads the batches of one file, and takes them off the ranges.
   /// - Parameter next: a batch that did not fit into the file before.
   private func fill(
     _ next: inout Gateway.Exported?, from ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime,
     didRead: (Int) async -> Void
-  ) async throws -> Gateway.Exported? {
-    var file = next.take()
-    while !ranges.isEmpty, next == nil, file?.bytes.count ?? 0 < settings.fileBytes {
+  ) async throws -> [Gateway.Exported] {
+    var file = next.take().map { [$0] } ?? []
+    var byteCount = file.first?.bytes.count ?? 0
+    while !ranges.isEmpty, next == nil, byteCount < settings.fileBytes {
       await node.scheduler.awaitBackgroundTurn()
       let batch = try await gateway.export(firstOf: &ranges, since: since, at: time)
       if batch.bytes.isEmpty, !batch.isWhole { continue }
-      if file == nil {
-        file = batch
-      } else if file?.isWhole == batch.isWhole {
-        file?.ranges += batch.ranges
-        file?.bytes += batch.bytes
+      if file.isEmpty || file[0].isWhole == batch.isWhole {
+        file.append(batch)
+        byteCount += batch.bytes.count
       } else {
         next = batch
       }

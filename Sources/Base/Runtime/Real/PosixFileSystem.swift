@@ -80,7 +80,12 @@ package struct PosixFileSystem: FileSystem {
     do throws(FileError) {
       let file = try PosixFile(opening: aside, flags: O_WRONLY | O_CREAT | O_TRUNC)
       var written = 0
-      try file.write(bytes, written: &written)
+      // One sync of a large file would hold up the syncs of the log.
+      let pieceBytes = 512 << 10
+      for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
+        if start > 0 { try file.syncData() }
+        try file.write(Array(bytes[start...].prefix(pieceBytes)), at: UInt64(start), written: &written)
+      }
       try file.syncAll()
     } catch {
       unlink(aside)
