@@ -109,19 +109,31 @@ extension BackupService {
 
   /// - Returns: the tablets of which the node has made its replica.
   private func link(_ requests: [LinkRequest], at member: NodeID) async -> [TabletID] {
-    var (made, unfit): ([TabletID], Set<TabletID>) = ([], [])
-    for request in requests where !unfit.contains(request.source) {
-      let isMade: Bool
-      if member == node.configuration.node {
-        isMade = await node.tablets.link(request)
-      } else {
-        let answer = try? await node.transport.call(
-          NodeService.link.rawValue, request.encoded(), to: member, timeoutNanoseconds: 10_000_000_000)
-        guard let answer else { break }
-        isMade = answer == [1]
+    var made: [TabletID] = []
+    var rest = requests[...]
+    while !rest.isEmpty {
+      let begun = Array(rest.prefix(Self.linksAtOnce))
+      rest.removeFirst(begun.count)
+      let answers = await begun.mapConcurrently { await self.link($0, at: member) }
+      for (request, isMade) in zip(begun, answers) {
+        switch isMade {
+        case true?: made.append(request.tablet)
+        case false?: rest.removeAll { $0.source == request.source }
+        case nil: rest.removeAll()
+        }
       }
-      if isMade { made.append(request.tablet) } else { unfit.insert(request.source) }
     }
     return made
+  }
+
+  /// A link mostly waits for syncs, so several overlap well.
+  private static var linksAtOnce: Int { 4 }
+
+  /// - Returns: whether the node has made its replica; nil where it does not answer.
+  private func link(_ request: LinkRequest, at member: NodeID) async -> Bool? {
+    if member == node.configuration.node { return await node.tablets.link(request) }
+    let answer = try? await node.transport.call(
+      NodeService.link.rawValue, request.encoded(), to: member, timeoutNanoseconds: 10_000_000_000)
+    return answer.map { $0 == [1] }
   }
 }

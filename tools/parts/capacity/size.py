@@ -13,6 +13,7 @@ from parts.workloads import shop, ycsb
 
 TABLETS_OF_TABLE = 100
 REST_SECONDS = 40
+IDLE_SHARE = 0.1
 
 
 @dataclass
@@ -29,6 +30,14 @@ class Cluster:
     def cpu_seconds(self, node: int) -> float:
         fields = Path(f"/proc/{self.process(node)}/stat").read_text().rsplit(") ", 1)[1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def settle(self) -> None:
+        """Waits until the nodes have done what a load left to the background, for two minutes at most."""
+        for _ in range(120):
+            before = sum(map(self.cpu_seconds, (1, 2, 3)))
+            time.sleep(1)
+            if sum(map(self.cpu_seconds, (1, 2, 3))) - before < IDLE_SHARE:
+                return
 
     def table_files(self) -> dict[int, int]:
         """Sizes by inode, so that linked files count once."""
@@ -68,6 +77,7 @@ def beyond_caches(cluster: Cluster, reference: Database, rows: int, seconds: int
     apus = Database(cluster.port)
     for database in (apus, reference):
         database.run(*ycsb.load(rows))
+    cluster.settle()
     for name, scripts in ycsb.workloads(rows).items():
         before = sum(cluster.figure(node, "io", "rchar") for node in (1, 2, 3))
         rate = apus.rate(scripts, 16, seconds)
@@ -87,6 +97,7 @@ def branch(cluster: Cluster, scale: int) -> None:
     Database(cluster.port, name).run(shop.SCHEMA, shop.rows(scale))
     # The first branch also flushes the origin's rows.
     owner.run(f"CREATE DATABASE {name}_first TEMPLATE {name}")
+    cluster.settle()
     before = cluster.table_files()
     began = time.monotonic()
     owner.run(f"CREATE DATABASE {name}_second TEMPLATE {name}")

@@ -1,6 +1,6 @@
 import Runtime
 
-/// The threads on which a host opens its stores at a start. Each opening waits for several syncs, so they overlap well even on
+/// The threads on which a host opens its stores at a start, and links new ones. Each opening waits for several syncs, so they overlap well even on
 /// few cores. The threads end with the last opening. Used on the host's loop only.
 struct StoreOpeners {
   private static let threadsMax = 8

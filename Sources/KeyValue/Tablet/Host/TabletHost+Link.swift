@@ -85,7 +85,9 @@ extension TabletHost {
     do {
       guard let store = await source.awaitRows(for: request) else { return false }
       let erased = await source.erasureRecord(forLinkTo: request.source, around: request.link.range.lower)
-      try await work(on: flusher) {
+      let opener = openers.take(from: environment.runtime.blocking)
+      defer { openers.release() }
+      try await work(on: opener) {
         try files.createDirectory(links)
         try files.syncDirectory(data)
         try files.replace("\(links)/\(tablet.id.rawValue)", with: [])
@@ -94,8 +96,8 @@ extension TabletHost {
         try engine.makeStore(at: path, linkedTo: store, by: request.link)
       }
       // The source may have collected history or given the keys away before its files were linked.
-      guard await source.store(for: request) === store else { return false }
-      try await work(on: flusher) {
+      guard await source.store(for: request) === store, !isStopped else { return false }
+      try await work(on: opener) {
         let new = try engine.openStore(at: path, options: StoreOptions())
         defer { new.close() }
         var batch = erased
