@@ -92,7 +92,8 @@ extension ByteReader {
   }
 
   @inline(__always) private mutating func skipCountedBytes() throws(CodingError) -> Range<Int> {
-    let count = try readCount()
+    let count = try readEntryCount()
+    guard count <= remaining else { throw .malformed(what: "count") }
     position += count
     return position - count..<position
   }

@@ -90,7 +90,7 @@ package struct PackedIntents: Hashable, Sendable {
     let fate: RowFate
 
     @inline(__always) init(from reader: inout ByteReader) throws(CodingError) {
-      statement = try reader.readVarint32()
+      statement = UInt32(try reader.readEntryCount())
       guard let strength = RowLockStrength(rawValue: try reader.readByte()) else {
         throw .malformed(what: "lock strength of an intent")
       }

@@ -78,8 +78,12 @@ package struct SortedRun: Hashable, Sendable {
 
     package var row: ArraySlice<UInt8> { reader.bytes[rowStart..<reader.position] }
 
-    @inline(__always) fileprivate func copyRow(to row: inout [UInt8]) {
-      reader.withBytes(rowStart..<reader.position) { row.replace(after: 0, with: $0) }
+    @inline(__always) fileprivate func put(into batch: inout WriteBatch, at time: HybridTime) {
+      let bytes = reader.bytes
+      let all = bytes.span
+      batch.putVersion(
+        .regular, of: key.span, time: time, writeID: 0, row: all.extracting(rowStart..<reader.position),
+        isDeletion: false, fate: .kept)
     }
 
     /// - Returns: false at the end. The bytes of a run are checked when it is decoded.
@@ -148,10 +152,6 @@ extension WriteBatch {
   package mutating func put(_ run: SortedRun, at time: HybridTime) {
     reserve(count: run.count, byteCount: run.byteCount + run.count * (run.lastKey.count + VersionedKey.suffixByteCount))
     var entries = SortedRun.Entries(of: run)
-    var row: [UInt8] = []
-    while entries.next() {
-      entries.copyRow(to: &row)
-      putVersion(.regular, of: entries.key, time: time, writeID: 0, row: row)
-    }
+    while entries.next() { entries.put(into: &self, at: time) }
   }
 }

@@ -96,13 +96,14 @@ extension TabletReplica {
         last = entry.position
         continue
       }
-      let command = try LogCommand(decoding: bytes)
+      let command =
+        if let dueRuns, dueRuns.position == entry.position { dueRuns.command } else { try LogCommand(decoding: bytes) }
       if command.writes.contains(where: { $0.effect.resolvesIntents(ofOneOf: changed) }) { break }
       let filed = filedRuns(of: command)
       if !filed.isEmpty {
         if last != nil { break }
         guard dueRuns?.position == entry.position, dueRuns?.isDone == true else {
-          dueRuns = DueRuns(position: entry.position, runs: filed)
+          dueRuns = DueRuns(position: entry.position, command: command)
           return nil
         }
         dueRuns = nil

@@ -8,7 +8,8 @@ import Storage
 /// The runs of the next entry of the log, which go into the store as files before the entry is applied.
 struct DueRuns {
   var position: LogPosition
-  var runs: [(run: SortedRun, time: HybridTime)]
+  /// Kept, since decoding checks every key of a run.
+  var command: LogCommand
   var isRunning = false
   var isDone = false
 }
@@ -35,7 +36,7 @@ extension TabletHost {
     let faults = environment.runtime.faults
     let isRefused = faults.perturb("a store has no room for a run")
     let pause = faults.perturb("a replica pauses between a run and its entry") ? environment.runtime.random.next() : 0
-    flusher.submit(on: loop) { [runs = due.runs] in
+    flusher.submit(on: loop) { [runs = replica.filedRuns(of: due.command)] in
       if isRefused { throw StorageError.noSpace("on purpose") }
       for (run, time) in runs {
         // The file is there already where the entry is applied again after a crash.

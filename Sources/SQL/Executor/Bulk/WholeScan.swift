@@ -34,17 +34,29 @@ package struct WholeScan {
   package mutating func next(_ body: (Row) throws(SQLError) -> Void) async throws(SQLError) -> Int? {
     try await Pace.breathe()
     if blocks == nil, rest.isEmpty { return nil }
-    guard let rows = try await nextBlock()?.rows(types: positions.map { table.columns[$0].type.kind }) else {
-      return nil
-    }
-    if rows.isEmpty { return 0 }
+    guard let block = try await nextBlock() else { return nil }
+    if block.count == 0 { return 0 }
+    let types = positions.map { table.columns[$0].type.kind }
     var row = Row(repeating: .null, count: table.columns.count)
-    for values in rows {
-      for place in positions.indices { row[positions[place]] = values[place] }
-      try body(row)
+    switch block {
+    case .rows(let rows):
+      for values in rows {
+        for place in positions.indices { row[positions[place]] = values[place] }
+        try body(row)
+      }
+    case .columns(let batches):
+      for batch in batches {
+        var columns = zip(batch.columns, types).map { column, type in
+          (0..<batch.count).map { column?.datum($0, as: type) ?? .null }
+        }
+        for number in 0..<batch.count {
+          for place in positions.indices { row[positions[place]] = exchange(&columns[place][number], with: .null) }
+          try body(row)
+        }
+      }
     }
     rest.lower = KeyRange.successor(ofPrefix: try table.documentKey(for: row)) ?? rest.upper
-    return rows.count
+    return block.count
   }
 
   /// Goes on behind the last row where another statement gives the table a new version, as the build of another index does.
