@@ -503,7 +503,7 @@ package final class NodeCore: Sendable {
     stopped.withLock { $0 = true }
     folder.stop()
     keyRotation?.stop()
-    for host in tablets.hosts { await host.flushAll() }
+    for host in tablets.hosts { await host.flushLargest() }
     for host in tablets.hosts { await host.handOverAll() }
     for host in tablets.hosts { await host.stop() }
     compactor.stop()

@@ -84,6 +84,7 @@ package final class Router: Sendable {
     var backoff = settings.backoffNanoseconds
     var lastReason = "no replica answered"
     var full: Set<NodeID> = []
+    var hasSkippedNode = false
     var lastRefusal: (error: SQLError, time: UInt64)?
     while true {
       if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
@@ -149,6 +150,8 @@ package final class Router: Sendable {
       case .lost(let ran, let reason):
         mayHaveRun = mayHaveRun || ran
         lastReason = reason
+        // One node that is down costs no pause: the tablet may already have another leader.
+        wait = exchange(&hasSkippedNode, with: true) || ran
         target = member(after: node, of: tablet, members)
       }
       if waitsForLock() { giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds) }

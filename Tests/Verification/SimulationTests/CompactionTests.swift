@@ -74,7 +74,7 @@ struct CompactionTests {
     if restarts {
       cluster.advance(seconds: 1)
       for node in cluster.members {
-        try cluster.run(on: node) { core in for host in core.tablets.hosts { await host.flushAll() } }
+        try cluster.run(on: node) { core in for host in core.tablets.hosts { await host.flushLargest() } }
         cluster.crash(node, .kill)
       }
       try cluster.startAll()

@@ -42,7 +42,7 @@ struct PreparedReadTests {
     cluster.fillDisk(of: 1, leaving: nil)
     try cluster.run(on: 1) { core in
       // The flush finds no room, and then neither do writes.
-      for host in core.tablets.hosts { await host.flushAll() }
+      for host in core.tablets.hosts { await host.flushLargest() }
       core.runtime.loops[0].spawn { await staged.commit() }
       await core.runtime.loops[0].sleep(nanoseconds: 100_000_000)
       for time in [nil, staged.time, core.clock.now()] {

@@ -1,8 +1,10 @@
+import Keys
 import Node
 import Runtime
 import Simulation
 import Tablet
 import Testing
+import Values
 
 @Suite("A group that rests")
 struct RestTests {
@@ -80,6 +82,22 @@ struct RestTests {
     cluster.crash(3, .kill)
     try session.run("SET statement_timeout = '10s'")
     #expect(try session.run(tables.map { "TABLE \($0)" }.joined(separator: " UNION ALL ")) == "")
+  }
+
+  @Test("answers its first read after one round, and none without a majority", arguments: [false, true])
+  func firstRead(isCutOff: Bool) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 3) { $0.restTicks = 10 }
+    cluster.advance(seconds: 10)
+    let leader = try cluster.leaderOfTable()
+    for other in cluster.members where isCutOff && other != leader { cluster.world.network.cutBoth(leader, other) }
+    let isServed = try cluster.run(on: leader) { core in
+      let tablet = try PairTable("t", at: core).tablets[0]
+      // The leader's old horizon covers this time.
+      let time = core.clock.now().subtracting(microseconds: 10_000_000)
+      let request = ExportRequest(tablet: tablet, ranges: [], since: nil, time: time)
+      return if case .done = await core.tablets.host(of: tablet).export(request) { true } else { false }
+    }
+    #expect(isServed == !isCutOff)
   }
 
   @Test("does so early where many are awake", arguments: [false, true])

@@ -14,7 +14,7 @@ import Synchronization
   private let closed = Atomic(false)
 
   init(open directory: String, options: OpaquePointer) throws(StorageError) {
-    let opened = try StorageError.check { unsafe rocksdb_open(options, directory, $0) }
+    let opened = try StorageError.check { unsafe apus_rocksdb_open(options, directory, $0) }
     guard let opened = unsafe opened else { throw .failed("open returned neither a database nor an error") }
     unsafe pointer = opened
     self.directory = directory

@@ -78,6 +78,10 @@ package actor TabletHost {
   var isSeekingMerge = false
   var load = HostLoad()
   var erasure = HostErasure()
+  /// Replicas that were tended since the last search for splits. No other one has grown.
+  private var splitCandidates: Set<TabletID> = []
+  /// Replicas that were tended since the last search for preferred leaders, and the leaders that were not preferred then.
+  private var preferenceCandidates: Set<TabletID> = []
 
   package init(environment: TabletEnvironment, name: String) {
     self.environment = environment
@@ -149,7 +153,9 @@ package actor TabletHost {
     if ticksToFlush <= 0 {
       rota.advance(replicaCount: replicas.count, catalogVersion: environment.catalog.current.version)
     }
-    let tended = tendedTablets
+    let tended = ticksToFlush <= 0 || !rota.isCrowded ? tendedTablets : turns.ticking.sorted()
+    splitCandidates.formUnion(tended)
+    preferenceCandidates.formUnion(tended)
     turns.ticking = turns.ticking.filter { replicas[$0]?.needsEachTick == true }
     rest.awakeCount = tended.count { replicas[$0]?.isResting == false }
     rest.followersWakeLeaders = environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs
@@ -181,8 +187,9 @@ package actor TabletHost {
     }
     tendSplits(among: tended)
     if ticks % UInt64(environment.settings.splitTicks) == 0 {
-      trimStores()
-      seekSplits()
+      let candidates = exchange(&splitCandidates, with: []).sorted()
+      if candidates.contains(where: { replicas[$0]?.boundsToTrimTo != nil }) { trimStores() }
+      seekSplits(among: candidates)
     }
   }
 
@@ -211,7 +218,8 @@ package actor TabletHost {
     var begun = 0
     // A leader stays while a follower gets its checkpoint or its backlog: the next one might have to send a checkpoint.
     let copied = backlogs.tabletsInUse.union(checkpoints.filter { $0.value.lastRead != nil }.keys.map(\.tablet))
-    for id in replicas.keys.sorted() where begun < environment.settings.transfersAtOnce && !copied.contains(id) {
+    preferenceCandidates = preferenceCandidates.filter { replicas[$0]?.leader?.preferred.isEmpty == false }
+    for id in preferenceCandidates.sorted() where begun < environment.settings.transfersAtOnce && !copied.contains(id) {
       if replicas[id]?.leader?.preferLeader() == true { begun += 1 }
     }
   }

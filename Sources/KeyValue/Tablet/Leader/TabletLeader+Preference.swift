@@ -7,7 +7,7 @@ import Schema
 extension TabletLeader {
   /// Those that should lead instead of this one while they are well: the replica that the catalog names first, then others at
   /// places that the tablet's rule prefers to this one's, or the deputies that rank before this one.
-  private var preferred: [ReplicaID] {
+  var preferred: [ReplicaID] {
     let catalog = environment.catalog.current
     let current = catalog.tablets[id] ?? tablet.descriptor
     let replicas = current.replicas

@@ -18,7 +18,9 @@ extension TabletLeader {
     }
     let wish = ReadWaiter(
       time: time, selection: selection, transaction: transaction, deadline: now + 1_000_000_000, token: token)
-    if let safe = servedTime(of: wish) { return turns.answer(token, .readTime(.done(safe))) }
+    if tablet.obstacle(Void.self) == nil, let safe = servedTime(of: wish) {
+      return turns.answer(token, .readTime(.done(safe)))
+    }
     probe("read waits until its time is safe")
     askForHorizon(above: time)
     // Fails soon rather than hang where the lease is lost: the gateway asks again.

@@ -9,6 +9,7 @@ import WriteAheadLog
 extension TabletHost {
   /// What a resting replica may keep in its memtable on a host with many replicas.
   private static var restingBytesMax: Int { 32 << 10 }
+  private static var lastFlushesMax: Int { 256 }
 
   /// Flushes what has grown too large, or what keeps old log segments alive.
   func flushWhatIsDue(among tablets: [TabletID]) {
@@ -93,9 +94,11 @@ extension TabletHost {
     if case StorageError.noSpace = error { true } else { (error as? FileError)?.isOutOfSpace ?? false }
   }
 
-  /// Flushes everything, so that the next start has little to replay.
-  package func flushAll() async {
-    for id in replicas.keys.sorted() {
+  /// Flushes the stores that have the most in memory, so that the next start has little to replay. A flush takes several syncs however
+  /// small it is, so thousands of them would hold up a stop for longer than their replay holds up the start.
+  package func flushLargest() async {
+    let sizes = replicas.mapValues { ($0.store?.memtableBytes ?? 0) + $0.unflushedRunBytes }
+    for (id, _) in sizes.sorted(by: { ($1.value, $0.key) < ($0.value, $1.key) }).prefix(Self.lastFlushesMax) {
       if let replica = replicas[id] { _ = await flushAndWait(replica) }
     }
   }

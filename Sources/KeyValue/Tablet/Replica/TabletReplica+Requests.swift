@@ -26,7 +26,7 @@ extension TabletReplica {
   package func beginRead(
     at time: HybridTime?, of selection: KeySelection, for transaction: TransactionID?, token: RequestToken
   ) {
-    if let refusal = refusal(HybridTime.self) { return turns.answer(token, .readTime(refusal)) }
+    if let refusal = refusal(HybridTime.self), !expectsLease { return turns.answer(token, .readTime(refusal)) }
     leader?.beginRead(at: time, of: selection, for: transaction, token: token)
   }
 

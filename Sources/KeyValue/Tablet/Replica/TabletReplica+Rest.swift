@@ -23,6 +23,13 @@ extension TabletReplica {
     turns.mark(self)
   }
 
+  /// Whether this leader has no lease, and had one at its last tick. That is so after a rest, until the first round is answered.
+  var expectsLease: Bool {
+    guard let leader, leader.ticksWithoutLease == 0, leader.handOver == nil, !raft.isTransferring, !refusesWrites
+    else { return false }
+    return raft.standing(now: now)?.hasLease == false
+  }
+
   /// A follower rests with its leader, and any message of a replica that is awake wakes the receiver.
   func heard(from sender: ReplicaID, whichRests rests: Bool) {
     if rests, sender == raft.leader {

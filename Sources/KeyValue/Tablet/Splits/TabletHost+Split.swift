@@ -215,18 +215,18 @@ extension TabletHost {
   // MARK: What has grown
 
   /// Has the catalog plan a cut for tablets that are led here and have grown, or that an operator wants cut somewhere.
-  func seekSplits() {
+  func seekSplits(among tablets: [TabletID]) {
     let catalog = environment.catalog.current
     guard !isSeekingSplits, !isDiskFull else { return }
-    let grown = replicas.values.filter { replica in
-      guard let tablet = catalog.tablets[replica.id], catalog.isCurrent(tablet), replica.leads,
+    let grown = tablets.filter { id in
+      guard let replica = replicas[id], replica.leads, let tablet = catalog.tablets[id], catalog.isCurrent(tablet),
         let store = replica.store, let bytesMin = splitBytes(of: tablet)
       else { return false }
       if store.approximateSize >= bytesMin { return true }
       // Only what is on the disk can be measured, and cut.
       if store.approximateSize + store.memtableBytes >= bytesMin { flush(replica) }
       return false
-    }.map(\.id).sorted()
+    }
     if grown.isEmpty { return }
     isSeekingSplits = true
     loop.spawn { await self.planSplits(of: grown) }

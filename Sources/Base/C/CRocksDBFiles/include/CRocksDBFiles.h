@@ -15,6 +15,9 @@ struct rocksdb_options_t;
 struct rocksdb_readoptions_t;
 struct rocksdb_t;
 
+/// As `rocksdb_open`, but the timed waits of threads that it starts may end two seconds late. Start the background threads before.
+struct rocksdb_t *apus_rocksdb_open(const struct rocksdb_options_t *options, const char *directory, char **error);
+
 /// Has each new table file record the hybrid time of its newest version.
 void apus_rocksdb_options_record_times(struct rocksdb_options_t *options);
 
