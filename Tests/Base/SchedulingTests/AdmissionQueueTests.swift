@@ -46,7 +46,8 @@ struct AdmissionQueueTests {
       bench.note("same \(queue.admitsAtOnce(.new))")
       bench.note("other \(scheduler.queue(of: .redis(database: 0), on: loop).admitsAtOnce(.new))")
     }
-    #expect(bench.notes == ["same false", "other true", "open admitted", "a admitted", "b admitted", "c refused"])
+    // The other database makes the rounds brief, so the first one has no room for "b".
+    #expect(bench.notes == ["same false", "other true", "open admitted", "a admitted", "c refused", "b admitted"])
     #expect(scheduler.counts[shop]?.refused == 1)
     #expect(scheduler.counts[shop]?.waiting == 0)
   }
