@@ -213,13 +213,18 @@ struct LogCatalog: Sendable {
 
   /// The groups with entries in a segment that are not released yet, in the order of their numbers.
   func pinning(_ segment: Segment) -> [UInt64] {
-    segment.lastIndexes.filter { number, last in last > (groups[number]?.released ?? 0) }.keys.sorted()
+    segment.lastIndexes.filter { !isReleased($0.key, through: $0.value) }.keys.sorted()
   }
+
+  private func isReleased(_ number: UInt64, through index: UInt64) -> Bool { index <= groups[number]?.released ?? 0 }
 
   /// Forgets the oldest segment, unless it is pinned or the one being written.
   /// - Returns: its number.
   mutating func dropOldestSegment() -> UInt64? {
-    guard segments.count > 1, pinning(segments[0]).isEmpty else { return nil }
+    // Each write asks, so the search ends at the first group that pins.
+    guard segments.count > 1, segments[0].lastIndexes.allSatisfy({ isReleased($0.key, through: $0.value) }) else {
+      return nil
+    }
     let segment = segments.removeFirst()
     for number in segment.lastIndexes.keys {
       while let run = groups[number]?.runs.first, run.segment == segment.number {

@@ -34,9 +34,8 @@ extension TabletHost {
       if unflushedBytes.total > environment.settings.memtableBytesMax || isWasteful { flush(largest) }
     }
     // Old log segments live as long as a store has not flushed what they hold.
-    let pinned = environment.log.pinned
-    if pinned.segments > environment.settings.logSegmentsMax + (isSplitting ? 1 : 0) {
-      for group in pinned.groups {
+    if environment.log.metrics.segments > environment.settings.logSegmentsMax + (isSplitting ? 1 : 0) {
+      for group in environment.log.pinned.groups {
         if let replica = replicas[TabletID(group)] { flush(replica) }
       }
     }
