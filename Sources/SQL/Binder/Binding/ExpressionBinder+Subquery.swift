@@ -74,15 +74,12 @@ extension ExpressionBinder {
     return .placeholder(.subquery(number), type)
   }
 
-  /// One column of `SET (a, b) = (SELECT …)`. Where two runs of the query could differ, all columns read the row of one run.
+  /// One column of `SET (a, b) = (SELECT …)`. All columns read the row of one run, as a second one could choose another row.
   private mutating func assigned(_ column: Int, of syntax: SubquerySyntax) throws(SQLError) -> Expression {
     var own = syntax
     own.assignedColumn = nil
-    let (before, writing) = (mark, Array("assigned row at \(syntax.location ?? 0)".utf8))
+    let writing = Array("assigned row at \(syntax.location ?? 0)".utf8)
     if subqueries?.contains(where: { $0.writing == writing }) != true {
-      let value = try subquery(own)
-      guard let query = subqueries?.last?.query, query.isVolatile || query.innermostLocking != nil else { return value }
-      try rewind(to: before)
       own.query.items = [TargetSyntax(value: .row([.star([SubquerySyntax.assignedRow], at: nil)], at: nil))]
       own.writing = writing
       _ = try subquery(own)
@@ -91,6 +88,9 @@ extension ExpressionBinder {
       let fields = fields(of: .placeholder(.subquery(number), subqueries[number].type)),
       fields.indices.contains(column - 1)
     else { throw SQLError(.internalError, "an assigned row lacks the column \(column)") }
+    if case .subquery(_, _, let names, _)? = own.query.from.first, names.count != fields.count {
+      throw SQLError(.syntaxError, "number of columns does not match number of values", at: syntax.location)
+    }
     return fields[column - 1].value
   }
 
