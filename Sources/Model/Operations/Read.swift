@@ -18,6 +18,8 @@ package struct TableRead: Sendable {
   package var usesColumnCache = false
   /// Whether an ordered read goes from the last key to the first. Not for reads that lock.
   package var isBackward = false
+  /// Whether it is expected to look at more rows than an event loop may. A tablet then begins it on a thread.
+  package var isLong = false
   /// Set where only so many rows are wanted from the beginning of each range, in the read's direction. More of them may come, and then
   /// without a gap.
   package var rowsOfRangeMax: Int?

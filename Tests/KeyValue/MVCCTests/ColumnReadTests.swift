@@ -256,6 +256,29 @@ import Values
     #expect(rowsCached > 200, "\(seed)")
   }
 
+  @Test("A span gets further columns also where each scan reads only a part of it")
+  func dividedSpan() throws {
+    let table = Make.table()
+    let store = try Make.store()
+    try store.commit((0..<200).map { Make.row($0, "b", 0) }, of: table, at: 1)
+    let whole = table.wholeRange
+    let executor = ReadExecutor(
+      reader: RowReader(store: store, codec: RowCodec(table: table), historyCutoff: .zero), bounds: [whole],
+      context: Make.context)
+    func cachedRows(_ column: Expression, in range: KeyRange, at time: UInt64) throws -> Int {
+      var read = TableRead(
+        table: table.id, schemaVersion: table.version, selection: .ranges([range]),
+        pipeline: RowPipeline(filter: nil, output: .groups(by: [column], aggregates: [])), isOrdered: false)
+      read.usesColumnCache = true
+      return try executor.execute(read, at: HybridTime(microseconds: time)).rowsCached
+    }
+    let expected = try #require((2...4).map { try cachedRows(Make.b, in: whole, at: $0) }.last)
+    let middle = try table.documentKey(keyValues: [.int4(101)])
+    let halves = [KeyRange(lower: whole.lower, upper: middle), KeyRange(lower: middle, upper: whole.upper)]
+    let counts = try (5...7).map { time in try halves.map { try cachedRows(Make.c, in: $0, at: time) }.reduce(0, +) }
+    #expect(expected > 100 && counts.last == expected)
+  }
+
   @Test("Groups and sorted rows that take much memory come in parts, and a canceled read ends between two batches")
   func limits() throws {
     let table = Make.table()

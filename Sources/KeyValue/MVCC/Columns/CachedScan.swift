@@ -80,13 +80,21 @@ package struct CachedScan {
     case .cached(let contents, let changed, let isWorn):
       guard let segment = contents.columns as? ColumnSegment else { preconditionFailure("columns of another kind") }
       let suffices = segment.has(positions, of: reader.codec)
+      let rowCount = isScan ? segment.keys.rows(in: reach).count : 0
+      var all: [Int] { segment.codec === reader.codec ? Set(segment.positions + positions).sorted() : positions }
       // A scan of a part of the span would take the columns of the rest away.
-      let isWhole = isScan && reach.upper == upper && segment.keys.rows(in: reach).count == segment.keys.count
+      let isWhole = isScan && reach.upper == upper && rowCount == segment.keys.count
       if isWhole, suffices ? isWorn : cache.makeRoom(for: stretch) {
-        try make(reach, segment.codec === reader.codec ? Set(segment.positions + positions).sorted() : positions)
+        try make(reach, all)
       } else if suffices {
         serve(take(before: upper), from: segment, except: changed[...])
       } else {
+        // Where the threads of a scan meet within a span, none of them ever reads all of it.
+        if 2 * rowCount >= max(1, segment.keys.count), let span = keys(of: stretch, around: first.lower),
+          cache.makeRoom(for: stretch)
+        {
+          _ = try read(span, all, rowsMin: 0)
+        }
         steps = [.stored(take(before: upper), isFirst: false)]
       }
     }
@@ -101,13 +109,16 @@ package struct CachedScan {
     case .first, .making: break
     }
     if isShort { throw .tooManyVersions }
-    guard let own = bounds.first(where: { $0.contains(key) })?.intersection(StorageID(startOf: key).wholeRange),
-      cache.makeRoom(for: stretch)
-    else { return false }
+    guard let span = keys(of: stretch, around: key), cache.makeRoom(for: stretch) else { return false }
     fillsLeft -= 1
-    _ = try read(
-      own.intersection(KeyRange(lower: stretch.lower, upper: stretch.upper ?? own.upper)), positions, rowsMin: 0)
+    _ = try read(span, positions, rowsMin: 0)
     return true
+  }
+
+  /// Those in the tablet, and in the relation of a key.
+  private func keys(of stretch: ColumnCache.Stretch, around key: [UInt8]) -> KeyRange? {
+    let own = bounds.first { $0.contains(key) }?.intersection(StorageID(startOf: key).wholeRange)
+    return own.map { $0.intersection(KeyRange(lower: stretch.lower, upper: stretch.upper ?? $0.upper)) }
   }
 
   /// Takes the keys below a bound off the ranges.

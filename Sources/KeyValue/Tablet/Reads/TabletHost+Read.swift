@@ -133,7 +133,7 @@ extension TabletHost {
         try reader.requireUncollected(at: time)
         return found
       }
-      guard request.read.isCheap else { return nil }
+      guard !request.read.isLong, request.read.isCheap else { return nil }
       let slice = ReadSlice(request: request, reader: reader, held: held, time: time)
       let batch = try slice.run(versionsMax: Self.inlineVersionsMax).get()
       return batch.resume == nil ? batch : nil

@@ -104,7 +104,8 @@ extension ReadRequest {
     writer.writeVarint(tablet.rawValue)
     writer.write(read)
     let limitFlag: UInt8 = read.rowsOfRangeMax == nil ? 0 : 4
-    writer.write(UInt8((read.wantsColumns ? 1 : 0) | (read.usesColumnCache ? 2 : 0)) | limitFlag)
+    let longFlag: UInt8 = read.isLong ? 8 : 0
+    writer.write(UInt8((read.wantsColumns ? 1 : 0) | (read.usesColumnCache ? 2 : 0)) | limitFlag | longFlag)
     if let count = read.rowsOfRangeMax { writer.writeVarint(UInt64(count)) }
     writer.write(read.isBackward)
     writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
@@ -121,7 +122,8 @@ extension ReadRequest {
     tablet = TabletID(try reader.readVarint())
     read = try reader.readTableRead()
     let flags = try reader.readByte()
-    guard flags < 8 else { throw .malformed(what: "flags of a read") }
+    guard flags < 16 else { throw .malformed(what: "flags of a read") }
+    read.isLong = flags & 8 != 0
     if flags & 4 != 0 { read.rowsOfRangeMax = Int(min(try reader.readVarint(), 1 << 30)) }
     (read.wantsColumns, read.usesColumnCache) = (flags & 1 != 0, flags & 2 != 0)
     read.isBackward = try reader.readBool()

@@ -1,5 +1,6 @@
 import Batches
 import Expressions
+import Keys
 import Operations
 import Plan
 import Schema
@@ -29,6 +30,8 @@ final class TabletScan {
   private static let openingCost = 10
   /// A scan of cached columns reads so many rows in the time of one seek.
   private static let rowsPerSeek = 200
+  /// A tablet gives up a scan on its event loop after so many rows, and begins it again on a thread.
+  private static let longRowsMin = 2_000.0
   /// A wider row counts as several.
   private static let bytesPerRow = 4_096
 
@@ -106,6 +109,15 @@ final class TabletScan {
     return .columns(ready.removeLast())
   }
 
+  private var isLong: Bool {
+    guard sievedKeys == nil, executor.catalog.clusterVersion >= ClusterVersion.physicalPlans else { return false }
+    var share = 1.0
+    if case .rows = scan.output, let wanted = demand.bound ?? demand.expected {
+      share = min(1, Double(wanted) / max(1, scan.rowsPassing))
+    }
+    return scan.rowsLookedAt * share >= Self.longRowsMin
+  }
+
   private func open() async throws(SQLError) -> Source {
     await executor.budget?.charge(Self.openingCost)
     let nothing = Source.rows(ListedRows([]))
@@ -134,6 +146,7 @@ final class TabletScan {
       }
     guard var read = planned else { return nothing }
     read.expectedRows = expected
+    read.isLong = listed == nil && locking == nil && isLong
     if locking != nil || expected != nil { return .rows(AwaitedRows(try await executor.read(read, locking: locking))) }
     // Few rows come sooner as rows.
     guard demand.takesColumns, case .ranges = read.selection, case .rows(_, nil) = pipeline.output, !relation.isIndex,
