@@ -14,7 +14,7 @@ package final class QueryDriver: @unchecked Sendable {
   private var isOver = false
 
   /// The first batch of a reader that may stop early. Later ones grow.
-  private static let firstRowCount = 200
+  private static let firstRowCount = 32
 
   /// - Parameter loop: set for a query that begins there, which spares it two thread switches for each read. It goes on on the thread
   ///   if it turns out to be long (`RowBudget`).

@@ -173,10 +173,16 @@ struct ScanDescriber {
       // The tie of a unique index is no column of the table.
       return (.column(position, table.columns[position].type), !table.isIndex || table.columns[position].name != "tie")
     }
+    func text(of bound: KeyPlan.Bound) -> String {
+      guard !isGeneric, case .call(let id, _, _) = bound.value, id == .prefixStart || id == .prefixEnd else {
+        return deparser.text(bound.value)
+      }
+      return deparser.text(bound.value.foldConstants(executor.evaluation))
+    }
     func add(_ lower: [KeyPlan.Bound], _ upper: [KeyPlan.Bound], on expression: Expression) {
       let name = deparser.text(expression)
-      for bound in lower { parts.append("(\(name) \(bound.isInclusive ? ">=" : ">") \(deparser.text(bound.value)))") }
-      for bound in upper { parts.append("(\(name) \(bound.isInclusive ? "<=" : "<") \(deparser.text(bound.value)))") }
+      for bound in lower { parts.append("(\(name) \(bound.isInclusive ? ">=" : ">") \(text(of: bound)))") }
+      for bound in upper { parts.append("(\(name) \(bound.isInclusive ? "<=" : "<") \(text(of: bound)))") }
     }
     for (index, candidate) in keys.candidates.enumerated() {
       let (expression, isShown) = column(index)

@@ -57,8 +57,12 @@ final class TreeDescriber {
           "Conflict Arbiter Indexes",
           insert.arbiter.names(in: insert.table).map(Deparser.quoted).joined(separator: ", "))
       }
+      addSubPlans(of: body, to: &node)
       return node
-    case .change(let change): return describe(change)
+    case .change(let change):
+      var node = describe(change)
+      addSubPlans(of: body, to: &node)
+      return node
     case .explain, .utility, .routine: return ExplainNode("Result")
     }
   }
@@ -85,6 +89,23 @@ final class TreeDescriber {
     var node = modify(operation, change.table, child)
     node.children += first
     return node
+  }
+
+  /// The subqueries that a write runs itself, apart from its search.
+  private func addSubPlans(of write: StatementPlan.Body, to node: inout ExplainNode) {
+    var searched: Set<Int> = []
+    if case .change(let change) = write, change.direct == nil { searched = Set(change.search.subqueriesAsked) }
+    let columns = write.changedTable?.columns ?? []
+    for (number, subquery) in write.subqueries.enumerated() where !subquery.isPruned && !searched.contains(number) {
+      guard let root = subquery.query.tree?.root else { continue }
+      for outer in subquery.outer {
+        guard case .column(let place, _) = outer.value, place < columns.count, let table = write.changedTable else {
+          continue
+        }
+        scans.parameterNames[outer.parameter] = "\(Deparser.quoted(table.name)).\(Deparser.quoted(columns[place].name))"
+      }
+      _ = addSubPlan(root, to: &node)
+    }
   }
 
   private func modify(_ operation: String, _ table: TableDescriptor, _ child: ExplainNode) -> ExplainNode {

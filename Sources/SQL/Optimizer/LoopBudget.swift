@@ -21,7 +21,7 @@ struct LoopBudget {
     "array", "cardinality", "array_length", "json_build_object", "jsonb_build_object", "json_build_array",
     "jsonb_build_array", "to_json", "to_jsonb", "row_to_json", "key of address", "unnest", "generate_series",
     "jsonb_array_elements", "jsonb_array_elements_text", "jsonb_each", "jsonb_each_text", "array_append",
-    "array_prepend", "array_cat",
+    "array_prepend", "array_cat", "prefix start", "prefix end",
   ]
   private static let linearAggregates: Set<String> = [
     "count", "sum", "min", "max", "avg", "bool_and", "bool_or", "every", "array_agg", "string_agg", "json_agg",

@@ -25,7 +25,7 @@ final class Optimizer {
 
   func optimized(_ statement: StatementPlan) -> OptimizedStatement {
     let plan = planned(statement)
-    addProbes()
+    for scan in scans { ScanProbes(scan: scan, comparesPlans: comparesPlans, planning: planning).add() }
     let run = if case .explain(let explained) = plan.body { explained.statement } else { plan }
     guard case .select(let query) = run.body, let root = query.tree?.root, !run.writes else {
       return OptimizedStatement(plan: plan, place: nil)
@@ -164,33 +164,6 @@ final class Optimizer {
     }
     for input in relation.inputs { note(input) }
   }
-
-  /// Notes the conditions whose values may decide on a plan.
-  private func addProbes() {
-    for scan in scans where scan.facts.isAnalyzed && !scan.findsOneRow(in: planning.catalog) {
-      let facts = scan.facts
-      let keyed = Set(scan.table.indexes.flatMap { $0.columnsUsed(of: scan.table) })
-      var byColumns: [[Int]: [Expression]] = [:]
-      for condition in scan.conditionsOnTable where comparesPlans || !keyed.isDisjoint(with: condition.columnsUsed) {
-        byColumns[condition.columnsUsed.sorted(), default: []].append(condition)
-      }
-      for (columns, conditions) in byColumns.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) })
-      where conditions.contains(where: planning.values.affects) {
-        // All values of a column without common ones are alike.
-        let isEven =
-          conditions.allSatisfy { $0.fixedColumn != nil }
-          && columns.allSatisfy { facts.columns[$0].statistics?.common.isEmpty ?? true }
-        // A search goes by its inverted index unless an order or a join offers another way.
-        let isSearch = conditions.allSatisfy { !$0.isLeakproof && $0.fixedColumn == nil && !$0.isCheap }
-        if isEven || isSearch && !comparesPlans { continue }
-        planning.add(
-          ValueProbe { facts.rowCount * Selectivity(columns: facts.columns, values: $0).fraction(of: conditions) })
-      }
-      if comparesPlans, facts.rowCount > 5_000, let known = planning.catalog.statistics(of: scan.table)?.local {
-        planning.add(ValueProbe { _ in known.isInColumnCache.load(ordering: .relaxed) ? 1 : 1_000 })
-      }
-    }
-  }
 }
 
 extension ChangePlan {
@@ -203,7 +176,10 @@ extension ChangePlan {
     let tested = conditions.suffix(1) + [direct?.filter].compactMap { $0 }
     for number in subqueries.asked(by: Array(tested)).sorted() {
       var subquery = subqueries[number].mappingInputs { $0.putting(results) }
-      if subquery.hasEffects || !subquery.isCall && subquery.isOfPolicy {
+      let isKeyValue =
+        subquery.routineCall != nil && !subquery.outer.contains { planning.values.lacksParameter(of: $0.value) }
+        && tested.contains { $0.comparesColumn(withSubquery: number) }
+      if subquery.hasEffects || isKeyValue || !subquery.isCall && subquery.isOfPolicy {
         subquery.guards.removeAll(where: \.readsColumns)
       }
       if subquery.isCall, subquery.routineCall == nil && !subquery.isReadingCall { continue }

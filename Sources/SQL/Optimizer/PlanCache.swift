@@ -60,7 +60,7 @@ package struct NewPlan: Sendable {
     outcomes = probes.map { $0.outcome(values) }
     self.mode = context.mode
     // A cancelled search may have stopped early.
-    isReusable = !planning.isForOneExecution && (mode != .custom || bound.userParameterCount == 0) && !Task.isCancelled
+    isReusable = (mode != .custom || bound.userParameterCount == 0) && !Task.isCancelled
   }
 }
 

@@ -36,8 +36,6 @@ final class Planning {
   private var knownSharedValues: [[Int]: SharedValues] = [:]
   /// Estimates that other values of the parameters would change.
   private(set) var probes: [ValueProbe] = []
-  /// Set once a plan holds a value of this execution.
-  var isForOneExecution = false
   private(set) var hasFailed = false
   /// Bounds the search. Once it is used up, the optimizer compares no more alternatives.
   private var effortLeft = 5_000

@@ -5,7 +5,8 @@ extension Expression {
   /// Their results are about as large as their arguments.
   private static let builders: Set<String> = [
     "array", "jsonb_build_object", "jsonb_build_array", "to_jsonb", "to_tsquery", "plainto_tsquery", "phraseto_tsquery",
-    "websearch_to_tsquery", "textanycat", "anytextcat", "textcat", "lower",
+    "websearch_to_tsquery", "textanycat", "anytextcat", "textcat", "lower", "similar_to_escape", "like_escape", "upper",
+    "concat",
   ]
 
   /// The value of an expression that reads no column, if an event loop may compute it: it only puts small values together.

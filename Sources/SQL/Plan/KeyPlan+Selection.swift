@@ -153,6 +153,7 @@ extension KeyPlan {
     }
     for bound in upper {
       let datum = try bound.value.evaluate(row: [], context)
+      if datum.isNull, case .call(.prefixEnd, _, _) = bound.value { continue }
       if datum.isNull { return nil }
       guard let value = datum.exactly(as: type) else { continue }
       let order = highest.map { Datum.compare(value, $0.value, as: type) } ?? -1

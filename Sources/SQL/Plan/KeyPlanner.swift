@@ -5,9 +5,15 @@ import Values
 /// Finds the key conditions among a filter's conjuncts.
 package struct KeyPlanner {
   package let table: TableDescriptor
+  private let knownValue: (Expression) -> Datum?
 
-  package init(table: TableDescriptor) {
+  /// - Parameter knownValue: tells the value of a pattern, so that one with a prefix can bound a key.
+  package init(
+    table: TableDescriptor,
+    knownValue: @escaping (Expression) -> Datum? = { if case .constant(let value, _) = $0 { value } else { nil } }
+  ) {
     self.table = table
+    self.knownValue = knownValue
   }
 
   private struct Condition {
@@ -163,10 +169,11 @@ package struct KeyPlanner {
     }
     if let bound = keysetBound(conjunct, index) { return [bound] }
     if let bounds = timeBounds(conjunct, index) { return bounds }
-    guard let match = PrefixMatch(conjunct), let column = keyColumn(match.operand) else { return [] }
-    let bounds = [(Comparison.greaterOrEqual, Optional(match.prefix)), (.less, match.successor)]
-    return bounds.compactMap { comparison, text in
-      text.flatMap { condition(column, comparison, [.constant(.text($0), .text)], index) }
+    guard let match = PrefixMatch(conjunct), let column = keyColumn(match.operand),
+      let (start, end) = match.bounds(for: knownValue(match.pattern))
+    else { return [] }
+    return [condition(column, .greaterOrEqual, [start], index), condition(column, .less, [end], index)].compactMap {
+      $0
     }
   }
 

@@ -23,15 +23,12 @@ extension TableDescriptor {
     return predicateParts(of: index).allSatisfy(conditions.imply)
   }
 
-  /// Whether the values of its parameters decide if a partial index has all rows of a condition.
-  package func parametersMayChooseIndex(for condition: Expression?) -> Bool {
-    let conjuncts = condition?.conjuncts ?? []
-    return indexes.contains { index in
-      let open = predicateParts(of: index).filter { !conjuncts.imply($0) }
-      return !open.isEmpty
-        && open.allSatisfy { part in
-          conjuncts.contains { $0.containsParameter && $0.columnsUsed == part.columnsUsed }
-        }
+  /// The columns of each conjunct whose parameters decide if a partial index has all rows.
+  package func columnsThatMayChooseIndex(for conjuncts: [Expression]) -> [Set<Int>] {
+    indexes.flatMap { index -> [Set<Int>] in
+      let open = predicateParts(of: index).filter { !conjuncts.imply($0) }.map(\.columnsUsed)
+      return open.allSatisfy { used in conjuncts.contains { $0.containsParameter && $0.columnsUsed == used } }
+        ? open : []
     }
   }
 }
@@ -89,8 +86,9 @@ extension Expression {
     }
     guard case .call(let function, let operands, _) = self, operands.count == 2, let comparison = Comparison(function)
     else { return nil }
-    if case .constant = operands[1] { return (operands[0], comparison, operands[1]) }
-    if case .constant = operands[0] { return (operands[1], comparison.commuted, operands[0]) }
+    let values = operands.map(\.withLiteralsFolded)
+    if case .constant = values[1] { return (operands[0], comparison, values[1]) }
+    if case .constant = values[0] { return (operands[1], comparison.commuted, values[0]) }
     return nil
   }
 

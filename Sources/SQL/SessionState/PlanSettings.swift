@@ -29,6 +29,7 @@ package struct PlanSettings: Equatable, Sendable {
     case knownValues = "known_values"
     case pruning
     case limitBelowWindow = "limit_below_window"
+    case lateSubqueries = "late_subqueries"
     case lateRows = "late_rows"
     case exchange
   }

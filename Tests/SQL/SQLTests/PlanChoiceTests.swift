@@ -63,6 +63,14 @@ import Testing
       FROM users u WHERE id > 150
       """, 200
     ),
+    (
+      "SELECT * FROM (SELECT *, (SELECT max(weight) FROM parcels WHERE receiver = u.id) FROM users u WHERE id < 40) v ORDER BY name LIMIT 2",
+      99
+    ),
+    ("SELECT * FROM users WHERE id < 9 AND (name > 'a' OR id IN (SELECT weight FROM parcels))", 100),
+    ("SELECT * FROM parcels WHERE status SIMILAR TO 'lo_t'", 100),
+    ("SELECT * FROM parcels WHERE status ~ '^(lost)$'", 100),
+    ("SELECT * FROM parcels WHERE status LIKE 'lo%' ESCAPE '!'", 100),
     ("SELECT status, max(id) FROM parcels GROUP BY status", 100),
     ("SELECT * FROM parcels FULL JOIN users USING (id) WHERE id = 300", 5),
     ("SELECT * FROM parcels WHERE NOT (id > 10 OR status = 'lost')", 100),
@@ -105,7 +113,9 @@ import Testing
       #expect(figure("Storage Rows Read", in: plan) <= rowsMax, "\(plan)")
       #expect(figure("Storage Round Trips", in: plan) <= 6, "\(plan)")
       let expected = await session.transcript(query).split(separator: "\n").sorted()
-      for rule in ["filter_pushdown", "decorrelation", "known_values", "pruning", "limit_below_window"]
+      for rule in [
+        "filter_pushdown", "decorrelation", "known_values", "pruning", "limit_below_window", "late_subqueries",
+      ]
       where rowsMax < 100 {
         let found = await session.transcript("BEGIN; SET LOCAL apus.disabled_rule = \(rule); \(query); COMMIT")
         #expect(found.split(separator: "\n").dropFirst(2).dropLast().sorted() == expected, "\(rule): \(query)")

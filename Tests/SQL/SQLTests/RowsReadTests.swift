@@ -18,6 +18,7 @@ import Testing
     "CREATE INDEX ON likes (post)",
     "CREATE INDEX ON likes (fan)",
     "CREATE INDEX ON events (at)",
+    "CREATE INDEX ON events ((-at))",
     "CREATE TABLE tasks (id int PRIMARY KEY, done bool)",
     "INSERT INTO tasks SELECT id, active FROM users",
     "CREATE INDEX ON tasks (done)",
@@ -28,6 +29,7 @@ import Testing
     "INSERT INTO hosts SELECT g, '10.0.0.0'::inet + g * 16, left(md5(g::text), 6) FROM generate_series(1, 1200) g",
     "CREATE INDEX ON hosts (address)",
     "CREATE INDEX ON hosts USING gin (name gin_trgm_ops)",
+    "CREATE FUNCTION me() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN 7; END'",
     "ANALYZE",
   ]
 
@@ -41,6 +43,10 @@ import Testing
     "SELECT * FROM posts WHERE kind = 1 ORDER BY kind, author LIMIT 3",
     "SELECT * FROM events ORDER BY at DESC, id DESC LIMIT 3",
     "SELECT * FROM events WHERE id > 50 ORDER BY id LIMIT 3",
+    "SELECT * FROM events ORDER BY id DESC LIMIT 3 FOR UPDATE",
+    "SELECT * FROM likes WHERE post = me() OR fan = me()",
+    "SELECT * FROM events ORDER BY -at, id LIMIT 3",
+    "SELECT * FROM (SELECT row_number() OVER (ORDER BY id) n FROM posts) p WHERE n <= 3::int2",
     "SELECT min(at), max(id) FROM events",
     "SELECT * FROM posts p JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = p.id AND fan = 5)",
     "SELECT * FROM posts WHERE id = 9 AND id IN (SELECT post FROM likes)",

@@ -26,11 +26,19 @@ struct LockingCursorTests {
     #expect(error?.state == .serializationFailure)
   }
 
-  @Test("yields no row whose lock a rollback has freed")
+  @Test("yields no row that has changed since a rollback freed its lock")
   func lostLocks() throws {
     for sql in ["SAVEPOINT s", "CREATE TABLE notes (id int)", "ROLLBACK TO s"] { try session.run(sql) }
     try other.run("UPDATE stock SET n = 100 WHERE id = 2")
+    try session.run("INSERT INTO stock VALUES (4, 0)")
     let error = #expect(throws: SQLError.self) { try session.run("FETCH c") }
-    #expect(error?.state == .objectNotInPrerequisiteState)
+    #expect(error?.state == .serializationFailure)
+  }
+
+  @Test("locks its rows again after a rollback has freed them")
+  func restoredLocks() throws {
+    for sql in ["SAVEPOINT s", "CREATE TABLE notes (id int)", "ROLLBACK TO s", "FETCH c"] { try session.run(sql) }
+    let error = #expect(throws: SQLError.self) { try other.run("SELECT FROM stock WHERE id = 2 FOR UPDATE NOWAIT") }
+    #expect(error?.state == .lockNotAvailable)
   }
 }

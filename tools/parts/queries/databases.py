@@ -13,7 +13,7 @@ from parts.regression.client import Session
 from .shop import LOGIN, ROLE, Shop, must
 
 OTHER_PLANS = "SET enable_hashjoin = off; SET enable_hashagg = off; SET enable_seqscan = off"
-RULES = ("filter_pushdown", "decorrelation", "known_values", "pruning", "limit_below_window", "late_rows")
+RULES = ("filter_pushdown", "decorrelation", "known_values", "pruning", "limit_below_window", "late_subqueries", "late_rows")
 # The server and the settings of each way to run a statement.
 WAYS = {
     "apus": ("single", ""),

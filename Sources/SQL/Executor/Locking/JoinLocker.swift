@@ -17,6 +17,8 @@ final class JoinLocker: RowLocker {
   private let executor: Executor
   private let beginning: SavepointMark?
   private var found: (any Operator)?
+  /// Set where it has to keep the source rows that it locks, for `lockAgain`.
+  private var keptSources: GrowingRows?
 
   init(_ compiled: CompiledLock, mayStopEarly: Bool, _ executor: Executor) {
     self.compiled = compiled
@@ -41,11 +43,38 @@ final class JoinLocker: RowLocker {
     found = try await found?.kept(by: "A cursor", executor.limits).reader
   }
 
+  func keepLockedRows() { keptSources = GrowingRows("A cursor", executor.limits) }
+
+  /// Takes the locks again that it has taken since `keepLockedRows`, but for those of the first rows.
+  /// - Throws: 40001 where another transaction has changed one of these rows.
+  func lockAgain(skipping count: Int) async throws(SQLError) {
+    var position = count
+    while let keptSources, position < keptSources.count {
+      let sources = try await keptSources.rows(from: position)
+      position += sources.count
+      var rows = sources.map { Pending(output: [], source: $0) }
+      for lock in plan.locks where !rows.isEmpty { rows = try await self.lock(rows, lock, mayWait: true) }
+      guard rows.elementsEqual(sources, by: { $0.source.isIdentical(to: $1) }) else {
+        throw SQLError(
+          .serializationFailure, "could not serialize access due to concurrent update",
+          detail: "A rollback has freed the rows that a cursor had locked ahead.")
+      }
+    }
+  }
+
   private struct Pending {
     var output: Row
     var source: Row
+    /// The source row of the search.
+    let found: Row
     /// Whether the row of a table is newer than the snapshot.
     var hasChanged = false
+
+    init(output: Row, source: Row) {
+      self.output = output
+      self.source = source
+      found = source
+    }
   }
 
   func lock(_ candidates: [LockCandidate], limit: Int, mayWait: Bool) async throws(SQLError) -> (
@@ -55,15 +84,16 @@ final class JoinLocker: RowLocker {
     for found in candidates.map(\.row) {
       var row = Pending(output: compiled.output.map { found[$0] }, source: compiled.source.map { found[$0] })
       if plan.leftOut != .nothing {
-        guard let output = try await output(of: row.source, isTested: plan.leftOut == .output) else { continue }
+        guard let output = try await output(of: row, isTested: plan.leftOut == .output) else { continue }
         row.output = output
       }
       rows.append(row)
     }
     for lock in plan.locks where !rows.isEmpty { rows = try await self.lock(rows, lock, mayWait: mayWait) }
+    if !rows.isEmpty { try await keptSources?.append(rows.map(\.source)) }
     var locked: [Row] = []
     for row in rows {
-      if let output = row.hasChanged ? try await output(of: row.source, isTested: false) : row.output {
+      if let output = row.hasChanged ? try await output(of: row, isTested: false) : row.output {
         locked.append(output)
       }
     }
@@ -73,9 +103,12 @@ final class JoinLocker: RowLocker {
   /// Runs the query over one row of its source.
   /// - Parameter isTested: whether the row has passed the query's condition as it is.
   /// - Returns: nil where the row does not pass.
-  private func output(of source: Row, isTested: Bool) async throws(SQLError) -> Row? {
+  private func output(of row: Pending, isTested: Bool) async throws(SQLError) -> Row? {
     var parameters = executor.evaluation.parameters
-    for (own, value) in zip(plan.source, source) { parameters[own.parameter] = value }
+    for (place, own) in plan.source.enumerated() {
+      parameters[own.parameter] = row.source[place]
+      parameters[own.asFound] = row.found[place]
+    }
     let own = executor.with(parameters: parameters)
     return try await compiled.inputs[isTested ? 2 : 1](Run(own), own.evaluation, .all).nextRows()?.first
   }

@@ -66,6 +66,13 @@ package final class LockingCursor: Operator, @unchecked Sendable {
     }
   }
 
+  /// - Returns: what takes the locks of all later steps again, after a rollback has freed them.
+  package func keepLockedRows() -> (_ fetchedCount: Int) async throws(SQLError) -> Void {
+    let locker = link.locker
+    locker?.keepLockedRows()
+    return { count throws(SQLError) in try await locker?.lockAgain(skipping: count) }
+  }
+
   /// Finds all rows that are left, and locks none of them.
   package func keepCandidates() async throws(SQLError) {
     try await thread.compute { () throws(SQLError) in try await self.link.locker?.keepCandidates() }

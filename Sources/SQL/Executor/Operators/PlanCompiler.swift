@@ -304,8 +304,11 @@ struct PlanCompiler {
       own, comparison: loop.type.comparison.map(pair.settled), inner: openInner, innerWidth: inner.columns.count,
       output: output)
     let keepsCount = loop.type.value != nil || loop.type.partnersWanted == 2
+    // Half of the estimate, as too few outer rows cost a round trip.
+    let partners = Int(min(1e6, max(1, node.estimate.rows / max(1, outer.estimate.rows) / 2)))
     return { run, context, demand throws(SQLError) in
       var below = loop.repetition == .inTurn ? demand.unbounded : demand.sieved
+      below.expected = demand.expected.map { min($0, max(16, $0 / partners)) }
       if keepsCount { below.bound = demand.bound }
       return NestedLoopOperator(try openOuter(run, context, below), compiled, run, context, demand)
     }

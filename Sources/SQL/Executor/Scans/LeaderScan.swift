@@ -34,6 +34,7 @@ final class LeaderScan: Operator {
     fileprivate let proven: (proof: TermProof, projection: Projection)?
     fileprivate let grouping: GroupOperator.Compiled?
     fileprivate let isBackward: Bool
+    fileprivate let gate: CompiledExpression?
     fileprivate let node: PlanNode
 
     init(_ scan: TableScan, of node: PlanNode) throws(SQLError) {
@@ -76,6 +77,7 @@ final class LeaderScan: Operator {
       } else {
         proven = nil
       }
+      gate = scan.gate
       isBackward = scan.direction == .backward
       self.node = node
     }
@@ -109,6 +111,7 @@ final class LeaderScan: Operator {
     groups = scan.grouping?.empty
     remaining = groups == nil ? demand.bound ?? .max : .max
     batchRows = groups == nil ? max(1, min(remaining, demand.expected ?? .max)) : .max
+    guard try scan.gate?.isTrue([], context) ?? true else { return }
     let search = scan.searches[0]
     if search.toRow != nil { row = Row(repeating: .null, count: scan.relation.columns.count) }
     isGathered = scan.searches.count > 1 || search.terms != nil

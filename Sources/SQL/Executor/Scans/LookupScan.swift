@@ -13,7 +13,6 @@ struct LookupScan: Sendable {
   /// Where indexes lead to the rows: one for each search of the scan. They yield primary keys.
   private let entries: [LookupSite]
   private let rows: LookupSite
-  /// The conditions that read no row. They may be what keeps a key from failing.
   private let gate: CompiledExpression?
   private let grouping: GroupOperator.Compiled?
 
@@ -47,8 +46,7 @@ struct LookupScan: Sendable {
       grouping = nil
     }
     self.scan = scan
-    let fixed = (scan.filter?.conjuncts ?? []).filter { !$0.readsColumns && !$0.isVolatile && $0.cannotFail }
-    gate = Expression.conjunction(fixed).map { CompiledExpression($0) }
+    gate = scan.gate
     self.entries = entries
     rows = LookupSite(relation, output, where: scan.filter, direction: scan.direction, varies: varies)
   }
@@ -74,6 +72,14 @@ struct LookupScan: Sendable {
       found = ProjectOperator(found, rows.projection, run, context, demand)
     }
     return grouping.map { GroupOperator(found, $0, run, context) } ?? found
+  }
+}
+
+extension TableScan {
+  /// The conditions that read no row. They may be what keeps a key from failing.
+  var gate: CompiledExpression? {
+    let fixed = (filter?.conjuncts ?? []).filter { !$0.readsColumns && !$0.isVolatile && $0.cannotFail }
+    return Expression.conjunction(fixed).map { CompiledExpression($0) }
   }
 }
 

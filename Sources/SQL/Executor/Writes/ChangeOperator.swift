@@ -37,7 +37,6 @@ final class ChangeOperator: WriteOperator {
   private struct Run {
     var search: any Operator
     var clauses: [Clause]
-    var conditions: RowProgram
     var maker: RowMaker
     var writer: RowWriter
     var locks: RowLocks?
@@ -52,6 +51,8 @@ final class ChangeOperator: WriteOperator {
   /// A column that is NULL only where MERGE has found no row of the table.
   private let keyColumn: Int?
   private var run: Run?
+  /// The tests of changed rows, by the places of their conjuncts.
+  private var rechecks: [[Int]: RowProgram] = [:]
   private var waiting: ArraySlice<Row> = []
 
   init(_ plan: ChangePlan, isDeclined: Bool, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
@@ -123,7 +124,7 @@ final class ChangeOperator: WriteOperator {
           if try await isChangedByTrigger(key, now: current, run) { throw .changedByTrigger(verb) }
           row.replaceSubrange(..<columnCount, with: current?.row ?? Row(repeating: .null, count: columnCount))
           (isMatched, isNewer) = (false, true)
-          if current != nil { isMatched = try await run.conditions.holds(for: row) }
+          if current != nil { isMatched = try await recheck(of: row, foundAs: found).holds(for: row) }
           continue
         }
       }
@@ -131,6 +132,20 @@ final class ChangeOperator: WriteOperator {
         RowChange(old: old, new: new), by: operation, lockedAt: lockedAt ?? 0, isNewer: isNewer,
         joined: row[columnCount..<plan.width])
     }
+  }
+
+  /// The conditions that a row has to meet again after another transaction has changed it.
+  private func recheck(of row: Row, foundAs found: Row) -> RowProgram {
+    let conjuncts = plan.conditions.flatMap(\.conjuncts)
+    let places = conjuncts.indices.filter { place in
+      plan.subqueries.columns(deciding: conjuncts[place])?.contains {
+        $0 < columnCount && !row[$0].isIdentical(to: found[$0])
+      } ?? true
+    }
+    let test =
+      rechecks[places] ?? program(places.count == conjuncts.count ? plan.conditions : places.map { conjuncts[$0] })
+    rechecks[places] = test
+    return test
   }
 
   private func isMatched(_ row: Row) -> Bool { keyColumn.map { !row[$0].isNull } ?? true }
@@ -223,7 +238,6 @@ final class ChangeOperator: WriteOperator {
     }
     return Run(
       search: try await executor.open(plan.search), clauses: plan.clauses.map { clause(of: $0, operations) },
-      conditions: program(plan.conditions),
       maker: RowMaker(table: table, subqueries: plan.subqueries, executor: executor),
       writer: writer, locks: writer.store.map { RowLocks($0, writer, executor) })
   }

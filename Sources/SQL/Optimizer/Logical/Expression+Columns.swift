@@ -84,6 +84,25 @@ extension Expression {
     return id
   }
 
+  /// Whether a branch of it compares a column with the value of a subquery or a call. PostgreSQL makes such a call for its
+  /// estimates, whichever rows reach that branch.
+  func comparesColumn(withSubquery number: Int) -> Bool {
+    func isValue(_ side: Expression) -> Bool {
+      switch side {
+      case .placeholder(.subquery(number), _): true
+      case .cast, .call: side.operands.contains(where: isValue)
+      default: false
+      }
+    }
+    switch self {
+    case .and(let parts), .or(let parts): return parts.contains { $0.comparesColumn(withSubquery: number) }
+    case .call(let function, _, _), .quantified(let function, _, _, _):
+      return Comparison(function) != nil && columnsUsed.count == 1
+        && operands.contains { $0.columnsUsed.isEmpty && isValue($0) }
+    default: return false
+    }
+  }
+
   /// Of an equality of two columns of one type, from which others may follow.
   var equalColumns: (Int, Int)? {
     guard case .call(let function, let operands, _) = self, operands.count == 2, Comparison(function) == .equal,

@@ -59,29 +59,34 @@ struct RowRecheck {
 
   /// The query over one row of its source. A view or a policy over a locked table is evaluated again, too.
   /// - Parameter parameters: those that have the `columnsRead`.
-  func query(over parameters: [Int], isTested: Bool) -> SelectPlan {
+  func query(over parameters: [(now: Int, asFound: Int)], isTested: Bool) -> SelectPlan {
     var row = query.source.types.map { Expression.constant(.null, $0) }
-    for (place, parameter) in zip(columnsRead, parameters) { row[place] = .parameter(parameter, row[place].type) }
-    var plan = query
+    var found = row
+    for (place, parameter) in zip(columnsRead, parameters) {
+      row[place] = .parameter(parameter.now, row[place].type)
+      found[place] = .parameter(parameter.asFound, row[place].type)
+    }
+    var plan = query.passingUnchanged(found)
     if isTested { plan.filter = nil }
-    if case .joined(let tree) = query.source {
-      plan.source = .joined(reading(row, in: tree))
+    if case .joined(let tree) = plan.source {
+      plan.source = .joined(reading(row, found, in: tree))
     } else {
-      plan.source = query.source.withTable(replacedBy: row[locks[0].offset...])
+      plan.source = query.source.withTable(replacedBy: row[locks[0].offset...], foundAs: found[locks[0].offset...])
     }
     return plan
   }
 
   /// A relation that an outer join has left out yields a row of NULLs. Whether that passes or not, its columns stay NULL.
-  private func reading(_ row: [Expression], in tree: JoinTree) -> JoinTree {
+  private func reading(_ row: [Expression], _ found: [Expression], in tree: JoinTree) -> JoinTree {
     switch tree {
     case .join(var join):
-      join.left = reading(row, in: join.left)
-      join.right = reading(row, in: join.right)
+      join.left = reading(row, found, in: join.left)
+      join.right = reading(row, found, in: join.right)
       return .join(join)
     case .leaf(var leaf):
       if let lock = locks.first(where: { leaf.range.contains($0.offset) }) {
-        leaf.source = leaf.source.withTable(replacedBy: row[lock.offset..<leaf.range.upperBound])
+        let places = lock.offset..<leaf.range.upperBound
+        leaf.source = leaf.source.withTable(replacedBy: row[places], foundAs: found[places])
       } else {
         leaf.source = .values([Array(row[leaf.range])])
         leaf.lateral = []
@@ -93,10 +98,12 @@ struct RowRecheck {
 
 extension RowSource {
   /// Of a table, or of views and policies over one: the same source if that table had only this row.
-  fileprivate func withTable(replacedBy row: ArraySlice<Expression>) -> RowSource {
+  fileprivate func withTable(replacedBy row: ArraySlice<Expression>, foundAs found: ArraySlice<Expression>) -> RowSource
+  {
     guard case .subquery(let inner) = self else { return .values([Array(row)]) }
     var query = inner.unordered
-    query.source = query.source.withTable(replacedBy: row)
+    if case .table = query.source { query = query.passingUnchanged(Array(found)) }
+    query.source = query.source.withTable(replacedBy: row, foundAs: found)
     return .subquery(query)
   }
 }
@@ -111,6 +118,22 @@ extension SelectPlan {
     plan.limit = nil
     plan.offset = nil
     plan.hasTies = false
+    return plan
+  }
+
+  /// The same query, in which a condition runs its subqueries only if the columns that decide it have changed.
+  /// - Parameter found: a row of the source that has passed.
+  fileprivate func passingUnchanged(_ found: [Expression]) -> SelectPlan {
+    func passing(_ condition: Expression) -> Expression {
+      guard let columns = subqueries.columns(deciding: condition) else { return condition }
+      let tests = columns.sorted().map {
+        Expression.call(.areIdentical, [.column($0, found[$0].type), found[$0]], .boolean)
+      }
+      return Expression.conjunction(tests).map { .or([$0, condition]) } ?? condition
+    }
+    var plan = self
+    plan.filter = .conjunction(filter?.conjuncts.map(passing) ?? [])
+    if case .joined(let tree) = source { plan.source = .joined(tree.mapped(passing)) }
     return plan
   }
 

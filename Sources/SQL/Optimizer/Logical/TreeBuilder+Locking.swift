@@ -17,11 +17,11 @@ extension TreeBuilder {
     var search = rows(of: recheck.search(sortedBy: query.sort, leavingOut: leftOut), isLocked: allowsTablets)
     search = withOwnColumns(search)
     let ids = search.output.compactMap(planning.column).map(\.id)
-    let parameters = recheck.columnsRead.map { _ in planning.newParameter() }
+    let parameters = recheck.columnsRead.map { _ in (now: planning.newParameter(), asFound: planning.newParameter()) }
     for place in locks.indices { locks[place].offset = recheck.columnsRead.firstIndex(of: locks[place].offset) ?? 0 }
     var plan = LockPlan(
       locks, output: Array(ids.prefix(recheck.outputCount)),
-      source: zip(ids.dropFirst(recheck.outputCount), parameters).map { ($0, $1) })
+      source: zip(ids.dropFirst(recheck.outputCount), parameters).map { ($0, $1.now, $1.asFound) })
     plan.leftOut = leftOut
     plan.hasOrder = !query.sort.isEmpty
     plan.hasEffectsBehindSort = query.hasEffectsBehindSort

@@ -76,7 +76,11 @@ extension TreeBuilder {
         let value = translated(input, in: block)
         return !value.isVolatile && value.readsOnlySubqueryRow
       }
-      if subquery.hasEffects { subquery.guards = subquery.guards.filter(isFixed) }
+      let isKeyValue =
+        subquery.routineCall != nil
+        && !subquery.outer.contains { planning.values.lacksParameter(of: translated($0.value, in: block)) }
+        && expressions.contains { $0.comparesColumn(withSubquery: number) }
+      if subquery.hasEffects || isKeyValue { subquery.guards = subquery.guards.filter(isFixed) }
       if subquery.inputs.allSatisfy(isFixed) { addInitValue(subquery, as: number, to: &block) }
     }
   }

@@ -2,9 +2,10 @@ import Expressions
 import Plan
 import Schema
 import SessionState
+import Values
 
-/// Writes the values of an execution into the conditions whose form they decide, so that these can choose keys: `k LIKE $1`,
-/// and a condition that may imply the predicate of an index. Such a plan serves that execution alone.
+/// Writes the values of an execution into the conditions whose form they decide, so that these can choose keys: `k > ANY ($1)`,
+/// and a condition that may imply the predicate of an index. The plan then serves the executions that have the same values there.
 struct KnownValuesAsConstants: RewriteRule {
   static let name = PlanSettings.Rule.knownValues
   private let planning: Planning
@@ -16,8 +17,8 @@ struct KnownValuesAsConstants: RewriteRule {
     case .scan(var scan):
       guard !scan.findsOneRow(in: planning.catalog) else { return root }
       let onTable = scan.conditionsOnTable
-      let mayChooseIndex = scan.table.parametersMayChooseIndex(for: .conjunction(onTable))
-      let chosen = onTable.map { mayChooseIndex || $0.matchesKey(of: scan.table) }
+      let deciding = scan.table.columnsThatMayChooseIndex(for: onTable)
+      let chosen = onTable.map { deciding.contains($0.columnsUsed) || $0.boundsKeyByArray(of: scan.table) }
       guard chosen.contains(true) else { return root }
       scan.conditions = zip(scan.conditions, chosen).flatMap { $1 ? folded($0) : [$0] }
       return Relation(.scan(scan))
@@ -26,24 +27,24 @@ struct KnownValuesAsConstants: RewriteRule {
   }
 
   private func folded(_ condition: Expression) -> [Expression] {
+    if condition.volatility > .immutable {
+      guard planning.context.settings.cacheMode != .generic,
+        let probe = ValueProbe(valuesIn: condition, planning.values)
+      else { return [condition] }
+      planning.add(probe)
+    }
     let known = planning.values.fold(condition)
-    if !known.isSame(as: condition), condition.volatility > .immutable { planning.isForOneExecution = true }
     return known.conjuncts.filter { !$0.isSame(as: .constant(.bool(true), .boolean)) }
   }
 }
 
 extension Expression {
-  /// Whether `LIKE $1` tests a key. With `'abc%'` a range of that key is read, and with `'%abc'` it is of no use.
-  fileprivate func matchesKey(of table: TableDescriptor) -> Bool {
+  fileprivate func boundsKeyByArray(of table: TableDescriptor) -> Bool {
     switch self {
-    case .and(let parts), .or(let parts): return parts.contains { $0.matchesKey(of: table) }
+    case .and(let parts), .or(let parts): return parts.contains { $0.boundsKeyByArray(of: table) }
     case .quantified(_, .column(let place, _), _, _) where isRangeByArray:
       return table.keyPositions.contains(place) || table.indexes.contains { $0.keys.contains { $0.column == place } }
-    default:
-      guard let used = PrefixMatch.operandMatchingParameter(in: self)?.columnsUsed else { return false }
-      return !used.isDisjoint(with: table.keyPositions)
-        || table.indexes.contains { !$0.isInverted && $0.keys.contains { $0.expression.columnsUsed == used } }
+    default: return false
     }
   }
-
 }

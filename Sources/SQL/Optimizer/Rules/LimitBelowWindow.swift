@@ -33,7 +33,7 @@ struct LimitBelowWindow: RewriteRule {
       }
       guard [.less, .lessOrEqual, .equal].contains(comparison) else { continue }
       guard let number = numbers.first(where: { $0.column.value.isSame(as: operands[0]) }), !operands[1].readsColumns,
-        [.int4, .int8].contains(operands[1].type.kind)
+        [.int2, .int4, .int8].contains(operands[1].type.kind)
       else { continue }
       let count = Expression.cast(operands[1], to: .int8, isExplicit: false)
       let zero = Expression.constant(.int8(0), .int8)
@@ -95,7 +95,6 @@ struct LimitBelowWindow: RewriteRule {
     limit.ties = needsTies ? sort : nil
     return Relation(.limit(limit), [Relation(.sort(sort), [input.computing(keys)])])
   }
-
 }
 
 extension WindowCall {

@@ -15,7 +15,7 @@ enum Rules {
   private static var all: [any RewriteRule.Type] {
     [
       FilterPushdown.self, Decorrelation.self, FilterPushdown.self, KnownValuesAsConstants.self, Pruning.self,
-      LimitBelowWindow.self, LateRows.self,
+      LimitBelowWindow.self, LateSubqueries.self, LateRows.self,
     ]
   }
 

@@ -69,7 +69,9 @@ struct Simplifier {
         .notEqual: .equal, .less: .greaterOrEqual, .lessOrEqual: .greater, .greater: .lessOrEqual,
         .greaterOrEqual: .less,
       ]
-      guard let opposite = Comparison(function).flatMap({ opposites[$0] }), operands[0].type.representation != .text,
+      guard let opposite = Comparison(function).flatMap({ opposites[$0] }),
+        operands[0].type.representation != .text
+          || opposite == .equal && operands.allSatisfy({ $0.type.kind.hasSameOrder(as: .text) }),
         let turned = try? FunctionCatalog.bindOperator(opposite.rawValue, left: operands[0], right: operands[1])
       else { return .not(condition) }
       return turned

@@ -13,8 +13,8 @@ enum Cost {
   /// The same in a large table whose columns a node may cache, and in one that it has cached.
   static let cacheable = 0.2
   static let cached = 0.02
-  /// The beginning of such a scan, which moves to another thread.
-  static let columnScan = 300.0
+  /// The beginning of such a scan in one tablet, which moves it to another thread.
+  static let columnScan = 600.0
   /// A row that a tablet sends, and the same in columns.
   static let row = 0.35
   static let rowInColumns = 0.08
@@ -25,6 +25,8 @@ enum Cost {
   static let hashTable = 15.0
   /// A row that an operator tests or yields.
   static let passed = 0.05
+  /// A value that a grouping computes for a row.
+  static let computed = 0.1
   /// One run of a loop's inner side, beside that side's own cost, and a row that the loop yields.
   static let run = 1.0
   static let looped = 0.3

@@ -35,6 +35,9 @@ struct GroupPaths {
     Grouping(by: group.keys.map(\.value), group.aggregates.map(\.call), sets: group.sets)
   }
 
+  /// For one row.
+  private var costOfValues: Double { Cost.computed * Double(relation.expressions.count { !$0.operands.isEmpty }) }
+
   func best(for goal: Goal) -> Path? {
     if !goal.order.isEmpty { return inOrder(goal.order, goal) }
     let input = search.plan(relation.input, goal.all(relation.columnsRead))
@@ -50,7 +53,7 @@ struct GroupPaths {
     var input = given
     var grouping = grouping
     let count = input.estimate.rows
-    let penalty = group.keys.isEmpty ? 0 : planning.penalty(.hashAggregate)
+    let extra = count * costOfValues + (group.keys.isEmpty ? 0 : planning.penalty(.hashAggregate))
     if var scan = input.scan, scan.direction == nil, group.sets == nil, planning.context.optimizes,
       !relation.expressions.contains(where: \.mayNeedCatalog),
       case .rows(let projection) = scan.output, let below = input.plainColumns(projection)
@@ -61,7 +64,7 @@ struct GroupPaths {
         var estimate = input.estimate
         estimate.total = max(estimate.startup, estimate.total - count * Cost.rowInColumns)
         return PlanNode(
-          .scan(scan), columns: relation.columns, estimate.gathered(adding: rows * Cost.row + penalty, rows: rows))
+          .scan(scan), columns: relation.columns, estimate.gathered(adding: rows * Cost.row + extra, rows: rows))
       }
       // Groups by the first column of the primary key leave as they are complete.
       let first = table.primaryKey.columns[0].column
@@ -74,7 +77,7 @@ struct GroupPaths {
       }
     }
     if count >= Self.columnRowsMin || group.sets != nil { grouping.method = .columns }
-    let cost = count * Cost.hashed * Double(group.sets?.sets.count ?? 1) + penalty
+    let cost = count * Cost.hashed * Double(group.sets?.sets.count ?? 1) + extra
     return PlanNode(
       .group(grouping), [input], columns: relation.columns, input.estimate.gathered(adding: cost, rows: rows))
   }
@@ -96,7 +99,7 @@ struct GroupPaths {
     guard let input = search.path(relation.input, below) else { return nil }
     var grouping = grouping
     grouping.presorted = places.prefix(input.sortedCount).compactMap { $0 }
-    var estimate = input.node.estimate.streamed(adding: inputRows * Cost.looped, rows: rows)
+    var estimate = input.node.estimate.streamed(adding: inputRows * (Cost.looped + costOfValues), rows: rows)
     let runs = search.estimator.groupCount(below.order.prefix(input.sortedCount).map(\.value), of: inputRows)
     estimate.startup = estimate.cost(of: 1 / runs)
     return Path(

@@ -312,6 +312,8 @@ final class JoinSearch {
     if loop.repetition == .shared || loop.repetition == .sharedInTurn {
       runs = min(runs, loop.parameters.reduce(1) { $0 * graph.distinctCount(of: $1.value) })
     }
+    // Perhaps no row asks for the only run, while a hash join always reads its right side.
+    if loop.premise != nil, loop.parameters.isEmpty { runs *= 0.8 }
     // The left rows may be more than expected, and each would read the whole table.
     if isOptional, !loop.parameters.isEmpty, let scan = inner.scan,
       scan.access.searches[0].keys.isWhole(of: scan.access.table)

@@ -25,11 +25,9 @@ struct ScanPaths {
 
   func best(for goal: Goal) -> Path? {
     let whole = path(where: conditions, rows: rows, goal)
-    guard !goal.order.isEmpty, goal.share < 1, !scan.isLocked, whole?.sortedCount ?? 0 < goal.order.count else {
-      return whole
-    }
-    let keys = goal.order.map(\.sortKey).prefix { $0 != nil }.compactMap { $0 }
-    if keys.isEmpty { return whole }
+    let isBest = whole?.sortedCount == goal.order.count && whole?.node.scan?.rowsLookedAt ?? 0 < 4 * rows
+    let keys = goal.order.prefix { !$0.value.isVolatile }
+    guard !keys.isEmpty, goal.share < 1, !isBest else { return whole }
     let first = scan.onTable(goal.order[0].value)
     let ranges = PartitionOrder(of: scan.table, by: first, in: planning.catalog)
     let merged = divisions(by: first).filter {
@@ -120,10 +118,11 @@ struct ScanPaths {
     return all
   }
 
-  private func path(merging parts: [[Expression]], _ keys: [SortKey], _ ranges: PartitionOrder?, _ goal: Goal) -> Path?
-  {
-    var own = goal.adding(Set(keys.map(\.column)))
-    own.order = Array(goal.order.prefix(keys.count))
+  private func path(
+    merging parts: [[Expression]], _ keys: ArraySlice<OrderKey>, _ ranges: PartitionOrder?, _ goal: Goal
+  ) -> Path? {
+    var own = goal.adding(keys.map(\.value).columnsUsed)
+    own.order = Array(keys)
     let selectivity = Selectivity(columns: scan.facts.columns, values: planning.values)
     var paths: [Path] = []
     for part in parts {
@@ -132,11 +131,20 @@ struct ScanPaths {
       paths.append(path)
     }
     let sortedCount = paths.map(\.sortedCount).min() ?? 0
-    let order = Array(keys.prefix(sortedCount))
+    var computed: [Relation.Computed] = []
+    let order = keys.prefix(sortedCount).map { key in
+      if let plain = key.sortKey { return plain }
+      let column = planning.newColumn(for: key.value)
+      computed.append(.init(column: column, value: key.value))
+      return SortKey(column: column.id, descending: key.descending, nullsFirst: key.nullsFirst)
+    }
+    for (place, path) in paths.enumerated() where !computed.isEmpty {
+      paths[place].node = path.node.yielding(path.node.kept(own.columns) + computed)
+    }
     let branches =
       ranges?.chaining(zip(parts, paths).map { ($0.last, $1.node) }, isDescending: keys[0].descending)
       ?? paths.map(\.node)
-    if branches.count == 1, paths.count > 1 { return Path(node: branches[0], sortedCount: sortedCount) }
+    if branches.count == 1 { return Path(node: branches[0], sortedCount: sortedCount) }
     return Path(node: .append(branches, columns: paths[0].node.columns, order: order), sortedCount: sortedCount)
   }
 }

@@ -60,6 +60,10 @@ struct TableAccess {
 
   private var catalog: CatalogSnapshot { planning.catalog }
 
+  private func planner(of relation: TableDescriptor) -> KeyPlanner {
+    KeyPlanner(table: relation) { [planning] in planning.values.value(of: $0) }
+  }
+
   /// - Returns: nil where no way has the first key of the goal's order.
   func best(for goal: Goal) -> Way? {
     let single = best(where: conditions, for: goal)
@@ -136,7 +140,7 @@ struct TableAccess {
   // MARK: One key
 
   private func byPrimaryKey(_ conditions: [Expression], _ goal: Goal) -> Way {
-    let (keys, filter, used) = KeyPlanner(table: table).plan(conjuncts: conditions)
+    let (keys, filter, used) = planner(of: table).plan(conjuncts: conditions)
     let isWhole = keys.isWhole(of: table)
     let lookedAt = count(of: used.sorted().map { conditions[$0] }, by: keys, isUnique: true)
     let order = order(of: table, keys, nil, conditions, goal)
@@ -149,7 +153,8 @@ struct TableAccess {
     {
       perRow = known.isInColumnCache.load(ordering: .relaxed) ? Cost.cached : Cost.cacheable
       perOutput = Cost.rowInColumns
-      setUp = Cost.columnScan
+      // The tablets begin side by side.
+      setUp = Cost.columnScan * max(1, Double(catalog.parts(of: table).count) * lookedAt / facts.rowCount).squareRoot()
     }
     let unseen = !isWhole ? 0 : facts.isAnalyzed ? Self.unseenRows : 9 * lookedAt
     let work =
@@ -170,7 +175,7 @@ struct TableAccess {
     let pairs = (conditions + conditions.compactMap(\.impliedForAllLetters)).compactMap { condition in
       translation(condition).map { (onTable: condition, onEntry: $0) }
     }
-    var (keys, filter, used) = KeyPlanner(table: relation).plan(conjuncts: pairs.map(\.onEntry))
+    var (keys, filter, used) = planner(of: relation).plan(conjuncts: pairs.map(\.onEntry))
     // The tie of a unique index is empty where no key is NULL, and no NULL is equal to anything.
     // Entries of a deferrable constraint may have another one until their transaction commits.
     if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints,
@@ -197,7 +202,8 @@ struct TableAccess {
       isWholeCondition && !isLocked && planning.penalty(.indexOnlyScan) == 0
       && translation(all: goal.columns.map { .column($0, table.columns[$0].type) }) != nil
     let perFetch = covers ? 0 : Cost.fetch + Cost.of(written)
-    let work = lookedAt * Cost.scanned * order.factor + fetched * perFetch + min(rows, lookedAt) * Cost.row
+    let passedOver = chosen.map(selectivity.keysPerMatch).max() ?? 1
+    let work = lookedAt * passedOver * Cost.scanned * order.factor + fetched * perFetch + min(rows, lookedAt) * Cost.row
     // The primary key wins a tie, and a unique index one with another index.
     let before =
       (covers ? 0 : Cost.repeatedRead) + (index.isUnique ? 0.01 : 0.02)
@@ -292,7 +298,7 @@ struct TableAccess {
     guard !served.isEmpty, goal.order.isEmpty else { return nil }
     var keys = KeyPlan.whole
     if index.leadingKeyCount > 0 {
-      guard case .values(let partitions)? = KeyPlanner(table: table).plan(conjuncts: conditions).keys.candidates.first
+      guard case .values(let partitions)? = planner(of: table).plan(conjuncts: conditions).keys.candidates.first
       else {
         return nil
       }
@@ -369,7 +375,7 @@ struct TableAccess {
     for branch in branches {
       let own = branch.conjuncts.filter { translation($0) != nil }
       let tested = own + common.filter { translation($0) != nil }
-      let (found, _, used) = KeyPlanner(table: relation).plan(conjuncts: tested.compactMap { translation($0) })
+      let (found, _, used) = planner(of: relation).plan(conjuncts: tested.compactMap { translation($0) })
       guard used.contains(where: own.indices.contains), !found.isWhole(of: table) else { return nil }
       keys.alternatives.append(found)
       if sampled.count < Self.branchesMax { sampled.append(selectivity.fraction(of: used.sorted().map { tested[$0] })) }
@@ -400,7 +406,7 @@ struct TableAccess {
     let short = common.filter { !$0.isLarger(than: 100) }
     var all: [KeyPlan] = []
     for branch in branches {
-      let (keys, rest, _) = KeyPlanner(table: table).plan(conjuncts: branch.conjuncts + short)
+      let (keys, rest, _) = planner(of: table).plan(conjuncts: branch.conjuncts + short)
       guard !keys.isWhole(of: table), (rest?.conjuncts ?? []).allSatisfy({ short.contains(where: $0.isSame) }) else {
         return nil
       }

@@ -8,7 +8,7 @@ struct KnownValues {
   /// For each parameter of the statement. The others get their values while it runs.
   private let isKnown: [Bool]
   /// Longer values take too long to be tried for each statistic.
-  private static let bytesMax = 16 << 10
+  fileprivate static let bytesMax = 16 << 10
 
   /// - Parameter isGeneric: whether to ignore the values of all parameters.
   init(_ context: EvaluationContext, of statement: StatementPlan, isGeneric: Bool) {
@@ -75,6 +75,19 @@ struct ValueProbe: Sendable {
 
   /// Estimates within a factor of four mostly have the same outcome, and so have all that are small.
   init(rows: @escaping @Sendable (KnownValues) -> Double) { outcome = { Int(max(8, rows($0)).exponent + 1) / 2 } }
+
+  /// For a plan that holds the known values of an expression; nil where one of them is too long to be kept.
+  init?(valuesIn expression: Expression, _ values: KnownValues) {
+    var held: [(part: Expression, value: Datum)] = []
+    _ = expression.replacing { node in
+      guard let value = values.value(of: node) else { return nil }
+      held.append((node, value))
+      return node
+    }
+    guard held.allSatisfy({ $0.value.heapSizeEstimate <= KnownValues.bytesMax }) else { return nil }
+    outcome = { [held] later in held.allSatisfy { later.value(of: $0.part)?.isIdentical(to: $0.value) == true } ? 1 : 0
+    }
+  }
 
   init(resultOf test: Expression) {
     outcome = { values in

@@ -83,8 +83,12 @@ struct RowEstimator {
       return if case .array(let array)? = values.value(of: arguments[0]) { Double(array.elements.count) } else { 10 }
     }
     guard function.name == "generate_series" else { return 20 }
-    let numbers = arguments.compactMap { values.value(of: $0)?.integer.map { Double($0) } }
+    let numbers = arguments.compactMap { argument -> Double? in
+      let value = values.value(of: argument)
+      guard case .interval(let step)? = value else { return value?.position }
+      return (30 * Double(step.months) + Double(step.days)) * 86_400e6 + Double(step.microseconds)
+    }.filter(\.isFinite)
     guard numbers.count == arguments.count, numbers.last != 0 || numbers.count == 2 else { return 100 }
-    return max(1, (numbers[1] - numbers[0]) / (numbers.count > 2 ? numbers[2] : 1) + 1)
+    return min(rowsMax, max(1, (numbers[1] - numbers[0]) / (numbers.count > 2 ? numbers[2] : 1) + 1))
   }
 }

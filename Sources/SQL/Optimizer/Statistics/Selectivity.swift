@@ -117,6 +117,14 @@ struct Selectivity {
     return search.fraction(by: known, values)
   }
 
+  /// How many keys have the prefix of a pattern, for each one that matches. 1 for any other condition.
+  func keysPerMatch(of condition: Expression) -> Double {
+    guard let match = PrefixMatch(condition), let (start, end) = match.range(for: values.value(of: match.pattern)),
+      let column = statistics(of: match.operand)
+    else { return 1 }
+    return max(1, column.fraction(from: start, to: end) / fraction(of: [condition]))
+  }
+
   /// Nil where nothing is known.
   func distinctCount(of value: Expression) -> Double? {
     let used = value.columnsUsed
@@ -284,8 +292,9 @@ extension ColumnStatistics {
 
   /// How one of its values compares with another, which may be of a neighbouring type; nil where that cannot be told.
   fileprivate func order(_ own: Datum, _ other: Datum) -> Int? {
+    if case .text = own, case .text = other { return Datum.compare(own, other, as: SQLType(type)) }
     if let a = own.integer, let b = other.integer { return a < b ? -1 : a == b ? 0 : 1 }
-    if let a = own.position, let b = other.position { return a < b ? -1 : a == b ? 0 : 1 }
+    if let a = own.position, let b = other.position { return a < b || b.isNaN ? -1 : a == b ? 0 : 1 }
     return own.position == nil && other.position == nil ? Datum.compare(own, other, as: SQLType(type)) : nil
   }
 
@@ -296,6 +305,32 @@ extension ColumnStatistics {
     return common.min { (order($0.value, $1.value) ?? 0) * (key.descending ? -1 : 1) < 0 }?.fraction
   }
 
+  /// Whether its most common value has few more rows than its rarest one. A sample makes some values common by chance.
+  func isEven(among rowCount: Double) -> Bool {
+    let others = distinctCount - Double(common.count)
+    let rarest = others < 1 ? 0 : uncommonFraction / others
+    return (common.first?.fraction ?? 0) <= 8 * max(8 / rowCount, rarest)
+  }
+
+  /// The part of the rows within a range of texts.
+  func fraction(from start: Datum, to end: Datum) -> Double {
+    let listed = common.reduce(0) {
+      $0 + (order($1.value, start) ?? -1 >= 0 && order($1.value, end) ?? 0 < 0 ? $1.fraction : 0)
+    }
+    let within = bounds[(countOfBounds(below: start) ?? 0)...].prefix { order($0, end) ?? 0 < 0 }
+    return listed + uncommonFraction * Double(within.count) / Double(max(1, bounds.count))
+  }
+
+  private func countOfBounds(below value: Datum) -> Int? {
+    var range = 0..<bounds.count
+    while !range.isEmpty {
+      let middle = (range.lowerBound + range.upperBound) / 2
+      guard let order = order(bounds[middle], value) else { return nil }
+      range = order < 0 ? middle + 1..<range.upperBound : range.lowerBound..<middle
+    }
+    return range.lowerBound
+  }
+
   /// The part of the rows that have a smaller value.
   fileprivate func fraction(below value: Datum, isInclusive: Bool) -> Double? {
     var part = 0.0
@@ -304,13 +339,7 @@ extension ColumnStatistics {
       if order < 0 || order == 0 && isInclusive { part += entry.fraction }
     }
     guard bounds.count > 1 else { return part + uncommonFraction / 2 }
-    var range = 0..<bounds.count
-    while !range.isEmpty {
-      let middle = (range.lowerBound + range.upperBound) / 2
-      guard let order = order(bounds[middle], value) else { return nil }
-      range = order < 0 ? middle + 1..<range.upperBound : range.lowerBound..<middle
-    }
-    let next = range.lowerBound
+    guard let next = countOfBounds(below: value) else { return nil }
     if next == 0 || next == bounds.count { return part + (next == 0 ? 0 : uncommonFraction) }
     var within = 0.5
     if let low = bounds[next - 1].position, let high = bounds[next].position, let own = value.position,
@@ -335,7 +364,7 @@ extension Expression {
 
 extension Datum {
   /// Where a number or a time lies on its axis.
-  fileprivate var position: Double? {
+  var position: Double? {
     switch self {
     case .int2, .int4, .int8: integer.map { Double($0) }
     case .float4(let value): Double(value)

@@ -44,7 +44,7 @@ struct TermCondition {
     else { return nil }
     let wanted = isElement ? .array(ArrayValue([given], of: value.type.kind)) : given
     guard let query = try? kind.query(name, wanted, as: isElement ? subject.type : value.type, SearchSettings()),
-      !query.isAll
+      !query.isAll || name == "@>"
     else { return nil }
     return known.fraction(of: query)
   }

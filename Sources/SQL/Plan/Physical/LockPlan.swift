@@ -22,8 +22,9 @@ package struct LockPlan: Sendable {
   package var locks: [JoinLock]
   /// The columns of the search that are the query's output.
   package var output: [Int]
-  /// The columns of the search that the query reads of its relations, and the parameters by which it reads them again.
-  package var source: [(column: Int, parameter: Int)]
+  /// The columns of the search that the query reads of its relations, and the parameters by which it reads them again: as they are now, and
+  /// as the search has found them.
+  package var source: [(column: Int, parameter: Int, asFound: Int)]
   package var leftOut = LeftOut.nothing
   package var hasOrder = false
   /// Whether the output has effects, which a row has to have just before its lock.
@@ -31,7 +32,7 @@ package struct LockPlan: Sendable {
   /// Whether the tablets may test the rows that they lock.
   package var allowsTablets = false
 
-  package init(_ locks: [JoinLock], output: [Int], source: [(column: Int, parameter: Int)]) {
+  package init(_ locks: [JoinLock], output: [Int], source: [(column: Int, parameter: Int, asFound: Int)]) {
     self.locks = locks
     self.output = output
     self.source = source

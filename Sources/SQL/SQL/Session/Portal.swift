@@ -91,8 +91,10 @@ final class PortalRows {
   private var waiting: ArraySlice<Row> = []
   /// Of a `LockingCursor`, whose locks find out what has become of each row since the query's snapshot.
   private var history: (any AnyObject & Sendable)?
-  /// Set where such a cursor has locked its rows before their fetch: the place behind these locks.
-  private var earlyLocks: (transaction: any Transaction, mark: SavepointMark)?
+  /// Set where such a cursor has locked its rows before their fetch: the place behind these locks, and what takes them again.
+  private var earlyLocks: (mark: SavepointMark, take: (_ takenCount: Int) async throws(SQLError) -> Void)?
+  /// Why it could not take them again. Each later fetch fails so.
+  private var lostLocks: SQLError?
   private var isWhole = false
   private var hasFailed = false
   /// Whether its query is computing rows.
@@ -127,6 +129,7 @@ final class PortalRows {
     guard !isWhole, let limits else { return }
     let kept = GrowingRows("A cursor", limits)
     var failure: SQLError?
+    let lockAgain = (cursor as? LockingCursor)?.keepLockedRows()
     do throws(SQLError) {
       while let rows = try await next(.max) { try await kept.append(rows) }
     } catch {
@@ -134,7 +137,10 @@ final class PortalRows {
       if hasFailed { throw error }
       failure = error
     }
-    if locksAtFetch, kept.count > 0, let transaction { earlyLocks = (transaction, transaction.mark()) }
+    if let lockAgain, kept.count > 0, let transaction {
+      let before = takenCount + waiting.count
+      earlyLocks = (transaction.mark(), { taken throws(SQLError) in try await lockAgain(max(0, taken - before)) })
+    }
     var position = 0
     cursor = AwaitedRows(rows: { () throws(SQLError) in
       if position == kept.count, let failure { throw failure }
@@ -144,6 +150,7 @@ final class PortalRows {
       return rows
     })
     isWhole = true
+    guard earlyLocks == nil else { return }
     transaction = nil
     resumeQuery = nil
     history = nil
@@ -157,14 +164,24 @@ final class PortalRows {
     try await runQuery { () throws(SQLError) in try await locking.keepCandidates() }
   }
 
+  /// Locks the kept rows again, if a rollback to a savepoint has freed them.
+  func restoreLocks() async throws(SQLError) {
+    guard let (mark, take) = earlyLocks, let transaction, transaction.hasUndone(before: mark) else { return }
+    earlyLocks = nil
+    do throws(SQLError) {
+      try await runQuery { () throws(SQLError) in try await take(takenCount) }
+      earlyLocks = (transaction.mark(), take)
+    } catch {
+      lostLocks = error
+      // In READ COMMITTED a changed row concerns only the cursor.
+      guard error.state == .serializationFailure, transaction.options.isolation == .readCommitted else { throw error }
+    }
+  }
+
   /// At most `count` rows; nil at the end.
   func take(_ count: Int) async throws(SQLError) -> [Row]? {
-    if let (transaction, mark) = earlyLocks, transaction.hasUndone(before: mark) {
-      throw SQLError(
-        .objectNotInPrerequisiteState, "the cursor has lost its locks",
-        detail: "It locked its remaining rows for a change of a definition, which was rolled back.",
-        hint: "Make that change before the cursor is opened.")
-    }
+    try await restoreLocks()
+    if let lostLocks { throw lostLocks }
     if waiting.isEmpty {
       guard let rows = try await next(count) else { return nil }
       if rows.count <= count {

@@ -133,6 +133,7 @@ extension SQLSession {
       guard let rows = portal.rows, !rows.isFetching else { continue }
       let losesSnapshot = (portal.readsInSteps || rows.locksAtFetch) && data.options.isolation == .readCommitted
       guard writing || losesSnapshot else { continue }
+      if writing { try await rows.restoreLocks() }
       if rows.locksAtFetch, !locking {
         try await rows.keepCandidates()
       } else {

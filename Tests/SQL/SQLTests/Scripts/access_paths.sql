@@ -203,7 +203,7 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT email FROM people W
 QUERY PLAN:text
 Index Scan using people_name_idx on people (actual rows=2 loops=1)
   Index Cond: ((name >= 'n100'::text) AND (name < 'n101'::text))
-  Index Filter: (name ~~ 'n100%'::text)
+  Index Filter: (name ~~ $1)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
   Storage Rows Read: 4
@@ -552,12 +552,12 @@ EXPLAIN (COSTS OFF) EXECUTE sought (1, 'n99%');
 ----
 QUERY PLAN:text
 Bitmap Heap Scan on people
-  Storage Filter: ((id = 1) OR (name ~~ 'n99%'::text))
+  Storage Filter: ((id = $1) OR (name ~~ $2))
   Runs At: leader of tablet 1000
   ->  BitmapOr
         ->  Bitmap Index Scan on people_name_idx
               Index Cond: ((name >= 'n99'::text) AND (name < 'n9:'::text))
-              Index Filter: (name ~~ 'n99%'::text)
+              Index Filter: (name ~~ $2)
               Tablets: 1 of 1
         ->  Bitmap Index Scan on people_pkey
               Index Cond: (id = 1)
