@@ -560,7 +560,7 @@ Bitmap Heap Scan on people
               Index Filter: (name ~~ $2)
               Tablets: 1 of 1
         ->  Bitmap Index Scan on people_pkey
-              Index Cond: (id = 1)
+              Index Cond: (id = $1)
               Tablets: 1 of 1
 EXPLAIN
 
