@@ -85,6 +85,7 @@ extension TabletHost {
     do {
       guard let store = await source.awaitRows(for: request) else { return false }
       let erased = await source.erasureRecord(forLinkTo: request.source, around: request.link.range.lower)
+      if isStopped { return false }
       let opener = openers.take(from: environment.runtime.blocking)
       defer { openers.release() }
       try await work(on: opener) {
