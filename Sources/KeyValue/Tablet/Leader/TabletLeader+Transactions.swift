@@ -260,6 +260,8 @@ extension TabletLeader {
   func waitReports() -> [WaitReport] {
     if waitingForLocks.isEmpty { return [] }
     return waitingForLocks.sorted { $0.key < $1.key }.compactMap { request, operation in
+      // A write that must not wait has the shortest time-out, and the next tick ends it. It is part of no deadlock.
+      if operation.request.transaction?.lockTimeoutMilliseconds == 1 { return nil }
       guard let waiting = operation.transaction, let blockers = locks.blockers(of: request) else { return nil }
       func others(_ owners: [LockTable.Owner]) -> [TransactionID] {
         Set(owners.compactMap { transactionOwners[$0] }).subtracting([waiting.id]).sorted()

@@ -288,7 +288,7 @@ final class RowWriter {
     guard let keyValues = store?.keyValues else { return nil }
     _ = foreignWriteCount
     let mark = keyValues.mark()
-    // A write has no policy for its locks. The shortest time-out ends its wait before a deadlock is looked for.
+    // A write has no policy for its locks. The search for deadlocks leaves out a wait with the shortest time-out.
     if !mayWait { keyValues.base.setLockTimeout(milliseconds: 1) }
     defer {
       if !mayWait { keyValues.base.setLockTimeout(milliseconds: UInt64(executor.settings.lockTimeoutMilliseconds)) }
