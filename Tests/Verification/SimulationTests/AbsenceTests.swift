@@ -153,7 +153,7 @@ struct AbsenceTests {
     scene.cluster.world.network.heal()
     try scene.cluster.start(scene.leader)
     try scene.settle()
-    #expect(scene.checkpointCount == checkpoints && scene.count("a follower catches up from a backlog") > 0)
+    #expect(scene.checkpointCount == checkpoints && scene.count("a follower gets entries from a file") > 0)
     let session = try OpenSession(on: scene.leader, of: scene.cluster)
     #expect(try session.run("SELECT count(*), min(k) FROM t") == "\(scene.rowCount) 0")
   }
