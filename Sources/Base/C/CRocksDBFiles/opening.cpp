@@ -1,6 +1,6 @@
-// RocksDB's timer has a task for each database every 10 s, and no option turns that off. With 5,000 stores its thread would wake 500
-// times a second. An opening starts that thread, which inherits the opener's timer slack: the kernel may wake it that much later, and
-// it then runs all tasks that are due. These only flush the info log, which our stores do not have.
+// RocksDB's timer has a task for each database every 10 s, and no option turns that off. With 5,000 stores its thread would wake
+// 500 times a second. An opening starts that thread, which inherits the opener's timer slack: the kernel may wake it that much
+// later, and it then runs all tasks that are due. These only flush the info log, which our stores do not have.
 
 #include "CRocksDBFiles.h"
 
