@@ -52,6 +52,8 @@ extension TabletLeader {
     guard id != .catalog, transaction.isOpen,
       transaction.overlay.memoryEstimate > spillBytes || hasPieceToSpill(transaction)
     else { return }
+    // A refused piece of its prepare leaves it open, with the earlier pieces in the log. The rest has to go the same way.
+    if tablet.ledger.staged[transaction.id]?.anchor != nil { return }
     spill(transaction)
   }
 
