@@ -51,8 +51,8 @@ import Testing
   func longQuery() async throws {
     let session = try await TestSession()
     _ = await session.transcript("SET statement_timeout = '20ms'")
-    // Its last row fails, should it come so far.
-    let said = await session.transcript("SELECT sum(1 / (3000000 - g)) FROM generate_series(1, 3000000) g")
+    // It has no expression, which would look for a cancel by itself.
+    let said = await session.transcript("SELECT count(*) FROM generate_series(1, 20000000)")
     #expect(said.contains("ERROR: 57014"), "\(said)")
   }
 
