@@ -45,6 +45,8 @@ package enum ClusterVersion {
   package static let advisoryLocksOfDatabases: UInt32 = 12
   /// From here on tables form colocation groups, and nodes report which tablets are used together.
   package static let colocation: UInt32 = 12
+  /// From here on the relations of a colocation group share one tablet for each range of hashes (`GroupID`).
+  package static let groupTablets: UInt32 = 13
   /// From here on a database keeps its locale, and whether it is a template or allows connections.
   package static let databaseLocales: UInt32 = 12
   /// From here on a cluster may be a standby, or have one.

@@ -38,7 +38,9 @@ extension BackupService {
       linked.append(ranges[place])
       rest -= sizes[place]
     }
-    return linked
+    // The members of a colocation group lie in the same files.
+    let groups = Set(linked.compactMap { GroupID(startOf: $0.lower) })
+    return linked + ranges.filter { GroupID(startOf: $0.lower).map(groups.contains) == true && !linked.contains($0) }
   }
 
   /// Returns when the transactions that have committed by a time are resolved. Until then their rows count for no size and cannot
@@ -76,16 +78,16 @@ extension BackupService {
     node.clock.raise(to: time)
     let catalog = gateway.catalog
     var (requests, tablets): ([NodeID: [LinkRequest]], [TabletDescriptor]) = ([:], [])
+    var firstKeys: [TabletID: [UInt8]] = [:]
     for range in selection.adoption.linked {
       guard let old = selection.image.catalog.relation(of: range.lower), let new = ids[old.id].flatMap(catalog.anyTable)
       else { throw SQLError.transactionLost }
       let storage = new.storage(like: range.lower, of: old)
-      for tablet in catalog.tablets(in: range.moved(to: storage)) {
-        let link = Link(
-          range: tablet.bounds.moved(to: StorageID(startOf: range.lower)), prefix: storage.keyPrefix,
-          sourceTime: selection.image.time,
-          time: time)
-        guard tablet.awaitsLink, let source = catalog.map.tablet(of: link.range.lower) else { throw LinkFailure() }
+      for (tablet, source, keys, prefix) in try Self.links(of: storage, to: range, in: catalog)
+      where firstKeys[tablet.id] == nil {
+        let own = tablet.bounds.narrowing(storage.wholeRange)
+        firstKeys[tablet.id] = own.isEmpty ? storage.keyPrefix : own.lower
+        let link = Link(range: keys, prefix: prefix, sourceTime: selection.image.time, time: time)
         let request = LinkRequest(tablet: tablet.id, source: source, link: link)
         for member in tablet.members { requests[member, default: []].append(request) }
         tablets.append(tablet)
@@ -100,11 +102,33 @@ extension BackupService {
     }
     guard tablets.allSatisfy({ counts[$0.id, default: 0] > $0.members.count / 2 }) else { throw LinkFailure() }
     _ = try await gateway.change(.openLinked(tablets.map(\.id)), deadline: nil)
-    for tablet in tablets {
-      var first = [KeyRange(lower: tablet.lower, upper: tablet.lower + [0])]
+    for key in tablets.compactMap({ firstKeys[$0.id] }) {
+      var first = [KeyRange(lower: key, upper: key + [0])]
       _ = try await gateway.export(firstOf: &first, since: nil, at: time)
     }
     runtime.faults.probe("a branch links files")
+  }
+
+  /// The tablets of a new storage, each with its source, the keys that it shows of that, and their new beginning.
+  private static func links(of storage: StorageID, to range: KeyRange, in catalog: CatalogSnapshot) throws
+    -> [(tablet: TabletDescriptor, source: TabletID, keys: KeyRange, prefix: [UInt8])]
+  {
+    let old = StorageID(startOf: range.lower)
+    guard let origin = old.group else {
+      return try catalog.tablets(in: range.moved(to: storage)).map { tablet in
+        let keys = tablet.bounds.hull.moved(to: old)
+        guard tablet.awaitsLink, let source = catalog.map.tablet(of: keys.lower) else { throw LinkFailure() }
+        return (tablet, source, keys, storage.keyPrefix)
+      }
+    }
+    guard let group = storage.group, storage.index == old.index else { throw LinkFailure() }
+    let ids = catalog.map.tablets(of: group)
+    let sources = catalog.map.tablets(of: origin)
+    guard ids.count == sources.count else { throw LinkFailure() }
+    return try zip(ids, sources).map { id, source in
+      guard let tablet = catalog.tablets[id], tablet.awaitsLink else { throw LinkFailure() }
+      return (tablet, source, origin.keys, group.keys.lower)
+    }
   }
 
   /// - Returns: the tablets of which the node has made its replica.

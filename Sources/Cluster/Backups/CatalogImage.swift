@@ -78,9 +78,9 @@ package struct CatalogImage: Sendable {
       statistics: catalog.statistics)
   }
 
-  /// Where the tablets begin that a relation has of its own, and that the cluster has not split by itself.
+  /// Where the tablets begin that a relation has of its own or in its colocation group, and that the cluster has not split by itself.
   package func splits(of relation: TableDescriptor) -> [[UInt8]]? {
-    let own = catalog.parts(of: relation).dropFirst().filter { $0.tablet.table != nil && !$0.tablet.hasAutomaticStart }
+    let own = catalog.parts(of: relation).dropFirst().filter { $0.tablet.home == nil && !$0.tablet.hasAutomaticStart }
     return own.isEmpty ? nil : own.map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
   }
 }

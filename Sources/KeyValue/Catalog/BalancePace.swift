@@ -11,7 +11,7 @@ package struct BalancePace: Sendable {
   package static let quietNanoseconds: UInt64 = 5_000_000_000
 
   /// By tablet: its keys, and since when it has them, unless it had them at the first look.
-  private var shapes: [TabletID: (bounds: KeyRange, since: UInt64?)]?
+  private var shapes: [TabletID: (bounds: TabletSpan, since: UInt64?)]?
 
   package init() {}
 

@@ -45,7 +45,9 @@ extension CatalogSnapshot {
       if scope.comparesNames, relation(schema: object.schema, name: object.name)?.id != id {
         problems.append(.takenName(id))
       }
-      if !placedRanges(of: object).allSatisfy(hasTablets) { problems.append(.keysWithoutTablet(id)) }
+      // The tablets of a colocation group follow one rule.
+      let isAstray = object.storage.group.map { tablespace(of: $0) != object.tablespace } ?? false
+      if isAstray || !placedRanges(of: object).allSatisfy(hasTablets) { problems.append(.keysWithoutTablet(id)) }
     }
     for tablet in scope.tablets.sorted().compactMap({ tablets[$0] })
     where !isCurrent(tablet) && !tablet.isMerged && retiredOwner(of: tablet.id) == nil {

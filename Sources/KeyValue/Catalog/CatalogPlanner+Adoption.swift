@@ -45,6 +45,7 @@ extension CatalogPlanner {
       originals: Dictionary(adoption.objects.map { (ids[$0.id] ?? $0.id, $0) }) { first, _ in first })
     order.splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
     (order.linked, order.defersPlacement) = (adoption.linked, adoption.defersPlacement)
+    order.convertsGroups = adoption.linked.isEmpty
     try planner.put(objects, withStorages: order, in: &plan, counters: &counters)
     // Last, as each relation searches the plan from its start for the shared tablet.
     plan.puts += positions
@@ -57,6 +58,9 @@ extension CatalogPlanner {
     var splits: [TableID: [[UInt8]]] = [:]
     var linked: [KeyRange] = []
     var defersPlacement = false
+    /// Whether colocated relations with tablets of their own get those of a group. On a standby they must not: its source may put
+    /// one of them into another tablespace, and keep its storage.
+    var convertsGroups = false
     /// The copies of storages that are there already.
     var kept: [StorageID: StorageID] = [:]
   }
@@ -67,7 +71,7 @@ extension CatalogPlanner {
   ) throws(SQLError) {
     let byID = Dictionary(objects.map { ($0.id, $0) }) { first, _ in first }
     var made: [TableID: TableDescriptor] = [:]
-    var groups: [ColocationKey: [TabletDescriptor]] = [:]
+    var groups = AdoptedGroups(of: objects, order, by: self)
     for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
       defer { plan.puts.append(.table(object)) }
       guard object.isStored, let old = order.originals[object.id] else { continue }
@@ -77,9 +81,10 @@ extension CatalogPlanner {
       let group = !object.isIndex || table.isColocated(with: object) ? table.colocationKey : nil
       let shares = table.partitioning == nil && own == nil && group == nil && !order.defersPlacement
       let indexed = object.indexedTable.flatMap { made[$0] ?? catalog.tables[$0] }
+      var storage = order.kept[old.storage]
+      if storage == nil { storage = try groups.storage(for: object, of: indexed, in: &plan, counters: &counters) }
       object.storage =
-        order.kept[old.storage]
-        ?? counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: indexed?.storage)
+        storage ?? counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: indexed?.storage)
       // A scan meets the partitions of the copy in the same order.
       let partitions = object.partitionStorages.all.sorted { $0.storage.id < $1.storage.id }
       object.partitionStorages = PartitionStorages()
@@ -89,6 +94,7 @@ extension CatalogPlanner {
         object.partitionStorages[number] = PartitionStorage(id, columns: storage.columns)
       }
       made[object.id] = object
+      if object.storage.group != nil { continue }
       if old.storages.contains(where: { order.kept[$0] != nil }) {
         let added = catalog.partitions(of: table).filter { partition in
           partition.partition.map { order.kept[old.storage(ofPartition: $0.number)] == nil } ?? false
@@ -98,18 +104,12 @@ extension CatalogPlanner {
       }
       var placed = object
       if order.defersPlacement { placed.tablespace = TablespaceDescriptor.clusterID }
-      // The relations of a colocation group have tablets of their own, however few.
+      // A colocated relation outside of its group's tablets has tablets of its own, however few.
       let isWhole = group != nil && own == nil
-      let start = plan.puts.count
       try addTablets(
         for: placed, of: table, isWhole ? .hash(tabletCount: 1) : .range(splits: own ?? []),
-        beside: group.flatMap { groups[$0] } ?? [], to: &plan, counters: &counters)
-      if let group, groups[group]?.isEmpty ?? true {
-        for case .tablet(let tablet) in plan.puts[start...] where tablet.table != nil {
-          groups[group, default: []].append(tablet)
-        }
-      }
-      for range in links {
+        to: &plan, counters: &counters)
+      for range in links where old.storage.group == nil {
         link(object.storage(like: range.lower, of: old), of: object, to: range, in: &plan, counters: &counters)
       }
     }

@@ -14,31 +14,58 @@ extension CatalogPlanner {
   ) {
     let new = range.moved(to: storage)
     let owner = catalog.isPartitioned(relation) ? catalog.partition(of: relation, beginningAt: new.lower) : relation
-    if let rule = owner.flatMap({ catalog.tablespaces[$0.tablespace]?.rule }) {
-      let places = catalog.tablets(in: range).flatMap(\.replicas).filter(\.isVoter).map {
-        catalog.nodes[$0.node]?.place
-      }
-      guard places.allSatisfy({ $0.map { rule.admits($0, asReader: false) } == true }) else { return }
-    }
+    guard owner.map({ admitsLinks(to: catalog.tablets(in: range), in: $0.tablespace) }) ?? true else { return }
     // A partition may have got an empty one.
     plan.puts.removeAll {
       if case .tablet(let made) = $0 { made.table != nil && new.contains(made.lower) } else { false }
     }
     for part in catalog.map.parts(of: range) {
       guard let source = catalog.tablets[part.tablet] else { continue }
-      var replicas: [ReplicaDescriptor] = []
-      for replica in source.replicas where replica.isVoter {
-        counters.replica += 1
-        replicas.append(ReplicaDescriptor(number: counters.replica, on: replica.node))
-      }
-      counters.tablet += 1
-      let bounds = part.range.moved(to: storage)
-      var tablet = TabletDescriptor(
-        id: TabletID(counters.tablet), table: relation.id, lower: bounds.lower, upper: bounds.upper, replicas: replicas,
-        founders: [])
-      (tablet.awaitsLink, tablet.hasAutomaticStart) = (true, bounds.lower != new.lower && source.hasAutomaticStart)
+      let keys = part.range.moved(to: storage)
+      var tablet = tablet(
+        TabletSpan(lower: keys.lower, upper: keys.upper), of: relation.id, linkedTo: source, &counters)
+      if keys.lower == new.lower { tablet.hasAutomaticStart = false }
       plan.puts.append(.tablet(tablet))
     }
+  }
+
+  /// The same for all tablets of a colocation group.
+  /// - Returns: the new group.
+  func link(_ origin: GroupID, for tablespace: TableID, in plan: inout Plan, counters: inout CatalogCounters)
+    -> GroupID?
+  {
+    let sources = catalog.map.tablets(of: origin).compactMap { catalog.tablets[$0] }
+    // The tablets of a dropped group go one by one.
+    guard sources.map(\.lower) + [origin.keys.upper] == [origin.keys.lower] + sources.map(\.upper),
+      admitsLinks(to: sources, in: tablespace)
+    else { return nil }
+    let group = counters.drawGroup()
+    plan.puts += sources.map { .tablet(tablet($0.bounds.moved(to: group), of: nil, linkedTo: $0, &counters)) }
+    return group
+  }
+
+  private func admitsLinks(to sources: [TabletDescriptor], in tablespace: TableID) -> Bool {
+    guard let rule = catalog.tablespaces[tablespace]?.rule else { return true }
+    return sources.flatMap(\.replicas).filter(\.isVoter).allSatisfy { replica in
+      catalog.nodes[replica.node].map { rule.admits($0.place, asReader: false) } == true
+    }
+  }
+
+  private func tablet(
+    _ bounds: TabletSpan, of relation: TableID?, linkedTo source: TabletDescriptor, _ counters: inout CatalogCounters
+  ) -> TabletDescriptor {
+    var replicas: [ReplicaDescriptor] = []
+    for replica in source.replicas where replica.isVoter {
+      counters.replica += 1
+      replicas.append(ReplicaDescriptor(number: counters.replica, on: replica.node))
+    }
+    counters.tablet += 1
+    var tablet = TabletDescriptor(
+      id: TabletID(counters.tablet), table: relation, lower: bounds.lower, upper: bounds.upper, replicas: replicas,
+      founders: [])
+    tablet.awaitsLink = true
+    tablet.hasAutomaticStart = source.hasAutomaticStart
+    return tablet
   }
 
   func open(linked ids: [TabletID]) throws(SQLError) -> Plan {

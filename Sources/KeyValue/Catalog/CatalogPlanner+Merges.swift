@@ -15,11 +15,6 @@ extension CatalogPlanner {
         throw SQLError(
           .objectNotInPrerequisiteState, "a table is leaving one of the tablets", hint: "Try again in a moment.")
       }
-      guard !catalog.beginsAtBoundOfGroup(right) else {
-        throw SQLError(
-          .objectNotInPrerequisiteState, "the tablets are split where those of their colocation group are",
-          detail: "All tables and indexes of a group have the same bounds.")
-      }
       try requireNoLateSlot(reading: left, or: right)
       guard let tablespace = catalog.tablespace(of: left),
         // It has no keys until it has their rows.

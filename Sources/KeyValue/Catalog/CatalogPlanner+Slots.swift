@@ -30,7 +30,7 @@ extension CatalogPlanner {
   func requireNoLateSlot(reading left: TabletDescriptor, or right: TabletDescriptor) throws(SQLError) {
     guard left.table == nil else { return }
     let (oldest, both) = (
-      time.subtracting(microseconds: historyMicroseconds / 2), KeyRange(lower: left.lower, upper: right.upper)
+      time.subtracting(microseconds: historyMicroseconds / 2), TabletSpan(lower: left.lower, upper: right.upper).hull
     )
     let late = slots.values.filter {
       $0.loss == nil && $0.confirmed.time < oldest && NeededHistory.Slot($0, in: catalog).reads(both)

@@ -9,7 +9,8 @@ extension CatalogPlanner {
     var plan = Plan()
     guard var tablet = catalog.tablets[id], tablet.successor == nil else { return plan }
     switch step {
-    case .plan(let key, let isAutomatic):
+    case .plan(let start, let isAutomatic):
+      let key = TabletSpan.bound(at: start)
       let isInside = KeyRange.isLess(tablet.lower, key) && KeyRange.isLess(key, tablet.upper)
       guard catalog.isCurrent(tablet), tablet.split?.key.isEmpty ?? true, isInside || key.isEmpty && tablet.split == nil
       else { return plan }
@@ -44,23 +45,5 @@ extension CatalogPlanner {
       plan.puts = [.tablet(tablet), .tablet(new)]
     }
     return plan
-  }
-
-  /// The next splits that give all relations of each colocation group the bounds that any of them has.
-  package func alignGroups() -> Plan {
-    var (plan, counters) = (Plan(), counters)
-    for group in catalog.colocationGroups.all where !group.isAligned {
-      let bounds = group.bounds
-      for relation in group.relations {
-        let own = Set(catalog.parts(of: relation).compactMap { HashBound.hash(at: $0.range.lower) })
-        let missing = bounds.filter { !own.contains($0) }.map { HashBound.key($0, in: relation.storage) }
-        let cuts = Dictionary(grouping: missing) { catalog.map.tablet(of: $0) }
-        for tablet in cuts.keys.compactMap(\.self).sorted() {
-          guard let keys = cuts[tablet], catalog.tablets[tablet]?.split == nil else { continue }
-          plan.puts += split(tablet, .plan(key: keys[keys.count / 2], isAutomatic: true), counters: &counters).puts
-        }
-      }
-    }
-    return completed(plan, counters: counters)
   }
 }

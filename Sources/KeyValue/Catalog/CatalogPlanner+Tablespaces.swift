@@ -54,6 +54,11 @@ extension CatalogPlanner {
     }
     for var relation in ([id] + table.indexes.map(\.relation)).compactMap({ catalog.tables[$0] })
     where relation.tablespace == table.tablespace && relation.tablespace != tablespace {
+      guard relation.storage.group == nil else {
+        throw SQLError(
+          .objectNotInPrerequisiteState, "\"\(relation.name)\" lies in the tablets of a colocation group by now",
+          hint: "Run the statement again.")
+      }
       relation.tablespace = tablespace
       plan.put(relation)
     }

@@ -133,7 +133,9 @@ package struct CatalogPlanner: Sendable {
     try requireSchema(new.name.schema)
     counters.table += 1
     let id = TableID(counters.table)
-    let storage = counters.drawStorage(sharing: new.partitioning == nil && new.sharding.isShared ? new.tablespace : nil)
+    let storage =
+      try group(for: new, in: &plan, counters: &counters).map { counters.drawStorage(in: $0) }
+      ?? counters.drawStorage(sharing: new.partitioning == nil && new.sharding.isShared ? new.tablespace : nil)
     var table = TableDescriptor(
       id: id, schema: new.name.schema, name: new.name.name, version: 1, columns: new.columns,
       primaryKey: new.primaryKey, checks: new.checks, storage: storage, sequences: [])
@@ -208,7 +210,10 @@ package struct CatalogPlanner: Sendable {
     counters.table += 1
     let id = TableID(counters.table)
     let shared = table.partitioning == nil && new.sharding.isShared ? new.tablespace ?? table.tablespace : nil
-    var relation = new.relation(id, of: table, storage: counters.drawStorage(sharing: shared, behind: table.storage))
+    let storage =
+      group(for: new, of: table).map { counters.drawStorage(in: $0) }
+      ?? counters.drawStorage(sharing: shared, behind: table.storage)
+    var relation = new.relation(id, of: table, storage: storage)
     table.indexes.append(new.descriptor(relation: id, state: state))
     counters.drawStorages(for: &relation, of: table, partitions: table.partitionStorages.all.map(\.number))
     try addTablets(for: relation, of: table, new.sharding, to: &plan, counters: &counters)
@@ -235,17 +240,17 @@ package struct CatalogPlanner: Sendable {
 
   /// Tablets of its own for a relation that is spread.
   /// - Parameter table: the relation's, which is itself unless it is that of an index.
-  /// - Parameter models: in key order, tablets of a relation that the new ones are to lie beside.
   func addTablets(
     for relation: TableDescriptor, of table: TableDescriptor, _ sharding: NewTable.Sharding,
-    beside models: [TabletDescriptor] = [], to plan: inout Plan, counters: inout CatalogCounters
+    to plan: inout Plan, counters: inout CatalogCounters
   ) throws(SQLError) {
+    if relation.storage.group != nil { return }
     try addSharedTablet(of: relation.storage.home, to: &plan, counters: &counters)
     if table.partitioning != nil {
       return try addTablets(of: catalog.partitions(of: table), for: relation, to: &plan, counters: &counters)
     }
     let ranges: [KeyRange]
-    var models = models
+    var models: [TabletDescriptor] = []
     switch sharding {
     case .like(let id):
       let parts = catalog.parts(of: try self.table(id, after: plan)).enumerated().filter { place, part in
@@ -253,14 +258,8 @@ package struct CatalogPlanner: Sendable {
       }.map(\.element)
       let splits = parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
       (ranges, models) = (try TabletBounds.range(relation.storage, splits: splits), parts.map(\.tablet))
-    case .hash(let count):
-      let count = count ?? max(1, min(replicationFactor, catalog.nodes.count))
-      guard (1...Self.tabletsPerTableMax).contains(count) else {
-        throw SQLError(
-          .invalidParameterValue, "a table cannot have \(count) tablets",
-          hint: "Choose between 1 and \(Self.tabletsPerTableMax) tablets.")
-      }
-      ranges = TabletBounds.hash(relation.storage, tabletCount: count)
+    case .hash(let count), .group(let count):
+      ranges = TabletBounds.hash(relation.storage, tabletCount: try tabletCount(count))
     case .range(let splits) where splits.isEmpty: return
     case .range(let splits):
       guard splits.count < Self.tabletsPerTableMax else {
@@ -269,10 +268,21 @@ package struct CatalogPlanner: Sendable {
       ranges = try TabletBounds.range(relation.storage, splits: splits)
       // The index of a table that has grown by itself is used together with that.
       let grown = relation.isIndex ? catalog.parts(of: table).map(\.tablet) : []
-      if grown.count > 1, grown.allSatisfy({ $0.table == nil }) { models = grown }
+      if grown.count > 1, grown.allSatisfy({ $0.home != nil }) { models = grown }
     }
     plan.puts += try makeTablets(for: relation.id, ranges, in: relation.tablespace, beside: models, counters: &counters)
       .map { .tablet($0) }
+  }
+
+  /// - Parameter wanted: nil for as many as suit the cluster.
+  func tabletCount(_ wanted: Int?) throws(SQLError) -> Int {
+    let count = wanted ?? max(1, min(replicationFactor, catalog.nodes.count))
+    guard (1...Self.tabletsPerTableMax).contains(count) else {
+      throw SQLError(
+        .invalidParameterValue, "a table cannot have \(count) tablets",
+        hint: "Choose between 1 and \(Self.tabletsPerTableMax) tablets.")
+    }
+    return count
   }
 
   /// With the first relation in a tablespace's keys comes the tablet that all share: it has what no other one has (`TabletMap`).
@@ -360,8 +370,10 @@ package struct CatalogPlanner: Sendable {
   ) throws(SQLError) -> TableDescriptor {
     let parts = catalog.parts(of: relation)
     let shares = !catalog.isPartitioned(relation) && parts.allSatisfy { $0.tablet.table == nil }
-    let storage = counters.drawStorage(sharing: shares ? relation.tablespace : nil, behind: table?.storage)
-    try addSharedTablet(of: storage.home, to: &plan, counters: &counters)
+    let storage =
+      relation.storage.group.map { counters.drawStorage(in: $0) }
+      ?? counters.drawStorage(sharing: shares ? relation.tablespace : nil, behind: table?.storage)
+    if storage.group == nil { try addSharedTablet(of: storage.home, to: &plan, counters: &counters) }
     var emptied = relation
     (emptied.storage, emptied.partitionStorages) = (storage, PartitionStorages())
     if catalog.isPartitioned(relation) {

@@ -50,7 +50,7 @@ package actor CatalogService {
   private var unused: (version: UInt64, tablets: [TabletDescriptor]) = (0, [])
   /// The same for the tablets that take over others in a merge.
   private var successors: (version: UInt64, tablets: [TabletID]) = (0, [])
-  /// The version of the catalog in which no relation had to leave a shared tablet, or lacked a bound of its colocation group.
+  /// The version of the catalog in which no relation had to leave a shared tablet.
   private var arrangedVersion: UInt64 = 0
   var sequences = SequenceQueues()
   private var isBusy = false
@@ -317,12 +317,11 @@ package actor CatalogService {
     }
   }
 
-  /// Takes relations out of shared tablets that were put into other tablespaces, and splits the tablets of colocation groups alike.
+  /// Takes relations out of shared tablets that were put into other tablespaces.
   private func arrangeTablets() async {
     guard arrangedVersion != box.current.version else { return }
     await carryOut { planner in
-      let separation = planner.separate()
-      let plan = separation.isEmpty ? planner.alignGroups() : separation
+      let plan = planner.separate()
       if plan.isEmpty { arrangedVersion = planner.catalog.version }
       return plan
     }

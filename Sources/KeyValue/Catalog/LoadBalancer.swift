@@ -77,7 +77,6 @@ extension LoadBalance {
     for status in cluster.nodes where status.isLive && !status.node.isLeaving {
       nodes[status.node.id] = Node(place: status.node.place, load: status.load)
     }
-    var led: [TabletID: Tablet] = [:]
     for status in cluster.tablets {
       guard let leader = status.leader else { continue }
       let own = status.tablet
@@ -86,33 +85,14 @@ extension LoadBalance {
         load: status.load)
       (tablet.kind, tablet.mayBeCopied) = (own.home.map(Tablet.Kind.shared) ?? .own, catalog.keepsLeader(own))
       tablet.isResting = resting.contains(own.id) || own.split != nil
-      tablet.hasDeputy = leader != own.members.first
-      led[own.id] = tablet
-    }
-    for group in catalog.colocationGroups.all {
-      let isAligned = group.isAligned
-      for range in group.ranges {
-        let members = range.tablets.compactMap { led.removeValue(forKey: $0) }
-        if isAligned, let whole = Tablet(standingFor: members, in: range) { tablets.append(whole) }
+      tablet.hasStandIn = leader != own.members.first
+      if own.group != nil {
+        // A report uses all ranges of a group, and they stay spread all the same.
+        tablet.kind = .range
+        tablet.load.users = UserSample()
       }
+      tablets.append(tablet)
     }
-    tablets += led.values.sorted { $0.id < $1.id }
-  }
-}
-
-extension LoadBalance.Tablet {
-  /// The busiest tablet of a range, with the load of all. It splits only between two hashes.
-  fileprivate init?(standingFor members: [Self], in range: ColocationGroup.Range) {
-    guard let busiest = members.max(by: { $0.load.requestsPerSecond < $1.load.requestsPerSecond }) else { return nil }
-    self = busiest
-    (kind, isResting) = (.range, members.contains(where: \.isResting))
-    load.requestsPerSecond = members.reduce(0) { $0 + $1.load.requestsPerSecond }
-    load.busyPercent = members.reduce(0) { $0 + $1.load.busyPercent }
-    load.isOverloaded = members.contains(where: \.load.isOverloaded)
-    load.users = UserSample()
-    load.splitKey = load.splitKey.flatMap { key in
-      let hash = HashBound.hash(of: key)
-      return hash > range.hashes.lowerBound ? HashBound.key(hash, in: StorageID(startOf: key)) : nil
-    }
+    tablets.sort { $0.id < $1.id }
   }
 }

@@ -43,7 +43,7 @@ package actor ReplicaMover {
   /// What the last look was at, if there was nothing to do: nobody need look at the same again.
   private var atRest: Situation?
   /// What nodes hold, by a version of the catalog: looking at all tablets for each tablet would take too long.
-  private var held: (version: UInt64, nodes: [PlacementNode], companions: Companions)?
+  private var held: (version: UInt64, nodes: [PlacementNode], favored: FavoredLeaders)?
   /// Where `LoadBalancer` wants leaders that are not there yet, and until when.
   private var wishes: [TabletID: (node: NodeID, expiry: UInt64)] = [:]
   private var isCalm = true
@@ -92,10 +92,10 @@ package actor ReplicaMover {
   /// A wish that cannot be met is forgotten after this time, unless its copy has begun.
   private static let wishNanoseconds: UInt64 = 600_000_000_000
 
-  /// Has a node lead tablets, each with its range of a colocation group. The node gets the replicas that it lacks.
+  /// Has a node lead tablets. The node gets the replicas that it lacks.
   func lead(_ tablets: [TabletID], at node: NodeID) {
-    let (groups, expiry) = (catalog.current.colocationGroups, clock.monotonicNanoseconds() + Self.wishNanoseconds)
-    for tablet in tablets { wishes[groups[tablet]?.range.guide ?? tablet] = (node, expiry) }
+    let expiry = clock.monotonicNanoseconds() + Self.wishNanoseconds
+    for tablet in tablets { wishes[tablet] = (node, expiry) }
     adviceCount += 1
   }
 
@@ -134,10 +134,7 @@ package actor ReplicaMover {
     let advice = adviceCount
     pace.observe(catalog.current.tablets, at: clock.monotonicNanoseconds())
     var outcomes = [await tendCatalog(situation)]
-    // Few tablets move at a time, so those of one range come one after the other.
-    let groups = catalog.current.colocationGroups
-    let ranked = catalog.current.tablets.keys.map { (groups[$0]?.range.guide ?? $0, $0) }.sorted(by: <)
-    let restless = ranked.map(\.1).filter { choice(for: $0, states) != nil }
+    let restless = catalog.current.tablets.keys.sorted().filter { choice(for: $0, states) != nil }
     let members = await members(of: restless)
     for id in restless { outcomes.append(await tend(id, members[id], states)) }
     atRest = outcomes.allSatisfy { $0 == .rest } && advice == adviceCount ? situation : nil
@@ -162,11 +159,11 @@ package actor ReplicaMover {
 
   private static let votersPatience: UInt64 = 1_000_000_000
 
-  private func holdings(of catalog: CatalogSnapshot) -> (nodes: [PlacementNode], companions: Companions) {
-    if let held, held.version == catalog.version { return (held.nodes, held.companions) }
-    let (nodes, companions) = (catalog.placementNodes, Companions(catalog))
-    held = (catalog.version, nodes, companions)
-    return (nodes, companions)
+  private func holdings(of catalog: CatalogSnapshot) -> (nodes: [PlacementNode], favored: FavoredLeaders) {
+    if let held, held.version == catalog.version { return (held.nodes, held.favored) }
+    let (nodes, favored) = (catalog.placementNodes, FavoredLeaders(catalog))
+    held = (catalog.version, nodes, favored)
+    return (nodes, favored)
   }
 
   private func nodeStates() -> [NodeID: PlacementNode.State] {
@@ -238,13 +235,13 @@ package actor ReplicaMover {
     guard let tablespace = catalog.tablespace(of: tablet),
       let rule = try? catalog.rule(of: tablespace, replicationFactor: replicationFactor)
     else { return nil }
-    var (nodes, companions) = holdings(of: catalog)
+    var (nodes, favored) = holdings(of: catalog)
     for position in nodes.indices { nodes[position].state = states[nodes[position].id] ?? .silent }
-    (companions.wishes, companions.isCalm) = (wishes.mapValues(\.node), isCalm)
+    (favored.wishes, favored.isCalm) = (wishes.mapValues(\.node), isCalm)
     var choice = VoterChoice(rule: rule, nodes: nodes)
     choice.evensOutLeaders = false
     choice.evensOutReplicas = catalog.isBalancing
-    choice = companions.choice(choice, for: tablet)
+    choice = favored.choice(choice, for: tablet)
     // A read replica may have left its group for a decision that was given up since. Only the leader knows that.
     if choice.isAtRest(tablet), tablet.replicas.allSatisfy(\.isVoter) { return nil }
     return (tablet, choice)

@@ -46,7 +46,7 @@ actor Trash {
     guard let catalog, catalog.tablets[id] == nil, let tablet = earlier.tablets[id], !tablet.isMerged else { return }
     let home = tablet.homeOfKeys
     let lostRules = forbidding(in: catalog).subtracting(forbidding(in: earlier)).filter(earlier.hasTablespace)
-    if forbiddenHomes(in: catalog).contains(home) || earlier.isMisplaced(dropped: tablet) || !lostRules.isEmpty {
+    if !mayKeep(in: catalog)(home) || earlier.isMisplaced(dropped: tablet) || !lostRules.isEmpty {
       return
     }
     await directory.host(of: id).keepInTrash(id, home: home)
@@ -64,10 +64,11 @@ actor Trash {
   }
 
   private func sweep() async {
-    let (forbidden, keepsAny) = (catalog.map(forbiddenHomes) ?? [], !hasLostRule)
+    let mayKeep = mayKeep(in: catalog ?? .empty)
+    let keepsAny = !hasLostRule
     mayHaveStores = false
     hasLostRule = false
-    if await directory.hosts[0].sweepTrash(keeping: { keepsAny && !forbidden.contains($0) }) { mayHaveStores = true }
+    if await directory.hosts[0].sweepTrash(keeping: { keepsAny && mayKeep($0) }) { mayHaveStores = true }
     isSweeping = false
     sweepSoon()
   }
@@ -80,13 +81,17 @@ actor Trash {
       }.map(\.id))
   }
 
-  /// The parts of the key space with a relation that must not be here. Until it is compacted, any store of such a part may
+  /// Whether a part of the key space has no relation that must not be here. Until it is compacted, any store of such a part may
   /// have rows of that relation from before a split.
-  private func forbiddenHomes(in catalog: CatalogSnapshot) -> Set<TableID> {
+  private func mayKeep(in catalog: CatalogSnapshot) -> @Sendable (_ home: TableID) -> Bool {
     let tablespaces = forbidding(in: catalog)
-    if tablespaces.isEmpty { return [] }
-    return Set(
-      catalog.tables.values.filter { tablespaces.contains($0.tablespace) && ($0.isStored || $0.partition != nil) }
-        .flatMap { [$0.storage] + catalog.placedRanges(of: $0).map { StorageID(startOf: $0.range.lower) } }.map(\.home))
+    if tablespaces.isEmpty { return { _ in true } }
+    let storages = catalog.tables.values
+      .filter { tablespaces.contains($0.tablespace) && ($0.isStored || $0.partition != nil) }
+      .flatMap { [$0.storage] + catalog.placedRanges(of: $0).map { StorageID(startOf: $0.range.lower) } }
+    // Rows are copied into and out of colocation groups, and nothing says where they have been.
+    if storages.contains(where: { $0.group != nil }) { return { _ in false } }
+    let homes = Set(storages.map(\.home))
+    return { homes.isEmpty || !homes.contains($0) && StorageID(0, in: $0).group == nil }
   }
 }

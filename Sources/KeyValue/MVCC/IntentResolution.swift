@@ -16,7 +16,7 @@ extension WriteBatch {
     while walk.isValid {
       if let commitTime, writes.counts(walk.statement), !walk.isAt(last) {
         walk.copyDocumentKey(to: &last)
-        try walk.commit(at: commitTime, in: &self, &committed)
+        if writes.side?.contains(last) ?? true { try walk.commit(at: commitTime, in: &self, &committed) }
       }
       walk.delete(in: &self)
       try walk.next()

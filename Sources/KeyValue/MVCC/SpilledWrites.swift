@@ -12,6 +12,8 @@ package struct SpilledWrites: Hashable, Sendable {
   /// Holds all documents that they are of. Others may have had intents beside them, and what was deleted takes time to be
   /// stepped over, so nobody looks outside.
   package var range: KeyRange
+  /// After a split of a colocation group's tablet, the range also covers intents of the other tablet. Only those in here are committed.
+  package var side: TabletSpan?
   /// Statements that were taken back, ascending and apart from each other. Their intents stay until the end, and do not
   /// count.
   package var dropped: [ClosedRange<UInt32>]
@@ -25,6 +27,19 @@ package struct SpilledWrites: Hashable, Sendable {
   /// Statements after `statement` and up to `last` are taken back.
   package mutating func drop(after statement: UInt32, through last: UInt32) {
     dropped.drop(after: statement, through: last)
+  }
+
+  /// Those on one side of a split; nil where there are none.
+  package func part(in span: TabletSpan) -> SpilledWrites? {
+    var part = self
+    part.range = span.narrowing(range)
+    if GroupID(startOf: range.lower) != nil {
+      let earlier = side ?? .everything
+      part.side = TabletSpan(
+        lower: KeyRange.isLess(earlier.lower, span.lower) ? span.lower : earlier.lower,
+        upper: KeyRange.isLess(span.upper, earlier.upper) ? span.upper : earlier.upper)
+    }
+    return part.range.isEmpty || part.side?.isEmpty == true ? nil : part
   }
 
   package func counts(_ statement: UInt32) -> Bool { !dropped.contains { $0.contains(statement) } }

@@ -184,11 +184,11 @@ package struct TransactionOverlay: Sendable {
   package mutating func cancelLeaving() { leavingCount = 0 }
 
   /// The writes on one side of a split, each with its statement.
-  package func part(in range: KeyRange) -> TransactionOverlay {
+  package func part(in span: TabletSpan) -> TransactionOverlay {
     precondition(leavingCount == 0, "\(leavingCount) writes are on their way to the store")
     var part = TransactionOverlay()
     part.leftThrough = leftThrough
-    for entry in entries where range.contains(entry.write.documentKey) {
+    for entry in entries where span.contains(entry.write.documentKey) {
       part.put([entry.write], statement: entry.statement)
     }
     return part

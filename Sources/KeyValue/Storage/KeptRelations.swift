@@ -3,7 +3,8 @@ import Keys
 /// The relations whose documents a store has to keep. A compaction drops those of others.
 ///
 /// A relation's documents begin with eight bytes that are drawn for it: two numbers, none of which is used twice. A first
-/// number from 2³¹ on names a tablespace, and only the second one is drawn.
+/// number from 2³¹ on names a tablespace, and only the second one is drawn. Or it names a colocation group, whose copy in a
+/// branch has the second numbers of its origin.
 package struct KeptRelations: Sendable {
   private let prefixes: Set<UInt64>
   /// Relations with greater numbers were made since.
@@ -33,6 +34,7 @@ package struct KeptRelations: Sendable {
   package func keeps(_ prefix: UInt64) -> Bool {
     prefixes.contains(prefix) || prefix >> 63 == 0 && prefix >> 32 > UInt64(newest)
       || prefix & 0xffff_ffff > UInt64(newest)
+      || GroupID(firstNumber: UInt32(prefix >> 32))?.drawnNumber ?? 0 > newest
   }
 
   /// Whether no relation between two dropped ones is kept, so that they can be rewritten as one range.

@@ -6,9 +6,8 @@ import Keys
 struct Retention: Sendable {
   /// Readers ask for this time or a later one; an earlier read is refused above this module.
   var cutoff = HybridTime.zero
-  /// Document keys outside `[lower, upper)` belong to another tablet since a split.
-  var lower: [UInt8] = []
-  var upper: [UInt8]?
+  /// Other document keys belong to another tablet since a split. Nil where all stay.
+  var span: TabletSpan?
   /// Nil where all relations stay.
   var relations: KeptRelations?
   /// Older versions may lie in the files of a link.
@@ -35,9 +34,15 @@ struct RetentionPass {
   private var relation: (prefix: UInt64, isKept: Bool)?
   /// The gaps of that relation.
   private var gaps: [Keys.KeyRange] = []
+  private let group: GroupID?
+  /// The tablet's keys; in a colocation group, those of the last document's relation.
+  private var own: Keys.KeyRange?
+  private var ownPrefix: UInt64?
 
   init(_ retention: Retention, isFull: Bool) {
     self.retention = retention
+    group = retention.span?.group
+    own = retention.span?.hull
     self.isFull = isFull && !retention.keepsTombstones
     coveredDocument.reserveCapacity(128)
   }
@@ -46,8 +51,7 @@ struct RetentionPass {
   mutating func keeps(_ family: ColumnFamily, key: Span<UInt8>, tag: UInt8?) -> Bool {
     if VersionedKey.isReserved(key) { return true }
     let document = key.extracting(droppingLast: VersionedKey.suffixByteCount)
-    if document.isBefore(retention.lower.span) { return false }
-    if let upper = retention.upper, !document.isBefore(upper.span) { return false }
+    guard isOwn(document) else { return false }
     if let relations = retention.relations, let prefix = KeptRelations.prefix(of: document) {
       if relation?.prefix != prefix {
         (relation, gaps) = ((prefix, relations.keeps(prefix)), relations.gaps(in: prefix))
@@ -66,6 +70,16 @@ struct RetentionPass {
     hasCovered = true
     coveredDocument.assign(span: document)
     return !(isFull && tag == VersionTag.tombstone)
+  }
+
+  private mutating func isOwn(_ document: Span<UInt8>) -> Bool {
+    if let group, let prefix = KeptRelations.prefix(of: document), prefix != ownPrefix {
+      own = retention.span?.keys(in: group.storage(UInt32(truncatingIfNeeded: prefix)))
+      ownPrefix = prefix
+    }
+    guard let lower = own?.lower, let upper = own?.upper else { return true }
+    if document.isBefore(lower.span) { return false }
+    return document.isBefore(upper.span)
   }
 }
 

@@ -140,8 +140,8 @@ package protocol Store: AnyObject, Sendable {
   func setHistoryCutoff(_ time: HybridTime)
   /// The cutoff that was set. A read at or after it has missed nothing that was collected before this call.
   var historyCutoff: HybridTime { get }
-  /// Document keys outside `[lower, upper)` may be dropped from now on (after a split).
-  func setBounds(lower: [UInt8], upper: [UInt8]?)
+  /// Document keys outside of the span may be dropped from now on (after a split).
+  func setBounds(_ span: TabletSpan)
   /// Documents of other relations may be dropped from now on.
   func setRelations(_ kept: KeptRelations)
   /// Flushes and rewrites the whole store, collecting all that may go. Blocks, for long.

@@ -127,6 +127,14 @@ extension Gateway {
     if first.lower.starts(with: CatalogRecord.lower) { return (catalogTablet, [first]) }
     let catalog = catalog
     guard let part = catalog.map.part(with: first.lower), let tablet = catalog.tablets[part.tablet] else { return nil }
-    return (tablet, ranges.intersection(part.range))
+    var share = ranges.intersection(part.range)
+    // A tablet of a colocation group has a part in each member.
+    while tablet.group != nil, let end = share.last?.upper,
+      let rest = ranges.dropFirst(ranges.count(endingBy: end)).first,
+      let next = catalog.map.part(with: rest.contains(end) ? end : rest.lower), next.tablet == tablet.id, !rest.isEmpty
+    {
+      share += ranges.intersection(next.range)
+    }
+    return (tablet, share)
   }
 }

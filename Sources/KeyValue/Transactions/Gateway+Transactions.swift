@@ -88,7 +88,8 @@ extension Gateway {
     // It was never opened, and has no leader to ask.
     if catalog.tablets[tablet]?.awaitsLink == true { return true }
     // An open snapshot from before may still read it.
-    if let retired = catalog.retiredOwner(of: tablet), await neededHistory().isHeld(retired) { return false }
+    let retired = catalog.retiredOwners(of: tablet)
+    if !retired.isEmpty, retired.contains(where: await neededHistory().isHeld) { return false }
     let nobody = TransactionID(start: .zero, client: router.ids.client, gateway: router.node)
     if case .done = await step(.drain, of: nobody, in: tablet, patience: 300_000_000) { return true }
     return false

@@ -11,7 +11,7 @@ extension GatewayTransaction {
   /// The keys of all tablets that it may touch.
   var homeKeys: [KeyRange] {
     let catalog = gateway.catalog
-    return catalog.map.parts.filter { part in
+    return catalog.map.parts(of: .everything).filter { part in
       catalog.tablets[part.tablet].map { $0.id != .catalog && foreignVoter(of: $0, in: catalog) == nil } ?? false
     }.map(\.range).merged
   }

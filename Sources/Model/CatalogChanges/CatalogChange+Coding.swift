@@ -197,6 +197,9 @@ extension ByteWriter {
     case .range(let splits):
       write(UInt8(2))
       writeArray(splits) { $0.write($1) }
+    case .group(let tabletCount):
+      write(UInt8(4))
+      writeOptional(tabletCount) { $0.writeCount($1) }
     case .like(let relation):
       write(UInt8(3))
       writeVarint(UInt64(relation.rawValue))
@@ -333,6 +336,7 @@ extension ByteReader {
     case 1: .hash(tabletCount: try readOptional { reader throws(CodingError) in try reader.readNarrow() })
     case 2: .range(splits: try readArray { reader throws(CodingError) in try reader.readBytes() })
     case 3: .like(try readTableID())
+    case 4: .group(tabletCount: try readOptional { reader throws(CodingError) in try reader.readNarrow() })
     default: throw .malformed(what: "sharding")
     }
   }

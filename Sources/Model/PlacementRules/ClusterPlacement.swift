@@ -35,12 +35,7 @@ package struct ClusterPlacement: Sendable {
   private func choice(for tablet: PlacedTablet) -> VoterChoice? {
     guard var choice = choice(for: tablet.tablespace) else { return nil }
     if tablet.keepsLeader { choice.favored = tablet.replicas.leader.map { [$0] } ?? [] }
-    guard let id = tablet.guide else { return choice }
-    choice.evensOutReplicas = false
-    if id != tablet.id, let guide = tablets.first(where: { $0.id == id && $0.tablespace == tablet.tablespace }) {
-      let replicas = guide.replicas
-      choice.favored = (replicas.leader.map { [$0] } ?? []) + replicas.voters.sorted()
-    }
+    if tablet.isOfGroup { choice.evensOutReplicas = false }
     return choice
   }
 }
@@ -51,8 +46,8 @@ package struct PlacedTablet: Hashable, Sendable {
   package var replicas: TabletReplicas
   /// What a new replica copies.
   package var byteCount: UInt64
-  /// In a colocation group: the tablet whose nodes it follows, which may be itself.
-  package var guide: TabletID?
+  /// Whether it has a range of a colocation group.
+  package var isOfGroup = false
   /// Whether its leader's replica does not move for balance.
   package var keepsLeader = false
 

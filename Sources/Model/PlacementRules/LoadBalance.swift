@@ -23,7 +23,7 @@ package struct LoadBalance: Sendable {
       case own
       /// The relations of this tablespace share it.
       case shared(TableID)
-      /// It stands for all tablets of one range of a colocation group, and has the load of all.
+      /// It has one range of hashes of a colocation group.
       case range
     }
 
@@ -39,7 +39,7 @@ package struct LoadBalance: Sendable {
     /// Its leader stays: it has just moved, or the tablet is being split.
     package var isResting = false
     /// Whether its leader only stands in for a node that is away.
-    package var hasDeputy = false
+    package var hasStandIn = false
 
     package init(id: TabletID, leader: NodeID, voters: [NodeID], rule: PlacementRule?, load: TabletLoad) {
       self.id = id
@@ -165,7 +165,7 @@ package struct LoadBalance: Sendable {
   /// Tablets that are used together go to the node that serves most of their requests. Those with few users stay: their statements
   /// are long, and gain by running on several machines.
   private func gathering(_ company: [Tablet]) -> Step? {
-    guard company.contains(where: \.load.users.isFull), !company.contains(where: \.hasDeputy) else { return nil }
+    guard company.contains(where: \.load.users.isFull), !company.contains(where: \.hasStandIn) else { return nil }
     let parts = Dictionary(grouping: company, by: \.leader).sorted {
       (Self.requests(of: $1.value), $0.key) < (Self.requests(of: $0.value), $1.key)
     }
@@ -196,7 +196,7 @@ package struct LoadBalance: Sendable {
     let bound = Set(companies.filter { Self.origin(of: $0) ?? id != id }.joined().map(\.id) + company.map(\.id))
     let kinds = Set(company.map(\.kind)).subtracting([.own])
     let moved = company + tablets.filter { $0.leader == leader && kinds.contains($0.kind) && !bound.contains($0.id) }
-    guard moved.allSatisfy({ $0.voters.contains(id) && !$0.hasDeputy && mayLead(id, $0) }), fits(moved, on: id)
+    guard moved.allSatisfy({ $0.voters.contains(id) && !$0.hasStandIn && mayLead(id, $0) }), fits(moved, on: id)
     else { return nil }
     return .transferLeadership(of: moved.map(\.id).sorted(), to: id)
   }

@@ -6,7 +6,14 @@ extension CatalogSnapshot {
   /// none, nor has a tablet whose relation was dropped or has its rows elsewhere now.
   package func tablespace(of tablet: TabletDescriptor) -> TableID? {
     if tablet.id == .catalog { return nil }
+    if let group = tablet.group { return tablespace(of: group) }
     return tablet.home ?? owner(of: tablet)?.tablespace
+  }
+
+  /// That of all members of a colocation group, also of those that only a transaction sees. Nil where it has none any more.
+  package func tablespace(of group: GroupID) -> TableID? {
+    if let first = tables.ids(.stored(in: group)).first { return tables[first]?.tablespace }
+    return pending.values.lazy.flatMap(\.states).compactMap(\.table).first { $0.storage.group == group }?.tablespace
   }
 
   /// The rule of a tablet's tablespace; nil where replicas may be anywhere.
@@ -46,7 +53,7 @@ extension CatalogSnapshot {
 
   /// Those of an object's `placedRanges` that lie in another tablespace's part of the key space.
   package func rangesAwayFromHome(of object: TableDescriptor) -> [(relation: TableID, range: KeyRange)] {
-    if object.partition == nil, object.tablespace == object.storage.home { return [] }
+    if object.partition == nil, object.isAtHome { return [] }
     return placedRanges(of: object).filter { StorageID(startOf: $0.range.lower).home != object.tablespace }
   }
 
@@ -54,7 +61,7 @@ extension CatalogSnapshot {
   package func neighbour(after tablet: TabletDescriptor) -> TabletDescriptor? {
     guard !tablet.bounds.isEmpty else { return nil }
     let next = tablets.values.lazy.filter {
-      $0.table == tablet.table && $0.home == tablet.home && !$0.bounds.isEmpty
+      $0.table == tablet.table && $0.home == tablet.home && $0.group == tablet.group && !$0.bounds.isEmpty
         && !KeyRange.isLess($0.lower, tablet.upper)
     }.min { KeyRange.isLess($0.lower, $1.lower) }
     guard let next, tablet.table != nil else { return next }

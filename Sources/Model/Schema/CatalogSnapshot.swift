@@ -86,7 +86,10 @@ package final class CatalogSnapshot: Sendable {
     self.tables = tables
     self.tablets = tablets
     self.nodes = nodes
-    map = TabletMap(tablets.values)
+    map = TabletMap(tablets.values) { [tables] group in
+      let relations = tables.objects(.stored(in: group)) + pending.values.flatMap(\.states).compactMap(\.table)
+      return Set(relations.map(\.storage) + retired.keys).filter { $0.group == group }.sorted()
+    }
   }
 
   /// An equal catalog that logs each look-up of an object.
@@ -228,7 +231,8 @@ package final class CatalogSnapshot: Sendable {
   /// not belonged to a relation that was dropped, emptied or rewritten; it stays until all transactions that wrote to it
   /// are over. So does one that was merged.
   package func isCurrent(_ tablet: TabletDescriptor) -> Bool {
-    !tablet.isMerged && (tablet.home.map(needsSharedTablets) ?? (owner(of: tablet) != nil))
+    if let group = tablet.group { return tablespace(of: group) != nil }
+    return !tablet.isMerged && (tablet.home.map(needsSharedTablets) ?? (owner(of: tablet) != nil))
   }
 
   /// The tablets that another one is to take over, in key order; none once it has.

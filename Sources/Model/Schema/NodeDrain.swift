@@ -109,7 +109,7 @@ extension CatalogSnapshot {
       let rule =
         isPartitioned
         ? tablespaces.values.map(\.rule).min { $0.replicaCount < $1.replicaCount }
-        : tablespaces[relation?.tablespace ?? tablet.home ?? TablespaceDescriptor.clusterID]?.rule
+        : tablespaces[relation?.tablespace ?? tablespace(of: tablet) ?? TablespaceDescriptor.clusterID]?.rule
       return (tablet: tablet, voters: min(tablet.replicas.count(where: \.isVoter), rule?.replicaCount ?? .max))
     }
     return counts.reduce(counts.map(\.voters).max() ?? 1) { $1.voters < $0 && holdsRows($1.tablet) ? $1.voters : $0 }

@@ -92,10 +92,17 @@ extension CatalogSnapshot {
     return !isCurrent(tablet)
   }
 
-  /// The retired relation that a tablet was made for.
+  /// The retired relation that a tablet was made for; of a colocation group without members, the last one.
   package func retiredOwner(of tablet: TabletID) -> RetiredRelation? {
-    guard let tablet = tablets[tablet], tablet.table != nil, !tablet.isMerged else { return nil }
+    guard let tablet = tablets[tablet], tablet.home == nil, !tablet.isMerged else { return nil }
+    if tablet.group != nil, isCurrent(tablet) { return nil }
     return retiredHolders(of: tablet.lower).max { ($0.until, $0.key) < ($1.until, $1.key) } ?? lastKeeper(of: tablet)
+  }
+
+  /// The same with all former members of such a group.
+  package func retiredOwners(of tablet: TabletID) -> [RetiredRelation] {
+    guard let last = retiredOwner(of: tablet) else { return [] }
+    return last.key.group == nil ? [last] : retiredHolders(of: last.key.keyPrefix)
   }
 
   /// The keys of the retired relations that have rows in a tablespace's part of the key space.

@@ -10,7 +10,8 @@ extension StorageID {
     self.init(table: Self.tablespaceMark | tablespace.rawValue, index: number)
   }
 
-  /// The tablespace in whose part of the key space it lies.
+  /// The tablespace in whose part of the key space it lies. For a colocation group, which has a part of its own, a number that
+  /// no tablespace has.
   package var home: TableID {
     table < Self.tablespaceMark ? TablespaceDescriptor.clusterID : TableID(table - Self.tablespaceMark)
   }
@@ -29,9 +30,14 @@ extension StorageID {
   private static var tablespaceMark: UInt32 { 1 << 31 }
 }
 
+extension TableDescriptor {
+  /// Whether the shared tablets around its keys follow its tablespace.
+  var isAtHome: Bool { tablespace == storage.home || storage.group != nil }
+}
+
 extension TabletDescriptor {
-  /// The tablespace whose relations share it; nil for a tablet of one relation.
-  package var home: TableID? { table == nil ? homeOfKeys : nil }
+  /// The tablespace whose relations share it; nil for a tablet of one relation, or of a colocation group.
+  package var home: TableID? { table == nil && group == nil ? homeOfKeys : nil }
   /// The tablespace in whose part of the key space it lies.
   package var homeOfKeys: TableID { StorageID(startOf: lower).home }
 }

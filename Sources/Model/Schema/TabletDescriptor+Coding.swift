@@ -114,5 +114,7 @@ private struct CatalogParts {
 }
 
 extension TabletDescriptor {
-  package var bounds: KeyRange { KeyRange(lower: lower, upper: upper) }
+  package var bounds: TabletSpan { TabletSpan(lower: lower, upper: upper) }
+  /// The colocation group whose relations share it.
+  package var group: GroupID? { GroupID(startOf: lower) }
 }

@@ -6,9 +6,9 @@ package struct TabletDescriptor: Sendable, Hashable {
   package var id: TabletID
   /// The relation that it was made for, and goes away with; nil for one that relations share.
   package var table: TableID?
-  /// The first document key of its range. A newer tablet may have some of its keys (`TabletMap`).
+  /// The first position of its `TabletSpan`. A newer tablet may have some of its keys (`TabletMap`).
   package var lower: [UInt8]
-  /// The first document key behind its range.
+  /// The first position behind it.
   package var upper: [UInt8]
   /// One per replica, leader-preferred first, those that never vote last.
   package var replicas: [ReplicaDescriptor]
@@ -38,7 +38,7 @@ package struct TabletDescriptor: Sendable, Hashable {
   }
 
   /// Whether its first replicas were made of another tablet's files, by a split or for a branch. They name the first voters.
-  package var beginsWithFiles: Bool { parent != nil || founders.isEmpty && table != nil }
+  package var beginsWithFiles: Bool { parent != nil || founders.isEmpty && id != .catalog }
 
   /// The nodes of those replicas that may lead it, now or soon: one of them is asked for whatever needs the leader.
   package var members: [NodeID] { replicas.lazy.filter { !$0.isReader }.map(\.node) }
@@ -51,7 +51,7 @@ package struct TabletDescriptor: Sendable, Hashable {
 
 /// A tablet is to leave what is at or behind a key to a new one.
 package struct PlannedSplit: Sendable, Hashable {
-  /// Empty until the tablet's leader has found where it is best cut.
+  /// A bound of a `TabletSpan`. Empty until the tablet's leader has found where it is best cut.
   package var key: [UInt8]
   package var child: TabletID
   /// Whether the cluster has decided on it, and no user.

@@ -90,8 +90,8 @@ package struct StatusDocument: Codable, Sendable {
     package var requestsPerSecond: Int
     /// First the one that is to lead.
     package var replicas: [Replica]
-    /// In a colocation group: the tablet whose nodes it follows, which may be itself.
-    package var guide: UInt64?
+    /// Set where it has a range of a colocation group.
+    package var colocated: Bool?
     /// Set where its leader's replica does not move for balance.
     package var keepsLeader: Bool?
   }
@@ -201,7 +201,7 @@ package struct StatusDocument: Codable, Sendable {
           return Replica(
             node: replica.node.rawValue, lag: lag, joining: replica.isJoining, reader: replica.isReader,
             copiedBytes: copy?.copiedBytes, totalBytes: copy?.totalBytes, secondsLeft: copy?.secondsLeft)
-        }, guide: catalog.colocationGroups[status.tablet.id]?.range.guide.rawValue,
+        }, colocated: status.tablet.group == nil ? nil : true,
         keepsLeader: catalog.keepsLeader(status.tablet) ? true : nil)
     }
   }

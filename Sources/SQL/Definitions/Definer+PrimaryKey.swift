@@ -105,10 +105,11 @@ extension Definer {
       try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
     }
     guard let bare = changes.catalog.tables[table.id] else { return }
-    let sharding: NewTable.Sharding =
+    var sharding: NewTable.Sharding =
       if let model = sharded.model { .like(model) } else {
         try sharded.split.sharding(of: key, columns, bindingContext())
       }
+    if case .hash(let count) = sharding { sharding = catalog.sharding(of: sharded.layout, tabletCount: count) }
     let replacement = NewTable(
       name: TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)"), columns: columns,
       primaryKey: key, checks: table.checks, sequences: [],

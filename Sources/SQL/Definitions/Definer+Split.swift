@@ -31,7 +31,8 @@ extension Definer {
     let keys = try await evenCuts(of: table, in: [table.wholeRange], tabletCount: count, changes)
     let bounds = keys.map { Array($0.dropFirst(table.storage.keyPrefix.count)) }
     try await move(
-      alone, to: table.tablespace, table.isHashSharded ? .hash(tabletCount: count) : .range(splits: bounds), changes)
+      alone, to: table.tablespace,
+      table.isHashSharded ? catalog.sharding(of: alone.keyLayout, tabletCount: count) : .range(splits: bounds), changes)
   }
 
   private var splits: TabletSplits {

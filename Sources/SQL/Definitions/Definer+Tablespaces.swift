@@ -22,12 +22,16 @@ extension Definer {
     return command
   }
 
-  /// Has a table or index lie elsewhere from now on. Its replicas move while it is used; no row is rewritten.
+  /// Has a table or index lie elsewhere from now on. Outside of colocation groups its replicas move while it is used, and no row is
+  /// rewritten.
   func setTablespace(
     of relation: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges
   ) async throws(SQLError) {
     guard relation.isStored || relation.partition != nil else {
       throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or index")
+    }
+    if relation.storage.group != nil, relation.tablespace != tablespace {
+      return try await move(member: relation, to: tablespace, changes)
     }
     // A table that this transaction has made gets its tablets at once: no split can come before the commit.
     if dataPlane.catalog.tables[relation.id] == nil, relation.isStored, relation.partitioning == nil, !relation.isIndex,
@@ -38,7 +42,7 @@ extension Definer {
     try await changes.change(.alterTable(relation.id, .setTablespace(tablespace)))
   }
 
-  /// Copies a table into tablets of its own, with the indexes that lie beside it. Others can read it meanwhile, and wait with
+  /// Copies a table into other tablets, with the indexes that lie beside it. Others can read it meanwhile, and wait with
   /// writing, as in PostgreSQL.
   func move(
     _ table: TableDescriptor, to tablespace: TableID, _ sharding: NewTable.Sharding, _ changes: SchemaChanges
@@ -113,6 +117,7 @@ extension TableDescriptor {
 extension CatalogSnapshot {
   /// What gives a new relation tablets with the bounds that this one has; nil where no sharding does.
   func sharding(like relation: TableDescriptor) -> NewTable.Sharding? {
+    if relation.storage.group != nil { return .like(relation.id) }
     let parts = parts(of: relation)
     guard !isPartitioned(relation), parts.count <= TableBuilder.tabletCountMax,
       parts.count > 1 || parts.allSatisfy({ $0.tablet.table == nil })

@@ -8,10 +8,12 @@ import Values
 struct RebuiltIndex {
   let descriptor: IndexDescriptor
   private let relation: TableDescriptor?
+  private let tablespace: TableID?
 
-  init(_ descriptor: IndexDescriptor, in catalog: CatalogSnapshot) {
+  init(_ descriptor: IndexDescriptor, in catalog: CatalogSnapshot, tablespace: TableID? = nil) {
     self.descriptor = descriptor
     relation = catalog.tables[descriptor.relation]
+    self.tablespace = tablespace ?? relation?.tablespace
   }
 
   /// Builds it over the table as it is now.
@@ -36,7 +38,7 @@ struct RebuiltIndex {
       name: descriptor.name, isUnique: descriptor.isUnique, nullsAreEqual: descriptor.nullsAreEqual,
       isConstraint: descriptor.isConstraint, keys: keys, includes: descriptor.includes,
       predicate: descriptor.predicate, hashColumnCount: hashColumnCount,
-      sharding: hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: relation?.tablespace)
+      sharding: hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: tablespace)
     (new.deferral, new.isPrimaryKey) = (descriptor.deferral, descriptor.isPrimaryKey)
     new.method = descriptor.method
     return new

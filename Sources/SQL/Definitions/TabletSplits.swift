@@ -28,7 +28,9 @@ package struct TabletSplits {
       }
       var left: [TabletID: [[UInt8]]] = [:]
       for key in keys {
-        guard let part = catalog.map.part(with: key), part.range.lower != key else { continue }
+        guard let part = catalog.map.part(with: key), part.range.lower != key,
+          catalog.tablets[part.tablet]?.lower != TabletSpan.bound(at: key)
+        else { continue }
         left[part.tablet, default: []].append(key)
       }
       if left.isEmpty { return }

@@ -221,6 +221,8 @@ package enum NodeFunction: Sendable {
   case decommission
   /// Lets a node in that has no data yet.
   case join
+  /// `citus_add_node`: the number of the member with a host and a port. It changes nothing.
+  case member
   /// Cuts a tablet in two.
   case splitTablet
   /// Makes one of a tablet and its neighbour.

@@ -39,11 +39,12 @@ enum ClusterViews {
     let status = await input.dataPlane.clusterStatus()
     let sizes = Dictionary(
       status.tablets.map { ($0.tablet.id, $0.sizeBytes) }, uniquingKeysWith: { first, _ in first })
+    let measured = input.catalog.tables.ids(.colocated).isEmpty ? [:] : await input.dataPlane.relationSizes()
     return input.catalog.tables.values.filter(\.isStored).sorted { $0.id < $1.id }.map { table in
       let parts = input.catalog.parts(of: table)
-      // Of a tablet that it shares nobody knows how much is its own.
-      let isShared = parts.contains { $0.tablet.table == nil }
-      let size = parts.reduce(0) { $0 &+ (sizes[$1.tablet.id] ?? 0) }
+      let isShared = parts.contains { $0.tablet.home != nil }
+      let size: UInt64 =
+        table.storage.group == nil ? parts.reduce(0) { $0 &+ (sizes[$1.tablet.id] ?? 0) } : measured[table.id] ?? 0
       return [
         .oid(table.id.rawValue), .text(table.schema), .text(table.name), .int8(Int64(table.version)),
         .text(table.isHashSharded ? "hash" : "range"), .text(keyText(table)), .int8(Int64(parts.count)),
@@ -64,7 +65,7 @@ enum ClusterViews {
     return ((hashed.isEmpty ? [] : ["(\(hashed.joined(separator: ", "))) HASH"]) + rest).joined(separator: ", ")
   }
 
-  /// A row for each tablet of the colocation groups of this database.
+  /// A row for each relation in each tablet of the colocation groups of this database.
   static let colocation = VirtualTable(
     schema: "sys", name: "colocation", oid: 15_007,
     columns: [
@@ -74,22 +75,27 @@ enum ClusterViews {
   ) { input in
     let status = await input.dataPlane.clusterStatus()
     let leaders = Dictionary(status.tablets.map { ($0.tablet.id, $0.leader) }) { first, _ in first }
-    return input.catalog.colocationGroups.all.flatMap { group in
-      group.ranges.flatMap { range in
-        range.tablets.compactMap { id -> Row? in
-          guard let tablet = input.catalog.tablets[id],
-            let relation = group.relations.first(where: { $0.holds(tablet.lower) }), !relation.isOfOtherDatabase
-          else { return nil }
-          return [
-            .int8(Int64(group.key.number)), .int4(Int32(range.hashes.lowerBound)),
-            .int4(Int32(range.hashes.upperBound - 1)), .text(relation.schema), .text(relation.name),
-            .text(relation.columns[relation.keyPositions[0]].name), .int8(Int64(clamping: id.rawValue)),
-            leaders[id]?.map { .int8(Int64($0.rawValue)) } ?? .null,
-            .text(tablet.members.sorted().map { "\($0)" }.joined(separator: ", ")),
+    let catalog = input.catalog
+    var rows: [(order: (UInt32, Int, Int), row: Row)] = []
+    for table in catalog.tables.objects(.colocated) where !table.isOfOtherDatabase {
+      guard let number = table.colocationKey?.number else { continue }
+      for relation in [table] + table.indexes.compactMap({ catalog.tables[$0.relation] }).filter(table.isColocated) {
+        for part in catalog.parts(of: relation) {
+          let first = HashBound.hash(of: part.range.lower)
+          let end = part.range.upper
+          let behind = relation.holds(end) ? HashBound.hash(at: end) ?? HashBound.hash(of: end) + 1 : HashBound.count
+          let row: Row = [
+            .int8(Int64(number)), .int4(Int32(first)), .int4(Int32(behind - 1)), .text(relation.schema),
+            .text(relation.name), .text(relation.columns[relation.keyPositions[0]].name),
+            .int8(Int64(clamping: part.tablet.id.rawValue)),
+            leaders[part.tablet.id]?.map { .int8(Int64($0.rawValue)) } ?? .null,
+            .text(part.tablet.members.sorted().map { "\($0)" }.joined(separator: ", ")),
           ]
+          rows.append(((number, first, rows.count), row))
         }
       }
     }
+    return rows.sorted { $0.order < $1.order }.map(\.row)
   }
 
   /// A row for each relation of each tablet. Size, leader and replicas are those of the whole tablet.

@@ -59,7 +59,6 @@ package struct ScaleRun {
       "INSERT INTO tickets SELECT tenant, g, 1, g FROM agents, generate_series(1, 2) g",
     ]
     for sql in statements { _ = try cluster.run(on: 1) { try await $0.run(sql, timeout: "60s") } }
-    for _ in 0..<120 where try cluster.colocationProblem() != nil { cluster.world.advance(nanoseconds: Self.second) }
   }
 
   private static func transaction(of tenant: UInt64) -> [String] {

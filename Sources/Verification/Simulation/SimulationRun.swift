@@ -200,7 +200,6 @@ package struct SimulationRun {
 
   private static func check(_ cluster: SimulatedCluster, _ watch: ClusterWatch, _ workload: any Workload) throws {
     try watch.settle()
-    try watch.awaitColocation()
     try watch.awaitRemovalOfUnusedTablets()
     // A write that was still under way when the clients gave up may come in while the stores are compared.
     var problem: (any Error)?

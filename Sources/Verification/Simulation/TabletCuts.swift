@@ -21,7 +21,9 @@ extension SimulatedCluster {
     core.runtime.loops[0].spawn {
       let tablets = core.catalog.current.tablets.values.filter { !$0.bounds.isEmpty }.sorted { $0.id < $1.id }
       let pairs = tablets.flatMap { left in
-        tablets.filter { $0.lower == left.upper && $0.table == left.table }.map { (left.id, $0.id) }
+        tablets.filter { $0.lower == left.upper && $0.table == left.table && $0.group == left.group }.map {
+          (left.id, $0.id)
+        }
       }
       if pairs.isEmpty { return }
       let (left, right) = pairs[Int(place % UInt64(pairs.count))]
@@ -34,12 +36,12 @@ extension SimulatedCluster {
     let relations = catalog.tables.values.sorted { $0.id < $1.id }
     guard !relations.isEmpty else { return nil }
     let relation = relations[Int(random.below(UInt64(relations.count)))]
-    if catalog.parts(of: relation).first.flatMap({ catalog.colocationGroups[$0.tablet.id] }) != nil, !random.oneIn(3) {
-      // The whole group follows such a split.
+    if relation.storage.group != nil, random.oneIn(2) {
+      // Between two hashes. The other cuts divide the rows of a tenant.
       let key = HashBound.key(Int(random.below(8)) * HashBound.count / 8, in: relation.storage)
       return catalog.tablet(of: key).map { ($0.id, key) }
     }
-    let number = Int64(random.below(24))
+    let number = Int64(random.below(relation.storage.group == nil ? 24 : 6))
     let values = relation.primaryKey.columns.map { column -> Datum in
       switch relation.columns[column.column].type.kind {
       case .int4: .int4(Int32(number))

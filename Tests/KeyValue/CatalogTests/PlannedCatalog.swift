@@ -12,7 +12,7 @@ struct PlannedCatalog {
   var liveNodes: Set<NodeID>
 
   /// - Parameter places: of nodes 1, 2, …, each `cloud.region.zone`.
-  init(_ places: [String]) {
+  init(_ places: [String], clusterVersion: UInt32 = ClusterVersion.initial) {
     var nodes: [NodeID: NodeDescriptor] = [:]
     for (position, place) in places.enumerated() {
       let names = place.split(separator: ".").map(String.init)
@@ -21,7 +21,7 @@ struct PlannedCatalog {
         id: id, cloud: names[0], region: names[1], zone: names[2], rpcAddress: "", sqlAddress: "", httpAddress: "",
         incarnation: 1)
     }
-    catalog = CatalogSnapshot(version: 1, tables: [:], tablets: [:], nodes: nodes)
+    catalog = CatalogSnapshot(version: 1, tables: [:], tablets: [:], nodes: nodes, clusterVersion: clusterVersion)
     liveNodes = Set(nodes.keys)
   }
 
@@ -46,7 +46,8 @@ struct PlannedCatalog {
     }
     tablets = tablets.filter { $0.value.table.map { tables[$0] != nil } ?? true }
     catalog = CatalogSnapshot(
-      version: catalog.version + 1, tables: tables, tablets: tablets, nodes: catalog.nodes, tablespaces: tablespaces)
+      version: catalog.version + 1, tables: tables, tablets: tablets, nodes: catalog.nodes, tablespaces: tablespaces,
+      clusterVersion: catalog.clusterVersion)
   }
 
   mutating func tablespace(_ name: String, _ rule: String) throws(SQLError) {
@@ -55,18 +56,20 @@ struct PlannedCatalog {
 
   /// Makes a table with an index, each with two tablets.
   /// - Returns: the nodes of each tablet, preferred leader first.
-  mutating func table(_ name: String, in tablespace: String) throws(SQLError) -> [[UInt32]] {
+  mutating func table(_ name: String, in tablespace: String, sharding: NewTable.Sharding = .hash(tabletCount: 2))
+    throws(SQLError) -> [[UInt32]]
+  {
     let column = ColumnDescriptor(id: 1, name: "a", type: .int4, isNotNull: true, defaultValue: nil)
     let index = NewIndex(
       name: "\(name)_a", isUnique: true, keys: [IndexKey(expression: .column(0, .int4), sql: "a", isDescending: false)],
-      hashColumnCount: 1, sharding: .hash(tabletCount: 2))
+      hashColumnCount: 1, sharding: sharding)
     try apply(
       .createTable(
         NewTable(
           name: TableName(schema: "public", name: name), columns: [column],
           primaryKey: PrimaryKey(
             constraintName: "\(name)_pkey", hashColumnCount: 1, columns: [KeyColumn(column: 0, descending: false)]),
-          checks: [], sequences: [], sharding: .hash(tabletCount: 2), indexes: [index],
+          checks: [], sequences: [], sharding: sharding, indexes: [index],
           tablespace: catalog.tablespace(named: tablespace)?.id ?? TablespaceDescriptor.clusterID), ifNotExists: false))
     return catalog.tables.values.filter { $0.name.hasPrefix(name) }.flatMap { catalog.parts(of: $0).map(\.tablet) }
       .sorted { $0.id < $1.id }.map { $0.replicas.map(\.node.rawValue) }

@@ -41,7 +41,7 @@ struct RetentionTests {
         [(version("a", 1), row("1")), (version("m", 1), row("2")), (version("z", 1), row("3")), (reserved, [4])],
         in: family, at: index)
     }
-    bench.store.setBounds(lower: document("b"), upper: document("z"))
+    bench.store.setBounds(TabletSpan(lower: document("b"), upper: document("z")))
     try bench.store.compact()
     for family in ColumnFamily.allCases {
       #expect(try bench.store.contents(family).map(\.key) == [reserved, version("m", 1)])
@@ -61,7 +61,7 @@ struct RetentionTests {
     var intents = WriteBatch()
     intents.put(.intents, key: version("m", 2), value: row("2"))
     try bench.store.ingest(intents)
-    bench.store.setBounds(lower: document("c"), upper: document("x"))
+    bench.store.setBounds(TabletSpan(lower: document("c"), upper: document("x")))
     try bench.store.dropForeignFiles()
     #expect(
       try bench.store.contents(.regular).map(\.key) == [reserved] + ["b", "c", "m", "w", "x"].map { version($0, 1) })

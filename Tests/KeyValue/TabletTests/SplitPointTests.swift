@@ -1,4 +1,5 @@
 import Keys
+import Schema
 import Storage
 import Tablet
 import Testing
@@ -27,6 +28,30 @@ struct SplitPointTests {
     let point = SplitPoint(store: try Self.store([(1, 300), (2, 200), (3, 100)]), bounds: .everything)
     #expect(try point.key(ifAtLeast: 1_000) == [0, 0, 0, 2])
     #expect(try point.key(ifAtLeast: 1_000_000) == nil)
+  }
+
+  @Test("in a colocation group between two hashes, then between two members, then within one")
+  func group() throws {
+    let group = GroupID(drawn: 1)
+    func cut(_ shares: [(member: UInt32, hash: Int, rows: UInt8)]) throws -> [UInt8] {
+      let store = try Self.store([])
+      var batch = WriteBatch()
+      for (member, hash, rows) in shares {
+        for row in 1...rows {
+          let document = HashBound.key(hash, in: group.storage(member)) + [row]
+          let key = VersionedKey.encode(document: document, time: HybridTime(rawValue: 6), writeID: 0)
+          batch.put(.regular, key: key, value: [1])
+        }
+      }
+      try store.write(batch, frontier: Frontier(index: 2, term: 1, hybridTime: HybridTime(rawValue: 6)))
+      try store.flush()
+      let point = try GroupSplitPoint(
+        store: store, bounds: TabletSpan(lower: group.keys.lower, upper: group.keys.upper))
+      return Array(TabletSpan.bound(at: try point.key(ifAtLeast: 0) ?? []).dropFirst(GroupID.byteCount))
+    }
+    #expect(try cut([(2, 5, 20), (3, 5, 20), (2, 9, 30), (3, 9, 30)]) == [0, 9])
+    #expect(try cut([(2, 5, 1), (2, 9, 50), (3, 9, 50)]) == [0, 9, 0, 0, 0, 3, 0])
+    #expect(try cut([(2, 9, 1), (3, 9, 100)]) == [0, 9, 0, 0, 0, 3, 51])
   }
 
   @Test("or else in the middle of a large one")

@@ -132,6 +132,11 @@ extension Sample {
     pending.formerValues = [PendingTable.FormerValue(position: .before(5), statement: 6)]
     var (splitting, linking) = (Example.tablet, Example.tablet)
     (linking.founders, linking.awaitsLink) = ([], true)
+    var range = Example.tablet
+    let member = GroupID(drawn: 5).storage(6)
+    range.table = nil
+    range.lower = TabletSpan.bound(at: HashBound.key(0x1234, in: member))
+    range.upper = TabletSpan.bound(at: HashBound.key(0x5678, in: member) + [9])
     splitting.parent = TabletID(1_001)
     splitting.split = PlannedSplit(key: [0, 0, 0, 5, 9], child: TabletID(1_009), isAutomatic: true)
     let column = ColumnStatistics(
@@ -153,6 +158,7 @@ extension Sample {
       ("balance", .balance(isOn: false)), ("cluster version", .clusterVersion(11)),
       ("spent token", .spentToken(7, by: [1, 2])), ("backup note", .note(.status, [1, 2])),
       ("tablet that awaits a link", .tablet(linking)),
+      ("tablet of a colocation group", .tablet(range)),
       ("derived statistics", .statistics(plain.id, derivedStatistics(of: plain, column))),
       (
         "statistics of a group",

@@ -96,15 +96,29 @@ extension Sample {
     var binding = meta
     binding.ledger = TransactionLedger()
     _ = binding.ledger.apply(logged(bound))
-    return [("with transactions", meta), ("with a binding prepare", binding)].map { name, meta in
-      Sample(name, bytes: meta.encoded()) { try TabletMeta(decoding: $0).encoded() }
-    }
+    var divided = meta
+    let group = GroupID(drawn: 5).keys.lower
+    let row = DocumentWrite(documentKey: group + [0, 0, 0, 6, 1, 2, 3], packedRow: nil)
+    let intents = PackedIntents([IntentWrite(statement: 5, strength: .noKeyUpdate, document: row)])
+    divided.cuts = [TabletCut(key: group + [8, 0], child: TabletID(1_007))]
+    divided.ledger = TransactionLedger()
+    _ = divided.ledger.apply(logged(.spill(Example.transaction, intents)))
+    _ = divided.ledger.apply(logged(.split(divided.cuts[0], transactions: nil)))
+    return [("with transactions", meta), ("with a binding prepare", binding), ("of a group that was split", divided)]
+      .map { name, meta in
+        Sample(name, bytes: meta.encoded()) { try TabletMeta(decoding: $0).encoded() }
+      }
   }
 
   static func links() -> [Sample] {
     let range = Keys.KeyRange(lower: [0, 0, 0, 5, 0, 0, 0, 0, 9], upper: [0, 0, 0, 5, 0, 0, 0, 1])
     let link = Link(range: range, prefix: [0, 0, 0, 8, 0, 0, 0, 0], sourceTime: Example.time, time: Example.later)
-    return [Sample("a part of a table", bytes: link.encoded) { try Link(decoding: $0).encoded }]
+    var whole = link
+    whole.range = GroupID(drawn: 5).keys
+    whole.prefix = GroupID(drawn: 8).keys.lower
+    return [("a part of a table", link), ("a colocation group", whole)].map { name, link in
+      Sample(name, bytes: link.encoded) { try Link(decoding: $0).encoded }
+    }
   }
 
   static func keys() throws -> [Sample] {

@@ -1,4 +1,6 @@
+import Backups
 import Keys
+import Logging
 import Node
 import Runtime
 import Schema
@@ -13,11 +15,14 @@ struct ColocationTests {
     let cluster: SimulatedCluster
     let watch: ClusterWatch
 
-    init(size: Int, _ statements: String...) throws {
+    init(size: Int, version: UInt32? = nil, spills: Bool = false, _ statements: String...) throws {
       cluster = SimulatedCluster(seed: 1, size: size)
       cluster.tuneTablets = {
         ($0.preferenceTicks, $0.workTicks, $0.preferencePauseNanoseconds) = (2, 10, 2_000_000_000)
+        $0.spillBytes = spills ? 1 : 64 << 20
+        $0.crowdedSpillBytes = $0.spillBytes
       }
+      for node in cluster.members { cluster.versions[node] = version.map { ClusterVersion.initial...$0 } }
       watch = ClusterWatch(cluster)
       try cluster.startAll()
       try watch.settle()
@@ -25,7 +30,15 @@ struct ColocationTests {
     }
 
     var catalog: CatalogSnapshot { cluster.registry.core(of: cluster.registry.running[0])?.catalog.current ?? .empty }
-    var group: ColocationGroup { get throws { try #require(catalog.colocationGroups.all.first) } }
+
+    /// The tablets that have rows of distributed tables, or their index entries.
+    var ranges: [TabletID] {
+      Set(catalog.tables.values.filter(\.isHashSharded).flatMap(catalog.parts).map(\.tablet.id)).sorted()
+    }
+
+    func numbers(_ sql: String, in database: String = "apus") throws -> String {
+      try OpenSession(on: cluster.registry.running[0], of: cluster, database: database).run(sql)
+    }
 
     @discardableResult
     func run(_ sql: String) throws -> [Row] {
@@ -35,7 +48,7 @@ struct ColocationTests {
     /// The node that leads each range of the group.
     func leadersOfRanges() throws -> [Int] {
       let leaders = try cluster.servingNodes()
-      return try group.ranges.map { leaders[$0.guide] ?? 0 }
+      return ranges.map { leaders[$0] ?? 0 }
     }
 
     /// The nodes that lead the tablets of all relations; 0 for none.
@@ -59,18 +72,91 @@ struct ColocationTests {
     CREATE INDEX ON b (tenant DESC, v)
     """
 
-  @Test("A group begins together, and stays so through a split, TRUNCATE and a rewrite")
+  @Test("A group has one tablet for each range, also after a split, TRUNCATE and a rewrite")
   func definitions() throws {
     let scene = try Scene(size: 5, Self.tenants)
     try scene.watch.settle()
-    #expect(try scene.group.relations.count == 4 && scene.cluster.colocationProblem() == nil)
+    #expect(scene.ranges.count == 3)
     #expect(try Set(scene.leadersOfRanges()).count == 3)
     for sql in ["ALTER TABLE b SPLIT INTO 5 TABLETS", "TRUNCATE b", "ALTER TABLE a ALTER id TYPE bigint"] {
       try scene.run(sql)
-      try scene.watch.awaitColocation()
-      #expect(try scene.group.ranges.map(\.tablets.count) == [4, 4, 4, 4, 4], "\(sql)")
+      #expect(scene.ranges.count == 5, "\(sql)")
     }
     try scene.wait { try Set(scene.leadersOfRanges()).count >= 4 }
+  }
+
+  private static let audit = "SELECT count(*), sum(a.v) FROM a JOIN b USING (tenant, id)"
+
+  @Test("A tenant's transaction over all tables and indexes commits by one entry of one log")
+  func oneEntry() throws {
+    let scene = try Scene(size: 3, Self.tenants)
+    func entryCount() throws -> UInt64 {
+      try scene.watch.settle()
+      return try scene.cluster.run(on: 1) { await $0.tablets.status().map(\.commitIndex).reduce(0, +) }
+    }
+    try scene.wait { try Set(scene.leadersOfRanges()).count == 3 }
+    for node in scene.cluster.members {
+      let before = try entryCount()
+      try OpenSession(on: node, of: scene.cluster).run(
+        """
+        BEGIN; INSERT INTO a VALUES (1, -\(node), -\(node)); INSERT INTO b VALUES (1, \(node), 0);
+        UPDATE a SET v = v + 100 WHERE tenant = 1 AND id = 1; COMMIT
+        """)
+      #expect(try entryCount() - before == 1)
+    }
+  }
+
+  @Test("A group keeps its rows through splits within a tenant, a branch that links it, and merges")
+  func reshapes() throws {
+    let scene = try Scene(size: 3, spills: true, Self.tenants, "INSERT INTO b TABLE a")
+    let open = try OpenSession(on: 2, of: scene.cluster)
+    try open.run("BEGIN; UPDATE a SET v = v + 100; UPDATE b SET v = v + 100")
+    for name in ["a", "b"] {
+      let table = try #require(scene.catalog.table(schema: "public", name: name))
+      let key = try table.documentKey(keyValues: [.int4(1), .int4(11)])
+      let tablet = try #require(scene.catalog.map.tablet(of: key))
+      _ = try scene.cluster.run(on: 1) {
+        try await $0.gateway.change(.splitTablet(tablet, .plan(key: key)), deadline: nil)
+      }
+      try scene.wait { scene.catalog.map.tablet(of: key) != tablet }
+    }
+    try open.run("COMMIT")
+    try scene.cluster.run(on: 1) { core in
+      var settings = BackupService.Settings()
+      settings.copiedBytes = 0
+      let service = BackupService(on: core, settings: settings, logger: Logger(label: "backups")) { _, _ in
+        throw SQLError(.internalError, "a branch needs no destination")
+      }
+      _ = try await service.branch("copy", from: nil, at: nil, record: nil)
+    }
+    #expect(scene.cluster.world.faults.probeCounts.contains { $0.name == "a branch links files" })
+    #expect(scene.ranges.count == 10)
+    for database in ["apus", "copy"] {
+      #expect(try scene.numbers(Self.audit, in: database) == "20 2210")
+      #expect(try scene.numbers("SELECT apus_merge_tablets('b'::regclass)", in: database) == "1")
+      #expect(try scene.numbers(Self.audit, in: database) == "20 2210")
+      #expect(try scene.numbers("SELECT cardinality(apus_check('a') || apus_check('b'))::int8", in: database) == "0")
+      _ = try scene.numbers("DELETE FROM a", in: database)
+    }
+    try scene.watch.settle()
+    try scene.watch.checkStores()
+  }
+
+  @Test("A group of cluster version 12 works on, and a statement converts each table")
+  func converts() throws {
+    let scene = try Scene(size: 3, version: 12, Self.tenants, "INSERT INTO b TABLE a")
+    for node in scene.cluster.members {
+      scene.cluster.crash(node)
+      scene.cluster.versions[node] = nil
+      try scene.cluster.start(node)
+    }
+    try scene.watch.settle()
+    try scene.run("SELECT apus_finalize_upgrade(13)")
+    #expect(scene.ranges.count == 12)
+    for (table, count) in [("b", 9), ("a", 3), ("a", 3)] {
+      try scene.run("SELECT update_distributed_table_colocation('\(table)', colocate_with => '\(table)')")
+      #expect(try scene.ranges.count == count && scene.numbers(Self.audit) == "20 210")
+    }
   }
 
   @Test("A tenant's statement waits for no node of other tenants, also for its snapshot")
@@ -101,19 +187,19 @@ struct ColocationTests {
     #expect(try asksThirdNode(join))
   }
 
-  @Test("A group comes together while a node is down, after its restart, on a new node, and after a drain")
+  @Test("The ranges of a group spread after a restart, on a new node, and after a drain")
   func nodes() throws {
     let scene = try Scene(size: 3, Self.tenants, "ALTER TABLE a SPLIT INTO 4 TABLETS")
-    try scene.watch.awaitColocation()
+    try scene.watch.settle()
     scene.cluster.crash(2)
-    try scene.watch.awaitColocation(limitNanoseconds: 15_000_000_000)
+    try scene.wait { try Set(scene.leadersOfRanges()).isSubset(of: [1, 3]) }
     try scene.cluster.start(2)
-    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 2, 3] && scene.cluster.colocationProblem() == nil }
+    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 2, 3] }
     _ = scene.cluster.join()
     try scene.cluster.awaitChanges()
-    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 2, 3, 4] && scene.cluster.colocationProblem() == nil }
+    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 2, 3, 4] }
     scene.cluster.drain(2, true)
-    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 3, 4] && scene.cluster.colocationProblem() == nil }
+    try scene.wait { try Set(scene.leadersOfRanges()) == [1, 3, 4] }
   }
 
   @Test("A table with other bounds and nodes joins a group, and REINDEX brings its unique index")
@@ -126,11 +212,11 @@ struct ColocationTests {
       CREATE UNIQUE INDEX c_v ON c (tenant, v) SPLIT AT VALUES ((5));
       CREATE TABLE d (tenant int, v int, FOREIGN KEY (tenant, v) REFERENCES c (tenant, v))
       """)
-    #expect(scene.catalog.colocationGroups.all.count == 2)
+    #expect(scene.ranges.count == 5)
     try scene.run("SELECT update_distributed_table_colocation('c', colocate_with => 'a')")
     try scene.run("REINDEX TABLE c")
-    try scene.watch.awaitColocation()
-    #expect(try scene.group.ranges.map(\.tablets.count) == [6, 6, 6, 6])
+    try scene.watch.settle()
+    #expect(try scene.ranges.count == 3 && scene.numbers("SELECT count(*) FROM sys.colocation") == "18")
     try scene.run("INSERT INTO d VALUES (1, 11)")
     #expect(throws: SQLError.self) { try scene.run("INSERT INTO d VALUES (1, 12)") }
     #expect(throws: SQLError.self) { try scene.run("INSERT INTO c VALUES (1, 99, 11)") }

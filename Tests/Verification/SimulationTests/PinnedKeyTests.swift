@@ -24,7 +24,7 @@ struct PinnedKeyTests {
       "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'",
       "CREATE TRIGGER f AFTER INSERT ON child FOR EACH ROW EXECUTE FUNCTION f()",
     ] { try sessions[0].run(sql) }
-    try watch.awaitColocation()
+    try watch.settle()
     for (number, session) in sessions.enumerated() { try session.run("INSERT INTO child VALUES (1, \(number), 1, 2)") }
   }
 

@@ -138,7 +138,10 @@ package final class Salvage: @unchecked Sendable {
   private func isLost(_ range: KeyRange, by newest: CatalogSnapshot) -> Bool {
     // Tablets of its own may have gone with a later drop. Their keys then fall to a shared one.
     let hadOwn = image.catalog.map.parts(of: range).allSatisfy { image.catalog.tablets[$0.tablet]?.table != nil }
-    return map.parts(of: range).contains {
+    let parts = map.parts(of: range)
+    // Those of a dropped colocation group fall to none.
+    guard parts.map(\.range).merged == [range] else { return true }
+    return parts.contains {
       holders[$0.tablet] == nil || hadOwn && newest.tablets[$0.tablet]?.table == nil
     }
   }
@@ -196,7 +199,8 @@ package final class Salvage: @unchecked Sendable {
 
   /// Reads the first rows of sorted ranges, and takes what these cover off them.
   func rows(firstOf ranges: inout [KeyRange]) throws -> [UInt8]? {
-    guard let first = ranges.first, let part = map.part(with: first.lower) else { return nil }
+    while let first = ranges.first, map.parts(of: first).isEmpty { ranges.removeFirst() }
+    guard let first = ranges.first, let part = map.parts(of: first).first else { return nil }
     let batch = try holders[part.tablet]?.store.export(
       ranges.intersection(part.range), since: nil, at: report.time, bytesMax: 1 << 20)
     ranges = ranges.intersection(KeyRange(lower: batch?.resume ?? part.range.upper, upper: KeyRange.everything.upper))

@@ -3,9 +3,9 @@ import Keys
 
 /// Says which rows of another store's files a store shows as its own ("Linked files" on the module's page).
 package struct Link: Hashable, Sendable {
-  /// Keys of the source, all of one relation.
+  /// Keys of the source, all of one relation or one colocation group.
   package var range: Keys.KeyRange
-  /// Takes the place of that relation's storage id.
+  /// Takes the place of that relation's storage id, or of the group's number.
   package var prefix: [UInt8]
   /// The source's rows of this time are shown.
   package var sourceTime: HybridTime
@@ -18,7 +18,6 @@ package struct Link: Hashable, Sendable {
 
   /// Where a store has its link, among the reserved keys. An empty value is none.
   static let key: [UInt8] = [0, 0, 0, 0, 0x6c]
-  private static let prefixCount = KeptRelations.prefixByteCount
 
   package var encoded: [UInt8] {
     var writer = ByteWriter()
@@ -36,7 +35,8 @@ package struct Link: Hashable, Sendable {
       prefix = try reader.readBytes()
       sourceTime = HybridTime(rawValue: try reader.readFixed())
       time = HybridTime(rawValue: try reader.readFixed())
-      guard prefix.count == Self.prefixCount, range.lower.count >= prefix.count, sourceTime < time else {
+      let count = GroupID(startOf: prefix) == nil ? KeptRelations.prefixByteCount : GroupID.byteCount
+      guard prefix.count == count, range.lower.count >= prefix.count, sourceTime < time else {
         throw .malformed(what: "content")
       }
     } catch {
@@ -47,7 +47,7 @@ package struct Link: Hashable, Sendable {
   /// The source's key for one that is shown; the nearer end of the range for a key outside of it.
   func sourceKey(for key: [UInt8]) -> [UInt8] {
     guard key.starts(with: prefix) else { return key.isBefore(prefix) ? range.lower : range.upper }
-    let source = Array(range.lower.prefix(Self.prefixCount) + key.dropFirst(Self.prefixCount))
+    let source = Array(range.lower.prefix(prefix.count) + key.dropFirst(prefix.count))
     return source.isBefore(range.lower) ? range.lower : range.upper.isBefore(source) ? range.upper : source
   }
 
@@ -55,7 +55,7 @@ package struct Link: Hashable, Sendable {
   func show(_ document: [UInt8], in key: inout [UInt8]) {
     key.removeAll(keepingCapacity: true)
     key += prefix
-    key += document.dropFirst(Self.prefixCount)
+    key += document.dropFirst(prefix.count)
     VersionedKey.appendSuffix(time: time, writeID: 0, to: &key)
   }
 }

@@ -28,8 +28,7 @@ final class LinkedStore: Store {
 
   private struct State {
     var source: Source?
-    var lower: [UInt8] = []
-    var upper: [UInt8]?
+    var hull: Keys.KeyRange?
   }
 
   private let own: any PlainStore
@@ -146,9 +145,9 @@ final class LinkedStore: Store {
 
   func detach() throws(StorageError) {
     try detaching.withLock { _ throws(StorageError) in
-      let (source, lower, upper) = state.withLock { ($0.source, $0.lower, $0.upper) }
+      let (source, hull) = state.withLock { ($0.source, $0.hull) }
       guard let source else { return }
-      let rows = try rows(of: source, lower, upper)
+      let rows = try rows(of: source, hull?.lower ?? [], hull?.upper)
       var batch = WriteBatch()
       while rows.isValid {
         if rows.isRow { batch.put(.regular, key: rows.key, value: unsafe Array(rows.value)) }
@@ -179,9 +178,9 @@ final class LinkedStore: Store {
     try own.compact(lower: lower, upper: upper)
   }
 
-  func setBounds(lower: [UInt8], upper: [UInt8]?) {
-    state.withLock { ($0.lower, $0.upper) = (lower, upper) }
-    own.setBounds(lower: lower, upper: upper)
+  func setBounds(_ span: TabletSpan) {
+    state.withLock { $0.hull = span.hull }
+    own.setBounds(span)
   }
 
   func checkpoint(to directory: String) throws(StorageError) {

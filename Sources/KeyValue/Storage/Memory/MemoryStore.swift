@@ -127,12 +127,7 @@ final class MemoryStore: PlainStore {
 
   var historyCutoff: HybridTime { state.withLock(\.retention.cutoff) }
 
-  func setBounds(lower: [UInt8], upper: [UInt8]?) {
-    state.withLock { state in
-      state.retention.lower = lower
-      state.retention.upper = upper
-    }
-  }
+  func setBounds(_ span: TabletSpan) { state.withLock { $0.retention.span = span } }
 
   func setRelations(_ kept: KeptRelations) {
     state.withLock { $0.retention.relations = kept }

@@ -228,12 +228,7 @@ final class RocksDBStore: PlainStore {
 
   var historyCutoff: HybridTime { retention.current.cutoff }
 
-  func setBounds(lower: [UInt8], upper: [UInt8]?) {
-    retention.update { retention in
-      retention.lower = lower
-      retention.upper = upper
-    }
-  }
+  func setBounds(_ span: TabletSpan) { retention.update { $0.span = span } }
 
   func setRelations(_ kept: KeptRelations) {
     retention.update { $0.relations = kept }
@@ -251,11 +246,10 @@ final class RocksDBStore: PlainStore {
   }
 
   func dropForeignFiles() throws(StorageError) {
-    let (bounds, regular) = (retention.current, ColumnFamily.regular)
-    let documents = Keys.KeyRange(lower: Self.firstDocument, upper: Keys.KeyRange.everything.upper)
-    for (lower, upper) in [(documents.lower, bounds.lower), (bounds.upper ?? documents.upper, documents.upper)] {
-      let foreign = documents.intersection(Keys.KeyRange(lower: lower, upper: upper))
-      if !foreign.isEmpty { try dropFiles(from: regular.stored(foreign.lower), to: regular.stored(foreign.upper)) }
+    guard let span = retention.current.span else { return }
+    let regular = ColumnFamily.regular
+    for foreign in try ranges(beside: span, in: regular) {
+      try dropFiles(from: regular.stored(foreign.lower), to: regular.stored(foreign.upper))
     }
   }
 

@@ -56,6 +56,8 @@ extension Store {
   /// Rewrites the ranges of dropped relations that take `bytesMin` or more. Smaller ones go with a later compaction.
   fileprivate func drop(allBut kept: KeptRelations, bytesMin: Int) throws(StorageError) {
     setRelations(kept)
+    // A link shows all members of its origin's colocation group. A rewrite would copy the rows, and free nothing.
+    if isLinked { return }
     var runs: [ClosedRange<UInt64>] = []
     for prefix in try dropped(by: kept) {
       if let last = runs.last, kept.keepsNone(between: last.upperBound, and: prefix) {

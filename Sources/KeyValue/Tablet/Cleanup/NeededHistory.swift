@@ -82,7 +82,7 @@ extension TabletReplica {
     guard ofAll < needed.start, let tablet = catalog.tablets[id], tablet.split == nil, !tablet.bounds.isEmpty,
       !catalog.tablets.values.contains(where: hasYetToMake)
     else { return ofAll }
-    return needed.start(within: tablet.bounds)
+    return needed.start(within: tablet.bounds.hull)
   }
 
   /// From here on backups and slots read all versions of the catalog, whose replica this is. The needed history is seconds old, and

@@ -58,7 +58,7 @@ extension TabletHost {
   /// would inherit the foreign rows of all tablets before it.
   func trimStores() {
     if isDiskFull { return }
-    var due: [(replica: TabletReplica, bounds: KeyRange)] = []
+    var due: [(replica: TabletReplica, bounds: TabletSpan)] = []
     for id in replicas.keys.sorted() where id != .catalog {
       guard let replica = replicas[id], !replica.isInstalling, replica.dueFork == nil,
         // After a crash the replica would make the new tablet again, out of this store.

@@ -204,17 +204,19 @@ private final class Flag: Sendable {
 
 extension Store {
   /// Rewrites all files that have other documents than those of a tablet's relations. Blocks.
-  fileprivate func erase(outside bounds: KeyRange, keeping kept: KeptRelations) throws(StorageError) {
+  fileprivate func erase(outside span: TabletSpan, keeping kept: KeptRelations) throws(StorageError) {
     let (first, end): ([UInt8], [UInt8]) = (KeyRange.firstRow, [0xff])
+    let bounds = span.hull
     if bounds.isEmpty {
-      setBounds(lower: end, upper: end)
+      setBounds(TabletSpan(lower: end, upper: end))
       return try compact()
     }
-    setBounds(lower: bounds.lower, upper: bounds.upper)
+    setBounds(span)
     setRelations(kept)
     // Earlier copies of `TabletMeta` lie before the first relation.
     try compact(lower: [], upper: KeyRange.isLess(bounds.lower, first) ? first : bounds.lower)
     try compact(lower: bounds.upper, upper: end)
+    if span.group != nil { try trim(to: span) }
     for prefix in try dropped(by: kept) {
       try compact(lower: KeptRelations.firstKey(of: prefix), upper: KeptRelations.firstKey(of: prefix + 1))
     }

@@ -142,12 +142,22 @@ extension TabletHost {
 
   /// Nil where the source has not got the keys, or their history.
   private func store(for request: LinkRequest) -> (any Store)? {
-    let range = request.link.range
     guard let replica = replicas[request.source], let store = replica.store, !replica.isInstalling,
-      max(replica.historyCutoff, store.historyCutoff) <= request.link.sourceTime,
-      !replica.hasGivenAway(.ranges([range])),
-      environment.catalog.current.map.parts(of: range) == [TabletMap.Part(range: range, tablet: replica.id)]
+      max(replica.historyCutoff, store.historyCutoff) <= request.link.sourceTime, hasKeys(for: request, in: replica)
     else { return nil }
     return store
+  }
+
+  private func hasKeys(for request: LinkRequest, in replica: TabletReplica) -> Bool {
+    let catalog = environment.catalog.current
+    let range = request.link.range
+    guard let group = GroupID(startOf: range.lower) else {
+      return !replica.hasGivenAway(.ranges([range]))
+        && catalog.map.parts(of: range) == [TabletMap.Part(range: range, tablet: replica.id)]
+    }
+    guard let new = catalog.tablets[request.tablet], new.group != nil else { return false }
+    let wanted = new.bounds.moved(to: group)
+    return catalog.tablets[replica.id]?.bounds == wanted
+      && !KeyRange.isLess(replica.cuts.last?.key ?? wanted.upper, wanted.upper)
   }
 }

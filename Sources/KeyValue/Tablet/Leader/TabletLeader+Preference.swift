@@ -6,14 +6,14 @@ import Schema
 /// A leader gives way to a replica that the catalog or the placement rule prefers.
 extension TabletLeader {
   /// Those that should lead instead of this one while they are well: the replica that the catalog names first, then others at
-  /// places that the tablet's rule prefers to this one's, or the deputies that rank before this one.
+  /// places that the tablet's rule prefers to this one's, or the stand-ins that rank before this one.
   var preferred: [ReplicaID] {
     let catalog = environment.catalog.current
     let current = catalog.tablets[id] ?? tablet.descriptor
     let replicas = current.replicas
     guard let first = replicas.first, ReplicaID(first.replica) != tablet.replica else { return [] }
-    let deputies = catalog.deputies(of: current).map { ReplicaID($0.replica) }
-    if !deputies.isEmpty { return [ReplicaID(first.replica)] + deputies.prefix { $0 != tablet.replica } }
+    let standIns = catalog.standIns(of: current).map { ReplicaID($0.replica) }
+    if !standIns.isEmpty { return [ReplicaID(first.replica)] + standIns.prefix { $0 != tablet.replica } }
     guard let rule = catalog.rule(for: current) else { return [ReplicaID(first.replica)] }
     func preference(_ node: NodeID) -> Int { catalog.nodes[node].map { rule.leaderPreference(at: $0.place) } ?? .max }
     let own = preference(environment.node)

@@ -48,8 +48,13 @@ extension TabletHost {
       tablet.regionalOrigin = replica.origins.mainRegion(in: catalog).first
       tablet.isRegional = tablet.regionalOrigin != nil
       tablet.mainOrigin = replica.origins.mainNode
-      // The bound of a scan may lie between the versions of one row.
-      if let sample = load.samples[replica.id], let key = sample.splitKey, let end = catalog.tablets[replica.id]?.upper,
+      if let group = catalog.tablets[replica.id]?.group {
+        tablet.splitKey = load.samples[replica.id]?.splitKey.map {
+          HashBound.key(TabletSpan.hash(at: $0), in: group.storage(0))
+        }
+      } else if let sample = load.samples[replica.id], let key = sample.splitKey,
+        let end = catalog.tablets[replica.id]?.upper,
+        // The bound of a scan may lie between the versions of one row.
         let row = try? replica.store?.firstDocument(in: KeyRange(lower: key, upper: end)),
         let relation = catalog.relation(of: row)
       {
@@ -88,7 +93,7 @@ extension TabletHost {
     guard load.meter.overloadedWindows > 0 else { return }
     let transaction = request.transaction?.id
     load.samples[request.tablet, default: KeySample()].add(transaction, isFirst: transaction == nil, tick: ticks) {
-      KeyRange(covering: request.read.selection.asRanges)
+      KeyRange.sampled(request.read.selection)
     }
   }
 
@@ -98,9 +103,9 @@ extension TabletHost {
     let catalog = environment.catalog
     load.samples[tablet, default: KeySample()].add(context?.id, isFirst: context?.epoch == nil, tick: ticks) {
       switch payload {
-      case .rows(let mutation): KeyRange(covering: mutation.keys(in: catalog.current).asRanges)
-      case .lock(let read, _): KeyRange(covering: read.selection.asRanges)
-      case .hold(let held): KeyRange(covering: KeySelection.points(held.keys).asRanges)
+      case .rows(let mutation): KeyRange.sampled(mutation.keys(in: catalog.current))
+      case .lock(let read, _): KeyRange.sampled(read.selection)
+      case .hold(let held): KeyRange.sampled(KeySelection.points(held.keys))
       case .documents, .entries, .run: nil
       }
     }

@@ -271,7 +271,7 @@ final class NodeRows: LeaderRows {
       }
       (bounds, end) = (held, view.offer.end)
     }
-    if let end { bounds = bounds.intersection(KeyRange(lower: [], upper: end)) }
+    if let end { bounds = bounds.map(TabletSpan(lower: [], upper: end).narrowing).filter { !$0.isEmpty } }
     if use.partitionsKnownFrom != nil {
       bounds = bounds.subtracting(catalog.rangesOfDroppedPartitions(in: known.relation))
     }

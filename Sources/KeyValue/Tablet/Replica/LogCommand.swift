@@ -127,7 +127,7 @@ package enum LoggedEffect: Sendable {
   }
 }
 
-/// Where a tablet was cut in two: a new one has what is at or behind the key.
+/// Where a tablet was cut in two: a new one has what is at or behind the key, which is a bound of a `TabletSpan`.
 package struct TabletCut: Hashable, Sendable {
   package var key: [UInt8]
   package var child: TabletID
@@ -140,8 +140,8 @@ package struct TabletCut: Hashable, Sendable {
   var leavesNothing: Bool { key.isEmpty }
 
   /// The keys that stay with the old tablet, and those that go to the new one.
-  package var kept: KeyRange { KeyRange(lower: KeyRange.everything.lower, upper: key) }
-  package var given: KeyRange { KeyRange(lower: key, upper: KeyRange.everything.upper) }
+  package var kept: TabletSpan { TabletSpan(lower: KeyRange.everything.lower, upper: key) }
+  package var given: TabletSpan { TabletSpan(lower: key, upper: KeyRange.everything.upper) }
 }
 
 extension LogCommand {

@@ -53,7 +53,9 @@ package final class TabletReplica {
   /// How often the store has begun to let go of rows that another tablet has now.
   var trimCount = 0
   /// The bounds outside of which its store has dropped whole files.
-  var filesTrimmedTo: KeyRange?
+  var filesTrimmedTo: TabletSpan?
+  /// The store and the bounds of a colocation group's tablet when it was last found to have no foreign rows.
+  var foundTrimmed: (storeName: String, bounds: TabletSpan)?
   /// New tablets that were never used, and whose files can go.
   var forksGivenUp: [TabletID] = []
   /// A cut that comes next in the log, and waits for this replica to make one of the new tablet.

@@ -55,7 +55,7 @@ struct RequestOrigins {
 extension TabletHost {
   /// Has the leaders of tablets follow their work to other regions, as far as the rules of their tablespaces like them there as
   /// well as here. Within a region `LoadBalance` decides, which knows how busy the other nodes are. So it does for
-  /// colocation groups, whose tablets move together.
+  /// colocation groups, whose leaders are spread evenly.
   func followWork() {
     let catalog = environment.catalog.current
     guard catalog.isBalancing, let own = catalog.nodes[environment.node]?.place else { return }
@@ -63,7 +63,7 @@ extension TabletHost {
       let origins = replica.origins.mainRegion(in: catalog)
       guard replica.leads, let main = origins.first.flatMap({ catalog.nodes[$0]?.place }),
         own.cloud != main.cloud || own.region != main.region, let tablet = catalog.tablets[id],
-        catalog.colocationGroups[id] == nil
+        tablet.group == nil
       else { continue }
       let rule = catalog.rule(for: tablet)
       func preference(_ place: Place) -> Int { rule?.leaderPreference(at: place) ?? 0 }

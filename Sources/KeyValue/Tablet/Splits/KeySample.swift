@@ -3,7 +3,7 @@ import Schema
 
 /// The keys that some of a tablet's transactions have used: it tells where a split would divide the load.
 package struct KeySample: Sendable {
-  /// From the first key of each transaction to behind its last one, in the order of their arrival.
+  /// From the first key of each transaction to behind its last one (`KeyRange.sampled`), in the order of their arrival.
   private var spans: [KeyRange] = []
   private var positions: [TransactionID: Int] = [:]
   /// A few transactions of each tick are taken, so that the sample covers the whole window.
@@ -56,6 +56,19 @@ package struct KeySample: Sendable {
 }
 
 extension KeyRange {
+  /// The smallest range that contains all of these keys; in a colocation group, the positions of their hashes (`TabletSpan`).
+  static func sampled(_ selection: KeySelection) -> KeyRange? {
+    KeyRange(
+      covering: selection.asRanges.map { range in
+        guard let group = GroupID(startOf: range.lower) else { return range }
+        func start(_ key: [UInt8]) -> [UInt8] {
+          Array(TabletSpan.position(of: key).prefix(GroupID.byteCount + PrimaryKey.hashSize))
+        }
+        let endsWithin = StorageID(startOf: range.upper) == StorageID(startOf: range.lower)
+        return KeyRange(lower: start(range.lower), upper: endsWithin ? start(range.upper) + [0] : group.keys.upper)
+      })
+  }
+
   /// The smallest range that contains all of these; nil for none.
   init?(covering ranges: [KeyRange]) {
     guard let lower = ranges.map(\.lower).min(by: Self.isLess), let upper = ranges.map(\.upper).max(by: Self.isLess)

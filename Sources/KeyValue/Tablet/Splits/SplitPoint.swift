@@ -27,13 +27,6 @@ package struct SplitPoint: Sendable {
       }
       if let best = starts.min(by: { abs(share(before: $0) - 0.5) < abs(share(before: $1) - 0.5) }) { return best }
     }
-    // Only a bound between two hashes lets the halves of a colocation group go to different nodes.
-    if let tablet = catalog.map.tablet(of: middle), catalog.colocationGroups[tablet] != nil {
-      let hash = HashBound.hash(of: middle)
-      let fair = (hash..<min(hash + 2, HashBound.count)).map { HashBound.key($0, in: StorageID(startOf: middle)) }
-        .filter { (0.1...0.9).contains(share(before: $0)) }
-      if let best = fair.min(by: { abs(share(before: $0) - 0.5) < abs(share(before: $1) - 0.5) }) { return best }
-    }
     let half = share(before: middle)
     guard (0.1...0.9).contains(half) else { return nil }
     let dropped = catalog.retired.values.lazy.map(\.relation).first { $0.holds(middle) }

@@ -33,8 +33,7 @@ extension TabletHost {
     let automatic = Set(catalog.tablets.values.filter(\.hasAutomaticStart).map(\.table))
     let pairs = quiet.map(\.id).sorted().compactMap { id -> (TabletID, TabletID)? in
       guard let tablet = catalog.tablets[id], automatic.contains(tablet.table), tablet.split == nil,
-        let next = catalog.neighbour(after: tablet), next.hasAutomaticStart, next.split == nil,
-        !catalog.beginsAtBoundOfGroup(next)
+        let next = catalog.neighbour(after: tablet), next.hasAutomaticStart, next.split == nil
       else { return nil }
       return (id, next.id)
     }
@@ -124,7 +123,8 @@ extension TabletHost {
     else { return .notReady }
     guard replica.successor == successor else {
       // All of it would have to go through a log while statements wait.
-      let size = store.approximateSize(lower: tablet.lower, upper: tablet.upper) + store.memtableBytes
+      guard let ranges = try? store.ranges(within: tablet.bounds) else { return .notReady }
+      let size = ranges.reduce(store.memtableBytes) { $0 + store.approximateSize(lower: $1.lower, upper: $1.upper) }
       guard size <= environment.settings.mergedBytesMax else {
         return .failed(SQLError(.objectNotInPrerequisiteState, "\(replica.id) is too large to be merged"))
       }
@@ -156,20 +156,23 @@ extension TransactionPeers.Services {
 }
 
 extension Store {
-  /// All versions of documents in a range, behind a version's key, up to so many bytes and one more.
+  /// All versions of a tablet's documents, behind a version's key, up to so many bytes and one more.
   fileprivate func versions(
-    in bounds: KeyRange, after key: [UInt8], bytesMax: Int
+    in bounds: TabletSpan, after key: [UInt8], bytesMax: Int
   ) throws(StorageError) -> (versions: [StoredVersion], isLast: Bool) {
     // What a tablet keeps for itself lies before all rows.
-    let start = [bounds.lower, KeyRange.firstRow, key.isEmpty ? [] : key + [0]].max(by: KeyRange.isLess) ?? []
-    var cursor = try self.cursor(.regular, lower: start, upper: bounds.upper, pointPrefix: nil)
-    var (versions, bytes): ([StoredVersion], Int) = ([], 0)
-    while cursor.isValid {
-      if bytes >= bytesMax { return (versions, false) }
-      let version = StoredVersion(key: cursor.key, value: cursor.value)
-      bytes += version.byteCount
-      versions.append(version)
-      try cursor.next()
+    let rest = KeyRange(lower: key.isEmpty ? KeyRange.firstRow : key + [0], upper: KeyRange.everything.upper)
+    var versions: [StoredVersion] = []
+    var bytes = 0
+    for range in try ranges(within: bounds).intersection(rest) {
+      var cursor = try self.cursor(.regular, lower: range.lower, upper: range.upper, pointPrefix: nil)
+      while cursor.isValid {
+        if bytes >= bytesMax { return (versions, false) }
+        let version = StoredVersion(key: cursor.key, value: cursor.value)
+        bytes += version.byteCount
+        versions.append(version)
+        try cursor.next()
+      }
     }
     return (versions, true)
   }

@@ -247,11 +247,13 @@ extension TabletHost {
     guard let tablet = environment.catalog.current.tablets[id], let bytesMin = splitBytes(of: tablet),
       let store = replicas[id]?.store, let services = environment.peers.services
     else { return }
-    let point = SplitPoint(store: store, bounds: tablet.bounds, catalog: environment.catalog.current)
+    let catalog = environment.catalog.current
     let best = try? await workOnReader {
       // However little there is, an operator wants it cut.
       if tablet.split != nil { try store.flush() }
-      return try point.key(ifAtLeast: bytesMin)
+      return try tablet.group == nil
+        ? SplitPoint(store: store, bounds: tablet.bounds.hull, catalog: catalog).key(ifAtLeast: bytesMin)
+        : GroupSplitPoint(store: store, bounds: tablet.bounds, catalog: catalog).key(ifAtLeast: bytesMin)
     }
     guard let key = best else {
       if let asked = tablet.split { _ = await services.change(.splitTablet(id, .giveUp(child: asked.child))) }
@@ -265,10 +267,12 @@ extension TabletHost {
 }
 
 extension WriteBatch {
-  fileprivate mutating func deleteIntents(in range: KeyRange, of store: any Store) throws(StorageError) {
+  fileprivate mutating func deleteIntents(in span: TabletSpan, of store: any Store) throws(StorageError) {
+    let range = span.hull
     var cursor = try store.cursor(.intents, lower: range.lower, upper: range.upper, pointPrefix: nil)
     while cursor.isValid {
-      delete(.intents, key: cursor.key)
+      let key = cursor.key
+      if span.contains(key.dropLast(VersionedKey.suffixByteCount)) { delete(.intents, key: key) }
       try cursor.next()
     }
   }

@@ -79,9 +79,10 @@ extension TabletReplica {
 extension KeySelection {
   /// Whether it has keys at or behind the end of a tablet.
   package func reaches(_ end: [UInt8]) -> Bool {
-    switch self {
-    case .points(let keys): keys.contains { !KeyRange.isLess($0, end) }
-    case .ranges(let ranges): ranges.contains { KeyRange.isLess(end, $0.upper) && !$0.isEmpty }
+    let behind = TabletSpan(lower: end, upper: KeyRange.everything.upper)
+    return switch self {
+    case .points(let keys): keys.contains { !KeyRange.isLess(TabletSpan.position(of: $0), end) }
+    case .ranges(let ranges): ranges.contains { !behind.narrowing($0).isEmpty }
     }
   }
 }

@@ -106,12 +106,12 @@ package struct TransactionLedger: Sendable {
   }
 
   /// The intents of open transactions on one side of a split. Those on the other side are foreign rows from then on.
-  private func spills(in range: KeyRange) -> [TransactionID: Staged] {
+  private func spills(in span: TabletSpan) -> [TransactionID: Staged] {
     staged.compactMapValues { whole in
       precondition(whole.anchor == nil, "a tablet is split while a transaction is prepared in it")
-      guard let shared = whole.spill?.range.intersection(range), !shared.isEmpty else { return nil }
+      guard let shared = whole.spill?.part(in: span) else { return nil }
       var part = whole
-      part.spill?.range = shared
+      part.spill = shared
       return part
     }
   }
@@ -236,6 +236,8 @@ package struct TransactionLedger: Sendable {
       writer.writeOptional(staged.spill) { writer, spill in
         writer.write(spill.dropped)
         writer.write(spill.range)
+        guard GroupID(startOf: spill.range.lower) != nil else { return }
+        writer.writeOptional(spill.side) { $0.write(KeyRange(lower: $1.lower, upper: $1.upper)) }
       }
     }
   }
@@ -258,7 +260,12 @@ package struct TransactionLedger: Sendable {
       let mark = one.since
       one.spill = try reader.readOptional { reader throws(CodingError) in
         let dropped = try reader.readStatementRanges()
-        return SpilledWrites(mark: mark, range: try reader.readKeyRange(), dropped: dropped)
+        var spill = SpilledWrites(mark: mark, range: try reader.readKeyRange(), dropped: dropped)
+        guard GroupID(startOf: spill.range.lower) != nil else { return spill }
+        spill.side = try reader.readOptional { reader throws(CodingError) in
+          TabletSpan(lower: try reader.readBytes(), upper: try reader.readBytes())
+        }
+        return spill
       }
       staged[transaction] = one
     }

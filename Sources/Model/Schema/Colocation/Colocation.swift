@@ -1,7 +1,7 @@
 import Keys
 import Values
 
-/// What a distributed table says of its colocation group. The rest follows from the catalog (`ColocationGroup`).
+/// What a distributed table says of its colocation group. Its storage says whether it lies in the tablets of one (`GroupID`).
 package struct Colocation: Hashable, Sendable {
   /// The object id of the table that has founded the group, as a rule.
   package var number: UInt32
@@ -51,6 +51,16 @@ extension TableDescriptor {
   package func isColocated(with relation: TableDescriptor) -> Bool {
     relation.primaryKey.hashColumnCount == 1
       && index(relation: relation.id).map { canColocate($0, in: relation.tablespace) } ?? false
+  }
+}
+
+extension CatalogSnapshot {
+  /// Another table of a table's colocation group that lies in the group's tablets.
+  package func host(for table: TableDescriptor) -> TableDescriptor? {
+    guard let key = table.colocationKey else { return nil }
+    return tables.ids(.colocated).lazy.compactMap { self.tables[$0] }.first {
+      $0.id != table.id && $0.storage.group != nil && $0.colocationKey == key
+    }
   }
 }
 

@@ -40,6 +40,8 @@ package enum ObjectTag: Hashable, Sendable {
   case unfinished
   /// A table that names a colocation group.
   case colocated
+  /// A table or the relation of an index whose rows lie in that group's tablets.
+  case stored(in: GroupID)
   case hasPolicies
   case hasTriggers
   case hasTruncateTrigger
@@ -67,7 +69,8 @@ extension TableDescriptor {
     if extensionName != nil || collation != nil || isComposite || rangeType != nil { tags.insert(.typeObject) }
     if domain != nil || labels != nil { tags.insert(.valueType) }
     if view != nil { tags.insert(.view) }
-    if partition != nil || tablespace != storage.home { tags.insert(.placed) }
+    if partition != nil || !isAtHome { tags.insert(.placed) }
+    if let group = storage.group { tags.insert(.stored(in: group)) }
     if isFrozen || indexes.contains(where: { $0.state != .ready })
       || isSchema && TemporarySchema.processID(of: name) != nil
     {

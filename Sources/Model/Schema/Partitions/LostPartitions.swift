@@ -142,8 +142,9 @@ extension CatalogSnapshot {
     }.max { $0.until < $1.until }
   }
 
-  /// The retired relations that had the storage around a key to themselves, or for one partition.
+  /// The retired relations that had the storage around a key to themselves, or for one partition. In a colocation group, all.
   func retiredHolders(of key: [UInt8]) -> [RetiredRelation] {
+    if let group = GroupID(startOf: key) { return retired.values.filter { $0.key.group == group } }
     let storage = StorageID(startOf: key)
     return retired.values.filter { $0.key == storage || $0.number(of: storage) != nil }
   }

@@ -131,6 +131,11 @@ extension CatalogSnapshot {
 
   /// The keys that a tablet has of a relation, and no others; in order.
   package func ranges(of relation: TableDescriptor, in tablet: TabletID) -> [KeyRange] {
+    if let group = relation.storage.group {
+      guard let span = tablets[tablet]?.bounds, span.group == group else { return [] }
+      let keys = span.keys(in: relation.storage)
+      return keys.isEmpty ? [] : [keys]
+    }
     let parts = parts(of: relation).filter { $0.tablet.id == tablet }.map(\.range)
     return relation.hasPartitionStorages ? parts.flatMap(relation.ranges(within:)) : parts
   }

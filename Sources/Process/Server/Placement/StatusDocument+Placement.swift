@@ -31,7 +31,8 @@ extension StatusDocument {
               readers.map { (NodeID($0.node), !$0.joining) }, uniquingKeysWith: { first, _ in first }),
             leader: voters.first.map { NodeID($0.node) }),
           byteCount: tablet.bytes)
-        (placed.guide, placed.keepsLeader) = (tablet.guide.map { TabletID($0) }, tablet.keepsLeader ?? false)
+        placed.isOfGroup = tablet.colocated ?? false
+        placed.keepsLeader = tablet.keepsLeader ?? false
         return placed
       })
     placement.isBalancing = balancing

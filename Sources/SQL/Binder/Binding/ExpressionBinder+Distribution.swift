@@ -20,6 +20,9 @@ extension ExpressionBinder {
       parameters.append(("shard_count", .int4, .null))
       parameters.append(("colocate_with", .text, .null))
       parameters.append(("cascade_to_colocated", .boolean, .null))
+    case "citus_add_node":
+      parameters = [("nodename", .text, nil), ("nodeport", .int4, nil), ("groupid", .int4, .null)]
+      parameters += [("noderole", .text, .null), ("nodecluster", .text, .null)]
     default: return nil
     }
     // Schemas that also run without Citus bring functions of these names.
@@ -38,6 +41,12 @@ extension ExpressionBinder {
         throw try undefinedFunction(call)
       }
       arguments.append(value)
+    }
+    if name == "citus_add_node" {
+      if let place = [2, 3, 4].first(where: { given[$0] != nil }) {
+        throw .unsupported("citus_add_node with \(parameters[place].name)", hint: "All nodes have the same role.")
+      }
+      return try slot(.node(.member, Array(arguments.prefix(2))), .int4, call)
     }
     if name == "alter_distributed_table" {
       if let place = [1, 2, 4].first(where: { given[$0] != nil }) {

@@ -1,3 +1,4 @@
+import Binder
 import Keys
 import Schema
 import Syntax
@@ -5,7 +6,7 @@ import Values
 
 /// Tables join colocation groups.
 extension Definer {
-  /// `update_distributed_table_colocation`. It only names the group: the catalog's leader splits and moves the tablets while they serve.
+  /// `update_distributed_table_colocation`. It copies the rows into the group's tablets. Others read meanwhile, and wait with writing.
   func colocate(_ found: TableDescriptor, _ syntax: ColocationSyntax, _ changes: SchemaChanges) async throws(SQLError) {
     try catalog.requireUpgrade(for: "colocation groups", to: ClusterVersion.colocation)
     // Writers most often take the older table first, so this order seldom deadlocks with them.
@@ -52,15 +53,14 @@ extension Definer {
   private func admitMember(of choice: GroupChoice, _ changes: SchemaChanges) async throws(SQLError) {
     guard let member = choice.member, member.keyLayout.colocation == nil else { return }
     try rights.requireOwnership(of: member)
-    try await enter(member.id, into: choice.colocation, changes)
+    try await changes.redefine(member.id) { $0.keyLayout.colocation = choice.colocation }
   }
 
   private func enter(_ id: TableID, into colocation: Colocation, _ changes: SchemaChanges) async throws(SQLError) {
     try await changes.redefine(id) { $0.keyLayout.colocation = colocation }
     let table = try changes.table(id)
-    // A restore leaves a table with one tablet in the shared one.
-    if changes.catalog.parts(of: table).contains(where: { $0.tablet.table == nil }) {
-      try await move(table, to: table.tablespace, .hash(tabletCount: 1), changes)
+    if catalog.clusterVersion >= ClusterVersion.groupTablets, !changes.catalog.liesInGroup(table) {
+      try await move(table, to: table.tablespace, changes.catalog.sharding(inGroupOf: table), changes)
     }
     let scattered = changes.catalog.scatteredIndexes(of: try changes.table(id))
     if scattered.isEmpty { return }
@@ -71,6 +71,20 @@ extension Definer {
         hint: "REINDEX TABLE builds them again while others write."), .notice)
   }
 
+  /// The tablets of a group follow one rule. So a table is copied to another tablespace, and an index is built again there.
+  func move(member relation: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges) async throws(SQLError) {
+    guard let table = relation.indexedTable else {
+      var moved = relation
+      moved.tablespace = tablespace
+      return try await move(relation, to: tablespace, changes.catalog.sharding(inGroupOf: moved), changes)
+    }
+    guard let index = try changes.table(table).index(relation: relation.id), index.state == .ready else {
+      throw SQLError(.objectNotInPrerequisiteState, "index \"\(relation.name)\" is being built or dropped")
+    }
+    let name = DerivedName.of(index.name, [], "ccnew") { isRelation($0, in: relation.schema) }
+    try await IndexReplacement(index: index, table: table, changes: changes, tablespace: tablespace).run(as: name)
+  }
+
   private func unlike(_ table: TableDescriptor, _ syntax: ColocationSyntax, state: SQLState) -> SQLError {
     let other = if case .table(let id) = syntax { catalog.tables[TableID(id)]?.name ?? "" } else { "" }
     return SQLError(
@@ -78,7 +92,7 @@ extension Definer {
       detail: "Their distribution columns have different types, or they lie in different tablespaces.")
   }
 
-  /// A table that is to have fewer tablets, outside of its group: the other tables would have it split again at once.
+  /// A table that is to have fewer tablets, outside of its group: the other tables keep theirs.
   func leavingGroup(_ table: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) -> TableDescriptor {
     guard let key = table.colocationKey, let column = table.keyLayout.distributionColumn,
       catalog.tables.objects(.colocated).contains(where: { $0.id != table.id && $0.colocationKey == key }),

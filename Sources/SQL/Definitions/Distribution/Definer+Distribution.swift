@@ -37,7 +37,10 @@ extension Definer {
     var key = try ShardedKey(names: names, orders: [], of: distributed, in: catalog)
     let group = try await group(colocation, for: table, column: position, tabletCount: &tabletCount, changes)
     key.split = KeptSplit(tabletCount: tabletCount)
-    (key.layout.colocation, key.model) = (group?.colocation, group?.member?.id)
+    key.layout.colocation = group?.colocation
+    distributed.keyLayout.colocation = group?.colocation
+    let sharesTablets = catalog.clusterVersion >= ClusterVersion.groupTablets
+    key.model = (sharesTablets ? changes.catalog.host(for: distributed) : group?.member)?.id
     // With a capture list, Swift 6.3 would run the closure outside of the session's actor.
     try await withoutForeignKeys(to: table.id, losesRows: false, changes) { () async throws(SQLError) in
       try await rekey(try changes.table(table.id), as: key, changes) { columns throws(SQLError) in

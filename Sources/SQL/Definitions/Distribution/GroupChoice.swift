@@ -55,11 +55,31 @@ extension CatalogSnapshot {
     max(1, parts(of: relation).count { HashBound.hash(at: $0.range.lower) != nil })
   }
 
-  /// The indexes of a table that could be in its group, and lie in key order: they are older than the group.
+  /// New tablets for a hash-sharded table. Those of a colocated one are its group's.
+  func sharding(of layout: KeyLayout, tabletCount: Int?) -> NewTable.Sharding {
+    layout.colocation != nil && clusterVersion >= ClusterVersion.groupTablets
+      ? .group(tabletCount: tabletCount) : .hash(tabletCount: tabletCount)
+  }
+
+  /// The tablets of a table's colocation group, which are new where no other table lies in any.
+  func sharding(inGroupOf table: TableDescriptor) -> NewTable.Sharding {
+    if let host = host(for: table) { return .like(host.id) }
+    return sharding(of: table.keyLayout, tabletCount: min(hashRangeCount(of: table), TableBuilder.tabletCountMax))
+  }
+
+  /// Whether a table lies in the tablets of the colocation group that it names.
+  func liesInGroup(_ table: TableDescriptor) -> Bool {
+    guard let group = table.storage.group else { return false }
+    return host(for: table).map { $0.storage.group == group }
+      ?? tables.objects(.stored(in: group)).allSatisfy { $0.indexedTable ?? $0.id == table.id }
+  }
+
+  /// The indexes of a table that could be in its group, and lie elsewhere.
   func scatteredIndexes(of table: TableDescriptor) -> [IndexDescriptor] {
     table.indexes.filter { index in
       guard index.state == .ready, let relation = tables[index.relation] else { return false }
-      return !relation.isHashSharded && table.canColocate(index, in: relation.tablespace)
+      let isApart = relation.primaryKey.hashColumnCount == 1 && relation.storage.group != table.storage.group
+      return (!relation.isHashSharded || isApart) && table.canColocate(index, in: relation.tablespace)
     }
   }
 }

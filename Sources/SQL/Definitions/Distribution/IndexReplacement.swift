@@ -2,18 +2,20 @@ import Keys
 import Schema
 import Values
 
-/// Builds an index again, in its table's colocation group. A twin is built beside it while others write, and takes its place in one
+/// Builds an index again, in its table's colocation group or another tablespace. A twin is built beside it while others write, and takes its place in one
 /// short transaction. So queries always have one of the two, and a unique key always holds.
 struct IndexReplacement {
   let index: IndexDescriptor
   let table: TableID
   let changes: SchemaChanges
+  /// Nil where it stays in its own.
+  var tablespace: TableID?
 
   /// - Parameter name: a free one, for the twin.
   func run(as name: String) async throws(SQLError) {
     var copy = index
     (copy.name, copy.isConstraint, copy.isPrimaryKey) = (name, false, false)
-    try await RebuiltIndex(copy, in: changes.catalog).build(on: table, changes)
+    try await RebuiltIndex(copy, in: changes.catalog, tablespace: tablespace).build(on: table, changes)
     guard let twin = try changes.table(table).index(named: name)?.relation else { throw Self.dropped }
     guard changes.transaction == nil else { return try await swap(in: twin, changes) }
     let transaction = changes.dataPlane.begin(changes.options)

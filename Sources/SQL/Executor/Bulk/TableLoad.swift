@@ -84,7 +84,7 @@ package final class TableLoad: Sendable {
         let parts = catalog.parts(of: relation)
         let ownCount = parts.count { $0.tablet.table != nil }
         // New storage would lose the splits of shared tablets.
-        if ownCount == 0, parts.count > 1 { return nil }
+        if ownCount == 0, parts.count > 1, relation.storage.group == nil { return nil }
         tabletCount += ownCount
       }
       tables += catalog.referencing(next.id).map(\.id).filter { !tables.contains($0) }

@@ -32,6 +32,28 @@ extension SQLSession {
     return .text("")
   }
 
+  /// `citus_add_node`. A node joins by itself, so this only finds one that has.
+  func member(at host: Datum, port: Datum) throws(SQLError) -> Datum {
+    guard case .text(let host) = host, case .int4(let port) = port else { return .null }
+    let name = host.lowercased()
+    let loopback = ["localhost", "127.0.0.1", "[::1]"]
+    let names = loopback.contains(name) ? loopback : [name, "[\(name)]"]
+    let members = dataPlane.catalog.nodes.values.filter { node in
+      // A node that listens for clients on all interfaces has its name only in the address for other nodes.
+      let addresses = [node.sqlAddress.lowercased(), node.rpcAddress.lowercased()]
+      return addresses.contains { $0.hasSuffix(":\(port)") }
+        && addresses.contains { address in names.contains { address.hasPrefix("\($0):") } }
+    }
+    guard let number = members.map(\.id).min() else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "\(host):\(port) is not a node of this cluster",
+        hint:
+          "A node joins by itself: run \"apus start --join\" there, with the address of a member. sys.nodes lists them."
+      )
+    }
+    return .int4(Int32(number.rawValue))
+  }
+
   private func distribution(_ arguments: [Datum]) throws(SQLError) -> DistributionSyntax {
     guard case .text(let column) = arguments[1] else {
       throw .unsupported("a distributed table without a distribution column", hint: "Name a column.")

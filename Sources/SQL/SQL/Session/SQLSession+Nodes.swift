@@ -13,6 +13,7 @@ extension SQLSession {
   /// - Parameter arguments: the node's number, or the tablet's; before it, to join, the address where other nodes reach it.
   func call(_ function: NodeFunction, _ arguments: [Datum], sink: any ResultSink) async throws(SQLError) -> Datum {
     if case .check = function { return try await check(arguments[0], sink: sink) }
+    if case .member = function { return try member(at: arguments[0], port: arguments[1]) }
     // A standby has nodes and tablets of its own.
     if !settings.isOnStandby || settings.currentCharacteristics.isReadOnly { try requireWritable("a change of a node") }
     switch (function, arguments.last) {
@@ -57,7 +58,7 @@ extension SQLSession {
     guard let number else { return .null }
     switch function {
     case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check, .backup, .standby,
-      .rotateKeys:
+      .rotateKeys, .member:
       break
     case .drain: try await make(.node(number, isLeaving: true))
     case .recommission: try await make(.node(number, isLeaving: false))

@@ -130,19 +130,6 @@ package final class ClusterWatch {
     throw cluster.failed("the cluster does not settle: \(reason) (L-CONVERGE)")
   }
 
-  /// Waits until all colocation groups are together, and the cluster has settled again. A leader whose transfer has failed waits a
-  /// minute before the next one.
-  package func awaitColocation(limitNanoseconds: UInt64 = 300_000_000_000) throws {
-    let end = cluster.world.nowNanoseconds + limitNanoseconds
-    while let problem = try cluster.colocationProblem() {
-      guard cluster.world.nowNanoseconds < end else {
-        throw cluster.failed("a group does not converge: \(problem) (L-COLOCATE)")
-      }
-      cluster.world.advance(nanoseconds: 250_000_000)
-      if cluster.members.allSatisfy(cluster.isUp) { try settle() }
-    }
-  }
-
   /// Waits until the catalog has no problem at all: the tablets of dropped tables are gone, too.
   func awaitRemovalOfUnusedTablets() throws {
     let end = cluster.world.nowNanoseconds + 120_000_000_000
@@ -324,16 +311,19 @@ package final class ClusterWatch {
 private struct KeptStorages: Sendable {
   private let prefixes: Set<[UInt8]>
   /// What a tablet had before it was cut in two may still be there.
-  private let bounds: [KeyRange]
+  private let bounds: TabletSpan
+  private let erasable: [KeyRange]
 
   init(of tablet: TabletID, _ catalog: CatalogSnapshot) {
-    bounds = [catalog.tablets[tablet]?.bounds ?? .everything].subtracting(catalog.erasableRanges)
+    bounds = catalog.tablets[tablet]?.bounds ?? .everything
+    erasable = catalog.erasableRanges
     prefixes = Set(catalog.keptStorages.map(\.keyPrefix))
   }
 
   func contains(_ key: [UInt8]) -> Bool {
     guard let document = VersionedKey.split(key)?.document else { return true }
-    return prefixes.contains(Array(key.prefix(PrimaryKey.storageIDSize))) && bounds.contains { $0.contains(document) }
+    return prefixes.contains(Array(key.prefix(PrimaryKey.storageIDSize))) && bounds.contains(document)
+      && !erasable.contains(document)
   }
 }
 

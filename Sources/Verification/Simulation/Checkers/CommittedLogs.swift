@@ -289,8 +289,8 @@ package struct CommittedLogs {
 }
 
 extension CommittedLogs.Log {
-  fileprivate mutating func keepIntents(in range: KeyRange) {
-    spilled = spilled.mapValues { $0.filter { range.contains($0.document.documentKey) } }.filter { !$0.value.isEmpty }
+  fileprivate mutating func keepIntents(in span: TabletSpan) {
+    spilled = spilled.mapValues { $0.filter { span.contains($0.document.documentKey) } }.filter { !$0.value.isEmpty }
   }
 
   fileprivate mutating func commit(_ documents: ArraySlice<DocumentWrite>, at time: HybridTime) {

@@ -56,10 +56,10 @@ package final class PlacementWatch: Sendable {
   private static func gapOrOverlap(among tablets: [TabletDescriptor], in catalog: CatalogSnapshot) -> String? {
     for object in catalog.tables.values.sorted(by: { $0.id < $1.id }) {
       for (relation, range) in catalog.placedRanges(of: object) {
-        let touching = tablets.filter { !$0.bounds.intersection(range).isEmpty }
+        let touching = tablets.filter { !$0.bounds.narrowing(range).isEmpty }
         let own = touching.filter { $0.table != nil }
         let holders = (own.isEmpty ? touching : own).sorted { KeyRange.isLess($0.lower, $1.lower) }
-        let parts = holders.map { $0.bounds.intersection(range) }
+        let parts = holders.map { $0.bounds.narrowing(range) }
         guard parts.map(\.lower) + [range.upper] == [range.lower] + parts.map(\.upper),
           own.allSatisfy({ $0.table == relation }), holders.map(\.id) == catalog.map.parts(of: range).map(\.tablet)
         else { return "\(holders.map(\.id)) do not have each key of \(object.name) exactly once (I-MAP)" }

@@ -5,7 +5,7 @@ import Schema
 import Synchronization
 import Values
 
-/// W-TENANT: clients book amounts in the distributed tables of one colocation group, while one of them splits the group, takes a table
+/// W-TENANT: clients book amounts in the distributed tables of one colocation group, while one of them splits and merges the group, copies a table
 /// out and back in, and builds an index again. Each balance is the sum of its bookings, by every way to read them. An acknowledged
 /// booking is there once, and a refused one not at all.
 package final class TenantWorkload: Workload {
@@ -70,7 +70,7 @@ package final class TenantWorkload: Workload {
 
   private func reshape(_ client: SimulatedClient) async {
     let statements =
-      switch client.random(below: 4) {
+      switch client.random(below: 6) {
       case 0:
         ["none", "balances"].map { "SELECT update_distributed_table_colocation('bookings', colocate_with => '\($0)')" }
       case 1:
@@ -79,6 +79,9 @@ package final class TenantWorkload: Workload {
           "CREATE INDEX by_account ON bookings (tenant, account) INCLUDE (amount) SPLIT AT VALUES ((3))",
           "REINDEX TABLE bookings",
         ]
+      case 2: ["SELECT apus_merge_tablets('balances'::regclass)"]
+      case 3:
+        [SimulatedCluster.tablespace, "pg_default"].map { "ALTER TABLE balances SET TABLESPACE \($0)" }
       default:
         ["ALTER TABLE \(client.oneIn(2) ? "balances" : "bookings") SPLIT INTO \(3 + client.random(below: 2)) TABLETS"]
       }

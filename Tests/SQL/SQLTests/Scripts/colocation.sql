@@ -1,4 +1,4 @@
-# Cluster version 12.
+# Cluster version 13.
 CREATE TABLE tenants (id int PRIMARY KEY, name text UNIQUE); CREATE TABLE tickets (id int, tenant int REFERENCES tenants, code int, changed_at int, PRIMARY KEY (id, tenant), UNIQUE (tenant, code)); CREATE TABLE apart (tenant int); CREATE TABLE wide (tenant bigint); CREATE TABLE other (tenant int);
 ----
 CREATE TABLE
@@ -35,10 +35,10 @@ CREATE INDEX
 CREATE INDEX
 COMMENT
 
-CREATE VIEW groups AS SELECT group_id::regclass, first_hash, last_hash, string_agg(table_name, ' ' ORDER BY table_name) AS relations, count(DISTINCT leader) AS leaders FROM sys.colocation GROUP BY 1, 2, 3 ORDER BY 1, 2; TABLE groups;
+CREATE VIEW groups AS SELECT group_id::regclass, first_hash, last_hash, string_agg(table_name, ' ' ORDER BY table_name) AS relations, count(DISTINCT tablet_id) AS tablets FROM sys.colocation GROUP BY 1, 2, 3 ORDER BY 1, 2; TABLE groups;
 ----
 CREATE VIEW
-group_id:regclass|first_hash:integer|last_hash:integer|relations:text|leaders:bigint
+group_id:regclass|first_hash:integer|last_hash:integer|relations:text|tablets:bigint
 tenants|0|32767|newest tenants tickets tickets_tenant_code_key|1
 tenants|32768|65535|newest tenants tickets tickets_tenant_code_key|1
 apart|0|32767|apart|1
@@ -93,7 +93,7 @@ alter_distributed_table:void
 (nothing)
 SELECT 1
 TRUNCATE TABLE
-group_id:regclass|first_hash:integer|last_hash:integer|relations:text|leaders:bigint
+group_id:regclass|first_hash:integer|last_hash:integer|relations:text|tablets:bigint
 tenants|0|32767|apart newest ordered tenants tickets tickets_tenant_code_key|1
 tenants|32768|65535|apart newest ordered tenants tickets tickets_tenant_code_key|1
 wide|0|32767|wide|1
@@ -119,7 +119,7 @@ CREATE TABLE
 CREATE TABLE
 COMMENT
 COMMENT
-group_id:regclass|first_hash:integer|last_hash:integer|relations:text|leaders:bigint
+group_id:regclass|first_hash:integer|last_hash:integer|relations:text|tablets:bigint
 7|0|32767|r1 r2|1
 7|32768|65535|r1 r2|1
 SELECT 2
@@ -211,10 +211,10 @@ SELECT alter_distributed_table('apart', shard_count => 8);
 ERROR: 0A000: alter_distributed_table with shard_count is not supported
 HINT: It takes colocate_with. ALTER TABLE … SPLIT INTO gives a colocation group more tablets.
 
-SELECT apus_merge_tablet(min(tablet_id)) FROM sys.colocation WHERE table_name = 'apart';
+SELECT citus_add_node('elsewhere', 5432);
 ----
-ERROR: 55000: the tablets are split where those of their colocation group are
-DETAIL: All tables and indexes of a group have the same bounds.
+ERROR: 55000: elsewhere:5432 is not a node of this cluster
+HINT: A node joins by itself: run "apus start --join" there, with the address of a member. sys.nodes lists them.
 
 # A table that gets fewer tablets leaves its group.
 ALTER TABLE apart SPLIT INTO 1 TABLETS;

@@ -2,24 +2,21 @@ import Keys
 import PlacementRules
 import Schema
 
-/// Tells a `VoterChoice` where a tablet has to be, so that it stays with those that it is used with: pure, from one catalog.
+/// Tells a `VoterChoice` which node should lead a tablet: pure, from one catalog.
 ///
-/// | tablet | favored nodes |
+/// | tablet | favored node |
 /// |---|---|
-/// | the guide of a range of a colocation group | its leader, or a voter that leads fewer ranges |
-/// | any other tablet of the range | those of the guide |
+/// | a range of a colocation group | its leader, or a voter that leads fewer ranges |
 /// | one of several in key order | its leader; where that has to go, one heir for all shared tablets |
-package struct Companions {
+package struct FavoredLeaders {
   private let catalog: CatalogSnapshot
-  private let groups: ColocationGroups
   /// The ranges that nodes hold and lead: of each group, and of all.
-  private var counts: [ColocationKey: Counts] = [:]
+  private var counts: [GroupID: Counts] = [:]
   private var total = Counts()
   /// The shared tablets that nodes hold and lead, by tablespace.
   private var shared: [TableID: Counts] = [:]
-  private let unaligned: Set<ColocationKey>
 
-  /// Where `LoadBalance` wants leaders. Of a range it names the guide.
+  /// Where `LoadBalance` wants leaders.
   package var wishes: [TabletID: NodeID] = [:]
   /// Whether the leaders of ranges may move to even out their counts.
   package var isCalm = true
@@ -41,37 +38,22 @@ package struct Companions {
 
   package init(_ catalog: CatalogSnapshot) {
     self.catalog = catalog
-    groups = catalog.colocationGroups
-    unaligned = Set(groups.all.filter { !$0.isAligned }.map(\.key))
-    for group in groups.all {
-      for guide in group.ranges.compactMap({ catalog.tablets[$0.guide] }) {
-        counts[group.key, default: Counts()].add(guide)
-        total.add(guide)
-      }
-    }
     for tablet in catalog.tablets.values where !tablet.isMerged {
       if let home = tablet.home { shared[home, default: Counts()].add(tablet) }
+      guard let group = tablet.group, catalog.isCurrent(tablet) else { continue }
+      counts[group, default: Counts()].add(tablet)
+      total.add(tablet)
     }
   }
 
   /// - Parameter choice: with the tablet's rule, and the nodes with their states and all that they hold.
   package func choice(_ choice: VoterChoice, for tablet: TabletDescriptor) -> VoterChoice {
-    guard let (group, range) = groups[tablet.id], let guide = catalog.tablets[range.guide] else {
-      return ungrouped(choice, for: tablet)
-    }
-    var choice = guiding(choice, for: guide, in: group.key)
-    if guide.id == tablet.id { return choice }
-    // The tablets of a range copy at the same time, but none begins before the guide.
-    let isMoving = guide.replicas.contains { $0.isJoining && !$0.isReader }
-    let wanted = isMoving ? choice.voters(replacing: TabletReplicas(of: guide, caughtUp: [])) : nil
-    choice.favored = guide.members.filter { wanted?.contains($0) ?? true }
-    choice.evensOutReplicas = false
-    return choice
+    tablet.group.map { spreading(choice, for: tablet, in: $0) } ?? ungrouped(choice, for: tablet)
   }
 
   // MARK: Colocation groups
 
-  private func guiding(_ choice: VoterChoice, for guide: TabletDescriptor, in group: ColocationKey) -> VoterChoice {
+  private func spreading(_ choice: VoterChoice, for tablet: TabletDescriptor, in group: GroupID) -> VoterChoice {
     var choice = choice
     let own = counts[group] ?? Counts()
     for (position, node) in choice.nodes.enumerated() {
@@ -81,22 +63,20 @@ package struct Companions {
         Self.ownWeight * own.led[node.id, default: 0] + total.led[node.id, default: 0]
     }
     choice.weight = Self.ownWeight + 1
-    // Until all relations have split, a move would leave some of them behind.
-    if unaligned.contains(group) { choice.evensOutReplicas = false }
-    guard let leader = choice.nodes.first(where: { $0.id == guide.members.first }), leader.state != .leaving,
+    guard let leader = choice.nodes.first(where: { $0.id == tablet.members.first }), leader.state != .leaving,
       choice.rule.replicaCount > 1
     else { return choice }
-    choice.favored = [wishes[guide.id] ?? evenerLeader(than: leader, of: guide, choice) ?? leader.id]
+    choice.favored = [wishes[tablet.id] ?? evenerLeader(than: leader, of: tablet, choice) ?? leader.id]
     return choice
   }
 
   /// A voter that leads fewer ranges, from which neither the rule nor the requests of a region would call the leader back.
-  private func evenerLeader(than leader: PlacementNode, of guide: TabletDescriptor, _ choice: VoterChoice) -> NodeID? {
-    guard isCalm, choice.evensOutReplicas, leader.state == .live, !guide.replicas.contains(where: \.isJoining) else {
+  private func evenerLeader(than leader: PlacementNode, of tablet: TabletDescriptor, _ choice: VoterChoice) -> NodeID? {
+    guard isCalm, choice.evensOutReplicas, leader.state == .live, !tablet.replicas.contains(where: \.isJoining) else {
       return nil
     }
     return choice.nodes.filter { node in
-      guide.members.contains(node.id) && node.state == .live && node.leaderCount + choice.weight < leader.leaderCount
+      tablet.members.contains(node.id) && node.state == .live && node.leaderCount + choice.weight < leader.leaderCount
         && node.isInRegion(of: leader)
         && choice.rule.leaderPreference(at: node.place) == choice.rule.leaderPreference(at: leader.place)
     }.min { ($0.leaderCount, $0.id) < ($1.leaderCount, $1.id) }?.id
@@ -106,10 +86,6 @@ package struct Companions {
 
   private func ungrouped(_ choice: VoterChoice, for tablet: TabletDescriptor) -> VoterChoice {
     var choice = choice
-    // A table that is being distributed joins its group at the commit, and lies beside that already.
-    if let table = tablet.table, catalog.pending[table]?.newest?.isHashSharded == true {
-      choice.evensOutReplicas = false
-    }
     let staying = choice.nodes.filter { $0.state != .leaving }
     let replicasMax = max(Self.crowdMin, 2 * staying.reduce(0) { $0 + $1.replicaCount } / max(1, staying.count))
     let roomy = staying.filter { $0.replicaCount < replicasMax && choice.rule.admits($0.place) }
