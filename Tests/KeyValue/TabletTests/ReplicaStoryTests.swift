@@ -89,6 +89,29 @@ struct ReplicaStoryTests {
     #expect(group.result(group.read(try ReplicaGroup.row(5))) == "done")
   }
 
+  @Test("spills nothing of a transaction once a piece of its prepare is in the log")
+  func noSpillBetweenPieces() throws {
+    var settings = TabletSettings()
+    settings.stagedPieceBytesMax = 1
+    settings.raft.maxUncommittedBytes = 1_000
+    settings.handedOverBytesMax = 1
+    settings.spilledPieceBytesMax = 1
+    let group = try ReplicaGroup(settings)
+    _ = group.write(.insert(rows: (3...4).map { [.int8($0), .int8(0)] }, onConflict: .fail), in: a)
+    // The last piece names the participants, so the log has no room for it behind another write.
+    let binding = PrepareBinding(
+      id: ReplicaGroup.id(of: RequestToken(1_000)), floor: 0, participants: (1_000...2_000).map { TabletID($0) })
+    let prepare = TransactionStep.prepare(anchor: TabletID(2_000), lastKept: 1, binding: binding)
+    let refused = group.step(prepare, of: a)
+    group.hop()
+    _ = try group.increase(1)
+    #expect(group.result(refused) == "notReady")
+    // A hand-over spills the open transactions that are too large for it.
+    group.replicas[0].handOver(to: ReplicaID(2), isFinal: false)
+    group.deliver()
+    #expect(group.result(group.step(prepare, of: a)) == "done")
+  }
+
   @Test("gives up a transaction that is too large to be handed over, and no other one")
   func tooLarge() throws {
     var settings = TabletSettings()
