@@ -99,7 +99,14 @@ struct IndexBuild {
     do throws(SQLError) {
       try await reader.fixSnapshot()
       try await train(index, of: table, in: reader) { mutation throws(SQLError) in
-        _ = try await changes.dataPlane.mutate(mutation, deadline: changes.deadline)
+        let writer = changes.dataPlane.begin(TransactionOptions())
+        do throws(SQLError) {
+          _ = try await writer.mutateAlone(mutation, deadline: changes.deadline)
+          try await writer.commit(deadline: changes.deadline)
+        } catch {
+          await writer.rollback()
+          throw error
+        }
       }
     } catch {
       // Another statement has changed the table. A write that fails so has not happened.
@@ -224,12 +231,9 @@ struct IndexBuild {
     var entries: [Row] = []
     for row in rows { entries += try maker.entries(for: row) }
     if entries.isEmpty { return }
-    let inserted = try await transaction.fill(
-      TableMutation(
-        table: target.id, schemaVersion: target.version,
-        mutation: .insert(rows: entries, onConflict: .doNothing), returning: nil), isFinal: changes.isFinal,
-      deadline: changes.deadline)
-    guard index.isUnique, inserted.affectedCount < entries.count else { return }
+    let inserted = try await BulkRows(of: target, in: transaction, deadline: changes.deadline)
+      .insert(entries, skipsPresent: true, isFinal: changes.isFinal)
+    guard index.isUnique, inserted < entries.count else { return }
     try await requireOwn(entries, index, target, of: table, transaction, changes.deadline)
   }
 

@@ -181,11 +181,9 @@ struct TableRewrite {
     guard let transaction = changes.transaction else {
       throw SQLError(.internalError, "a table is rewritten outside of a transaction")
     }
-    var mutation = TableMutation(
-      table: target.id, schemaVersion: target.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
-    if target.hasStableChecks { mutation.session = evaluation.session }
     do throws(SQLError) {
-      _ = try await transaction.fill(mutation, isFinal: changes.isFinal, deadline: changes.deadline)
+      _ = try await BulkRows(of: target, in: transaction, deadline: changes.deadline)
+        .insert(rows, in: evaluation.session, isFinal: changes.isFinal)
     } catch {
       throw named(error, target)
     }

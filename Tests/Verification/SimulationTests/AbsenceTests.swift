@@ -43,7 +43,7 @@ struct AbsenceTests {
         let rows = (rowCount..<rowCount + 100).map { [Datum.int8($0), .int8($0)] }
         rowCount += 100
         try cluster.run(on: node) { core in
-          _ = try await PairTable(table, at: core).mutate(.insert(rows: rows, onConflict: .fail))
+          _ = try await PairTable(table, at: core).insert(rows)
         }
         cluster.world.advance(nanoseconds: 300_000_000)
       }
@@ -143,7 +143,7 @@ struct AbsenceTests {
     scene.cluster.world.network.partition([[scene.leader], scene.followers])
     for key in Int64(1)...6 {
       core.runtime.loops[0].spawn {
-        _ = try? await PairTable("t", at: core).mutate(.insert(rows: [[.int8(-key), .int8(0)]], onConflict: .fail))
+        _ = try? await PairTable("t", at: core).insert([[.int8(-key), .int8(0)]])
       }
       scene.cluster.world.advance(nanoseconds: 20_000_000)
     }

@@ -48,7 +48,7 @@ struct CancelTests {
       _ = try await core.gateway.change(.createTable(Pairs.table("t", tablets: 1), ifNotExists: false), deadline: nil)
       let table = try PairTable("t", at: core)
       for key in Int64(1)...20 {
-        _ = try await table.mutate(.insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail))
+        _ = try await table.insert([[.int8(key), .int8(key)]])
       }
       return table.tablets[0]
     }

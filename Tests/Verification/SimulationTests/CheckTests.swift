@@ -37,7 +37,9 @@ struct CheckTests {
       let index = try #require(core.catalog.current.tables.values.first { $0.name == name })
       let change = TableMutation(
         table: index.id, schemaVersion: index.version, mutation: try mutation(index), returning: nil)
-      _ = try await core.gateway.mutate(change, deadline: nil)
+      let transaction = core.gateway.begin(TransactionOptions())
+      _ = try await transaction.mutateAlone(change, deadline: nil)
+      try await transaction.commit(deadline: nil)
     }
   }
 

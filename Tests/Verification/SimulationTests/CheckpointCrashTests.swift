@@ -22,7 +22,7 @@ struct CheckpointCrashTests {
     for key in Int64(1000)...1080 {
       try #require(cluster.registry.core(of: old)).runtime.loops[0].spawn { [registry = cluster.registry] in
         guard let core = registry.core(of: old) else { return }
-        _ = try? await PairTable("t", at: core).mutate(.insert(rows: [[.int8(key), .int8(0)]], onConflict: .fail))
+        _ = try? await PairTable("t", at: core).insert([[.int8(key), .int8(0)]])
       }
       world.advance(nanoseconds: 3_000_000)
     }
@@ -30,7 +30,7 @@ struct CheckpointCrashTests {
     for batch in Int64(0)..<8 {
       let rows = (0..<200).map { [Datum.int8(batch * 200 + $0 + 10_000), .int8(batch)] }
       try cluster.run(on: others[0]) { core in
-        _ = try await PairTable("t", at: core).mutate(.insert(rows: rows, onConflict: .fail))
+        _ = try await PairTable("t", at: core).insert(rows)
       }
       world.advance(nanoseconds: 300_000_000)
     }
@@ -47,7 +47,7 @@ struct CheckpointCrashTests {
       // Acknowledged with the help of the node that just came back, and of one other.
       cluster.crash(others[1], .kill)
       try cluster.run(on: others[0]) { core in
-        _ = try await PairTable("t", at: core).mutate(.insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail))
+        _ = try await PairTable("t", at: core).insert([[.int8(key), .int8(key)]])
       }
       cluster.crash(old, .powerCut)
       cluster.crash(others[0], .powerCut)

@@ -54,7 +54,7 @@ struct ClockStepTests {
 
   private func write(_ key: Int64, at node: Int, _ cluster: SimulatedCluster) throws {
     _ = try cluster.run(on: node) {
-      try await PairTable("t", at: $0).mutate(.insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail))
+      try await PairTable("t", at: $0).insert([[.int8(key), .int8(key)]])
     }
   }
 

@@ -16,12 +16,12 @@ struct CompactionTests {
     let (cluster, watch) = try begin(seed: seed)
     try cluster.run(on: 1) { core in
       let rows = (0..<10).map { [Datum.int8($0), .int8(0)] }
-      _ = try await PairTable("t", at: core).mutate(.insert(rows: rows, onConflict: .fail))
+      _ = try await PairTable("t", at: core).insert(rows)
     }
     for round in 1...10 {
       try cluster.run(on: 1) { core in
         for _ in 0..<30 {
-          _ = try await PairTable("t", at: core).increaseAll()
+          _ = try await PairTable("t", at: core).update(to: "v + 1")
           await core.runtime.loops[0].sleep(nanoseconds: 100_000_000)
         }
       }
@@ -55,8 +55,8 @@ struct CompactionTests {
       try cluster.run(on: 1) { core in
         let table = try PairTable("t", at: core)
         let rows = (0..<20).map { [Datum.int8(1000 * round + $0), .int8(round)] }
-        _ = try await table.mutate(.insert(rows: rows, onConflict: .fail))
-        _ = try await table.deleteAll()
+        _ = try await table.insert(rows)
+        _ = try await table.delete()
         await core.runtime.loops[0].sleep(nanoseconds: 500_000_000)
       }
     }

@@ -28,8 +28,7 @@ struct DamagedReplicaTests {
     let cast = try begin(cluster, watch)
     cluster.world.network.partition([[cast.leader, cast.witness], [cast.absent]])
     try cluster.run(on: cast.leader) { core in
-      _ = try await PairTable("t", at: core).mutate(
-        .insert(rows: [[.int8(1), .int8(Self.value)]], onConflict: .fail))
+      _ = try await PairTable("t", at: core).insert([[.int8(1), .int8(Self.value)]])
     }
     // Some more frames, so that the one with the write is not the last.
     cluster.world.advance(nanoseconds: 2_000_000_000)

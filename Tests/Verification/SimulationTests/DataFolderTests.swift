@@ -118,7 +118,7 @@ struct DataFolderTests {
     try cluster.run(on: node) { core in
       _ = try await core.gateway.change(.createTable(Pairs.table("u", tablets: 0), ifNotExists: false), deadline: nil)
       for key in Int64(1)...20 {
-        _ = try await PairTable("u", at: core).mutate(.insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail))
+        _ = try await PairTable("u", at: core).insert([[.int8(key), .int8(key)]])
       }
     }
     try insert(21...40, at: node, of: cluster)
@@ -182,7 +182,7 @@ struct DataFolderTests {
   private func insert(_ keys: ClosedRange<Int64>, at node: Int, of cluster: SimulatedCluster) throws {
     for key in keys {
       try cluster.run(on: node) { core in
-        _ = try await PairTable("t", at: core).mutate(.insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail))
+        _ = try await PairTable("t", at: core).insert([[.int8(key), .int8(key)]])
       }
     }
   }

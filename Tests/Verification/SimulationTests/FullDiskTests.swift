@@ -168,7 +168,7 @@ struct FullDiskTests {
 
   private func insert(_ key: Int64, at node: Int, of cluster: SimulatedCluster) throws {
     try cluster.run(on: node) { core in
-      _ = try await PairTable("t", at: core).mutate(.insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail))
+      _ = try await PairTable("t", at: core).insert([[.int8(key), .int8(key)]])
     }
   }
 

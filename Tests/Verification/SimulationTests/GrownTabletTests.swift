@@ -164,20 +164,15 @@ struct GrownTabletTests {
   func waits() throws {
     let (cluster, watch) = try Self.grown(seed: 7, rows: 25)
     try cluster.run(on: 1) { core in
-      let table = try PairTable("t", at: core)
-      let transaction = core.gateway.begin(TransactionOptions())
-      let row: [Datum] = [.int4(1_000), .int4(0)]
-      _ = try await transaction.mutate(
-        TableMutation(
-          table: table.table.id, schemaVersion: table.table.version, mutation: .insert(rows: [row], onConflict: .fail),
-          returning: nil), deadline: nil)
+      let session = try await core.openSession(timeout: "60s")
+      _ = try await session.run("BEGIN; INSERT INTO t VALUES (1000, 0)")
       // Others let it grow meanwhile.
       for start in stride(from: 26, through: 276, by: 25) {
         let rows = "generate_series(\(start), \(start + 24)) i"
         _ = try await core.run("INSERT INTO t SELECT i, i FROM \(rows)", timeout: "60s")
       }
       _ = await core.runtime.loops[0].sleep(nanoseconds: 3_000_000_000)
-      try await transaction.commit(deadline: nil)
+      _ = try await session.run("COMMIT")
     }
     #expect("\(try Self.run("SELECT v FROM t WHERE k = 1000", cluster))" == "\([[Datum.int4(0)]])")
     for look in 0... {

@@ -14,7 +14,7 @@ struct KilledNodeTests {
   private let row = Mutation.insert(rows: [[.int8(1), .int8(1)]], onConflict: .fail)
 
   private func insertRow(at core: NodeCore) async throws {
-    #expect(try await PairTable("t", at: core).mutate(row) == 1)
+    #expect(try await PairTable("t", at: core).insert([[.int8(1), .int8(1)]]) == 1)
   }
 
   @Test("another one leads its tablets within a second and a half", arguments: 1...8)
@@ -51,7 +51,7 @@ struct KilledNodeTests {
     let gateway = try #require(cluster.members.first { $0 != leader })
     try cluster.run(on: gateway) { core in
       let table = try PairTable("t", at: core).table
-      _ = try await core.gateway.beginTransaction(TransactionOptions()).mutate(
+      _ = try await core.gateway.beginTransaction(TransactionOptions()).mutateAlone(
         TableMutation(table: table.id, schemaVersion: table.version, mutation: row, returning: nil), deadline: nil)
     }
     let killed = cluster.world.nowNanoseconds

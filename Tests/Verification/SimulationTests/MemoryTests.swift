@@ -17,7 +17,7 @@ struct MemoryTests {
       _ = try await core.gateway.change(.createTable(Pairs.table("u", tablets: 8), ifNotExists: false), deadline: nil)
       for start in stride(from: Int64(0), to: 3_000, by: 100) {
         let rows = (start..<start + 100).map { [Datum.int8($0), .int8($0)] }
-        _ = try await PairTable("u", at: core).mutate(.insert(rows: rows, onConflict: .fail))
+        _ = try await PairTable("u", at: core).insert(rows)
       }
     }
     try watch.settle()

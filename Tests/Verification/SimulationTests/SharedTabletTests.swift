@@ -44,7 +44,7 @@ struct SharedTabletTests {
     let cluster = try begin("a")
     let answers = try cluster.run(on: try leader(cluster)) { core in
       let former = try PairTable("a", at: core)
-      _ = try await former.mutate(.insert(rows: [[.int8(1), .int8(1)]], onConflict: .fail))
+      _ = try await former.insert([[.int8(1), .int8(1)]])
       let snapshot = core.clock.now()
       _ = try await core.run("TRUNCATE a", timeout: "9s")
       var answers: [TabletAnswer<ReadAnswer>] = []
@@ -68,7 +68,7 @@ struct SharedTabletTests {
       let (table, tablet) = (pairs.table, pairs.tablets[0])
       let host = core.tablets.host(of: tablet)
       let keys = Int64(1)...500
-      _ = try await pairs.mutate(.insert(rows: keys.map { [.int8($0), .int8(0)] }, onConflict: .fail))
+      _ = try await pairs.insert(keys.map { [.int8($0), .int8(0)] })
       let points = try keys.map { try table.documentKey(keyValues: [.int8($0)]) }.sorted(by: KeyRange.isLess)
       let id = TransactionID(start: core.clock.now(), client: 99, gateway: core.configuration.node)
       let statement = MutateRequest(
@@ -179,7 +179,7 @@ struct SharedTabletTests {
     _ key: Int64, into name: String, _ core: NodeCore, _ transaction: any Transaction
   ) async throws {
     let table = try PairTable(name, at: core).table
-    _ = try await transaction.mutate(
+    _ = try await transaction.mutateAlone(
       TableMutation(
         table: table.id, schemaVersion: table.version,
         mutation: .insert(rows: [[.int8(key), .int8(key)]], onConflict: .fail), returning: nil), deadline: nil)

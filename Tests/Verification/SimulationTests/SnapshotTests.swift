@@ -120,7 +120,6 @@ struct SnapshotTests {
 extension NodeCore {
   /// One transaction, of several tablets.
   fileprivate func insert(_ keys: Range<Int64>) async throws {
-    _ = try await PairTable("t", at: self).mutate(
-      .insert(rows: keys.map { [.int8($0), .int8($0)] }, onConflict: .fail))
+    _ = try await PairTable("t", at: self).insert(keys.map { [.int8($0), .int8($0)] })
   }
 }

@@ -214,11 +214,9 @@ final class CopyLoader {
     }
     // Nothing follows from these rows, so several batches can be on their way.
     try await settle(downTo: Self.sendingMax - 1)
-    var mutation = TableMutation(
-      table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
-    if table.hasStableChecks { mutation.session = executor.evaluation.session }
-    begin(lines, on: loop) { [deadline = executor.deadline, isFinal, mutation] () throws(SQLError) in
-      try await transaction.fill(mutation, isFinal: isFinal, deadline: deadline).affectedCount
+    let target = BulkRows(of: table, in: transaction, deadline: executor.deadline)
+    begin(lines, on: loop) { [isFinal, session = executor.evaluation.session] () throws(SQLError) in
+      try await target.insert(rows, in: session, isFinal: isFinal)
     }
   }
 

@@ -1,4 +1,5 @@
 import Binder
+import Executor
 import Keys
 import Operations
 import Schema
@@ -74,10 +75,7 @@ extension SQLSession {
     // A newer table may refer to an older one.
     for table in emptiedAtCommit.reversed().compactMap({ data.catalog.tables[$0] }) where table.isTemporary {
       data.beginStatement()
-      let all = Mutation.delete(table.allKeys, filter: nil)
-      _ = try await data.mutate(
-        TableMutation(table: table.id, schemaVersion: table.version, mutation: all, returning: nil),
-        deadline: statementDeadline())
+      try await BulkRows(of: table, in: data, deadline: statementDeadline()).deleteAll()
     }
   }
 

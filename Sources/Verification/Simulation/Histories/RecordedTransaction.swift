@@ -1,5 +1,4 @@
 import Checkers
-import Executor
 import Expressions
 import Keys
 import Node
@@ -11,6 +10,7 @@ import Transactions
 import Values
 
 /// Statements of a transaction on rows of several tables, each written down with its answer.
+/// They use the key-value layer, since the checkers need the time of each read and commit, which no session tells.
 ///
 /// The tables of a workload are numbered; a history's key is the table's number and the row's key (`RowPlace`).
 struct RecordedTransaction {
@@ -146,16 +146,18 @@ struct RecordedTransaction {
     }
   }
 
-  private func mutate(_ table: TableNumber, _ mutation: Mutation) async throws(SQLError) -> Int {
+  private func mutate(_ number: TableNumber, _ mutation: Mutation, isBlind: Bool = false) async throws(SQLError) -> Int
+  {
     transaction.beginStatement()
-    let pairs = try PairTable(table.name, at: core)
-    return try await transaction.mutate(pairs.request(mutation), deadline: History.deadline(core)).affectedCount
+    let table = try PairTable(number.name, at: core).table
+    precondition(!table.hasOwnDependents, "the key-value layer keeps no index and no foreign key")
+    var request = TableMutation(table: table.id, schemaVersion: table.version, mutation: mutation, returning: nil)
+    request.isBlind = isBlind
+    return try await transaction.mutateAlone(request, deadline: History.deadline(core)).affectedCount
   }
 
   private func put(_ rows: [Row], into table: TableNumber) async throws(SQLError) {
-    transaction.beginStatement()
-    _ = try await transaction.mutateAlone(
-      try PairTable(table.name, at: core).putting(rows), deadline: History.deadline(core))
+    _ = try await mutate(table, .insert(rows: rows, onConflict: .fail), isBlind: true)
   }
 
   /// Another transaction may insert the row between the two steps.

@@ -45,7 +45,7 @@ package final class BankWorkload: Workload {
     for _ in 0..<20 {
       let rows = (0..<Self.accounts).map { [Datum.int8($0), .int8(Self.balance)] }
       let reply = await client.ask { core throws(SQLError) in
-        try await PairTable("accounts", at: core).mutate(.insert(rows: rows, onConflict: .doNothing))
+        try await PairTable("accounts", at: core).insertIfAbsent(rows)
       }
       if case .answer = reply { return state.withLock { $0.isOpen = true } }
       await client.think(maxNanoseconds: 500_000_000)
@@ -69,22 +69,22 @@ package final class BankWorkload: Workload {
       return try await pairs.inTransaction(isolation) { transaction throws(SQLError) in
         if isolation == .readCommitted {
           if notesAt == 0 {
-            try await Self.record(client, [(from, -amount), (to, amount)], core, transaction, forgets)
+            try await Self.record(client, [(from, -amount), (to, amount)], transaction, forgets)
           }
           try await transaction.add(-amount, to: from)
-          if notesAt == 1 { try await Self.record(client, [(from, -amount)], core, transaction, forgets) }
+          if notesAt == 1 { try await Self.record(client, [(from, -amount)], transaction, forgets) }
           if pause > 0 { await core.runtime.loops[0].sleep(nanoseconds: pause) }
           try await transaction.add(amount, to: to)
-          if notesAt == 1 { try await Self.record(client, [(to, amount)], core, transaction, forgets) }
+          if notesAt == 1 { try await Self.record(client, [(to, amount)], transaction, forgets) }
           if notesAt == 2 {
-            try await Self.record(client, [(from, -amount), (to, amount)], core, transaction, forgets)
+            try await Self.record(client, [(from, -amount), (to, amount)], transaction, forgets)
           }
         } else {
           guard let left = try await transaction.read(from), let right = try await transaction.read(to) else { return }
           if pause > 0 { await core.runtime.loops[0].sleep(nanoseconds: pause) }
           try await transaction.set(from, to: left - amount)
           try await transaction.set(to, to: right + amount)
-          try await Self.record(client, [(from, -amount), (to, amount)], core, transaction, forgets)
+          try await Self.record(client, [(from, -amount), (to, amount)], transaction, forgets)
           guard try await transaction.read(from) == left - amount else {
             throw SQLError(.internalError, "a transaction does not see its own write")
           }
@@ -105,28 +105,24 @@ package final class BankWorkload: Workload {
 
   /// Adds rows to the history; and others, which are taken back before the transaction goes on.
   private static func record(
-    _ client: SimulatedClient, _ changes: [(account: Int64, amount: Int64)], _ core: NodeCore,
+    _ client: SimulatedClient, _ changes: [(account: Int64, amount: Int64)],
     _ transaction: TransactionOfPairs, _ takesBack: Bool
   ) async throws(SQLError) {
     func add(_ changes: [(account: Int64, amount: Int64)]) async throws(SQLError) {
-      let rows = changes.map { change in
-        let id = UUIDValue(high: client.random(below: .max), low: client.random(below: .max))
-        return [Datum.int8(change.account), .int8(change.amount), .uuid(id)]
-      }
-      let history = TransactionOfPairs(try PairTable("history", at: core), transaction.transaction)
-      guard try await history.mutate(.insert(rows: rows, onConflict: .fail)) == rows.count else {
+      let values = Pairs.values(changes.map { [.int8($0.account), .int8($0.amount)] })
+      guard try await transaction.run("INSERT INTO history \(values) RETURNING account").count == changes.count else {
         throw SQLError(.internalError, "a new row was not counted")
       }
     }
     if takesBack {
-      let mark = transaction.transaction.mark()
+      try await transaction.run("SAVEPOINT s")
       try await add(changes)
-      try await transaction.transaction.rollback(to: mark)
+      try await transaction.run("ROLLBACK TO s")
     }
     try await add(changes)
     // Whoever has written a row sees it.
     guard takesBack, client.oneIn(2) else { return }
-    let seen = try await TransactionOfPairs(try PairTable("history", at: core), transaction.transaction).readAll()
+    let seen = try await transaction.run("SELECT account, amount FROM history")
     for change in changes
     where !seen.contains(where: { row in
       PairTable.integer(row[0]) == change.account && PairTable.integer(row[1]) == change.amount
@@ -146,11 +142,11 @@ package final class BankWorkload: Workload {
       guard isSnapshot else { return try await pairs.readAll() }
       var rows: [Row] = []
       // Statement by statement, as of one snapshot.
-      let transaction = TransactionOfPairs(pairs, core.gateway.begin(TransactionOptions(isolation: .repeatableRead)))
-      for account in 0..<Self.accounts {
-        if let value = try await transaction.read(account) { rows.append([.int8(account), .int8(value)]) }
+      try await pairs.inTransaction(.repeatableRead) { transaction throws(SQLError) in
+        for account in 0..<Self.accounts {
+          if let value = try await transaction.read(account) { rows.append([.int8(account), .int8(value)]) }
+        }
       }
-      await transaction.transaction.rollback()
       return rows
     }
     state.withLock { state in

@@ -44,8 +44,7 @@ package final class CountWorkload: Workload {
   private func create(_ counter: Int64, _ client: SimulatedClient) async {
     for _ in 0..<20 {
       let reply = await client.ask { core throws(SQLError) in
-        try await PairTable("counters", at: core).mutate(
-          .insert(rows: [[.int8(counter), .int8(0)]], onConflict: .doNothing))
+        try await PairTable("counters", at: core).insertIfAbsent([[.int8(counter), .int8(0)]])
       }
       if case .answer = reply { return }
       await client.think(maxNanoseconds: 500_000_000)
@@ -55,11 +54,7 @@ package final class CountWorkload: Workload {
   private func add(to counter: Int64, _ client: SimulatedClient) async {
     state.withLock { $0.counters[counter, default: Counter()].possible += 1 }
     let reply = await client.ask { core throws(SQLError) in
-      let pairs = try PairTable("counters", at: core)
-      return try await pairs.mutate(
-        .update(
-          pairs.selection(counter), filter: nil,
-          [Assignment(column: 1, value: Pairs.sum(Pairs.value, Pairs.constant(1)))]))
+      try await PairTable("counters", at: core).update(to: "v + 1", where: "k = \(counter)")
     }
     state.withLock { state in
       var entry = state.counters[counter] ?? Counter()

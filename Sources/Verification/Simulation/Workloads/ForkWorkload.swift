@@ -28,8 +28,7 @@ package final class ForkWorkload: NumbersWorkload {
         if client.oneIn(3) {
           await history.autocommit(client) { core, record throws(SQLError) in
             record.add(.write(key: place.historyKey, group))
-            _ = try await PairTable(table.name, at: core).mutate(
-              .insert(rows: [[.int8(place.key), .int8(group)]], onConflict: .doNothing))
+            _ = try await PairTable(table.name, at: core).insertIfAbsent([[.int8(place.key), .int8(group)]])
           }
         } else {
           await history.transact(client, isolation) { transaction throws(SQLError) in

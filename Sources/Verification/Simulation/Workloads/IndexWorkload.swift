@@ -1,14 +1,11 @@
 import CatalogChanges
-import Executor
-import Keys
 import Node
-import Operations
 import Runtime
 import Schema
 import Synchronization
 import Values
 
-/// W-INDEX: one client builds indexes and drops them again, by SQL, while the others write into the table, row by row and
+/// W-INDEX: one client builds indexes and drops them again, while the others write into the table, row by row and
 /// in transactions. In the end every index that was finished has just the entries of the table's rows, and under a
 /// unique one no value is there twice.
 package final class IndexWorkload: Workload {
@@ -70,60 +67,34 @@ package final class IndexWorkload: Workload {
   // MARK: Rows
 
   private func write(_ client: SimulatedClient) async {
-    let mutation = Self.mutation(client)
-    note(
-      await client.ask { core throws(SQLError) in
-        let rows = try PairTable("rows", at: core)
-        _ = try await rows.mutate(try mutation(rows))
-      })
+    let sql = Self.statement(client)
+    note(await client.ask { core throws(SQLError) in _ = try await core.run(sql, timeout: PairTable.timeout) })
   }
 
   private func writeTogether(_ client: SimulatedClient) async {
-    let mutations = [Self.mutation(client), Self.mutation(client)]
+    let statements = [Self.statement(client), Self.statement(client)]
     let pause = client.random(below: 300_000_000)
     note(
       await client.ask { core throws(SQLError) in
-        let transaction = core.gateway.begin(TransactionOptions())
-        do throws(SQLError) {
-          for mutation in mutations {
-            let rows = try PairTable("rows", at: core)
-            transaction.beginStatement()
-            _ = try await transaction.mutate(
-              TableMutation(
-                table: rows.table.id, schemaVersion: rows.table.version, mutation: try mutation(rows), returning: nil),
-              deadline: rows.deadline)
+        try await PairTable("rows", at: core).inTransaction(.readCommitted) { transaction throws(SQLError) in
+          for sql in statements {
+            try await transaction.run(sql)
             await core.runtime.loops[0].sleep(nanoseconds: pause)
           }
-          try await transaction.commit(deadline: try PairTable("rows", at: core).deadline)
-        } catch {
-          await transaction.rollback()
-          throw error
         }
       })
   }
 
-  /// A write of one row, chosen now. A move to a key that is taken is refused.
-  private static func mutation(
-    _ client: SimulatedClient
-  ) -> @Sendable (PairTable) throws(SQLError) -> Mutation {
-    let key = Int64(client.random(below: keyCount))
-    let value = Int64(client.random(below: valueCount))
-    let other = Int64(client.random(below: keyCount))
-    switch client.random(below: 5) {
-    case 2:
-      // The row moves, with its value or with another.
-      let assignments = [
-        Assignment(column: 0, value: Pairs.constant(other)), Assignment(column: 1, value: Pairs.constant(value)),
-      ].prefix(client.oneIn(2) ? 1 : 2)
-      return { (rows) throws(SQLError) in .update(try rows.selection(key), filter: nil, Array(assignments)) }
-    case 0: return { (rows) throws(SQLError) in .delete(try rows.selection(key), filter: nil) }
-    case 1:
-      return { (rows) throws(SQLError) in
-        .update(
-          try rows.selection(key), filter: nil, [Assignment(column: 1, value: Pairs.constant(value))])
-      }
-    default:
-      return { (_) throws(SQLError) in .insert(rows: [[.int8(key), .int8(value)]], onConflict: .doNothing) }
+  /// A write of one row. A move to a key that is taken is refused.
+  private static func statement(_ client: SimulatedClient) -> String {
+    let key = client.random(below: keyCount)
+    let value = client.random(below: valueCount)
+    let other = client.random(below: keyCount)
+    return switch client.random(below: 5) {
+    case 0: "DELETE FROM rows WHERE k = \(key)"
+    case 1: "UPDATE rows SET v = \(value) WHERE k = \(key)"
+    case 2: "UPDATE rows SET k = \(other)\(client.oneIn(2) ? "" : ", v = \(value)") WHERE k = \(key)"
+    default: "INSERT INTO rows VALUES (\(key), \(value)) ON CONFLICT (k) DO NOTHING"
     }
   }
 

@@ -63,20 +63,16 @@ package final class RegisterWorkload: Workload {
       try await pairs.put([[.int8(key), .int8(new)]])
       return kind
     case .insert(let new, _):
-      let count = try await pairs.mutate(.insert(rows: [[.int8(key), .int8(new)]], onConflict: .doNothing))
+      let count = try await pairs.insertIfAbsent([[.int8(key), .int8(new)]])
       return .insert(new, succeeded: count == 1)
     case .update(let new, _):
-      let count = try await pairs.mutate(
-        .update(pairs.selection(key), filter: nil, [Assignment(column: 1, value: Pairs.constant(new))]))
+      let count = try await pairs.update(to: "\(new)", where: "k = \(key)")
       return .update(new, found: count == 1)
     case .compareAndSet(let expected, let new, _):
-      let count = try await pairs.mutate(
-        .update(
-          pairs.selection(key), filter: Pairs.equal(Pairs.value, Pairs.constant(expected)),
-          [Assignment(column: 1, value: Pairs.constant(new))]))
+      let count = try await pairs.update(to: "\(new)", where: "k = \(key) AND v = \(expected)")
       return .compareAndSet(expected: expected, new: new, succeeded: count == 1)
     case .delete:
-      return .delete(found: try await pairs.mutate(.delete(pairs.selection(key), filter: nil)) == 1)
+      return .delete(found: try await pairs.delete(where: "k = \(key)") == 1)
     }
   }
 

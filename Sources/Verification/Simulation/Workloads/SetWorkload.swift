@@ -35,8 +35,7 @@ package final class SetWorkload: Workload {
   private func insert(_ element: Int64, _ client: SimulatedClient) async {
     state.withLock { _ = $0.asked.insert(element) }
     let reply = await client.ask { core throws(SQLError) in
-      try await PairTable("elements", at: core).mutate(
-        .insert(rows: [[.int8(element), .int8(element)]], onConflict: .fail))
+      try await PairTable("elements", at: core).insert([[.int8(element), .int8(element)]])
     }
     state.withLock { state in
       switch reply {

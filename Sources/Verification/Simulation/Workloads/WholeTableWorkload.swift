@@ -1,4 +1,3 @@
-import Executor
 import Runtime
 import Schema
 import Synchronization
@@ -43,7 +42,7 @@ package final class WholeTableWorkload: Workload {
   private func open(_ client: SimulatedClient) async {
     for _ in 0..<20 {
       let reply = await client.ask { core throws(SQLError) in
-        try await PairTable("whole", at: core).mutate(.insert(rows: Self.all(0), onConflict: .doNothing))
+        try await PairTable("whole", at: core).insertIfAbsent(Self.all(0))
       }
       if case .answer = reply { return state.withLock { $0.isOpen = true } }
       await client.think(maxNanoseconds: 500_000_000)
@@ -77,7 +76,7 @@ package final class WholeTableWorkload: Workload {
           guard try await transaction.value(of: Self.rows) == nil else {
             throw Self.broken("rows outlive their deletion")
           }
-          _ = try await transaction.mutate(.insert(rows: Self.all(value), onConflict: .fail))
+          try await transaction.run("INSERT INTO whole \(Pairs.values(Self.all(value)))")
         } else {
           guard try await transaction.addToAll(1) > 0 else {
             isEmpty = true
@@ -86,11 +85,11 @@ package final class WholeTableWorkload: Workload {
           value = try await transaction.value(of: Self.rows) ?? 0
         }
         if undoes {
-          let mark = transaction.transaction.mark()
+          try await transaction.run("SAVEPOINT s")
           if undoesByDeleting { try await transaction.deleteAll() } else { try await transaction.addToAll(1_000) }
           let undone = try await transaction.value(of: Self.rows)
           if undone != (undoesByDeleting ? nil : value + 1_000) { throw Self.broken("it sees \(undone ?? -1)") }
-          try await transaction.transaction.rollback(to: mark)
+          try await transaction.run("ROLLBACK TO s")
         }
         if pause > 0 { await core.runtime.loops[0].sleep(nanoseconds: pause) }
         if addsAgain { try await transaction.addToAll(0) }
@@ -131,7 +130,7 @@ package final class WholeTableWorkload: Workload {
   /// While one row is locked nobody changes any.
   private func hold(_ client: SimulatedClient) async {
     let key = Int64(client.random(below: UInt64(Self.rows)))
-    let locking = RowLocking(strength: .share, policy: client.oneIn(3) ? .noWait : .wait)
+    let locking = client.oneIn(3) ? "FOR SHARE NOWAIT" : "FOR SHARE"
     let pause = client.drawPause()
     let reply: SimulatedClient.Reply<Void> = await client.ask { core throws(SQLError) in
       try await PairTable("whole", at: core).inTransaction(.readCommitted) { transaction throws(SQLError) in
@@ -186,14 +185,11 @@ extension TransactionOfPairs {
   /// Returns how many rows there are.
   @discardableResult
   fileprivate func addToAll(_ amount: Int64) async throws(SQLError) -> Int {
-    try await mutate(
-      .update(
-        .ranges([pairs.table.wholeRange]), filter: nil,
-        [Assignment(column: 1, value: Pairs.sum(Pairs.value, Pairs.constant(amount)))]))
+    try await run("UPDATE \(table) SET v = v + \(amount) RETURNING k").count
   }
 
   fileprivate func deleteAll() async throws(SQLError) {
-    _ = try await mutate(.delete(.ranges([pairs.table.wholeRange]), filter: nil))
+    try await run("DELETE FROM \(table)")
   }
 
   /// The one value of all rows; nil where there are none.

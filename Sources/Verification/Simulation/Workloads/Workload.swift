@@ -1,5 +1,4 @@
 import CatalogChanges
-import Executor
 import Expressions
 import Keys
 import Node
@@ -164,12 +163,17 @@ package enum Pairs {
   static let key = Expression.column(0, .int8)
   static let value = Expression.column(1, .int8)
   package static func constant(_ value: Int64) -> Expression { .constant(.int8(value), .int8) }
-  /// `pg_proc` ids of int8eq and int8pl.
-  static func equal(_ a: Expression, _ b: Expression) -> Expression { .call(FunctionID(467), [a, b], .boolean) }
+  /// `pg_proc` id of int8pl.
   static func sum(_ a: Expression, _ b: Expression) -> Expression { .call(FunctionID(463), [a, b], .int8) }
+
+  /// Rows of integers as a `VALUES` clause.
+  static func values(_ rows: [Row]) -> String {
+    let lists = rows.map { $0.compactMap(PairTable.integer).map(String.init).joined(separator: ", ") }
+    return "VALUES (\(lists.joined(separator: "), (")))"
+  }
 }
 
-/// A table of pairs as one node's catalog has it.
+/// A table of pairs as one node's catalog has it. Its writes are SQL statements, each in a session of its own.
 package struct PairTable {
   let core: NodeCore
   package let table: TableDescriptor
@@ -186,44 +190,41 @@ package struct PairTable {
   package var tablets: [TabletID] { core.catalog.current.parts(of: table).map(\.tablet.id) }
 
   /// How long the node itself insists before it gives an answer.
+  private static let timeoutSeconds: UInt64 = 4
+  static let timeout = "\(timeoutSeconds)s"
+
   var deadline: Deadline {
-    Deadline(nanoseconds: core.runtime.clock.monotonicNanoseconds() + 4_000_000_000)
+    Deadline(nanoseconds: core.runtime.clock.monotonicNanoseconds() + Self.timeoutSeconds * 1_000_000_000)
   }
 
   package func selection(_ key: Int64) throws(SQLError) -> KeySelection {
     .points([try table.documentKey(keyValues: [.int8(key)])])
   }
 
-  package func mutate(_ mutation: Mutation) async throws(SQLError) -> Int {
-    try await core.gateway.mutate(request(mutation), deadline: deadline).affectedCount
+  /// - Returns: the number of rows that the statement has changed.
+  private func write(_ sql: String) async throws(SQLError) -> Int {
+    try await core.run("\(sql) RETURNING k", timeout: Self.timeout).count
+  }
+
+  package func insert(_ rows: [Row]) async throws(SQLError) -> Int {
+    try await write("INSERT INTO \(table.name) \(Pairs.values(rows))")
+  }
+
+  func insertIfAbsent(_ rows: [Row]) async throws(SQLError) -> Int {
+    try await write("INSERT INTO \(table.name) \(Pairs.values(rows)) ON CONFLICT DO NOTHING")
   }
 
   /// Sets rows, whether they are there or not.
   package func put(_ rows: [Row]) async throws(SQLError) {
-    _ = try await core.gateway.mutate(putting(rows), deadline: deadline)
+    _ = try await write("INSERT INTO \(table.name) \(Pairs.values(rows)) ON CONFLICT (k) DO UPDATE SET v = excluded.v")
   }
 
-  func request(_ mutation: Mutation) -> TableMutation {
-    TableMutation(table: table.id, schemaVersion: table.version, mutation: mutation, returning: nil)
+  package func update(to value: String, where condition: String = "true") async throws(SQLError) -> Int {
+    try await write("UPDATE \(table.name) SET v = \(value) WHERE \(condition)")
   }
 
-  func putting(_ rows: [Row]) -> TableMutation {
-    precondition(table.indexes.isEmpty, "no index follows a blind write")
-    var put = request(.insert(rows: rows, onConflict: .fail))
-    put.isBlind = true
-    return put
-  }
-
-  /// Adds one to the value of every row.
-  package func increaseAll() async throws(SQLError) -> Int {
-    try await mutate(
-      .update(
-        .ranges([table.wholeRange]), filter: nil,
-        [Assignment(column: 1, value: Pairs.sum(Pairs.value, Pairs.constant(1)))]))
-  }
-
-  package func deleteAll() async throws(SQLError) -> Int {
-    try await mutate(.delete(.ranges([table.wholeRange]), filter: nil))
+  package func delete(where condition: String = "true") async throws(SQLError) -> Int {
+    try await write("DELETE FROM \(table.name) WHERE \(condition)")
   }
 
   /// The value of the row with this key: nil for no row.
@@ -233,6 +234,23 @@ package struct PairTable {
 
   /// All rows, at one time.
   package func readAll() async throws(SQLError) -> [Row] { try await rows(.ranges([table.wholeRange])) }
+
+  /// All rows as they were, from the nearest replicas.
+  func readAll(secondsAgo: UInt64) async throws(SQLError) -> [Row] {
+    let time = HybridTime(microseconds: core.clock.latest().microseconds - secondsAgo * 1_000_000)
+    let transaction = core.gateway.begin(TransactionOptions(isReadOnly: true, readTime: time))
+    do throws(SQLError) {
+      transaction.beginStatement()
+      let batches = try await transaction.read(tableRead(of: table.allKeys), locking: nil, deadline: deadline)
+      var rows: [Row] = []
+      while let batch = try await batches.next() { rows += batch }
+      await transaction.rollback()
+      return rows
+    } catch {
+      await transaction.rollback()
+      throw error
+    }
+  }
 
   package func tableRead(of selection: KeySelection) -> TableRead {
     TableRead(
