@@ -40,6 +40,13 @@ struct HugePage {
   private var isMostlyResident: Bool {
     var pages = [UInt8](repeating: 0, count: Self.bytes / Int(getpagesize()))
     guard mincore(start, Self.bytes, &pages) == 0 else { return false }
-    return Double(pages.count { $0 & 1 == 1 }) >= Self.residentShareMin * Double(pages.count)
+    // This module is not optimized, so an iterator would allocate for each page.
+    var residentCount = 0
+    var next = 0
+    while next < pages.count {
+      if pages[next] & 1 == 1 { residentCount += 1 }
+      next += 1
+    }
+    return Double(residentCount) >= Self.residentShareMin * Double(pages.count)
   }
 }

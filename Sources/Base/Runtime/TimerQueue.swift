@@ -4,11 +4,11 @@ import Synchronization
 /// A timer of a loop. Cancelling drops its body at once; the empty timer leaves the queue later.
 final class LoopTimer: ScheduledWork, Sendable {
   let deadline: UInt64
-  private let body: Mutex<(@Sendable () -> Void)?>
+  private let body: Mutex<StoredClosure?>
 
   init(deadline: UInt64, _ body: @escaping @Sendable () -> Void) {
     self.deadline = deadline
-    self.body = Mutex(body)
+    self.body = Mutex(StoredClosure(run: body))
   }
 
   func cancel() {
@@ -17,10 +17,8 @@ final class LoopTimer: ScheduledWork, Sendable {
 
   /// The body, for the one caller that gets it.
   func take() -> (@Sendable () -> Void)? {
-    body.withLock { body in
-      defer { body = nil }
-      return body
-    }
+    guard let taken = body.withLock({ $0.take() }) else { return nil }
+    return taken.run
   }
 
   var isCancelled: Bool { body.withLock { $0 == nil } }

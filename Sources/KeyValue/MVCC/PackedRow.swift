@@ -86,6 +86,7 @@ struct PackedRowLayout {
   }
 
   private func end(_ index: Int, in bytes: Span<UInt8>) -> Int {
+    if endWidth == 1 { return Int(bytes[endsStart + index]) }
     let start = endsStart + index * endWidth
     var value = 0
     for offset in 0..<endWidth { value |= Int(bytes[start + offset]) << (8 * offset) }

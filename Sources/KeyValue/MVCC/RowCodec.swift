@@ -80,7 +80,7 @@ package final class RowCodec: Sendable {
     var writer = ByteWriter(clusterVersion: clusterVersion)
     swap(&writer.bytes, &bytes)
     defer { swap(&writer.bytes, &bytes) }
-    if writer.bytes.capacity == 0 { writer.bytes.reserveCapacity(header.count + 16 + storedOrder.count * 8) }
+    if writer.bytes.capacity == 0 { writer.bytes.reserveCapacity(header.count + Self.likelyByteCount(of: row)) }
     let start = writer.count
     writer.bytes.append(contentsOf: header)
     let valuesStart = writer.count
@@ -127,6 +127,16 @@ package final class RowCodec: Sendable {
   }
 
   // MARK: - Unpacking
+
+  private static func likelyByteCount(of row: Row) -> Int {
+    row.reduce(16) { count, value in
+      switch value {
+      case .text(let text): count + text.utf8.count
+      case .bytes(let bytes): count + bytes.count
+      default: count + 8
+      }
+    }
+  }
 
   /// The whole row. That of a partition takes the codec of its storage (`codec(of:)`).
   package func decode(_ bytes: Span<UInt8>) throws(CodingError) -> Row {

@@ -130,7 +130,10 @@ extension TableDescriptor {
   package var partitionPosition: Int? { partitioning == nil ? nil : primaryKey.columns.first?.column }
 
   /// Positions of the key columns that the user named.
-  package var userKeyPositions: [Int] { keyPositions.filter { $0 != partitionPosition } }
+  package var userKeyPositions: [Int] {
+    guard let partitionPosition else { return keyPositions }
+    return keyPositions.filter { $0 != partitionPosition }
+  }
 
   /// The columns whose values decide on the partition.
   package var partitionKeyPositions: [Int] { partitioning.map { positions(of: $0) } ?? [] }

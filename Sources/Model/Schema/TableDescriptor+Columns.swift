@@ -28,7 +28,7 @@ extension TableDescriptor {
   package var isHashSharded: Bool { primaryKey.hashColumnCount > 0 }
 
   /// Positions of the key columns, in key order.
-  package var keyPositions: [Int] { primaryKey.columns.map(\.column) }
+  package var keyPositions: [Int] { primaryKey.positions }
 }
 
 extension ColumnDescriptor {

@@ -308,7 +308,11 @@ package struct PrimaryKey: Sendable {
   package var constraintName: String
   /// The columns whose 16-bit hash leads the key; empty for a range-sharded table. They are the first of `columns`.
   package var hashColumnCount: Int
-  package var columns: [KeyColumn]
+  package var columns: [KeyColumn] {
+    didSet { positions = columns.map(\.column) }
+  }
+  /// Of `columns` in the table's list.
+  private(set) var positions: [Int]
   /// The positions that `INCLUDE` names. They are only shown: the rows lie in their key, which so includes every column.
   package var includes: [Int] = []
 
@@ -316,6 +320,7 @@ package struct PrimaryKey: Sendable {
     self.constraintName = constraintName
     self.hashColumnCount = hashColumnCount
     self.columns = columns
+    positions = columns.map(\.column)
   }
 }
 

@@ -7,7 +7,7 @@ struct RecentValues<Value: Equatable & Sendable>: Sendable {
   private static var countMax: Int { 8 }
 
   /// Of the latest value.
-  var number: Int { known.first?.number ?? 0 }
+  var number: Int { known.isEmpty ? 0 : known[0].number }
 
   mutating func take(_ value: Value) {
     if let place = known.firstIndex(where: { $0.value == value }) {

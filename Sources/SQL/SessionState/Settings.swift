@@ -8,23 +8,20 @@ import Traces
 import Values
 
 /// A session's settings: what `SET`, `SHOW`, `RESET` and `set_config` see, and what execution needs of it ready to use.
+///
+/// Each statement copies it, so the parts that hold references lie behind one. What every transaction changes lies outside of that.
 package struct Settings: Sendable {
-  private var initial: [String: String] = [:]
-  /// Those of `PostgresSettings` are here only once they were set.
-  private var values: [String: String] = [:]
+  private var box = Box(Parts())
   /// Of all names and values.
   package private(set) var bytes = 0
-  /// What each setting goes back to when the transaction ends (`SET LOCAL`).
-  private var beforeLocal: [String: String] = [:]
-  private var clauses = SettingClauses()
   /// Those of the current transaction; nil between transactions, when they are what the next one begins with.
   private(set) var characteristics: TransactionCharacteristics?
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
-  package private(set) var format = FormatSettings.standard
-  package private(set) var clientEncoding = ClientEncoding.utf8
-  package private(set) var searchPath: SearchPath = ["public"]
+  package var format: FormatSettings { box.parts.format }
+  package var clientEncoding: ClientEncoding { box.parts.clientEncoding }
+  package var searchPath: SearchPath { box.parts.searchPath }
   package private(set) var statementTimeoutMilliseconds = 0
-  package private(set) var applicationName = ""
+  package var applicationName: String { box.parts.applicationName }
   package private(set) var workMemoryBytes = 65_536 << 10
   package private(set) var clientMinMessages = NoticeSeverity.notice
   package private(set) var lockTimeoutMilliseconds = 0
@@ -37,7 +34,7 @@ package struct Settings: Sendable {
   /// `apus.traceparent`.
   package private(set) var traceParent: TraceContext?
   /// The time as of which the session reads, as it was written; nil for now.
-  package private(set) var readTime: String?
+  package var readTime: String? { box.parts.readTime }
   /// How far in the past queries may read; the second is for read-only transactions alone, as in YugabyteDB.
   private var readStaleness = 0
   private var followerStaleness = 0
@@ -45,7 +42,7 @@ package struct Settings: Sendable {
   package private(set) var isHomeRegionOnly = false
   /// `apus.optimize`.
   package private(set) var optimizes = true
-  package private(set) var planning = PlanSettings()
+  package var planning: PlanSettings { box.parts.planning }
   /// Without it, a statement that policies would limit fails.
   package private(set) var appliesRowSecurity = true
   /// pg_dump sets it, so that it runs no query of a user's view.
@@ -56,8 +53,7 @@ package struct Settings: Sendable {
   package private(set) var hasStandardStrings = true
   /// Stands for all that binding depends on: plans of another generation are stale. Settings that return to earlier values get the earlier
   /// generation back, so a transaction that sets a role keeps the plans on both sides.
-  package var generation: Int { bindings.number &+ functionNumber }
-  private var bindings = RecentValues<Binding>()
+  package var generation: Int { box.parts.bindings.number &+ functionNumber }
   private var functionNumber = 0
   /// Whether the cluster was a standby when the transaction began.
   package var isOnStandby = false {
@@ -295,6 +291,7 @@ package struct Settings: Sendable {
   /// What was set since then is undone.
   package mutating func restore(_ earlier: Settings) {
     characteristics = earlier.characteristics
+    if box === earlier.box { return }
     clauses.restore(earlier.clauses)
     if values == earlier.values, beforeLocal == earlier.beforeLocal { return }
     replaceValues(by: earlier.values)
@@ -492,10 +489,11 @@ package struct Settings: Sendable {
     if changed?.contains(Self.traceKey) ?? true { traceParent = TraceContext(traceparent: current(Self.traceKey).utf8) }
     sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
     chosenRole = UInt32(current("role id")).map { RoleID($0) }
-    searchPath = SearchPath(
-      (SQLText.names(in: current(Self.pathKey), separator: ",") ?? []).filter { !$0.isEmpty },
-      user: current(chosenRole == nil ? "session_authorization" : "role"))
-    bindings.take(
+    let written =
+      changed?.contains(Self.pathKey) ?? true
+      ? (SQLText.names(in: current(Self.pathKey), separator: ",") ?? []).filter { !$0.isEmpty } : searchPath.written
+    parts.searchPath = SearchPath(written, user: current(chosenRole == nil ? "session_authorization" : "role"))
+    parts.bindings.take(
       Binding(
         roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
         searchPath: searchPath, format: format, planning: planning))
@@ -512,18 +510,20 @@ package struct Settings: Sendable {
   private func current(_ key: String) -> String { values[key] ?? "" }
 
   private mutating func readValues() {
+    var format = format
     _ = format.setDateStyle(current("datestyle"))
     _ = format.setIntervalStyle(current("intervalstyle"))
     if let zone = Self.timeZone(current("timezone")) { format.timeZone = zone }
     if current("client_encoding") != clientEncoding.name {
-      clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
+      parts.clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
     }
     format.search = SearchSettings(current)
     hasStandardStrings = current("standard_conforming_strings") != "off"
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
+    parts.format = format
     isReplica = current("session_replication_role") == "replica"
-    applicationName = current("application_name")
+    parts.applicationName = current("application_name")
     statementTimeoutMilliseconds = Self.base(current("statement_timeout"), .milliseconds)
     workMemoryBytes = 1024 * Self.base(current("work_mem"), .kilobytes)
     clientMinMessages =
@@ -539,7 +539,7 @@ package struct Settings: Sendable {
     transactionTimeoutMilliseconds = Self.base(current("transaction_timeout"), .milliseconds)
     logMinDurationMilliseconds = Self.base(current("log_min_duration_statement"), .milliseconds)
     copyRowsPerTransaction = Int(current("apus.copy_rows_per_transaction")) ?? 0
-    readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")
+    parts.readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")
     isHomeRegionOnly = current("apus.home_region_only") == "on"
     readStaleness = Self.base(current("apus.read_staleness"), .milliseconds)
     followerStaleness =
@@ -550,8 +550,57 @@ package struct Settings: Sendable {
     defaultCharacteristics.set(.deferrable, to: current("default_transaction_deferrable"))
     appliesRowSecurity = current("row_security") != "off"
     optimizes = current("apus.optimize") != "off"
-    planning = PlanSettings(reading: current)
+    parts.planning = PlanSettings(reading: current)
     forbidsViews = current("restrict_nonsystem_relation_kind").hasPrefix("view")
+  }
+
+  // MARK: - Storage
+
+  private struct Parts {
+    var initial: [String: String] = [:]
+    /// Those of `PostgresSettings` are here only once they were set.
+    var values: [String: String] = [:]
+    /// What each setting goes back to when the transaction ends (`SET LOCAL`).
+    var beforeLocal: [String: String] = [:]
+    var clauses = SettingClauses()
+    var format = FormatSettings.standard
+    var clientEncoding = ClientEncoding.utf8
+    var searchPath: SearchPath = ["public"]
+    var applicationName = ""
+    var readTime: String?
+    var planning = PlanSettings()
+    var bindings = RecentValues<Binding>()
+  }
+
+  // `@unchecked`: changed only by settings that are its one owner.
+  private final class Box: @unchecked Sendable {
+    var parts: Parts
+    init(_ parts: Parts) { self.parts = parts }
+  }
+
+  /// For changes, which no other copy of the settings may see.
+  private var parts: Parts {
+    get { box.parts }
+    _modify {
+      if !isKnownUniquelyReferenced(&box) { box = Box(box.parts) }
+      yield &box.parts
+    }
+  }
+  private var initial: [String: String] {
+    get { box.parts.initial }
+    _modify { yield &parts.initial }
+  }
+  private var values: [String: String] {
+    get { box.parts.values }
+    _modify { yield &parts.values }
+  }
+  private var beforeLocal: [String: String] {
+    get { box.parts.beforeLocal }
+    _modify { yield &parts.beforeLocal }
+  }
+  private var clauses: SettingClauses {
+    get { box.parts.clauses }
+    _modify { yield &parts.clauses }
   }
 
   private struct Binding: Equatable {

@@ -86,15 +86,21 @@ final class NIOConnection: Connection, TurnEndObserver, @unchecked Sendable {
   private func writePending() {
     if pending.readableBytes == 0 { return }
     channel.write(pending, promise: nil)
-    // The channel still holds the bytes, so clearing the buffer would copy: the next turn starts a new one.
+    // The channel still holds the bytes, so clearing the buffer would copy.
     pending = ByteBuffer()
   }
 
   func turnEnded() {
     isFlushScheduled = false
     if end != nil { return }
+    var sent = pending
     writePending()
     channel.flush()
+    // Mostly the socket has taken all, and the channel has let go of the buffer.
+    if pending.readableBytes == 0, sent.capacity <= Self.copyLimit {
+      sent.clear()
+      pending = sent
+    }
     tellWritability()
   }
 

@@ -35,7 +35,7 @@ package final class NIOLoop: Loop, @unchecked Sendable {
 
   private var queue = Deque<LoopWork>()
   private var isTurnScheduled = false
-  private var turnEnds: [any TurnEndObserver] = []
+  private var turnEnds = Deque<any TurnEndObserver>()
   private let actorJobs = ActorJobs()
   private var timers = TimerQueue()
   private let beat = Beat(phase: .random(in: 0..<1_000_000_000))
@@ -155,11 +155,7 @@ extension NIOLoop {
   }
 
   private func endTurn() {
-    while !turnEnds.isEmpty {
-      let observers = turnEnds
-      turnEnds.removeAll(keepingCapacity: true)
-      for observer in observers { observer.turnEnded() }
-    }
+    while let observer = turnEnds.popFirst() { observer.turnEnded() }
   }
 }
 

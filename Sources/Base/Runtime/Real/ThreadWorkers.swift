@@ -23,7 +23,7 @@ private final class ThreadWorker: BlockingWorker {
     // The thread holds the queue, not the worker: a worker that nobody holds any more ends its thread.
     startThread(named: name) { [queue] in
       while let batch = queue.takeAll() {
-        for work in batch { work() }
+        for work in batch { work.run() }
       }
     }
   }
@@ -51,7 +51,7 @@ private final class WorkQueue: @unchecked Sendable {
   // are constant, allocated here and freed in `deinit`.
   private let mutex = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
   private let arrival = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
-  private var work: [@Sendable () -> Void] = []
+  private var work: [StoredClosure] = []
   private var isClosed = false
 
   init() {
@@ -70,7 +70,7 @@ private final class WorkQueue: @unchecked Sendable {
   func add(_ item: @escaping @Sendable () -> Void) -> Bool {
     check(pthread_mutex_lock(mutex))
     let (isOpen, wasEmpty) = (!isClosed, work.isEmpty)
-    if isOpen { work.append(item) }
+    if isOpen { work.append(StoredClosure(run: item)) }
     check(pthread_mutex_unlock(mutex))
     // The thread sleeps only on an empty queue. Woken under the lock, it would go to sleep again for that.
     if isOpen, wasEmpty { check(pthread_cond_signal(arrival)) }
@@ -78,7 +78,7 @@ private final class WorkQueue: @unchecked Sendable {
   }
 
   /// Waits for work and takes all of it; nil when the queue is closed and empty.
-  func takeAll() -> [@Sendable () -> Void]? {
+  func takeAll() -> [StoredClosure]? {
     check(pthread_mutex_lock(mutex))
     defer { check(pthread_mutex_unlock(mutex)) }
     while work.isEmpty {

@@ -160,6 +160,7 @@ extension WriteBatchProgram {
 final class ReadBatchPlan: LeaderPlan {
   let table: KeyTable
   let encoded: EncodedPlan?
+  private let context = EvaluationContext(statementTime: 0, transactionTime: 0)
   private let circumstances: Circumstances
 
   init(_ table: KeyTable, _ circumstances: Circumstances) {
@@ -172,8 +173,7 @@ final class ReadBatchPlan: LeaderPlan {
   func read(_ batch: LeaderBatch, in tablet: TabletID) -> LeaderRead {
     var writer = ByteWriter(reservingCapacity: 1024)
     batch.write(to: &writer)
-    let context = EvaluationContext(statementTime: 0, transactionTime: 0, parameters: [.bytes(writer.bytes)])
-    return LeaderRead(self, context, in: tablet)
+    return LeaderRead(self, context.with(parameters: [.bytes(writer.bytes)]), in: tablet)
   }
 
   func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {

@@ -1,3 +1,4 @@
+import DequeModule
 import Keys
 import Raft
 
@@ -20,7 +21,7 @@ extension TabletLeader {
       switch isSealed ? .transferring : tablet.raft.propose([command.encoded()], effects: &tablet.effects) {
       case .accepted(let first, let term):
         environment.counters.proposed(records: batch.count)
-        let entry = InFlightEntry(index: first.raw, term: term.raw, operations: batch)
+        let entry = InFlightEntry(index: first.raw, term: term.raw, operations: batch, command: command)
         inFlight.append(entry)
         turns.spans.proposed(entry)
         handOn(locksOf: entry)
@@ -50,6 +51,15 @@ extension TabletLeader {
       case .notReady: answer(step, .notReady)
       }
     }
+  }
+
+  /// The command that this leader has proposed there, which it can apply without decoding it.
+  func proposedCommand(at position: LogPosition) -> LogCommand? {
+    guard let first = inFlight.first?.index, first <= position.index.raw else { return nil }
+    let place = Int(position.index.raw - first)
+    guard place < inFlight.count else { return nil }
+    let entry = inFlight[place]
+    return entry.index == position.index.raw && entry.term == position.term.raw ? entry.command : nil
   }
 
   /// The store has everything through `index`: the operations that waited for it are answered.

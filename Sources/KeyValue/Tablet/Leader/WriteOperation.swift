@@ -259,6 +259,8 @@ struct InFlightEntry {
   var index: UInt64
   var term: UInt64
   var operations: [LoggedOperation]
+  /// What the entry's bytes say.
+  var command: LogCommand
   var firstTime: HybridTime { operations[0].time }
 }
 

@@ -97,7 +97,9 @@ extension TabletReplica {
         continue
       }
       let command =
-        if let dueRuns, dueRuns.position == entry.position { dueRuns.command } else { try LogCommand(decoding: bytes) }
+        if let dueRuns, dueRuns.position == entry.position { dueRuns.command } else {
+          try leader?.proposedCommand(at: entry.position) ?? LogCommand(decoding: bytes)
+        }
       if command.writes.contains(where: { $0.effect.resolvesIntents(ofOneOf: changed) }) { break }
       let filed = filedRuns(of: command)
       if !filed.isEmpty {
@@ -135,7 +137,7 @@ extension TabletReplica {
           batch.put(outcome.documents, at: outcome.time)
           recentWrites?.add(outcome.documents, at: outcome.time, bytesMax: environment.settings.chunkBytes)
           if requiredVersions != nil {
-            for case let fence? in outcome.documents.map({ SchemaFence($0) }) {
+            for case let fence? in outcome.documents.lazy.map({ SchemaFence($0) }) {
               let known = requiredVersions?[fence.relation] ?? 0
               requiredVersions?[fence.relation] = max(known, fence.version)
             }

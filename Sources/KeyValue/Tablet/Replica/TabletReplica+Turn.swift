@@ -58,8 +58,11 @@ extension TabletReplica {
     var hasRecords = false
     var hardState: HardState?
     while !effects.isEmpty {
-      let batch = effects
-      effects.removeAll(keepingCapacity: true)
+      var batch = exchange(&effects, with: [])
+      defer {
+        batch.removeAll(keepingCapacity: true)
+        if effects.isEmpty { effects = batch }
+      }
       for effect in batch {
         switch effect {
         case .persist(let entries, let truncateFrom, let state):
@@ -82,7 +85,8 @@ extension TabletReplica {
           if let leader, id != .catalog, leader.handOver == nil, leader.spares.hold(message, to: to) {
             turns.markLater(self)
           } else {
-            post((leader?.spares.release(to: to) ?? []) + [(to, message)], into: &output)
+            if let held = leader?.spares.release(to: to), !held.isEmpty { post(held, into: &output) }
+            post(CollectionOfOne((to: to, message: message)), into: &output)
           }
         case .committed(let through):
           announced = max(announced, through)
@@ -119,7 +123,7 @@ extension TabletReplica {
     catchUps.applied(through: raft.appliedIndex)
   }
 
-  private func post(_ messages: [(to: ReplicaID, message: Message)], into output: inout TurnOutput) {
+  private func post(_ messages: some Sequence<(to: ReplicaID, message: Message)>, into output: inout TurnOutput) {
     let commonIndex = raft.commonIndex()
     backlog.learn(commonIndex: commonIndex)
     for (to, message) in messages {

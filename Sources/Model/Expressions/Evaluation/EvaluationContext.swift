@@ -30,11 +30,18 @@ package final class EvaluationContext: Sendable {
     random: (@Sendable () -> UInt64)? = nil, clock: (@Sendable () -> Int64)? = nil,
     isCanceled: (@Sendable () -> Bool)? = nil
   ) {
+    // `??` would wrap each function in two new closures.
+    let ownRandom: @Sendable () -> UInt64
+    if let random {
+      ownRandom = random
+    } else {
+      ownRandom = PredictableSequence(seed: UInt64(bitPattern: statementTime)).next
+    }
+    let ownClock: @Sendable () -> Int64
+    if let clock { ownClock = clock } else { ownClock = { statementTime } }
     self.init(
       SessionContext(statementTime: statementTime, transactionTime: transactionTime, settings: settings),
-      parameters: parameters, failures: [:],
-      random: random ?? PredictableSequence(seed: UInt64(bitPattern: statementTime)).next,
-      clock: clock ?? { statementTime }, isCanceled: isCanceled)
+      parameters: parameters, failures: [:], random: ownRandom, clock: ownClock, isCanceled: isCanceled)
   }
 
   private init(
