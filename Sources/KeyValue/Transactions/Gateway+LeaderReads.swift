@@ -175,9 +175,9 @@ extension GatewayTransaction {
       let relation = try table(use.table, version: use.version)
       try requireSnapshot(has: use.columns, of: relation)
       guard isHomeRegionOnly || scope != nil else { return true }
-      let parts = catalog.parts(of: relation).filter { $0.tablet.id == tablet }
-      try requireAtHome(parts.map(\.tablet), of: relation)
-      return scope.map(KeySelection.ranges(catalog.ranges(of: relation, in: tablet)).isWithin) ?? true
+      let ranges = catalog.ranges(of: relation, in: tablet)
+      if !ranges.isEmpty, let held = catalog.tablets[tablet] { try requireAtHome([held], of: relation) }
+      return scope.map(KeySelection.ranges(ranges).isWithin) ?? true
     } catch {
       return false
     }
