@@ -187,8 +187,10 @@ package actor TabletHost {
     }
     tendSplits(among: tended)
     if ticks % UInt64(environment.settings.splitTicks) == 0 {
-      let candidates = exchange(&splitCandidates, with: []).sorted()
+      let candidates = splitCandidates.sorted()
       if candidates.contains(where: { replicas[$0]?.boundsToTrimTo != nil }) { trimStores() }
+      // A search that cannot begin leaves its candidates to the next one.
+      if !isSeekingSplits, !isDiskFull { splitCandidates = [] }
       seekSplits(among: candidates)
     }
   }
