@@ -77,13 +77,29 @@ package struct ReferencingRows {
   private let key: ForeignKey
   private let keys: [GoneKeys.Key]
   private let exactColumns: [Int]
+  /// For each key, the partitions whose rows can refer to it; nil where the foreign key's columns exclude none.
+  private let partitions: [Set<Int16>]?
 
   package init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key], in catalog: CatalogSnapshot) {
     exactColumns = key.exactColumns(of: child, in: catalog)
     self.child = child
     self.key = key
     self.keys = keys
+    partitions = PartitionFinder(of: catalog.tables[child.id] ?? child, by: key.columns, in: catalog).map { finder in
+      keys.map { finder.numbers(for: $0.old).filter { key.scope?.numbers.contains($0) ?? true } }
+    }
   }
+
+  /// The keys of the partitions that can have such rows; nil where the foreign key's columns exclude none.
+  package var partitionRanges: [KeyRange]? {
+    partitions.map { all in
+      Set(all.joined()).map { (try? child.keyRange(prefix: [.int2($0)], lower: nil, upper: nil)) ?? child.wholeRange }
+        .merged
+    }
+  }
+
+  /// What a search reads that has no index.
+  package var scannedRanges: [KeyRange] { partitionRanges ?? [child.range(of: key.scope)] }
 
   /// What holds for just these rows.
   package var condition: Expression {
@@ -126,7 +142,7 @@ package struct ReferencingRows {
     if own.count >= max(1, child.primaryKey.hashColumnCount), own.count >= best?.columns.count ?? 0 {
       return .ranges(try ranges(of: child, own, in: catalog))
     }
-    guard let best else { return .ranges([child.range(of: key.scope)]) }
+    guard let best else { return .ranges(scannedRanges) }
     let layout = best.index.layout(of: child)
     let projection = layout.primaryKeyPositions.map { Expression.column($0, layout.columns[$0].type) }
     return .index(
@@ -139,7 +155,7 @@ package struct ReferencingRows {
 
   /// A read that yields nothing if there is no such row; nil where there can be none.
   package func probe(in catalog: CatalogSnapshot) throws(SQLError) -> TableRead? {
-    if keys.isEmpty { return nil }
+    if keys.isEmpty || partitions?.allSatisfy(\.isEmpty) == true { return nil }
     switch try path(in: catalog) {
     case .index(let entries, _):
       var read = TableRead(counting: entries.selection, of: entries.table, version: entries.schemaVersion)
@@ -170,12 +186,12 @@ package struct ReferencingRows {
   private func ranges(
     of relation: TableDescriptor, _ places: [Int], in catalog: CatalogSnapshot
   ) throws(SQLError) -> [KeyRange] {
-    // Rows with the same values may be in any partition.
-    let partitions = catalog.partitions(of: child).compactMap(\.partition?.number)
-      .filter { key.scope?.numbers.contains($0) ?? true }.map { [Datum.int2($0)] }
+    let all = Set(catalog.partitions(of: child).compactMap(\.partition?.number))
+      .filter { key.scope?.numbers.contains($0) ?? true }
     var ranges: [KeyRange] = []
-    for lead in child.partitioning == nil ? [[]] : partitions {
-      for gone in keys {
+    for (place, gone) in keys.enumerated() {
+      let numbers = partitions?[place] ?? all
+      for lead in child.partitioning == nil ? [[]] : numbers.map({ [Datum.int2($0)] }) {
         ranges.append(try relation.keyRange(prefix: lead + places.map { gone.old[$0] }, lower: nil, upper: nil))
       }
     }

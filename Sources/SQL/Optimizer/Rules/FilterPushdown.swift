@@ -14,7 +14,10 @@ struct FilterPushdown: RewriteRule {
 
   init(_ planning: Planning) { self.planning = planning }
 
-  func apply(to root: Relation, needing: Set<Int>) -> Relation { push([], into: root, everywhere: true) }
+  func apply(to root: Relation, needing: Set<Int>) -> Relation {
+    let pushed = push([], into: root, everywhere: true)
+    return planning.context.optimizes ? CarriedPartitionKeys(catalog: planning.catalog).apply(to: pushed) : pushed
+  }
 
   /// The rows of a relation that pass some conditions, of which none is volatile.
   /// - Parameter everywhere: whether to move the conditions that the relation has already, too.

@@ -189,10 +189,9 @@ struct ForeignKeyChecks {
 
   /// Whether a search reads the whole table.
   func isUnindexed(_ gone: GoneKeys.Key) throws(SQLError) -> Bool {
-    guard case .ranges(let ranges) = try ReferencingRows(child, key, [gone], in: catalog).path(in: catalog) else {
-      return false
-    }
-    return ranges == [child.range(of: key.scope)]
+    let rows = ReferencingRows(child, key, [gone], in: catalog)
+    guard case .ranges(let ranges) = try rows.path(in: catalog) else { return false }
+    return ranges == rows.scannedRanges
   }
 
   /// The referring rows, locked. They have only the columns of the foreign key and of the primary key.

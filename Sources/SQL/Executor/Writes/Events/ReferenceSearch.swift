@@ -45,7 +45,8 @@ struct ReferenceSearch {
       var first = entries
       first.rowLimit = 1
       if try await read(first, at: nil).all().isEmpty { return [] }
-      let time = try await transaction.newestTime(of: (entries.selection.asRanges + child.allKeys.asRanges).merged)
+      let stored = rows.partitionRanges ?? child.allKeys.asRanges
+      let time = try await transaction.newestTime(of: (entries.selection.asRanges + stored).merged)
       let batches = try await read(entries, at: time)
       var found: [[UInt8]] = []
       // The index may begin with some of the key's columns only.
