@@ -5,7 +5,9 @@ import Values
 
 extension CatalogPlanner {
   var placement: ReplicaPlacement {
-    ReplicaPlacement(catalog: catalog, liveNodes: liveNodes, replicationFactor: replicationFactor)
+    ReplicaPlacement(
+      catalog: catalog, liveNodes: liveNodes, replicationFactor: replicationFactor,
+      catalogVoters: catalogVoters.compactMap { catalog.nodes[$0]?.place })
   }
 
   /// Makes, changes or drops a tablespace. A rule that the cluster's nodes cannot keep is refused.

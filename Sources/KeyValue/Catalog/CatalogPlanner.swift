@@ -22,6 +22,7 @@ package struct CatalogPlanner: Sendable {
   var isForTransaction = false
   /// Numbers that nodes have which may not be registered yet.
   var configuredNodes: [NodeID] = []
+  var catalogVoters: [NodeID] = []
 
   package init(
     catalog: CatalogSnapshot, counters: CatalogCounters, liveNodes: Set<NodeID>, replicationFactor: Int,

@@ -40,6 +40,8 @@ package actor CatalogService {
   }
   private let clock: any Clock
   private let blocking: any BlockingWorkers
+  /// The catalog's, as of the last call of `membership`.
+  private var voters: [NodeID] = []
   private var leases = CatalogLeases()
   private var unfinished = UnfinishedRelations()
   let ids: RequestIDSource
@@ -117,6 +119,7 @@ package actor CatalogService {
     guard catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
     var planner = self.planner
     planner.configuredNodes = members()
+    planner.catalogVoters = voters
     planner.timeline = replica.timeline
     (planner.slots, planner.historyMicroseconds) = (replica.slots, host.historyMicroseconds)
     planner.sequencePosition = { [replica] in replica.position(of: $0) }

@@ -49,6 +49,7 @@ package actor ReplicaMover {
   private var isCalm = true
   /// Counts what `LoadBalancer` has said: a look that began before has not seen it.
   private var adviceCount = 0 { didSet { atRest = nil } }
+  private var catalogVoters: [Place] = []
   private var pace = BalancePace()
   private var status: @Sendable () async -> ClusterStatus? = { nil }
   /// The bytes of tablets as their leaders last reported them, and when they are to be asked for again.
@@ -66,6 +67,7 @@ package actor ReplicaMover {
     var catalogVersion: UInt64
     var states: [NodeID: PlacementNode.State]
     var newcomers: [NodeID]
+    var catalogVoters: [Place]
   }
 
   package init(
@@ -145,7 +147,8 @@ package actor ReplicaMover {
     let live = liveNodes()
     let newcomers = catalog.current.drawn.nodes.values.filter { $0.state == .awaited && live.contains($0.id) }
     return Situation(
-      catalogVersion: catalog.current.version, states: nodeStates(), newcomers: newcomers.map(\.id).sorted())
+      catalogVersion: catalog.current.version, states: nodeStates(), newcomers: newcomers.map(\.id).sorted(),
+      catalogVoters: catalogVoters)
   }
 
   /// Returns when the catalog has the voters that the rules need, as far as the nodes allow that within a moment. A table that
@@ -186,6 +189,7 @@ package actor ReplicaMover {
     let nodes = catalog.nodes.values.map {
       PlacementNode(id: $0.id, place: $0.place, state: situation.states[$0.id] ?? .silent)
     }
+    catalogVoters = members.voters.sorted().compactMap { catalog.nodes[ReplicaDescriptor.node(of: $0)]?.place }
     let gone = catalog.drawn.nodes.values.filter { $0.state == .gone }.map(\.id)
     let rules = Set(catalog.tablespaces.keys).union([TablespaceDescriptor.clusterID]).compactMap {
       try? catalog.rule(of: $0, replicationFactor: replicationFactor)
@@ -239,6 +243,7 @@ package actor ReplicaMover {
     for position in nodes.indices { nodes[position].state = states[nodes[position].id] ?? .silent }
     (favored.wishes, favored.isCalm) = (wishes.mapValues(\.node), isCalm)
     var choice = VoterChoice(rule: rule, nodes: nodes)
+    choice.catalogVoters = catalogVoters
     choice.evensOutLeaders = false
     choice.evensOutReplicas = catalog.isBalancing
     choice = favored.choice(choice, for: tablet)

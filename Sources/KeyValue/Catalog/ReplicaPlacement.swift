@@ -9,6 +9,7 @@ struct ReplicaPlacement {
   let liveNodes: Set<NodeID>
   /// Of a tablet where no rule says another number.
   let replicationFactor: Int
+  let catalogVoters: [Place]
 
   /// The nodes of so many tablets, preferred leader first. Tablets are spread over the nodes that the rule allows.
   /// - Throws: 55000 with the reason where the rule cannot be kept.
@@ -17,6 +18,7 @@ struct ReplicaPlacement {
     let all = catalog.placementNodes
     let staying = all.filter { catalog.nodes[$0.id]?.isLeaving == false }
     var choice = VoterChoice(rule: rule, nodes: staying.filter { liveNodes.contains($0.id) })
+    choice.catalogVoters = catalogVoters
     // Where the rule needs them: a node that is drained, then one that is away for a moment.
     for nodes in [all.filter { liveNodes.contains($0.id) }, staying, all] where choice.voters() == nil {
       choice.nodes = nodes

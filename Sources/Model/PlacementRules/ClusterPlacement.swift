@@ -8,6 +8,7 @@ package struct ClusterPlacement: Sendable {
   package var tablets: [PlacedTablet]
   /// Whether replicas move for balance, too.
   package var isBalancing = true
+  package var catalogVoters: [NodeID] = []
 
   /// - Parameter nodes: their counts are taken from the tablets.
   package init(nodes: [PlacementNode], rules: [String: PlacementRule], tablets: [PlacedTablet]) {
@@ -25,6 +26,7 @@ package struct ClusterPlacement: Sendable {
   func choice(for tablespace: String) -> VoterChoice? {
     rules[tablespace].map { rule in
       var choice = VoterChoice(rule: rule, nodes: nodes)
+      choice.catalogVoters = catalogVoters.compactMap(place(of:))
       choice.evensOutLeaders = false
       choice.evensOutReplicas = isBalancing
       return choice

@@ -39,6 +39,7 @@ extension VoterChoice {
   private func choice(beside voters: Set<NodeID>) -> VoterChoice? {
     guard let readers = rule.readers else { return nil }
     var choice = self
+    choice.catalogVoters = []
     (choice.rule, choice.nodes) = (readers.rule, nodes.filter { !voters.contains($0.id) })
     return choice
   }

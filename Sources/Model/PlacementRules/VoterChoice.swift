@@ -8,8 +8,8 @@ import Keys
 /// ```
 ///
 /// One unit is one replica. What the rule demands are capacities. What is merely better are costs, each kind far above the
-/// next: blocks get their least number; replicas share zones, regions and clouds with few others; favored nodes get them; replicas stay
-/// where they are, unless another node holds two less; nodes that hold few replicas are taken first.
+/// next: blocks get their least number; replicas share zones, regions and clouds with few others; a majority lies with the
+/// catalog's; favored nodes get them; replicas stay where they are, unless another node holds two less; nodes that hold few replicas are taken first.
 package struct VoterChoice {
   package var rule: PlacementRule
   package var nodes: [PlacementNode]
@@ -21,6 +21,9 @@ package struct VoterChoice {
   package var favored: [NodeID] = []
   /// What one replica of this tablet adds to a node's `replicaCount`.
   package var weight = 1
+  /// Nothing serves without a region or cloud that has the catalog's majority. So a rule that names no places has its majority
+  /// there too, if it must have it in one: otherwise the loss of either would stop the tablet.
+  package var catalogVoters: [Place] = []
 
   package init(rule: PlacementRule, nodes: [PlacementNode]) {
     self.rule = rule
@@ -48,7 +51,15 @@ package struct VoterChoice {
     let reading = replicas.readers[node.id] != nil ? 4 * Self.loadMax : 0
     let copying = evensOutReplicas ? 1 : 2 * Self.loadMax
     let apart = favored.isEmpty || favored.contains(node.id) ? 0 : 16 * Self.loadMax
-    return 2 * others + (isMember ? 0 : copying) - begun + reading + apart
+    return 2 * others + (isMember ? 0 : copying) - begun + reading + apart + distanceCost(of: node.place)
+  }
+
+  private func distanceCost(of place: Place) -> Int {
+    guard rule.blocks.isEmpty, rule.replicaCount > 1 else { return 0 }
+    let missed = [FailureDomain.region, .cloud].count { domain in
+      2 * catalogVoters.count { domain.around($0) == domain.around(place) } <= catalogVoters.count
+    }
+    return missed * 32 * Self.loadMax
   }
 }
 

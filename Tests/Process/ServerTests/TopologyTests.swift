@@ -11,7 +11,7 @@ struct TopologyTests {
   @Test(
     "The files that come with Apus are good",
     arguments: [
-      ("one-zone", 3, 1), ("three-zones", 3, 3), ("three-regions", 6, 6), ("two-clouds", 5, 5), ("eu-and-us", 6, 6),
+      ("one-zone", 3, 1), ("three-zones", 3, 3), ("three-regions", 6, 6), ("two-clouds", 5, 5), ("eu-and-us", 7, 7),
     ])
   func isRead(name: String, nodes: Int, zones: Int) throws {
     let text = try String(contentsOf: Self.folder.appending(path: "\(name).yaml"), encoding: .utf8)

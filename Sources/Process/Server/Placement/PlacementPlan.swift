@@ -64,10 +64,11 @@ package struct PlacementPlan: Sendable {
       if status.tables.contains(where: { $0.id == table.indexOf && separated[$0.qualifiedName] != nil }) { continue }
       separated[table.qualifiedName] = after.move(table, to: table.tablespace, status)
     }
-    let blocked = after.settle()
     let voters = status.catalogVoters
     let placement = CatalogPlacement(rules: Array(after.rules.values), nodes: after.nodes)
     catalogVoters = (voters, voters.isEmpty ? [] : placement.voters(replacing: Set(voters))?.sorted() ?? voters)
+    after.catalogVoters = catalogVoters.afterwards
+    let blocked = after.settle()
     catalogNeeds = PlacementRules.Survival.fatalDomains(of: catalogVoters.afterwards.compactMap(after.place(of:)))
     let newest = before.tablets.map(\.id).max() ?? .catalog
     moves = after.moves(since: before).filter { $0.tablet <= newest }
