@@ -83,6 +83,12 @@ package enum ClusterVersion {
   package static let physicalPlans: UInt32 = 13
   /// From here on the files of a backlog have a table, and outlive a restart.
   package static let lastingBacklogs: UInt32 = 13
+  /// From here on a leader's messages carry its closed time.
+  package static let closedTimes: UInt32 = 13
+  /// From here on one request locks a key without a row, and keeps the lock (`RowLocking.keptKey`).
+  package static let keptKeys: UInt32 = 13
+  /// From here on the record of a database may name a tablespace.
+  package static let databaseTablespaces: UInt32 = 13
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -50,10 +50,11 @@ extension Gateway {
   private var catalogUnheard: SQLError {
     let end = router.catalog.leaseEnd
     let silence = (router.now - min(router.now, end - min(end, CatalogLease.duration))) / 1_000_000_000
+    let cause = router.lostRegions(askedSince: end).text.map { ": \($0)" } ?? ""
     return SQLError(
       .cannotConnectNow,
       end == 0
-        ? "this node has not heard from the catalog yet" : "this node has not heard from the catalog for \(silence) s",
+        ? "this node has not heard from the catalog yet" : "this node has not heard from the catalog for \(silence) s\(cause)",
       detail: "Tables may have been created, changed or dropped meanwhile. Nothing was changed.",
       hint: "Ask another node. A majority of the catalog's replicas must be alive and in reach; see the view sys.nodes."
     )

@@ -48,6 +48,13 @@ package final class Router: Sendable {
     case answer(TabletAnswer<Value>)
     /// The request did not get there, or its answer did not come back.
     case lost(mayHaveRun: Bool, reason: String)
+
+    fileprivate var foundNoLeader: Bool {
+      switch self {
+      case .lost, .answer(.notLeader): true
+      case .answer: false
+      }
+    }
   }
 
   /// Asks the tablet's members until one answers.
@@ -154,6 +161,11 @@ package final class Router: Sendable {
         wait = exchange(&hasSkippedNode, with: true) || ran
         target = member(after: node, of: tablet, members)
       }
+      if now - began >= settings.lostRegionPatienceNanoseconds, result.foundNoLeader,
+        let known = catalog.current.tablets[tablet], let error = lostRegions(askedSince: began).error(for: known)
+      {
+        throw error
+      }
       if waitsForLock() { giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds) }
       if wait {
         // Between half and the whole of it, so that many waiting requests do not come back together.
@@ -162,6 +174,13 @@ package final class Router: Sendable {
         // A split or an election is over within two seconds, and a long pause would add much to it.
         backoff = min(backoff * 2, settings.backoffMaxNanoseconds / (now - began < 2_000_000_000 ? 4 : 1))
       }
+    }
+  }
+
+  /// - Parameter began: counts for the nodes that this one has not reached since its start.
+  func lostRegions(askedSince began: UInt64) -> LostRegions {
+    LostRegions(seenBy: node, in: catalog.current, peers: transport.peerStatus()) { since in
+      now >= (since == 0 ? began : since) + settings.lostRegionNanoseconds
     }
   }
 
@@ -366,7 +385,11 @@ package final class Router: Sendable {
     _ tablet: TabletDescriptor, _ request: ReadRequest, deadline: Deadline?
   ) async throws(SQLError) -> TabletAnswer<ReadAnswer> {
     let leader = knownLeader(of: tablet.id)
-    if let near = catalog.current.nearest(to: node, of: tablet.replicas, preferred: leader), near != leader {
+    let peers = transport.peerStatus()
+    let reached = tablet.replicas.filter { $0.node == node || peers[$0.node]?.isConnected == true }
+    // Without a majority, the last known leader is a follower by now.
+    let hasMajority = 2 * reached.count(where: \.isVoter) > tablet.replicas.count(where: \.isVoter)
+    if let near = catalog.current.nearest(to: node, of: reached, preferred: leader), near != leader || !hasMajority {
       let answer = await readPast(request, at: near)
       if case .answer(.done) = answer, case .answer(let done) = answer { return done }
     }
@@ -406,6 +429,10 @@ extension KeySelection {
 package struct RouterSettings: Sendable {
   /// In all, where the statement has no deadline of its own.
   package var retryNanoseconds: UInt64 = 60_000_000_000
+  /// A region is lost when none of its nodes has had a connection for this long.
+  package var lostRegionNanoseconds: UInt64 = 3_000_000_000
+  /// In all, where the tablet has no majority outside of lost regions.
+  package var lostRegionPatienceNanoseconds: UInt64 = 500_000_000
   /// One attempt at one node.
   package var attemptNanoseconds: UInt64 = 5_000_000_000
   /// One attempt that may have to look at very many rows. That a node is gone shows sooner, by its connection.

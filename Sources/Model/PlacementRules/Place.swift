@@ -14,6 +14,9 @@ package struct Place: Hashable, Sendable, CustomStringConvertible {
 
   package var description: String { "\(cloud).\(region).\(zone)" }
 
+  /// Its cloud and region, without a zone.
+  package var wholeRegion: Place { FailureDomain.region.around(self) }
+
   /// How far another place is: 0 in the same zone, then in the same region, in the same cloud, and elsewhere.
   package func distance(to other: Place) -> Int {
     if cloud != other.cloud { return 3 }

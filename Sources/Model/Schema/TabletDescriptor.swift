@@ -132,3 +132,8 @@ package struct NodeDescriptor: Sendable, Hashable {
 extension NodeDescriptor {
   package var place: Place { Place(cloud: cloud, region: region, zone: zone) }
 }
+
+extension NodeDescriptor {
+  /// As messages name its region: `aws.eu-west-1`.
+  package var regionName: String { "\(cloud).\(region)" }
+}

@@ -307,15 +307,18 @@ extension Sample {
       "timeout now": .timeoutNow(round: 7), "read request": .readRequest(request: 7),
       "read reply": .readReply(request: 7, position: position),
     ]
-    func sample(_ name: String, _ body: Message.Body, clusterVersion: UInt32) -> Sample {
+    func sample(_ name: String, _ body: Message.Body, clusterVersion: UInt32, closed: Served? = nil) -> Sample {
       let envelope = TurnOutput.Envelope(
         tablet: TabletID(1_005), from: ReplicaID(1), to: ReplicaID(2), message: Message(term: Term(6), body: body),
-        senderRests: true, commonIndex: LogIndex(5))
+        senderRests: true, commonIndex: LogIndex(5), closed: closed)
       return Sample(name, bytes: RaftFrame.encode([envelope], clusterVersion: clusterVersion)) {
         RaftFrame.encode(try RaftFrame.decode($0)[...], clusterVersion: clusterVersion)
       }
     }
+    var reader = ByteReader([1, 2, 3, 4, 5, 6, 7, 8, 9])
+    let closed = try? Served(from: &reader)
     return bodies.map { sample($0, $1, clusterVersion: 12) }
+      + [sample("closed time", .timeoutNow(round: 7), clusterVersion: 13, closed: closed)]
       + [sample("common index", .timeoutNow(round: 7), clusterVersion: 13)]
   }
 

@@ -83,6 +83,9 @@ package struct TabletSettings: Sendable {
   package var horizonMicroseconds: UInt64 = 400_000
   /// Ticks without a request after which a leader lets its horizon rest; the next read waits for a round of its own.
   package var horizonIdleTicks = 10
+  /// Ticks between two times that a leader closes for its followers, and between two that a distant read replica asks for.
+  package var closeTicks = 5
+  package var readerRefreshTicks = 25
   /// Ticks without a request after which the whole group rests.
   package var restTicks = 150
   /// While more replicas of a loop are awake, its groups rest after `horizonIdleTicks`.

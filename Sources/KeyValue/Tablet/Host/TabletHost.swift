@@ -160,6 +160,8 @@ package actor TabletHost {
     rest.awakeCount = tended.count { replicas[$0]?.isResting == false }
     rest.followersWakeLeaders = environment.catalog.current.clusterVersion >= ClusterVersion.lastingBacklogs
     for id in tended { replicas[id]?.tick(mayCampaign: false, rest: rest) }
+    if ticks % UInt64(environment.settings.closeTicks) == 0 { closeTimes(among: tended) }
+    if ticks % UInt64(environment.settings.readerRefreshTicks) == 0 { refreshDistantReaders() }
     beginDueCampaigns(among: tended)
     tendTransactions(among: tended)
     tendFullDisk()

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Operations
+import PlacementRules
 import Raft
 import Runtime
 import Schema
@@ -39,6 +40,39 @@ extension TabletHost {
     return begun.map { Served(time: $0, applied: replica.raft.appliedIndex) }
   }
 
+  /// Has the leaders that are awake close a time, which their messages then carry.
+  func closeTimes(among tablets: [TabletID]) {
+    let catalog = environment.catalog.current
+    for id in tablets {
+      // The successor of a merge still gets old versions until it has its keys.
+      guard let replica = replicas[id], !replica.isResting, let leader = replica.leader,
+        replica.obstacle(Void.self) == nil, let time = leader.unwrittenTime(wanted: nil),
+        catalog.tablets[id]?.bounds.isEmpty == false
+      else { continue }
+      let closed = Served(time: time, applied: replica.raft.appliedIndex)
+      replica.servedLast = max(replica.servedLast, closed)
+      replica.closedTimes.heard(closed, applied: closed.applied)
+    }
+  }
+
+  /// An idle leader closes no times. Read replicas in other regions ask for one, the oldest first, so that they can serve once the
+  /// leader's region is lost.
+  func refreshDistantReaders() {
+    let catalog = environment.catalog.current
+    guard catalog.tablespaces.values.contains(where: { $0.rule.readers != nil }) else { return }
+    let region = catalog.nodes[environment.node]?.place.wholeRegion
+    let readers = replicas.values.filter { replica in
+      guard !replica.closedTimes.isAsking, let leader = replica.leaderNode, let tablet = catalog.tablets[replica.id]
+      else { return false }
+      return !tablet.bounds.isEmpty && catalog.nodes[leader]?.place.wholeRegion != region
+        && tablet.replicas.contains { $0.node == environment.node && $0.isReader }
+    }
+    let oldest = readers.sorted { ($0.closedTimes.newest.time, $0.id) < ($1.closedTimes.newest.time, $1.id) }
+    for replica in oldest.prefix(Self.refreshedReadersMax) { askClosedTime(for: replica) }
+  }
+
+  private static var refreshedReadersMax: Int { 64 }
+
   func askClosedTime(for replica: TabletReplica) {
     guard let leader = replica.leaderNode, leader != environment.node else { return }
     replica.closedTimes.isAsking = true
@@ -54,7 +88,7 @@ extension TabletHost {
   private func heard(_ answer: TabletAnswer<Served>?, of tablet: TabletID) {
     guard let replica = replicas[tablet] else { return }
     replica.closedTimes.isAsking = false
-    if case .done(let closed)? = answer { replica.closedTimes.heard(closed) }
+    if case .done(let closed)? = answer { replica.closedTimes.heard(closed, applied: replica.raft.appliedIndex) }
   }
 
   private static var closedTimePatience: UInt64 { 2_000_000_000 }

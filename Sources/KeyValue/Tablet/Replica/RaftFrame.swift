@@ -5,12 +5,13 @@ import Raft
 
 /// Raft messages of any tablets that leave for one node in one turn.
 ///
-/// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · flags · the common index, if any.
-/// Flag 1 says that the sender rests. Flag 2, from cluster version 13 on, says that the index follows.
+/// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · flags · the common index · the closed time.
+/// Flag 1 says that the sender rests. From cluster version 13 on, flag 2 says that the index is there, and flag 4 that the time is.
 package enum RaftFrame {
   private static let formatVersion = Format.raftFrame.version
   private static let restsFlag: UInt8 = 1
   private static let commonIndexFlag: UInt8 = 2
+  private static let closedFlag: UInt8 = 4
 
   /// Packs messages into frames, in order. Only a single message may exceed `bytesMax`: the transport drops what is too
   /// large, and a follower that is far behind in many tablets would get nothing.
@@ -40,8 +41,10 @@ package enum RaftFrame {
       envelope.message.encode(into: &writer)
       let commonIndex = clusterVersion >= ClusterVersion.lastingBacklogs ? envelope.commonIndex : nil
       let flags: UInt8 = (envelope.senderRests ? restsFlag : 0) | (commonIndex == nil ? 0 : commonIndexFlag)
-      writer.write(flags)
+      let closed = clusterVersion >= ClusterVersion.closedTimes ? envelope.closed : nil
+      writer.write(closed == nil ? flags : flags | closedFlag)
       if let commonIndex { writer.writeVarint(commonIndex.raw) }
+      closed?.write(to: &writer)
     }
     return writer.bytes
   }
@@ -55,10 +58,11 @@ package enum RaftFrame {
       let to = ReplicaID(try reader.readFixed())
       let message = try Message(from: &reader)
       let flags = try reader.readByte()
-      guard flags <= restsFlag | commonIndexFlag else { throw .malformed(what: "flags of a Raft message") }
+      guard flags <= restsFlag | commonIndexFlag | closedFlag else { throw .malformed(what: "flags of a Raft message") }
       return TurnOutput.Envelope(
         tablet: tablet, from: from, to: to, message: message, senderRests: flags & restsFlag != 0,
-        commonIndex: flags & commonIndexFlag == 0 ? nil : LogIndex(try reader.readVarint()))
+        commonIndex: flags & commonIndexFlag == 0 ? nil : LogIndex(try reader.readVarint()),
+        closed: flags & closedFlag == 0 ? nil : try Served(from: &reader))
     }
   }
 }

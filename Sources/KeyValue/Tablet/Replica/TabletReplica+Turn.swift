@@ -129,7 +129,8 @@ extension TabletReplica {
     for (to, message) in messages {
       output.messages[to.node, default: []].append(
         TurnOutput.Envelope(
-          tablet: id, from: replica, to: to, message: message, senderRests: isResting, commonIndex: commonIndex))
+          tablet: id, from: replica, to: to, message: message, senderRests: isResting, commonIndex: commonIndex,
+          closed: leader == nil ? nil : closedTimes.newest))
     }
   }
 

@@ -218,6 +218,7 @@ package final class TabletReplica {
     }
     raft.receive(message, from: sender, now: now, effects: &effects)
     backlog.learn(commonIndex: envelope.commonIndex)
+    if let closed = envelope.closed { closedTimes.heard(closed, applied: raft.appliedIndex) }
     heard(from: sender, whichRests: envelope.senderRests)
     turns.mark(self)
   }
