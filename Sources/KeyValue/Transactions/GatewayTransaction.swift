@@ -300,6 +300,7 @@ package final class GatewayTransaction: Transaction {
         part.selection = share.selection
         return (share.tablet, .lock(part, locking))
       }, searches: true, isNewest: isNewest, table: table, deadline: deadline)
+    if locking.keptKey != nil { state.withLock { $0.keepsLocks = true } }
     var rows = answers.flatMap(\.returned)
     if let limit = read.rowLimit, rows.count > limit { rows.removeLast(rows.count - limit) }
     return ListedBatches(rows)

@@ -44,6 +44,9 @@ package struct RowLocking: Hashable, Sendable {
   /// Whether the request is for the rows that it has found, and not for their keys. It skips a row that was deleted since, even if
   /// another row has its key. From cluster version 12.
   package var followsRows: Bool
+  /// A key of the read that is locked even without a row. The leader then does `keepLocks` before it answers, so the read has to lie
+  /// in one tablet, and be all that its transaction does. A repeated request may get 40001. From cluster version 13.
+  package var keptKey: [UInt8]?
   package init(strength: RowLockStrength, policy: LockWaitPolicy, followsRows: Bool = false) {
     (self.strength, self.policy, self.followsRows) = (strength, policy, followsRows)
   }

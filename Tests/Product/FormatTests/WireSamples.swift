@@ -103,11 +103,14 @@ extension Sample {
     )
     var telling = RowLocking(strength: .noKeyUpdate, policy: .wait)
     telling.tellsVersionsSince = SavepointMark(sequence: 6)
+    var keeping = RowLocking(strength: .share, policy: .noWait)
+    keeping.keptKey = [1, 2]
     var following = TableMutation(
       table: TableID(16_384), schemaVersion: 3, mutation: .delete(points, filter: nil), returning: nil)
     following.followsRows = true
     let wholes: [(String, MutateRequest.Payload, MutateRequest.Whole?)] = [
       ("blind write", .rows(blind), nil),
+      ("lock that is kept", .lock(read, keeping), nil),
       ("lock with versions", .lock(read, telling), nil),
       ("lock that follows rows", .lock(read, RowLocking(strength: .update, policy: .wait, followsRows: true)), nil),
       ("delete that follows rows", .rows(following), nil),

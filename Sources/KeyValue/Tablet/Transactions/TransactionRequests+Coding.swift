@@ -33,9 +33,12 @@ extension ByteWriter {
     write(locking.strength.rawValue)
     let orderBit = locking.order.isEmpty ? 0 : RowLocking.hasOrderBit
     let markBit = locking.tellsVersionsSince == nil ? 0 : RowLocking.hasMarkBit
-    write(locking.policy.rawValue | orderBit | markBit | (locking.followsRows ? RowLocking.followsRowsBit : 0))
+    let followsBit = locking.followsRows ? RowLocking.followsRowsBit : 0
+    let keptBit = locking.keptKey == nil ? 0 : RowLocking.hasKeptKeyBit
+    write(locking.policy.rawValue | orderBit | markBit | followsBit | keptBit)
     if !locking.order.isEmpty { writeArray(locking.order) { $0.write($1) } }
     if let mark = locking.tellsVersionsSince { writeVarint(UInt64(mark.sequence)) }
+    if let key = locking.keptKey { write(key) }
   }
 
   mutating func write(_ step: TransactionStep) {
@@ -179,13 +182,14 @@ extension ByteReader {
   mutating func readRowLocking() throws(CodingError) -> RowLocking {
     let strength = try readLockStrength()
     let byte = try readByte()
-    let flags = RowLocking.hasOrderBit | RowLocking.hasMarkBit | RowLocking.followsRowsBit
+    let flags = RowLocking.hasOrderBit | RowLocking.hasMarkBit | RowLocking.followsRowsBit | RowLocking.hasKeptKeyBit
     guard let policy = LockWaitPolicy(rawValue: byte & ~flags) else { throw .malformed(what: "lock wait policy") }
     var locking = RowLocking(strength: strength, policy: policy, followsRows: byte & RowLocking.followsRowsBit != 0)
     if byte & RowLocking.hasOrderBit != 0 {
       for _ in 0..<(try readCount(minimumSize: 1)) { locking.order.append(try readBytes()) }
     }
     if byte & RowLocking.hasMarkBit != 0 { locking.tellsVersionsSince = SavepointMark(sequence: try readNarrow()) }
+    if byte & RowLocking.hasKeptKeyBit != 0 { locking.keptKey = try readBytes() }
     return locking
   }
 
@@ -317,4 +321,5 @@ extension RowLocking {
   fileprivate static let hasOrderBit: UInt8 = 0x80
   fileprivate static let hasMarkBit: UInt8 = 0x40
   fileprivate static let followsRowsBit: UInt8 = 0x20
+  fileprivate static let hasKeptKeyBit: UInt8 = 0x10
 }

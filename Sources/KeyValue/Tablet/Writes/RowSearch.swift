@@ -64,6 +64,9 @@ struct RowSearch: Sendable {
         try target.findKeys(of: read, reading: reader, at: time, limited: locking.policy != .skipLocked)
       }
     try reader.requireUncollected(at: time)
+    if case .lock(_, let locking) = request.payload, let key = locking.keptKey, !found.keys.contains(key) {
+      return FoundRows(keys: (found.keys + [key]).sorted { KeyRange.isLess($0, $1) }, time: time)
+    }
     // A limit of `FOR UPDATE` ends the search for good.
     guard case .rows = request.payload, !found.rest.isEmpty else { return FoundRows(keys: found.keys, time: time) }
     return FoundRows(keys: found.keys, time: time, rest: MutateAnswer.Rest(ranges: found.rest, time: time))

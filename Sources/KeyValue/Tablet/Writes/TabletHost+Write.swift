@@ -24,7 +24,21 @@ extension TabletHost {
     sample(request.payload, in: request.tablet, request.transaction)
     // The gateway's rollback may have overtaken it, and found no transaction. Nothing would stop it then, or free its rows.
     if request.transaction != nil, Task.isCancelled { return .failed(.withdrawn) }
-    return await writeAnswer(in: span) { replica.begin(request, found: found, token: $0) }
+    let answer = await writeAnswer(in: span) { replica.begin(request, found: found, token: $0) }
+    guard case .lock(_, let locking) = request.payload, locking.keptKey != nil, case .done(let locked) = answer,
+      let context = request.transaction
+    else { return answer }
+    return await keep(locked, of: context, in: request.tablet)
+  }
+
+  /// Puts the locks that a request has just taken into the log.
+  private func keep(_ locked: MutateAnswer, of context: TransactionContext, in tablet: TabletID) async
+    -> TabletAnswer<MutateAnswer>
+  {
+    let prepare = TransactionStep.prepare(anchor: .ofGateway, lastKept: context.statement)
+    let answer = await step(TransactionRequest(tablet: tablet, transaction: context.id, epoch: locked.epoch, step: prepare))
+    if case .done(.split) = answer { return .failed(.transactionLost) }
+    return answer.map { _ in locked }
   }
 
   /// Carries out a whole statement of a transaction of this node, if that needs no waiting.

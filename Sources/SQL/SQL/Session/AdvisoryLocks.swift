@@ -1,4 +1,3 @@
-import CatalogChanges
 import Keys
 import Operations
 import Plan
@@ -8,7 +7,7 @@ import Values
 
 /// The advisory locks of a session, which hold in its database on all nodes.
 ///
-/// Each is the lock of a row that stands for the key, in a transaction of its own that never writes. So waiting, `NOWAIT`
+/// Each is the lock of a key in `sys.advisory_locks`, in a transaction of its own that never writes. So waiting, `NOWAIT`
 /// and the end of a node that dies are those of row locks. But it is kept when its tablet gets another leader.
 final class AdvisoryLocks {
   typealias Key = AdvisoryLock.Key
@@ -47,18 +46,15 @@ final class AdvisoryLocks {
           "taking an advisory lock alone that the session shares", hint: "Unlock it first: pg_advisory_unlock_shared.")
       }
     } else {
-      let transaction = dataPlane.begin(options)
       if call.action == .lock { activity.has(AdvisoryLock(key, isShared: call.isShared, isGranted: false), on: key) }
       defer { activity.has(holds[key].map { AdvisoryLock(key, isShared: !$0.isExclusive, isGranted: true) }, on: key) }
       do throws(SQLError) {
-        try await Self.lock(key, of: database, call, transaction, dataPlane, deadline: deadline)
-        try await transaction.keepLocks(deadline: deadline)
+        let request = try await AdvisoryLockRequest(for: key, of: database, call, in: dataPlane, options, deadline: deadline)
+        holds[key] = Hold(transaction: try await request.run(), isExclusive: !call.isShared)
       } catch {
-        await transaction.rollback()
         guard call.action == .tryLock, error.state == .lockNotAvailable else { throw error }
         return false
       }
-      holds[key] = Hold(transaction: transaction, isExclusive: !call.isShared)
     }
     takenCount += 1
     if call.isOfTransaction {
@@ -107,80 +103,6 @@ final class AdvisoryLocks {
       activity.has(nil, on: key)
       await hold.transaction.rollback()
     }
-  }
-
-  // MARK: The rows
-
-  private static let name = TableName(schema: "sys", name: "advisory_locks")
-
-  private static func table(in dataPlane: any DataPlane) async throws(SQLError) -> TableDescriptor {
-    func found() -> TableDescriptor? { dataPlane.catalog.table(schema: name.schema, name: name.name) }
-    if let table = found() { return table }
-    let columns = [
-      ColumnDescriptor(id: 1, name: "space", type: .int2, isNotNull: true, defaultValue: nil),
-      ColumnDescriptor(id: 2, name: "key", type: .int8, isNotNull: true, defaultValue: nil),
-    ]
-    let key = PrimaryKey(
-      constraintName: "advisory_locks_pkey", hashColumnCount: 0,
-      columns: [KeyColumn(column: 0, descending: false), KeyColumn(column: 1, descending: false)])
-    // One tablet for each space, and none that it shares with other tables: a lock may be held for days, and no tablet is cut in
-    // two while somebody has something there.
-    var secondSpace: [UInt8] = []
-    try key.append([.int2(2)], columns: columns, to: &secondSpace)
-    _ = try await dataPlane.change(
-      .createTable(
-        NewTable(
-          name: name, columns: columns, primaryKey: key, checks: [], sequences: [],
-          sharding: .range(splits: [secondSpace])), ifNotExists: true), deadline: nil)
-    guard let table = found() else { throw SQLError(.internalError, "there is no table for advisory locks") }
-    return table
-  }
-
-  /// From cluster version 12 on, a key of each database has a row of its own. Before, all databases had one.
-  private static func lock(
-    _ key: Key, of database: TableID, _ call: AdvisoryCall, _ transaction: any Transaction, _ dataPlane: any DataPlane,
-    deadline: Deadline?
-  ) async throws(SQLError) {
-    let locking = RowLocking(
-      strength: call.isShared ? .share : .update, policy: call.action == .tryLock ? .noWait : .wait)
-    func lock(_ row: Row) async throws(SQLError) -> Bool {
-      let table = try await table(in: dataPlane)
-      transaction.beginStatement()
-      let read = table.read([0], of: .points([try table.documentKey(for: row)]), where: nil)
-      return try await transaction.read(read, locking: locking, deadline: deadline).next() != nil
-    }
-    // The first that asks for a key brings its row, which stays. Another session may bring it too, and lock it at once.
-    func create(_ row: Row) async throws(SQLError) {
-      let table = try await table(in: dataPlane)
-      let insert = TableMutation(
-        table: table.id, schemaVersion: table.version, mutation: .insert(rows: [row], onConflict: .doNothing),
-        returning: nil)
-      let creator = dataPlane.begin(TransactionOptions(lockTimeoutMilliseconds: 10))
-      do throws(SQLError) {
-        _ = try await creator.mutateAlone(insert, deadline: deadline)
-        try await creator.commit(deadline: deadline)
-      } catch {
-        if error.state != .statementCompletionUnknown { await creator.rollback() }
-        guard [.lockNotAvailable, .serializationFailure, .statementCompletionUnknown].contains(error.state) else {
-          throw error
-        }
-      }
-    }
-    let (common, mark): (Row, SavepointMark) = ([.int2(key.space), .int8(key.number)], transaction.mark())
-    // A session may hold the common row since before the upgrade, so every lock passes through it.
-    while true {
-      let isLocked = try await lock(common)
-      guard dataPlane.catalog.clusterVersion < ClusterVersion.advisoryLocksOfDatabases else {
-        if isLocked { try await transaction.rollback(to: mark) }
-        break
-      }
-      if isLocked { return }
-      try await create(common)
-    }
-    // The spaces -1 and 3 lie in the tablets of 1 and 2. Two databases meet only where their keys differ by one huge number.
-    let salt = Int64(database.rawValue &+ 1) &* 0x5851_F42D_4C95_7F2D
-    let own: Row = [.int2(key.space == 1 ? -1 : 3), .int8(key.number ^ salt)]
-    while try await !lock(own) { try await create(own) }
   }
 }
 
