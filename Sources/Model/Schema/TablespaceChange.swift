@@ -59,7 +59,7 @@ package enum TablespaceChange: Sendable {
 }
 
 extension CatalogSnapshot {
-  /// Whether a table or index lies in a tablespace, also one that only an open transaction sees.
+  /// Whether a database, table or index lies in a tablespace, also one that only an open transaction sees.
   fileprivate func isUsed(_ tablespace: TableID) -> Bool {
     tables.values.contains { $0.tablespace == tablespace }
       || pending.values.contains { $0.states.contains { $0.table?.tablespace == tablespace } }

@@ -33,6 +33,7 @@ extension Definer {
     database.locale = try await locale(options, copying: template)
     try requireStorable(database)
     record.database = database
+    record.tablespace = try tablespace(options, copying: template)
     if let template { return try await copy(template, as: record) }
     let prefix = DatabaseName(name: name).prefix
     // The second one says that it is there.
@@ -41,6 +42,19 @@ extension Definer {
         .createObject(TableDescriptor(.schema, schema: "", name: schema)), deadline: executor.deadline)
     }
     _ = try await dataPlane.cluster.change(.createObject(record), deadline: executor.deadline)
+  }
+
+  private func tablespace(_ options: [OptionSyntax], copying template: String?) throws(SQLError) -> TableID {
+    let inherited = template.map { facts.databaseObject($0, in: catalog).tablespace } ?? TablespaceDescriptor.clusterID
+    guard let name = options.first(where: { $0.name == "tablespace" })?.text else { return inherited }
+    let id = try catalog.tablespaceID(named: name)
+    if id == inherited { return id }
+    try rights.require(.create, on: shown(catalog.tablespaceObject(id)))
+    guard template == nil else {
+      throw .unsupported("another tablespace for the copy of a database", hint: "Move its tables with SET TABLESPACE.")
+    }
+    try catalog.requireUpgrade(for: "tablespaces of databases", to: ClusterVersion.databaseTablespaces)
+    return id
   }
 
   private func locale(_ options: [OptionSyntax], copying template: String?) async throws(SQLError) -> DatabaseLocale {
@@ -191,9 +205,8 @@ extension Definer {
     let text = option.text?.lowercased()
     let isKnown =
       switch option.name {
-      case "template", "owner": true
+      case "template", "owner", "tablespace": true
       case "encoding": ["utf8", "utf-8", "unicode", "6", nil].contains(text)
-      case "tablespace": ["pg_default", nil].contains(text)
       // Both make the same database.
       case "strategy": ["wal_log", "file_copy", nil].contains(text)
       default: LocaleBuilder.optionNames.contains(option.name)

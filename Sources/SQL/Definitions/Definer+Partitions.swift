@@ -46,8 +46,8 @@ extension Definer {
       }
       object = TableDescriptor(.partition(partition), schema: schema, name: syntax.relation.name)
     } catch { throw error.located(in: sourceText) }
-    object.tablespace = syntax.tablespace == nil ? (parent ?? table).tablespace : TablespaceDescriptor.clusterID
-    if object.tablespace == TablespaceDescriptor.clusterID {
+    object.tablespace = syntax.tablespace == nil ? (parent ?? table).tablespace : databaseTablespace
+    if object.tablespace == databaseTablespace {
       object.tablespace = try tablespace(named: syntax.tablespace)
     }
     let hasDefault = builder.siblings.contains { $0.partition?.condition == nil }

@@ -2,6 +2,7 @@ import CatalogChanges
 import Keys
 import Operations
 import Schema
+import SessionState
 import Values
 
 extension Definer {
@@ -77,11 +78,13 @@ extension Definer {
     }
   }
 
+  var databaseTablespace: TableID { facts.databaseObject(in: catalog).tablespace }
+
   /// Where a new table or index goes.
   /// - Parameter given: as the statement says; nil for the setting `default_tablespace`.
   package func tablespace(named given: String?) throws(SQLError) -> TableID {
     let name = if let given { given } else { try settings.value("default_tablespace") }
-    return name.isEmpty ? TablespaceDescriptor.clusterID : try catalog.tablespaceID(named: name)
+    return name.isEmpty ? databaseTablespace : try catalog.tablespaceID(named: name)
   }
 }
 

@@ -42,6 +42,7 @@ enum RelationCatalog {
     ]
   ) { input in
     let catalog = input.catalog
+    let databaseTablespace = input.facts.databaseObject(in: catalog).tablespace
     func row(_ oid: UInt32, _ name: String, _ schema: String, _ kind: String, _ columnCount: Int) -> Row {
       [
         .oid(oid), .text(name), .oid(schemaOID(schema, in: catalog)), .text(kind), .int2(Int16(clamping: columnCount)),
@@ -49,15 +50,16 @@ enum RelationCatalog {
       ]
     }
     func rest(
-      method: UInt32 = 0, type: UInt32 = 0, file: UInt32 = 0, tablespace: TableID = TablespaceDescriptor.clusterID,
+      method: UInt32 = 0, type: UInt32 = 0, file: UInt32 = 0, tablespace: TableID? = nil,
       hasIndex: Bool = false, checkCount: Int = 0, isView: Bool = false, hasForeignKeys: Bool = false,
       rowCount: Double = -1, partitionBound: String? = nil, hasPartitions: Bool = false
     ) -> Row {
       // A dump says it in its own way (`DumpedSharding`).
+      let tablespace = tablespace ?? databaseTablespace
       let isListed = catalog.tablespaces[tablespace]?.name != TablespaceDescriptor.referenceName
       return [
         .oid(method), .oid(type), .oid(file),
-        .oid(tablespace != TablespaceDescriptor.clusterID && isListed ? tablespace.rawValue : 0),
+        .oid(tablespace != databaseTablespace && isListed ? tablespace.rawValue : 0),
         .float4(Float(rowCount)),
         .bool(hasIndex),
         .int2(Int16(clamping: checkCount)), .bool(isView), .bool(hasForeignKeys), .bool(partitionBound != nil),

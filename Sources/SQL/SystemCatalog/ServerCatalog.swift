@@ -38,7 +38,7 @@ package enum ServerCatalog {
       return oldestTransactions + [
         .oid(oid), .text(name), record.ownerOID, .int4(6), .text(icuLocale == nil ? "c" : "i"),
         .bool(allowsConnections && database.allowsConnections), .int4(database.connectionLimit),
-        .oid(TablespaceDescriptor.clusterID.rawValue), .text(database.locale.collate),
+        .oid(record.tablespace.rawValue), .text(database.locale.collate),
         .text(database.locale.characters), input.acl(record.access.grants), .bool(database.isTemplate),
         icuLocale.map { .text($0) } ?? .null,
         database.locale.language == nil ? .null : .text(database.locale.collation.version),
@@ -75,8 +75,9 @@ package enum ServerCatalog {
 
   // MARK: - Objects by name
 
-  private static func tablespace(_ id: TableID, in catalog: CatalogSnapshot) -> Datum {
-    id == TablespaceDescriptor.clusterID ? .null : catalog.tablespaces[id].map { .text($0.name) } ?? .null
+  private static func tablespace(_ id: TableID, in catalog: CatalogSnapshot, _ facts: SessionFacts) -> Datum {
+    if id == facts.databaseObject(in: catalog).tablespace { return .null }
+    return .text(catalog.tablespaces[id]?.name ?? TablespaceDescriptor.clusterName)
   }
 
   package static let tables = VirtualTable(
@@ -88,7 +89,7 @@ package enum ServerCatalog {
     input.presentedTables.filter { !$0.isMaterializedView }.map { table in
       [
         .text(table.schema), .text(table.name), input.ownerName(of: table),
-        tablespace(table.tablespace, in: input.catalog), .bool(table.hasUserKey || !table.indexes.isEmpty),
+        tablespace(table.tablespace, in: input.catalog, input.facts), .bool(table.hasUserKey || !table.indexes.isEmpty),
         .bool(false), .bool(input.catalog.hasTriggers(table)), .bool(table.traits.hasRowSecurity),
       ]
     }
@@ -116,7 +117,7 @@ package enum ServerCatalog {
       guard case .materializedView(_, let isPopulated) = object.kind else { return nil }
       return [
         .text(object.schema), .text(object.name), input.ownerName(of: object),
-        tablespace(object.tablespace, in: input.catalog), .bool(!object.indexes.isEmpty), .bool(isPopulated),
+        tablespace(object.tablespace, in: input.catalog, input.facts), .bool(!object.indexes.isEmpty), .bool(isPopulated),
         .text(names.storedSQL(of: object)),
       ]
     }
@@ -130,7 +131,7 @@ package enum ServerCatalog {
     return input.listedIndexes.map { listed in
       [
         .text(listed.table.schema), .text(listed.table.name), .text(listed.name),
-        tablespace(listed.tablespace, in: input.catalog), .text(names.naming(listed.definition())),
+        tablespace(listed.tablespace, in: input.catalog, input.facts), .text(names.naming(listed.definition())),
       ]
     }
   }

@@ -226,7 +226,7 @@ extension Definer {
 
   /// - Parameter name: nil for `default_tablespace`.
   private func requireTablespace(_ name: String?) throws(SQLError) {
-    guard let id = try? tablespace(named: name), id != TablespaceDescriptor.clusterID else { return }
+    guard let id = try? tablespace(named: name), id != databaseTablespace else { return }
     try rights.require(.create, on: shown(catalog.tablespaceObject(id)))
   }
 
