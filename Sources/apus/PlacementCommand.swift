@@ -72,12 +72,30 @@ struct PlacementCommand: ParsableCommand {
   }
 
   struct Explain: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Say why a table's replicas are where they are.")
-    @Argument(help: "The table or index, with its schema if that is not public.") var table: String
+    static let configuration = CommandConfiguration(
+      abstract: "Say why a table's replicas are where they are, or what stops without a region.")
+    @Argument(help: "The table or index, with its schema if that is not public.") var table: String?
+    @Option(name: .long, help: ArgumentHelp("List what stops without this cloud, region or zone. May be repeated.", valueName: "place"))
+    var without: [String] = []
     @OptionGroup var server: NodePages
+
+    func validate() throws {
+      if (table == nil) == without.isEmpty { throw ValidationError("Name either a table, or a place with --without.") }
+    }
+
+    private func outage(in status: StatusDocument) throws -> Outage {
+      var lost = Set(status.nodes.filter { !$0.live }.map(\.id))
+      do throws(ConfigurationError) {
+        for place in without { lost.formUnion(try status.nodes(at: place)) }
+      } catch {
+        throw CleanExit.failure("error: \(error)\nhint: apus node list shows where nodes are")
+      }
+      return Outage(of: lost, in: status)
+    }
 
     func run() async throws {
       let status = try await server.status()
+      guard let table else { return print(PlacementText(status).text(of: try outage(in: status)), terminator: "") }
       guard let explanation = PlacementExplanation(of: table, in: status) else {
         throw CleanExit.failure(
           "error: there is no table \(table)\nhint: names are as the catalog has them, without quotes")

@@ -73,6 +73,20 @@ struct PlacementText {
         })
   }
 
+  func text(of outage: Outage) -> String {
+    let start = "Without \(outage.losses.joined(separator: ", "))"
+    if outage.stopsCatalog {
+      return """
+        \(start), the catalog has no majority: all tables and sequences stop, wherever they lie.
+        With nodes in three zones, regions or clouds, the catalog survives the loss of any one.
+
+        """
+    }
+    if outage.effects.isEmpty { return "\(start), all tables and sequences serve.\n" }
+    return "\(start), the catalog, all sequences and all tables but these serve:\n\n"
+      + StatusText.table(["table", "what stops", "through"], outage.effects.map { [$0.table, $0.extent.rawValue, $0.reason] })
+  }
+
   func text(of audit: PlacementAudit) -> String {
     var text = "\(audit.goodCount) replicas are where their rules allow them\n"
     text +=

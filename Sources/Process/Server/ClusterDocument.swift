@@ -181,21 +181,23 @@ extension ClusterDocument {
   private static func alarms(
     _ status: StatusDocument, _ tablespaces: [Tablespace], _ moves: [Move], obstacles: [String: String]
   ) -> [Alarm] {
-    var alarms: [Alarm] = []
-    if let problem = status.problem {
+    // The alarm of an outage stands for all that follows from it.
+    let outage = Outage(of: Set(status.nodes.filter { !$0.live }.map(\.id)), in: status)
+    var alarms = outage.isSevere ? [outage.alarm] : []
+    if let problem = status.problem, !outage.stopsCatalog {
       alarms.append(Alarm(level: .critical, text: "node \(status.node) cannot serve: \(problem)"))
     }
     alarms += (status.alarms ?? []).map { Alarm(level: .warning, text: "node \(status.node): \($0)") }
     for node in status.nodes where node.id != status.node {
       alarms += (node.alarms ?? []).map { Alarm(level: .warning, text: "node \(node.id): \($0)") }
     }
-    let headless = status.tablets.filter { $0.leader == nil }.map(\.id)
+    let headless = status.tablets.filter { $0.leader == nil && !outage.tablets.contains($0.id) }.map(\.id)
     if !headless.isEmpty {
       let names = headless.prefix(10).map { "\($0)" }.joined(separator: ", ") + (headless.count > 10 ? ", …" : "")
       alarms.append(
         Alarm(level: .critical, text: "tablets without a leader, which serve nothing: \(names)"))
     }
-    for node in status.nodes where !node.live {
+    for node in status.nodes where !node.live && !outage.isSevere {
       alarms.append(Alarm(level: .warning, text: "node \(node.id) does not answer"))
     }
     for node in status.nodes {
@@ -210,7 +212,7 @@ extension ClusterDocument {
       alarms.append(
         Alarm(level: .warning, text: "node \(node.id) has lost data of \(node.damaged) replicas, which are rebuilt"))
     }
-    for tablespace in tablespaces where tablespace.survives.isEmpty && !tablespace.survivesWhenWhole.isEmpty {
+    for tablespace in tablespaces where !outage.isSevere && tablespace.survives.isEmpty && !tablespace.survivesWhenWhole.isEmpty {
       alarms.append(
         Alarm(level: .warning, text: "the data of tablespace \(tablespace.name) survives no further loss of a node"))
     }

@@ -62,6 +62,19 @@ package struct StatusDocument: Codable, Sendable {
     package var tabletsToLeave: [UInt64]
     /// Nil where other tables are in the same tablet.
     package var bytes: UInt64?
+    /// Set where its rows or entries are those of partitions.
+    package var isPartitioned: Bool?
+    /// The table that a partition belongs to.
+    package var partitionOf: UInt32?
+    package var links: [Link]?
+  }
+
+  /// As `ForeignKeyLink`.
+  package struct Link: Codable, Sendable {
+    package var foreignKey: String
+    package var relation: UInt32
+    package var isToReferenced: Bool
+    package var hasAction: Bool
   }
 
   package struct Replica: Codable, Sendable {
@@ -170,11 +183,16 @@ package struct StatusDocument: Codable, Sendable {
     tables = catalog.tables.values.filter { $0.isStored || $0.partition != nil }.sorted { $0.id < $1.id }.map { table in
       let tablets = catalog.tablets(of: table)
       let isShared = tablets.contains { $0.table == nil }
+      let isPartitioned = catalog.isPartitioned(table) || table.partition?.partitioning != nil
+      let links = (isPartitioned || table.isIndex ? [] : ForeignKeyLink.all(of: table, in: catalog)).map {
+        Link(foreignKey: $0.key.name, relation: $0.other.id.rawValue, isToReferenced: $0.isToReferenced, hasAction: $0.hasAction)
+      }
       return Table(
         id: table.id.rawValue, schema: table.schema, name: table.name, indexOf: table.indexedTable?.rawValue,
         tablespace: name(of: table.tablespace), tablets: tablets.count, tabletIDs: tablets.map(\.id.rawValue),
         tabletsToLeave: Set(catalog.sharedTablets(toBeLeftBy: table).map(\.id.rawValue)).sorted(),
-        bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) })
+        bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) },
+        isPartitioned: isPartitioned ? true : nil, partitionOf: table.partition?.table.rawValue, links: links.isEmpty ? nil : links)
     }
     droppedTablets = catalog.droppedTabletsToKeep().map(\.rawValue).sorted()
     formerRows = catalog.retired.values.compactMap { retired in
