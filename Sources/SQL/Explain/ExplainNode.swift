@@ -24,6 +24,8 @@ package struct ExplainNode {
   var children: [ExplainNode] = []
   /// How often the gateway is expected to wait for another region, for this node alone.
   var remoteReads = 0
+  /// Those that this node alone may read.
+  var tablets: Set<TabletID> = []
   /// What it is to the node above, where that has it in an expression: `SubPlan`, `SubPlan 1`.
   var subplan: (relationship: String, name: String)?
 
@@ -62,6 +64,7 @@ package struct ExplainNode {
   }
 
   var rows: Int { estimate.rows == 0 ? 0 : Int(min(max(1, estimate.rows.rounded()), 1e15)) }
+  var allTablets: Set<TabletID> { children.reduce(tablets) { $0.union($1.allTablets) } }
   var allRemoteReads: Int { children.reduce(remoteReads) { $0 + $1.allRemoteReads } }
 
   /// Whether PostgreSQL shows a condition on such a node's rows as one of its lines.

@@ -10,7 +10,7 @@ struct PartitionsRead {
   private let table: TableDescriptor
   private let catalog: CatalogSnapshot
   /// Nil for a table without partitions, and where its keys do not list them.
-  private var partitions: [TableDescriptor]?
+  private(set) var partitions: [TableDescriptor]?
   /// Whether it reads all of their rows.
   private(set) var isWhole = false
 
@@ -30,7 +30,7 @@ struct PartitionsRead {
         if case .int2(let number) = value { numbers.insert(number) }
       }
     }
-    partitions = catalog.partitions(of: table).filter { $0.partition.map { numbers.contains($0.number) } ?? false }
+    partitions = catalog.partitions(of: table, numbered: numbers)
     isWhole = keys.isWhole(of: table)
   }
 

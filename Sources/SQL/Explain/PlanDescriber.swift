@@ -37,6 +37,9 @@ package struct PlanDescriber {
     var root = trees.describe(plan.body)
     root.children += plan.changes.flatMap(trees.definition)
     let regions = Regions(executor: executor)
+    if regions.areSeveral, case let names = regions.names(askedBy: plan, reading: root.allTablets, scans), !names.isEmpty {
+      root.details.append(.init(name: "Regions", value: .list(names)))
+    }
     let relations = Set(
       plan.body.queries.flatMap { $0.tree?.root.nodes ?? [] }.compactMap(\.scan).flatMap { scan in
         scan.access.searches.map(\.relation.id) + [scan.access.relation.id]
@@ -63,25 +66,5 @@ package struct PlanDescriber {
     }
     if regions.areSeveral { root.details.append(.init(name: "Cross-Region Round Trips", value: .number(roundTrips))) }
     return root
-  }
-}
-
-/// Tells what lies in another region than the gateway. A tablet's leader is expected at its preferred replica.
-struct Regions {
-  let executor: Executor
-
-  var areSeveral: Bool { executor.catalog.nodes.keys.contains(where: isRemote) }
-
-  func isRemote(_ selection: KeySelection) -> Bool {
-    let map = executor.catalog.map
-    return selection.asRanges.contains { map.parts(of: $0).contains { isRemote($0.tablet) } }
-  }
-
-  func isRemote(_ tablet: TabletID) -> Bool { executor.catalog.tablets[tablet]?.members.first.map(isRemote) ?? false }
-
-  private func isRemote(_ node: NodeID) -> Bool {
-    let nodes = executor.catalog.nodes
-    guard let own = nodes[ProcessID.node(of: executor.facts.processID)], let other = nodes[node] else { return false }
-    return own.region != other.region || own.cloud != other.cloud
   }
 }

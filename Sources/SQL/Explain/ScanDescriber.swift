@@ -35,6 +35,7 @@ struct ScanDescriber {
     if let search {
       let deparser = deparser(search.table.columns.map(\.name))
       var node = indexScan("Index Scan", using: search.index.name, on: search.table, of: search.table)
+      addRead(of: PartitionsRead(of: search.table, by: search.keys, self).partitions ?? [search.table], to: &node)
       node.add("Order By", deparser.text(search.distance))
       node.addFilter("Storage Filter", filter, besides: [], deparser)
       return node
@@ -100,9 +101,8 @@ struct ScanDescriber {
       let deparser = self.deparser(path.table.columns.map(\.name))
       node.addFilter("Storage Filter", filter, besides: conditions, deparser)
     }
-    addReach(of: path.keys, path.relation, to: &node)
-    // The rows lie where their entries do.
-    if !isIndexOnly { node.remoteReads *= 2 }
+    addReach(of: path.keys, path.relation, in: read, to: &node)
+    if !isIndexOnly { addRead(of: read.partitions ?? [path.table], to: &node) }
     return node
   }
 
@@ -127,16 +127,21 @@ struct ScanDescriber {
   private func tabletCount(of table: TableDescriptor) -> Int { executor.dataPlane.catalog.parts(of: table).count }
 
   /// How many of the table's tablets are asked; in a subquery that may depend on the row around it.
-  private func addReach(of keys: KeyPlan, _ table: TableDescriptor, to node: inout ExplainNode) {
-    let regions = Regions(executor: executor)
-    guard !isVarying(keys) else {
-      node.remoteReads += regions.isRemote(table.allKeys) ? 1 : 0
-      return
-    }
+  private func addReach(of keys: KeyPlan, _ table: TableDescriptor, in read: PartitionsRead, to node: inout ExplainNode) {
+    guard !isVarying(keys) else { return addRead(of: read.partitions ?? [table], to: &node) }
     let selection = selection(of: keys, table)
     let reached = selection.map { executor.dataPlane.tabletCount(of: $0, in: table) } ?? 0
-    if let selection { node.remoteReads += regions.isRemote(selection) ? 1 : 0 }
+    addRead(from: (selection?.asRanges ?? []).flatMap { executor.catalog.tablets(in: $0) }.map(\.id), to: &node)
     node.details.append(.init(name: "Tablets", value: .text("\(reached) of \(tabletCount(of: table))")))
+  }
+
+  private func addRead(of relations: [TableDescriptor], to node: inout ExplainNode) {
+    addRead(from: relations.flatMap(Regions(executor: executor).tablets), to: &node)
+  }
+
+  private func addRead(from tablets: [TabletID], to node: inout ExplainNode) {
+    node.tablets.formUnion(tablets)
+    if tablets.contains(where: Regions(executor: executor).isRemote) { node.remoteReads += 1 }
   }
 
   /// A read of a table's rows, with all that its tablets do.
@@ -159,7 +164,7 @@ struct ScanDescriber {
     }
     node.details += read.details(conditions: conditions) { $0.shown }
     node.addFilter("Storage Filter", filter, besides: conditions, deparser)
-    addReach(of: keys, table, to: &node)
+    addReach(of: keys, table, in: read, to: &node)
     return node
   }
 
