@@ -13,6 +13,7 @@ extension CatalogService {
     guard case .done(let members) = await host.membership(MembershipRequest(tablet: .catalog, change: change)) else {
       return nil
     }
+    voters = members.voters.sorted().map(ReplicaDescriptor.node)
     return members
   }
 

@@ -41,7 +41,7 @@ package actor CatalogService {
   private let clock: any Clock
   private let blocking: any BlockingWorkers
   /// The catalog's, as of the last call of `membership`.
-  private var voters: [NodeID] = []
+  var voters: [NodeID] = []
   private var leases = CatalogLeases()
   private var unfinished = UnfinishedRelations()
   let ids: RequestIDSource

@@ -21,6 +21,7 @@ struct AdvisoryLockTests {
       return session
     }
     #expect(try !Self.isFree(on: other, cluster))
+    #expect(try OpenSession(on: other, of: cluster).run("SELECT count(*) FROM sys.advisory_locks") == "0")
     cluster.crash(leader)
     #expect(try !Self.isFree(on: other, cluster), "SEED=\(seed)")
     // Longer than a silent transaction is left alone.
@@ -81,15 +82,15 @@ struct AdvisoryLockTests {
     #expect(tabletCount == 2)
   }
 
-  @Test("belong to a database, and one from before cluster version 12 holds in all until it is released")
-  func databases() throws {
+  @Test("belong to a database, and one from before cluster version 12 holds in all until it is released", arguments: [12, 13])
+  func databases(version: UInt32) throws {
     let cluster = SimulatedCluster(seed: 4)
     for node in cluster.members { cluster.versions[node] = 10...11 }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
     for node in cluster.members {
       cluster.crash(node)
-      cluster.versions[node] = 10...12
+      cluster.versions[node] = 10...version
       try cluster.start(node)
     }
     cluster.advance(seconds: 5)
@@ -100,7 +101,7 @@ struct AdvisoryLockTests {
     )
     let attempt = "SELECT pg_try_advisory_lock(7)::int::int8"
     #expect(try first.run(attempt) == "1" && second.run(attempt) == "0")
-    _ = try cluster.run(on: 1) { try await $0.run("SELECT apus_finalize_upgrade(12)", timeout: "30s") }
+    _ = try cluster.run(on: 1) { try await $0.run("SELECT apus_finalize_upgrade(\(version))", timeout: "30s") }
     #expect(try second.run(attempt) == "0")
     #expect(try first.run("SELECT pg_advisory_unlock(7)::int::int8") == "1")
     #expect(try [first, second, third].map { try $0.run(attempt) } == ["1", "1", "0"])

@@ -18,6 +18,10 @@ struct RegionalReadTests {
     ("SELECT count(*) FROM orders", "40"),
     ("SELECT v FROM parted WHERE region = 'eu' AND email = 'u7'", "7"),
     ("SELECT p.v FROM users u JOIN parted p ON p.id = u.id WHERE p.region = 'eu' AND u.email = 'u7'", "7"),
+    ("SELECT (SELECT count(*) FROM notes n WHERE n.owner = p.id AND n.region = p.region) FROM parted p WHERE region = 'eu' AND id = 7", "1"),
+    ("SELECT q.v FROM parted p LEFT JOIN notes n ON n.owner = p.id AND n.region = p.region "
+      + "LEFT JOIN parted q ON q.id = n.id AND q.region = n.region WHERE p.region = 'eu' AND p.id = 7", "7"),
+    ("BEGIN; DELETE FROM parted WHERE region = 'eu' AND id = 7; SELECT count(*) FROM notes WHERE region = 'eu'; ROLLBACK", "19"),
     ("UPDATE orders SET n = n WHERE owner = (SELECT id FROM users WHERE email = 'u7') RETURNING n", "7 7"),
   ]
 
@@ -33,7 +37,7 @@ struct RegionalReadTests {
     }
   }
 
-  @Test("read the one of two equal indexes that lies in the gateway's region")
+  @Test("read the one of two equal indexes that lies in the gateway's region, and EXPLAIN names their regions")
   func nearestIndex() throws {
     let cluster = try begin(seed: 1)
     let definer = try OpenSession(on: 1, of: cluster)
@@ -45,18 +49,28 @@ struct RegionalReadTests {
     ] { try definer.run(sql) }
     cluster.advance(seconds: 2)
     for (node, index) in [(2, "codes_eu"), (5, "codes_us")] {
-      let lines = try cluster.run(on: node) { core in
-        // A session knows its node by its process id.
-        let session = try await SQLSessionFactory(
-          dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler
-        ).makeSession(
-          user: "client", database: "apus", settings: [], processID: Int32(node) << ProcessID.connectionBits,
-          loop: core.runtime.loops[0])
-        return try await session.run("EXPLAIN SELECT v FROM codes WHERE code = 7")
-      }
-      let plan = lines.joined().map { TextFormat.text($0, as: .text) }.joined(separator: "\n")
+      let plan = try explain("SELECT v FROM codes WHERE code = 7", on: node, of: cluster)
       #expect(plan.contains("using \(index) "), "\(plan)")
     }
+    for (sql, regions) in Self.queries.filter({ !$0.sql.hasPrefix("BEGIN") }).map({ ($0.sql, "eu") }) + [
+      ("SELECT * FROM parted", "eu us"), ("INSERT INTO parted VALUES ('us', 1)", "us"),
+      ("INSERT INTO notes VALUES ('eu', 1, 1)", "eu"), ("DELETE FROM parted WHERE region = 'us'", "us"),
+      ("UPDATE notes SET region = 'us' WHERE region = 'eu'", "eu us"), ("INSERT INTO codes VALUES (0)", "eu us"),
+    ] {
+      let line = try explain(sql, on: 2, of: cluster).split(separator: "\n").first { $0.contains("Regions:") }
+      #expect(["eu", "us"].filter { line?.contains(".\($0)") == true }.joined(separator: " ") == regions, "\(sql)")
+    }
+  }
+
+  private func explain(_ sql: String, on node: Int, of cluster: SimulatedCluster) throws -> String {
+    let lines = try cluster.run(on: node) { core in
+      // A session knows its node by its process id.
+      let session = try await SQLSessionFactory(dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler).makeSession(
+        user: "client", database: "apus", settings: [], processID: Int32(node) << ProcessID.connectionBits,
+        loop: core.runtime.loops[0])
+      return try await session.run("EXPLAIN \(sql)")
+    }
+    return lines.joined().map { TextFormat.text($0, as: .text) }.joined(separator: "\n")
   }
 
   @Test("see an acknowledged commit that another region has decided", arguments: 1...2)
@@ -127,6 +141,10 @@ struct RegionalReadTests {
       "INSERT INTO remote VALUES (1, 0)", "INSERT INTO users SELECT g, 'u' || g, g FROM generate_series(1, 20) g",
       "INSERT INTO orders SELECT g, g % 20, g % 20 FROM generate_series(1, 40) g",
       "INSERT INTO parted SELECT r, id, email, v FROM users, unnest(ARRAY['eu', 'us']) r",
+      "CREATE TABLE notes (region text, id int, owner int, PRIMARY KEY (id, region), "
+        + "FOREIGN KEY (owner, region) REFERENCES parted ON DELETE CASCADE) PARTITION BY LIST (region)",
+      "CREATE TABLE notes_eu PARTITION OF notes FOR VALUES IN ('eu') TABLESPACE eu",
+      "CREATE TABLE notes_us PARTITION OF notes DEFAULT TABLESPACE us", "INSERT INTO notes SELECT region, id, id FROM parted",
     ] { try session.run(sql) }
     let delay = Self.oneWayNanoseconds...Self.oneWayNanoseconds
     for near in Self.home {

@@ -47,7 +47,7 @@ extension TabletHost {
       // The successor of a merge still gets old versions until it has its keys.
       guard let replica = replicas[id], !replica.isResting, let leader = replica.leader,
         replica.obstacle(Void.self) == nil, let time = leader.unwrittenTime(wanted: nil),
-        catalog.tablets[id]?.bounds.isEmpty == false
+        let tablet = catalog.tablets[id], tablet.lower != tablet.upper
       else { continue }
       let closed = Served(time: time, applied: replica.raft.appliedIndex)
       replica.servedLast = max(replica.servedLast, closed)
@@ -64,7 +64,7 @@ extension TabletHost {
     let readers = replicas.values.filter { replica in
       guard !replica.closedTimes.isAsking, let leader = replica.leaderNode, let tablet = catalog.tablets[replica.id]
       else { return false }
-      return !tablet.bounds.isEmpty && catalog.nodes[leader]?.place.wholeRegion != region
+      return tablet.lower != tablet.upper && catalog.nodes[leader]?.place.wholeRegion != region
         && tablet.replicas.contains { $0.node == environment.node && $0.isReader }
     }
     let oldest = readers.sorted { ($0.closedTimes.newest.time, $0.id) < ($1.closedTimes.newest.time, $1.id) }

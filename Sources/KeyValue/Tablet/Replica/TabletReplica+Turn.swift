@@ -14,10 +14,12 @@ package struct TurnOutput {
     package var senderRests: Bool
     /// From a leader: all members have the log up to here.
     package var commonIndex: LogIndex?
+    /// From a leader: its followers may serve reads up to this time.
+    package var closed: Served?
 
     package init(
       tablet: TabletID, from: ReplicaID, to: ReplicaID, message: Message, senderRests: Bool,
-      commonIndex: LogIndex? = nil
+      commonIndex: LogIndex? = nil, closed: Served? = nil
     ) {
       self.tablet = tablet
       self.from = from
@@ -25,6 +27,7 @@ package struct TurnOutput {
       self.message = message
       self.senderRests = senderRests
       self.commonIndex = commonIndex
+      self.closed = closed
     }
   }
   package struct Persisted: Sendable {
