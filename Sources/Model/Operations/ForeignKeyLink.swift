@@ -1,4 +1,5 @@
 import Keys
+import Schema
 import Values
 
 /// A relation that the writes of a table or partition have to ask, for a foreign key.
