@@ -75,7 +75,9 @@ struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Say why a table's replicas are where they are, or what stops without a region.")
     @Argument(help: "The table or index, with its schema if that is not public.") var table: String?
-    @Option(name: .long, help: ArgumentHelp("List what stops without this cloud, region or zone. May be repeated.", valueName: "place"))
+    @Option(
+      name: .long,
+      help: ArgumentHelp("List what stops without this cloud, region or zone. May be repeated.", valueName: "place"))
     var without: [String] = []
     @OptionGroup var server: NodePages
 

@@ -54,7 +54,8 @@ extension Gateway {
     return SQLError(
       .cannotConnectNow,
       end == 0
-        ? "this node has not heard from the catalog yet" : "this node has not heard from the catalog for \(silence) s\(cause)",
+        ? "this node has not heard from the catalog yet"
+        : "this node has not heard from the catalog for \(silence) s\(cause)",
       detail: "Tables may have been created, changed or dropped meanwhile. Nothing was changed.",
       hint: "Ask another node. A majority of the catalog's replicas must be alive and in reach; see the view sys.nodes."
     )

@@ -212,7 +212,8 @@ extension ClusterDocument {
       alarms.append(
         Alarm(level: .warning, text: "node \(node.id) has lost data of \(node.damaged) replicas, which are rebuilt"))
     }
-    for tablespace in tablespaces where !outage.isSevere && tablespace.survives.isEmpty && !tablespace.survivesWhenWhole.isEmpty {
+    for tablespace in tablespaces
+    where !outage.isSevere && tablespace.survives.isEmpty && !tablespace.survivesWhenWhole.isEmpty {
       alarms.append(
         Alarm(level: .warning, text: "the data of tablespace \(tablespace.name) survives no further loss of a node"))
     }

@@ -185,14 +185,17 @@ package struct StatusDocument: Codable, Sendable {
       let isShared = tablets.contains { $0.table == nil }
       let isPartitioned = catalog.isPartitioned(table) || table.partition?.partitioning != nil
       let links = (isPartitioned || table.isIndex ? [] : ForeignKeyLink.all(of: table, in: catalog)).map {
-        Link(foreignKey: $0.key.name, relation: $0.other.id.rawValue, isToReferenced: $0.isToReferenced, hasAction: $0.hasAction)
+        Link(
+          foreignKey: $0.key.name, relation: $0.other.id.rawValue, isToReferenced: $0.isToReferenced,
+          hasAction: $0.hasAction)
       }
       return Table(
         id: table.id.rawValue, schema: table.schema, name: table.name, indexOf: table.indexedTable?.rawValue,
         tablespace: name(of: table.tablespace), tablets: tablets.count, tabletIDs: tablets.map(\.id.rawValue),
         tabletsToLeave: Set(catalog.sharedTablets(toBeLeftBy: table).map(\.id.rawValue)).sorted(),
         bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) },
-        isPartitioned: isPartitioned ? true : nil, partitionOf: table.partition?.table.rawValue, links: links.isEmpty ? nil : links)
+        isPartitioned: isPartitioned ? true : nil, partitionOf: table.partition?.table.rawValue,
+        links: links.isEmpty ? nil : links)
     }
     droppedTablets = catalog.droppedTabletsToKeep().map(\.rawValue).sorted()
     formerRows = catalog.retired.values.compactMap { retired in

@@ -37,7 +37,9 @@ package struct PlanDescriber {
     var root = trees.describe(plan.body)
     root.children += plan.changes.flatMap(trees.definition)
     let regions = Regions(executor: executor)
-    if regions.areSeveral, case let names = regions.names(askedBy: plan, reading: root.allTablets, scans), !names.isEmpty {
+    if regions.areSeveral, case let names = regions.names(askedBy: plan, reading: root.allTablets, scans),
+      !names.isEmpty
+    {
       root.details.append(.init(name: "Regions", value: .list(names)))
     }
     let relations = Set(

@@ -122,7 +122,8 @@ struct Regions {
     var numbers: Set<Int16> = []
     for row in rows {
       let known = positions.compactMap { position -> (position: Int, value: Datum)? in
-        guard case .value(let value) = row[position], !value.isVolatile, !value.hasPlaceholder(), !scans.isVarying(value)
+        guard case .value(let value) = row[position], !value.isVolatile, !value.hasPlaceholder(),
+          !scans.isVarying(value)
         else { return nil }
         return (try? value.evaluate(row: [], executor.evaluation)).map { (position, $0) }
       }

@@ -127,7 +127,8 @@ struct ScanDescriber {
   private func tabletCount(of table: TableDescriptor) -> Int { executor.dataPlane.catalog.parts(of: table).count }
 
   /// How many of the table's tablets are asked; in a subquery that may depend on the row around it.
-  private func addReach(of keys: KeyPlan, _ table: TableDescriptor, in read: PartitionsRead, to node: inout ExplainNode) {
+  private func addReach(of keys: KeyPlan, _ table: TableDescriptor, in read: PartitionsRead, to node: inout ExplainNode)
+  {
     guard !isVarying(keys) else { return addRead(of: read.partitions ?? [table], to: &node) }
     let selection = selection(of: keys, table)
     let reached = selection.map { executor.dataPlane.tabletCount(of: $0, in: table) } ?? 0

@@ -117,7 +117,8 @@ package enum ServerCatalog {
       guard case .materializedView(_, let isPopulated) = object.kind else { return nil }
       return [
         .text(object.schema), .text(object.name), input.ownerName(of: object),
-        tablespace(object.tablespace, in: input.catalog, input.facts), .bool(!object.indexes.isEmpty), .bool(isPopulated),
+        tablespace(object.tablespace, in: input.catalog, input.facts), .bool(!object.indexes.isEmpty),
+        .bool(isPopulated),
         .text(names.storedSQL(of: object)),
       ]
     }

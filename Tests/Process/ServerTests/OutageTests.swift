@@ -10,7 +10,9 @@ struct OutageTests {
     var status = try SampleStatus.document(
       SampleStatus.euAndUS,
       tablespaces: [("eu", ["survive": "zone", "regions": "eu"]), ("us", ["survive": "zone", "regions": "us"])],
-      tables: [("kinds", "us", us), ("birds", "eu", eu), ("rings", "eu", eu), ("by_code", "us", us), ("sites", "eu", eu)],
+      tables: [
+        ("kinds", "us", us), ("birds", "eu", eu), ("rings", "eu", eu), ("by_code", "us", us), ("sites", "eu", eu),
+      ],
       silent: silent)
     let ids = status.tables.map(\.id)
     func link(to place: Int, isToReferenced: Bool = false, hasAction: Bool = false) throws -> StatusDocument.Link {
@@ -31,7 +33,10 @@ struct OutageTests {
     let status = try status()
     let outage = Outage(of: try status.nodes(at: "us"), in: status)
     #expect(outage.losses == ["region aws.us"] && !outage.stopsCatalog)
-    #expect(outage.effects.map { "\($0.table) \($0.extent)" } == ["public.birds removals", "public.birds references", "public.kinds all", "public.rings writes"])
+    #expect(
+      outage.effects.map { "\($0.table) \($0.extent)" } == [
+        "public.birds removals", "public.birds references", "public.kinds all", "public.rings writes",
+      ])
     #expect(Outage(of: try status.nodes(at: "aws.eu"), in: status).stopsCatalog)
     #expect(Outage(of: try status.nodes(at: "us.a"), in: status).effects.isEmpty)
     for name in ["a", "mars", ""] { #expect(throws: ConfigurationError.self) { try status.nodes(at: name) } }

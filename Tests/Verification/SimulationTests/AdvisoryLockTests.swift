@@ -82,7 +82,9 @@ struct AdvisoryLockTests {
     #expect(tabletCount == 2)
   }
 
-  @Test("belong to a database, and one from before cluster version 12 holds in all until it is released", arguments: [12, 13])
+  @Test(
+    "belong to a database, and one from before cluster version 12 holds in all until it is released",
+    arguments: [12, 13])
   func databases(version: UInt32) throws {
     let cluster = SimulatedCluster(seed: 4)
     for node in cluster.members { cluster.versions[node] = 10...11 }

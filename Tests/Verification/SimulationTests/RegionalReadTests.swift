@@ -18,10 +18,18 @@ struct RegionalReadTests {
     ("SELECT count(*) FROM orders", "40"),
     ("SELECT v FROM parted WHERE region = 'eu' AND email = 'u7'", "7"),
     ("SELECT p.v FROM users u JOIN parted p ON p.id = u.id WHERE p.region = 'eu' AND u.email = 'u7'", "7"),
-    ("SELECT (SELECT count(*) FROM notes n WHERE n.owner = p.id AND n.region = p.region) FROM parted p WHERE region = 'eu' AND id = 7", "1"),
-    ("SELECT q.v FROM parted p LEFT JOIN notes n ON n.owner = p.id AND n.region = p.region "
-      + "LEFT JOIN parted q ON q.id = n.id AND q.region = n.region WHERE p.region = 'eu' AND p.id = 7", "7"),
-    ("BEGIN; DELETE FROM parted WHERE region = 'eu' AND id = 7; SELECT count(*) FROM notes WHERE region = 'eu'; ROLLBACK", "19"),
+    (
+      "SELECT (SELECT count(*) FROM notes n WHERE n.owner = p.id AND n.region = p.region) FROM parted p WHERE region = 'eu' AND id = 7",
+      "1"
+    ),
+    (
+      "SELECT q.v FROM parted p LEFT JOIN notes n ON n.owner = p.id AND n.region = p.region "
+        + "LEFT JOIN parted q ON q.id = n.id AND q.region = n.region WHERE p.region = 'eu' AND p.id = 7", "7"
+    ),
+    (
+      "BEGIN; DELETE FROM parted WHERE region = 'eu' AND id = 7; SELECT count(*) FROM notes WHERE region = 'eu'; ROLLBACK",
+      "19"
+    ),
     ("UPDATE orders SET n = n WHERE owner = (SELECT id FROM users WHERE email = 'u7') RETURNING n", "7 7"),
   ]
 
@@ -65,7 +73,9 @@ struct RegionalReadTests {
   private func explain(_ sql: String, on node: Int, of cluster: SimulatedCluster) throws -> String {
     let lines = try cluster.run(on: node) { core in
       // A session knows its node by its process id.
-      let session = try await SQLSessionFactory(dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler).makeSession(
+      let session = try await SQLSessionFactory(
+        dataPlane: core.gateway, runtime: core.runtime, scheduler: core.scheduler
+      ).makeSession(
         user: "client", database: "apus", settings: [], processID: Int32(node) << ProcessID.connectionBits,
         loop: core.runtime.loops[0])
       return try await session.run("EXPLAIN \(sql)")
@@ -144,7 +154,8 @@ struct RegionalReadTests {
       "CREATE TABLE notes (region text, id int, owner int, PRIMARY KEY (id, region), "
         + "FOREIGN KEY (owner, region) REFERENCES parted ON DELETE CASCADE) PARTITION BY LIST (region)",
       "CREATE TABLE notes_eu PARTITION OF notes FOR VALUES IN ('eu') TABLESPACE eu",
-      "CREATE TABLE notes_us PARTITION OF notes DEFAULT TABLESPACE us", "INSERT INTO notes SELECT region, id, id FROM parted",
+      "CREATE TABLE notes_us PARTITION OF notes DEFAULT TABLESPACE us",
+      "INSERT INTO notes SELECT region, id, id FROM parted",
     ] { try session.run(sql) }
     let delay = Self.oneWayNanoseconds...Self.oneWayNanoseconds
     for near in Self.home {

@@ -129,7 +129,9 @@ extension TabletHost {
           return store(for: request)
         }
       } else if replica.leads {
-        if case .done(let closed) = await closedTime(of: replica.id) { replica.closedTimes.heard(closed, applied: replica.raft.appliedIndex) }
+        if case .done(let closed) = await closedTime(of: replica.id) {
+          replica.closedTimes.heard(closed, applied: replica.raft.appliedIndex)
+        }
       } else if !replica.closedTimes.isAsking {
         askClosedTime(for: replica)
       }

@@ -36,7 +36,8 @@ extension TabletHost {
     -> TabletAnswer<MutateAnswer>
   {
     let prepare = TransactionStep.prepare(anchor: .ofGateway, lastKept: context.statement)
-    let answer = await step(TransactionRequest(tablet: tablet, transaction: context.id, epoch: locked.epoch, step: prepare))
+    let answer = await step(
+      TransactionRequest(tablet: tablet, transaction: context.id, epoch: locked.epoch, step: prepare))
     if case .done(.split) = answer { return .failed(.transactionLost) }
     return answer.map { _ in locked }
   }

@@ -1,4 +1,4 @@
-import Schema
+import SessionState
 
 /// What stops while some nodes are away. The forecast of `apus placement explain --without` and the alarm in an outage both use it.
 package struct Outage: Sendable {
@@ -82,8 +82,10 @@ package struct Outage: Sendable {
         effects.append(Effect(table: table.shownName, extent: .writes, reason: "index \(index.name)"))
       }
       for link in table.links ?? [] where isBroken(link) {
-        let reason = "foreign key \(link.foreignKey) \(link.isToReferenced ? "to" : "of") \(names[link.relation] ?? "?")"
-        effects.append(Effect(table: table.shownName, extent: link.isToReferenced ? .references : .removals, reason: reason))
+        let reason =
+          "foreign key \(link.foreignKey) \(link.isToReferenced ? "to" : "of") \(names[link.relation] ?? "?")"
+        effects.append(
+          Effect(table: table.shownName, extent: link.isToReferenced ? .references : .removals, reason: reason))
       }
     }
     return effects.sorted { ($0.table, $0.reason) < ($1.table, $1.reason) }

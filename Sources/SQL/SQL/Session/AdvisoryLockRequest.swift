@@ -98,7 +98,9 @@ struct AdvisoryLockRequest {
   }
 
   /// - Returns: the spaces of the rows that exist.
-  private func lock(_ rows: [Row], _ locking: RowLocking, in transaction: any Transaction) async throws(SQLError) -> [Row] {
+  private func lock(_ rows: [Row], _ locking: RowLocking, in transaction: any Transaction) async throws(SQLError)
+    -> [Row]
+  {
     let keys = try rows.map { row throws(SQLError) in try table.documentKey(for: row) }
     transaction.beginStatement()
     let read = table.read([0], of: .points(keys.sorted { KeyRange.isLess($0, $1) }), where: nil)
@@ -107,20 +109,20 @@ struct AdvisoryLockRequest {
 
   /// The row stays. Another session may make it too, and lock it at once.
   private func create(_ row: Row) async throws(SQLError) {
-      let insert = TableMutation(
-        table: table.id, schemaVersion: table.version, mutation: .insert(rows: [row], onConflict: .doNothing),
-        returning: nil)
-      let creator = dataPlane.begin(TransactionOptions(lockTimeoutMilliseconds: 10))
-      do throws(SQLError) {
-        _ = try await creator.mutateAlone(insert, deadline: deadline)
-        try await creator.commit(deadline: deadline)
-      } catch {
-        if error.state != .statementCompletionUnknown { await creator.rollback() }
-        guard [.lockNotAvailable, .serializationFailure, .statementCompletionUnknown].contains(error.state) else {
-          throw error
-        }
+    let insert = TableMutation(
+      table: table.id, schemaVersion: table.version, mutation: .insert(rows: [row], onConflict: .doNothing),
+      returning: nil)
+    let creator = dataPlane.begin(TransactionOptions(lockTimeoutMilliseconds: 10))
+    do throws(SQLError) {
+      _ = try await creator.mutateAlone(insert, deadline: deadline)
+      try await creator.commit(deadline: deadline)
+    } catch {
+      if error.state != .statementCompletionUnknown { await creator.rollback() }
+      guard [.lockNotAvailable, .serializationFailure, .statementCompletionUnknown].contains(error.state) else {
+        throw error
       }
     }
+  }
 
   private static let name = TableName(schema: "sys", name: "advisory_locks")
 

@@ -49,7 +49,8 @@ final class AdvisoryLocks {
       if call.action == .lock { activity.has(AdvisoryLock(key, isShared: call.isShared, isGranted: false), on: key) }
       defer { activity.has(holds[key].map { AdvisoryLock(key, isShared: !$0.isExclusive, isGranted: true) }, on: key) }
       do throws(SQLError) {
-        let request = try await AdvisoryLockRequest(for: key, of: database, call, in: dataPlane, options, deadline: deadline)
+        let request = try await AdvisoryLockRequest(
+          for: key, of: database, call, in: dataPlane, options, deadline: deadline)
         holds[key] = Hold(transaction: try await request.run(), isExclusive: !call.isShared)
       } catch {
         guard call.action == .tryLock, error.state == .lockNotAvailable else { throw error }
