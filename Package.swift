@@ -424,7 +424,7 @@ let suites: [Target] = [
     [
       "BackupFiles", "Backups", "Batches", "Catalog", "CatalogChanges", "Coding", "Definitions", "Encryption",
       "Executor", "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisWire",
-      "Runtime",
+      "Runtime", "SQL",
       "Schema", "Server", "SessionState", "Storage", "Tablet", "Traces", "Transactions", "Transport", "Values",
       "VectorIndex", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),

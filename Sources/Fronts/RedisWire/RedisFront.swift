@@ -27,9 +27,8 @@ package final class RedisFront: Sendable {
   package var counters: RedisCounters { services.counters }
 
   /// Lets the node's leaders run the batches that other nodes send.
-  /// - Parameters:
-  ///   - plans: decodes those of other modules; so does `programs`.
-  package func acceptBatches(besides plans: @escaping LeaderPlanDecoder, _ programs: @escaping WriteProgramDecoder) {
+  /// - Parameter plans: decodes those of other modules.
+  package func acceptBatches(besides plans: @escaping LeaderPlanDecoder) {
     let (tables, circumstances) = (services.databases.known, services.circumstances)
     services.plane.acceptPlans { bytes, catalog in
       guard BatchTarget.begins(bytes) else { return plans(bytes, catalog) }
@@ -39,7 +38,7 @@ package final class RedisFront: Sendable {
       }
     }
     services.plane.acceptPrograms { bytes in
-      BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, tables, circumstances) : programs(bytes)
+      BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, tables, circumstances) : nil
     }
   }
 

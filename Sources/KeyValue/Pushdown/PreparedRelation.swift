@@ -48,7 +48,8 @@ final class PreparedRelation: RelationEvaluator {
     case .insert(let rows, _) where mutation.isBlind: try run.replace(rows)
     case .insert(let rows, .fail): try run.insert(rows, skipsTaken: false, firstKey: firstKey)
     case .insert(let rows, .doNothing): try run.insert(rows, skipsTaken: true, firstKey: firstKey)
-    case .insert(let rows, .update(let assignments, let filter)): try run.upsert(rows, assignments, where: filter)
+    case .insert(let rows, .update(let assignments, let filter)):
+      try run.put(rows, assigning: assignments, where: filter)
     case .update(let selection, let filter, let assignments): try run.update(selection, filter: filter, assignments)
     case .delete(.points(let keys), _) where mutation.isBlind: try run.erase(keys)
     case .delete(let selection, let filter): try run.delete(selection, filter: filter)

@@ -19,7 +19,7 @@ extension Gateway {
 
   package func ownTransactions() -> [TransactionActivity] {
     let wall = router.runtime.clock.wallMicroseconds()
-    return transactions.all.map { $0.activity(wallMicroseconds: wall) }
+    return transactions.all.filter { $0.borrowing == nil }.map { $0.activity(wallMicroseconds: wall) }
   }
 
   package func otherSessions() async -> [SessionStatus] {

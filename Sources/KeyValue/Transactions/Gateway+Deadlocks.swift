@@ -88,6 +88,7 @@ extension Gateway {
     let loop = router.loop
     serveLeaderReads()
     parts.serve(through: self)
+    homes.serve(through: self)
     serveNotificationTurns()
     // The frame of the answer has this node's clock.
     transport.handle(NodeService.clock.rawValue, on: loop) { _, _, _ in [] }
@@ -174,7 +175,12 @@ extension GatewayTransaction {
   func waits(for report: WaitReport) -> Bool {
     let now = router.now
     return state.withLock { state in
-      guard state.running.contains(report.statement) || !Rule.keepsAnsweredStatements.holds else { return false }
+      let isAtHome = state.lending?.statements.contains(report.statement) == true
+      // A home does not tell when one of its requests ends.
+      if isAtHome { state.waits.removeAll { $0.report.statement < report.statement } }
+      guard isAtHome || state.running.contains(report.statement) || !Rule.keepsAnsweredStatements.holds else {
+        return false
+      }
       // A statement may wait in several tablets at once; each says its own.
       let since = state.waits.filter { now - min(now, $0.reported) < Self.waitLifetime }.map(\.since).min() ?? now
       state.waits.removeAll { $0.report.tablet == report.tablet && $0.report.statement == report.statement }

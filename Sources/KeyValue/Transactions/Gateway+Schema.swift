@@ -199,6 +199,8 @@ extension Gateway {
     for transaction: GatewayTransaction?, on table: TableID, lockTimeoutMilliseconds: UInt64 = 0, deadline: Deadline?,
     _ blockers: () async -> [TransactionID]
   ) async throws(SQLError) {
+    // Only its gateway knows which tables it uses already.
+    if let borrowing = transaction?.borrowing { throw borrowing.decline() }
     router.runtime.faults.probe("a statement waits for transactions that use or change its table")
     let began = router.now
     var reportAt = began

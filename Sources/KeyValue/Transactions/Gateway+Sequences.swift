@@ -2,11 +2,15 @@ import Catalog
 import Keys
 import Runtime
 import Schema
+import Tablet
 import Values
 
 /// Values of sequences: the catalog's leader hands them out in ranges, and this node caches them.
 extension Gateway {
   package func nextValues(of sequence: TableID, count: Int, for user: SequenceUser) async throws(SQLError) -> [Int64] {
+    if let lent = try borrowing(of: user.transaction) {
+      return try await lent.nextValues(of: sequence, count: count, through: router)
+    }
     var values: [Int64] = []
     while true {
       try await awaitCounter(of: sequence, for: user)
@@ -25,11 +29,27 @@ extension Gateway {
   }
 
   package func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]? {
+    if let transaction, transaction.gateway != router.node {
+      return transactions[transaction]?.borrowing?.cachedValues(of: sequence, count: count)
+    }
     guard catalog.holder(of: sequence, besides: transaction) == nil,
       let counter = try? counter(of: sequence, in: transaction)
     else { return nil }
     let values = take(counter, count: count, orNone: true)
     return values.isEmpty ? nil : values
+  }
+
+  /// Takes back values that a home has not used, unless a later one was handed out meanwhile.
+  /// - Parameter version: of the catalog. A later one may have restarted the sequence.
+  func giveBack(_ values: ArraySlice<Int64>, of sequence: TableID, takenSince version: UInt64) {
+    guard !values.isEmpty, let counter = try? counter(of: sequence, in: nil), catalog.version == version else { return }
+    sequences.giveBack(values, to: counter)
+  }
+
+  private func borrowing(of transaction: TransactionID?) throws(SQLError) -> Borrowing? {
+    guard let transaction, transaction.gateway != router.node else { return nil }
+    guard let borrowing = transactions[transaction]?.borrowing else { throw .transactionLost }
+    return borrowing
   }
 
   /// Takes cached values, and fetches the next range in the background where they run short.

@@ -78,6 +78,7 @@ extension Gateway {
   /// - Returns: how many have answered. Once they are `needed`, the others are not waited for.
   private func hear(from nodes: [NodeID], atLeast needed: Int, within nanoseconds: UInt64) async -> Int {
     let trip = RoundTripMeter.begun()
+    trip?.noteRemote()
     defer { trip?.end() }
     return await withCheckedContinuation { continuation in
       let round = ClockRound(of: nodes.count, needed: needed, continuation)

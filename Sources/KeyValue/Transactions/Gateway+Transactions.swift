@@ -14,9 +14,11 @@ extension Gateway {
   package func beginTransaction(_ options: TransactionOptions) -> GatewayTransaction {
     let id = TransactionID(start: clock.now(), client: router.ids.client, gateway: router.node)
     let transaction = GatewayTransaction(id: id, options: options, gateway: self)
-    if transactions.add(transaction) { scheduleHeartbeat() }
+    register(transaction)
     return transaction
   }
+
+  func register(_ transaction: GatewayTransaction) { if transactions.add(transaction) { scheduleHeartbeat() } }
 
   /// When a transaction of this gateway committed; `keepCommitTimes` must have been called before. For checkers.
   package func takeCommitTime(of id: TransactionID) -> HybridTime? { transactions.takeCommitTime(of: id) }

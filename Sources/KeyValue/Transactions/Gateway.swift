@@ -30,6 +30,7 @@ package final class Gateway: DataPlane, Sendable {
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()
   let parts = PartService()
+  let homes = HomeService()
   let history = HistoryRegistry()
   /// Waits for transactions that use or change a table.
   package let tableWaits = Mutex(Histogram())

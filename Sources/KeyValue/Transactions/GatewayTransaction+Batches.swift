@@ -20,8 +20,8 @@ extension GatewayTransaction {
     async throws(SQLError) -> [[Row]]
   {
     var left = mutations[...]
-    while !left.isEmpty {
-      let placed = left.count > 1 || !reads.isEmpty ? try placedPrefix(of: left) : []
+    while let next = left.first {
+      let placed = (left.count > 1 || !reads.isEmpty) && !isLedOnThisLoop(next) ? try placedPrefix(of: left) : []
       let pins = placed.count == left.count ? pins(of: reads, behind: placed) : []
       if placed.count > 1 || !pins.isEmpty {
         let pinned = try await write(placed, then: pins, deadline: deadline)
@@ -32,6 +32,21 @@ extension GatewayTransaction {
       }
     }
     return []
+  }
+
+  /// Such a mutation is a call, and gains nothing by a batch.
+  private func isLedOnThisLoop(_ mutation: TableMutation) -> Bool {
+    let catalog = gateway.catalog
+    guard let placed = catalog.placed(mutation.table), placed.relation.version == mutation.schemaVersion else {
+      return false
+    }
+    if let tablet = placed.tablet { return isLedOnThisLoop(tablet) }
+    let key: [UInt8]? =
+      switch mutation.mutation {
+      case .insert(let rows, _): rows.first.flatMap { try? placed.relation.documentKey(for: $0) }
+      case .update(let keys, _, _), .delete(let keys, _): keys.firstKey
+      }
+    return key.flatMap { catalog.map.tablet(of: $0) }.map(isLedOnThisLoop) ?? false
   }
 
   /// The locks of the first reads, as far as they lie at the other node that gets the last mutation. They do not wait, so the caller
@@ -89,8 +104,8 @@ extension GatewayTransaction {
         state.participants[one.tablet.id, default: Participant(tablet: one.tablet)].touch(one.relation.id, writes: true)
       }
     }
-    let ids = placed.map { _ in router.ids.next(in: id).id }
-    defer { for id in ids { router.ids.finished(id) } }
+    let ids = placed.map { _ in self.ids.next(in: id).id }
+    defer { for id in ids { self.ids.finished(id) } }
     var parts: [(tablet: TabletDescriptor, changes: [MutateRequest.EntryChange])] = []
     for (one, id) in zip(placed, ids) {
       if parts.last?.tablet.id != one.tablet.id { parts.append((one.tablet, [])) }
@@ -133,8 +148,8 @@ extension GatewayTransaction {
       reshapedParticipants.isEmpty, state.withLock({ $0.interruption == nil })
     else { return [] }
     // A tablet may get several of the requests, and knows each by its id.
-    let tickets = chain.map { _ in router.ids.next(in: id) }
-    defer { for ticket in tickets { router.ids.finished(ticket.id) } }
+    let tickets = chain.map { _ in self.ids.next(in: id) }
+    defer { for ticket in tickets { self.ids.finished(ticket.id) } }
     let contexts = chain.map {
       context(
         of: statement, in: $0.tablet.id, isBatch: $0.payload.isBatch, readTime: readTime, isolation: options.isolation)

@@ -76,6 +76,28 @@ extension GatewayTransaction {
     return try await run(participants, ReadSet(readSet), changesSchema: changesSchema, deadline: deadline)
   }
 
+  /// Commits a borrowed transaction by one entry, under the request id that its gateway has drawn.
+  /// - Returns: nil, with nothing done, where it takes more steps.
+  func commit(_ loan: Loan, answer: [UInt8]) async throws(SQLError) -> HybridTime? {
+    let (anchor, read, written) = state.withLock { ($0.participants[loan.tablet], $0.readSet[loan.tablet], $0.written) }
+    guard let anchor, let request = loan.commitID, gateway.catalogIsCurrent, !gateway.catalog.isStandby else {
+      return nil
+    }
+    let ticket = gateway.commits.enter()
+    defer { gateway.commits.leave(ticket) }
+    try requireUnchanged(written)
+    try requireReadPartitions()
+    try await router.pass(.decide)
+    var step = CommitStep(
+      id: request, floor: loan.commit?.floor ?? 0, lastKept: anchor.lastKept, participants: [], after: .zero)
+    step.answer = answer
+    guard case .committed(let time, _) = try await decide(step, at: anchor, .alone, read?.selections, deadline: nil)
+    else {
+      return nil
+    }
+    return time
+  }
+
   /// What a serializable transaction has read says nothing of the rows in a partition that came later.
   private func requireReadPartitions() throws(SQLError) {
     for (table, known) in state.withLock({ $0.readPartitions }) {
@@ -173,6 +195,7 @@ extension GatewayTransaction {
   func sendPrepares(
     to participants: [Participant], anchor: TabletID, _ isBinding: Bool, deadline: Deadline?
   ) async throws(SQLError) -> [StepResult] {
+    RoundTripMeter.current?.leaveHome()
     let ticket = isBinding ? router.ids.next() : nil
     defer { if let ticket { router.ids.finished(ticket.id) } }
     let binding = ticket.map {
@@ -218,6 +241,8 @@ extension GatewayTransaction {
     deadline: Deadline?
   ) async -> SQLError {
     guard error.state == .uniqueViolation, options.isolation == .serializable else { return error }
+    // Only its gateway knows what the earlier statements have read.
+    if let borrowing { return borrowing.decline() }
     let catalog = catalog
     let table = relation.indexedTable.flatMap { catalog.tables[$0] } ?? relation
     let relations = [table] + table.indexes.compactMap { catalog.tables[$0.relation] }
@@ -294,8 +319,16 @@ extension GatewayTransaction {
   ) async throws(SQLError) -> Verdict {
     let ticket = router.ids.next()
     defer { router.ids.finished(ticket.id) }
-    var step = CommitStep(
+    let step = CommitStep(
       id: ticket.id, floor: ticket.loggedFloor, lastKept: anchor.lastKept, participants: others, after: .zero)
+    return try await decide(step, at: anchor, timing, read, deadline: deadline)
+  }
+
+  private func decide(
+    _ given: CommitStep, at anchor: Participant, _ timing: CommitCoordinator.Timing, _ read: [KeySelection]?,
+    deadline: Deadline?
+  ) async throws(SQLError) -> Verdict {
+    var step = given
     switch timing {
     case .alone:
       if let read, let snapshot = state.withLock({ $0.snapshot }) {

@@ -31,20 +31,84 @@ extension GatewayTransaction {
       readTime = try await self.readTime(of: selections(of: parts, in: table))
       if let readTime { hasRead(at: readTime) }
     }
+    if parts.count == 1, let result = attempt(parts[0], of: table.id, readTime: readTime, isolation: isolation) {
+      return [result]
+    }
+    return try await send(
+      parts, searches: searches, table: table, readTime: readTime, isolation: isolation, early: early,
+      deadline: deadline)
+  }
+
+  /// A call of a leader on this loop for a few rows.
+  /// - Returns: nil, with nothing written, where it would wait or fail.
+  private func attempt(_ part: Part, of table: TableID, readTime: HybridTime?, isolation: IsolationLevel)
+    -> MutationResult?
+  {
+    guard part.payload.namesFewRows, isLedOnThisLoop(part.tablet.id), !Task.isCancelled,
+      !router.runtime.faults.perturb("carry out a statement in steps")
+    else { return nil }
+    return attempt(
+      part.payload, MutateRequest.Whole(catalogVersion: 0), in: part.tablet.id, readTime: readTime, isolation: isolation
+    ) {
+      $0.note(part, of: table)
+    }
+  }
+
+  func isLedOnThisLoop(_ tablet: TabletID) -> Bool {
+    let host = router.tablets.host(of: tablet)
+    return host.loop.isCurrent && host.assumeIsolated { $0.leads(tablet) }
+  }
+
+  /// - Parameter note: records what the new statement may write or lock.
+  /// - Precondition: `isLedOnThisLoop`.
+  func attempt(
+    _ payload: MutateRequest.Payload, _ whole: MutateRequest.Whole, in tablet: TabletID, readTime: HybridTime?,
+    isolation: IsolationLevel,
+    note: (inout State) -> Void
+  ) -> MutationResult? {
+    guard reference(in: tablet) != nil || reshapedParticipants.isEmpty else { return nil }
+    let context = state.withLock { state -> TransactionContext? in
+      let known = state.participants[tablet].map { (epoch: $0.epoch, lastKept: $0.lastKept, split: $0.splits.last) }
+      // Another request may be on its way to the tablet.
+      guard state.running.isEmpty, known == nil || known?.epoch != nil else { return nil }
+      state.statement += 1
+      note(&state)
+      var context = TransactionContext(
+        id: id, isolation: isolation, readTime: readTime, statement: state.statement, oldestRunning: state.statement,
+        lastKept: known?.lastKept ?? 0, epoch: known?.epoch, lockTimeoutMilliseconds: 0)
+      context.knownSplit = known?.split
+      context.isWhole = true
+      return context
+    }
+    guard let context else { return nil }
+    let ticket = ids.next(in: id)
+    defer { ids.finished(ticket.id) }
+    let request = MutateRequest(
+      tablet: tablet, id: ticket.id, floor: ticket.floor, payload: payload, whole: whole, transaction: context)
+    guard let answer = router.tablets.host(of: tablet).assumeIsolated({ $0.attempt(request) }) else { return nil }
+    precondition(answer.rest == nil, "an attempt has left rows")
+    state.withLock { state in
+      state.participants[tablet]?.note(answer, of: context.statement)
+      state.lastRead = readTime ?? state.lastRead
+    }
+    RoundTripMeter.current?.countAnswered()
+    return answer.result
+  }
+
+  private func send(
+    _ parts: [Part], searches: Bool, table: TableDescriptor, readTime: HybridTime?, isolation: IsolationLevel,
+    early: EarlyChanges?,
+    deadline: Deadline?
+  ) async throws(SQLError) -> [MutationResult] {
     let statement = state.withLock { state in
       state.statement += 1
       // A batch has noted its relations.
-      for part in parts where !part.payload.isBatch {
-        let writes = if case .rows = part.payload { true } else { false }
-        let relation = if case .lock(let read, _) = part.payload { read.table } else { table.id }
-        state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(relation, writes: writes)
-        state.note(using: relation, writes: writes, by: state.statement)
-      }
+      for part in parts where !part.payload.isBatch { state.note(part, of: table.id) }
       state.begin(state.statement)
       if searches, state.searchingSince == nil { state.searchingSince = gateway.clock.latest() }
       return state.statement
     }
-    let received = await withTaskCancellationHandler { [readTime] in
+    let received = await withTaskCancellationHandler {
       await self.answers(
         of: parts, statement: statement, readTime: readTime, isolation: isolation, early: early, deadline: deadline)
     } onCancel: {
@@ -161,11 +225,14 @@ extension GatewayTransaction {
     statement: UInt32, readTime: HybridTime?, isolation: IsolationLevel, deadline: Deadline?
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
     do throws(SQLError) {
+      try borrowing?.requireNumbers(after: statement)
       try await confirmReshapedParticipants()
       var context = context(
         of: statement, in: tablet.id, isBatch: payload.isBatch, readTime: readTime, isolation: isolation)
       context.isWhole = isWhole
-      let answer = try await router.mutate(tablet, payload, whole: whole, transaction: context, deadline: deadline) {
+      let answer = try await router.mutate(
+        tablet, payload, whole: whole, transaction: context, ids: ids, deadline: deadline
+      ) {
         state.withLock { $0.waits }.contains { router.now < $0.reported + 2_000_000_000 }
       }
       if case .done(let done) = answer, !note(done, to: context, in: tablet.id) { return .failure(.transactionLost) }
@@ -199,12 +266,28 @@ extension GatewayTransaction {
   /// - Returns: false in that case.
   func note(_ done: MutateAnswer, to context: TransactionContext, in tablet: TabletID) -> Bool {
     let isKnown = state.withLock { $0.note(done, to: context, in: tablet) }
+    if done.contenderCount > 0 { borrowing?.noteWait() }
     if !isKnown { router.runtime.faults.probe("a transaction has two epochs in one tablet") }
     return isKnown
   }
 }
 
+extension GatewayTransaction.State {
+  fileprivate mutating func note(_ part: GatewayTransaction.Part, of table: TableID) {
+    let writes = if case .rows = part.payload { true } else { false }
+    let relation = if case .lock(let read, _) = part.payload { read.table } else { table }
+    participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(relation, writes: writes)
+    note(using: relation, writes: writes, by: statement)
+  }
+}
+
 extension MutateRequest.Payload {
+  fileprivate var namesFewRows: Bool {
+    let countMax = 32
+    if case .rows(let mutation) = self, case .insert(let rows, _) = mutation.mutation { return rows.count <= countMax }
+    return if case .points(let keys)? = selection { keys.count <= countMax } else { false }
+  }
+
   var isBatch: Bool { if case .entries = self { true } else { false } }
 
   var selection: KeySelection? {

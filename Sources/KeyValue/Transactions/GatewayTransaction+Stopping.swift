@@ -12,9 +12,17 @@ extension GatewayTransaction {
   /// Makes the running statements fail with this error: their requests stop to wait, and what they wrote is taken back.
   /// Does nothing when none runs, so an answered statement stays.
   func interrupt(_ error: SQLError) {
+    // Its home may be about to commit, so `Lending` decides what is taken back.
+    let lending = state.withLock { state in
+      if state.lending != nil { state.interruption = state.interruption ?? error }
+      return state.lending
+    }
+    if let lending { return lending.recall?() ?? () }
     let keepsAnswered = Rule.keepsAnsweredStatements.holds
     let running = state.withLock { state -> (first: UInt32, last: UInt32, tablets: [Participant])? in
-      guard let first = state.running.min() ?? (keepsAnswered ? nil : state.statement) else { return nil }
+      guard state.lending == nil, let first = state.running.min() ?? (keepsAnswered ? nil : state.statement) else {
+        return nil
+      }
       state.interruption = state.interruption ?? error
       return (first, state.statement, state.participants.values.sorted { $0.tablet.id < $1.tablet.id })
     }

@@ -12,6 +12,8 @@ extension GatewayTransaction {
     let catalog = gateway.catalog
     guard let route = route(of: write, in: catalog), let tablet = catalog.tablets[route.tablet]
     else { return nil }
+    try borrowing?.requireNumbers(after: mark().sequence)
+    if !Task.isCancelled, let result = attempt(route, in: catalog) { return result }
     var readTime: HybridTime?
     if route.searches || options.isolation > .readCommitted {
       readTime = try await self.readTime(of: [route.searchedSelection ?? .points([])])
@@ -46,24 +48,17 @@ extension GatewayTransaction {
 
   package func attempt(_ write: LeaderWrite) -> MutationResult? {
     let catalog = gateway.catalog
-    guard let route = route(of: write, in: catalog) else { return nil }
-    let host = router.tablets.host(of: route.tablet)
-    guard host.loop.isCurrent, host.assumeIsolated({ $0.leads(route.tablet) }),
-      reference(in: route.tablet) != nil || reshapedParticipants.isEmpty,
-      let context = state.withLock({ $0.nextContext(of: id, options.isolation, route, in: catalog) })
-    else { return nil }
+    return route(of: write, in: catalog).flatMap { attempt($0, in: catalog) }
+  }
+
+  /// Nil also where a snapshot has to be taken, or a `READ COMMITTED` statement has one.
+  private func attempt(_ route: WriteRoute, in catalog: CatalogSnapshot) -> MutationResult? {
+    let snapshot = state.withLock { $0.snapshot }
+    guard isLedOnThisLoop(route.tablet), (snapshot == nil) == (options.isolation == .readCommitted) else { return nil }
     noteReads(of: route, in: catalog)
-    let ticket = router.ids.next(in: id)
-    defer { router.ids.finished(ticket.id) }
-    let request = MutateRequest(
-      tablet: route.tablet, id: ticket.id, floor: ticket.floor, payload: route.payload, whole: route.whole,
-      transaction: context)
-    guard let answer = host.assumeIsolated({ $0.attempt(request) }) else { return nil }
-    state.withLock { state in
-      state.participants[route.tablet]?.note(answer, of: context.statement)
-      state.lastRead = context.readTime ?? state.lastRead
+    return attempt(route.payload, route.whole, in: route.tablet, readTime: snapshot, isolation: options.isolation) {
+      $0.note(route, in: catalog)
     }
-    return answer.result
   }
 
   /// Nil where the statement has to wait for a change of a table, or to fail because of one.
@@ -139,21 +134,5 @@ extension GatewayTransaction.State {
     }
     if case .lock = route.payload { note(route.table, writes: false) } else { note(route.table, writes: true) }
     for use in route.uses { note(use.relation, writes: use.writes) }
-  }
-
-  /// Draws the number of a statement that does not wait.
-  /// - Returns: nil where another request may be on its way to the tablet, or a snapshot has to be taken.
-  fileprivate mutating func nextContext(
-    of id: TransactionID, _ isolation: IsolationLevel, _ route: WriteRoute, in catalog: CatalogSnapshot
-  ) -> TransactionContext? {
-    let known = participants[route.tablet].map { (epoch: $0.epoch, lastKept: $0.lastKept, split: $0.splits.last) }
-    guard known == nil || known?.epoch != nil, (snapshot == nil) == (isolation == .readCommitted) else { return nil }
-    statement += 1
-    note(route, in: catalog)
-    var context = TransactionContext(
-      id: id, isolation: isolation, readTime: snapshot, statement: statement, oldestRunning: statement,
-      lastKept: known?.lastKept ?? 0, epoch: known?.epoch, lockTimeoutMilliseconds: 0)
-    (context.knownSplit, context.isWhole) = (known?.split, true)
-    return context
   }
 }

@@ -117,6 +117,8 @@ package final class GatewayTransaction: Transaction {
     var firstUses: [TableID: (lock: UInt32, write: UInt32?)] = [:]
     /// The statements that were rolled back, ascending.
     var undone: [ClosedRange<UInt32>] = []
+    /// Set while another node runs a statement of it.
+    var lending: Lending.Mark?
 
     /// - Parameter statement: nil for one that has no number yet.
     mutating func note(writing table: TableDescriptor, by statement: UInt32? = nil) {
@@ -154,8 +156,11 @@ package final class GatewayTransaction: Transaction {
   /// Of the catalog when it began. Its snapshot can read all indexes of that one, unless it is of the past.
   let firstCatalogVersion: UInt64
   let state: Mutex<State>
+  /// Set where it is another node's, and this one runs a statement of it.
+  let borrowing: Borrowing?
 
-  init(id: TransactionID, options: TransactionOptions, gateway: Gateway) {
+  init(id: TransactionID, options: TransactionOptions, gateway: Gateway, borrowing: Borrowing? = nil) {
+    self.borrowing = borrowing
     self.id = id
     self.options = options
     self.gateway = gateway
@@ -166,6 +171,9 @@ package final class GatewayTransaction: Transaction {
 
   var router: Router { gateway.router }
 
+  /// Names the requests of its statements.
+  var ids: RequestIDSource { borrowing?.ids ?? router.ids }
+
   package func setLockTimeout(milliseconds: UInt64) { state.withLock { $0.lockTimeoutMilliseconds = milliseconds } }
 
   package func mark() -> SavepointMark { SavepointMark(sequence: state.withLock { $0.statement }) }
@@ -174,6 +182,7 @@ package final class GatewayTransaction: Transaction {
     guard state.withLock({ $0.phase }) == .active else {
       throw SQLError(.internalError, "the transaction is over")
     }
+    try borrowing?.requireNumbers(after: mark().sequence)
   }
 
   // MARK: Reads

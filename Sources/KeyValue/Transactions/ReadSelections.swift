@@ -20,6 +20,13 @@ package struct ReadSelections: Sendable {
     reads.sorted { KeyRange.isLess($0.key.lower, $1.key.lower) }.flatMap(\.value.selections)
   }
 
+  /// What `add` has kept.
+  var entries: [(whole: KeyRange, selection: KeySelection)] {
+    reads.sorted { KeyRange.isLess($0.key.lower, $1.key.lower) }.flatMap { whole, known in
+      known.selections.map { (whole, $0) }
+    }
+  }
+
   /// - Parameter whole: all that the tablet has of the relation.
   package mutating func add(_ selection: KeySelection, within whole: KeyRange) {
     var known = reads.removeValue(forKey: whole) ?? Reads()

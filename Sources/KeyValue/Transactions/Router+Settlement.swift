@@ -1,5 +1,6 @@
 import Keys
 import Mutants
+import Operations
 import Runtime
 import Scheduling
 import Schema
@@ -55,6 +56,26 @@ extension Router {
       case .unknown: return .failure(Self.unknown("The time was over before the cluster could say."))
       }
     }.value.get()
+  }
+
+  /// Settles a request that another node may have made under this one's id.
+  /// - Returns: its result; nil where it never runs.
+  func result(of id: RequestID, in tablet: TabletDescriptor) async throws(SQLError) -> MutationResult? {
+    var fate = await settle(id, in: tablet.id, members: tablet.members, patience: settings.retryNanoseconds)
+    if fate == .unknown, Task.isCancelled {
+      fate = await Task(executorPreference: loop) {
+        await self.settle(id, in: tablet.id, members: tablet.members, patience: Self.briefPatience)
+      }.value
+    }
+    if fate == .neverRuns { return nil }
+    guard fate == .hasRun else { throw Self.unknown("The time was over before the cluster could say.") }
+    // The retry table answers any write that has this id.
+    let request = MutateRequest(tablet: tablet.id, id: id, floor: 0, payload: .documents([]))
+    let answer = await Task(executorPreference: loop) {
+      try? await self.send(request, to: tablet, deadline: Deadline(nanoseconds: self.now + Self.patience))
+    }.value
+    guard case .done(let done)? = answer else { throw Self.unknown("It was carried out, and its answer was lost.") }
+    return done.result
   }
 
   enum Settlement: Sendable {

@@ -23,6 +23,11 @@ extension Router {
     defer { trip?.end() }
     // The transaction is ending.
     AdmissionPass.current?.endRefusals()
+    if all.count == 1 {
+      do throws(SQLError) {
+        return [.success(try await step(all[0].request, members: all[0].members, deadline: deadline))]
+      } catch { return [.failure(error)] }
+    }
     let groups = groups(of: all)
     let results = await groups.mapConcurrently { group in
       await self.steps(group.places.map { all[$0] }, at: group.leader, deadline: deadline)

@@ -120,7 +120,7 @@ package final class Router: Sendable {
           lastReason = error.message
           target = member(after: node, of: tablet, members)
         case .done, .failed, .schemaMismatch, .moved:
-          leaders.withLock { $0[tablet] = node }
+          noteLeader(node, of: tablet)
           return answer
         case .notLeader(let hint):
           lastReason = "the tablet has no leader"
@@ -245,6 +245,7 @@ package final class Router: Sendable {
     _ decode: ([UInt8]) throws -> TabletAnswer<Value>
   ) async -> Attempt<Value> {
     guard payload.count <= transport.payloadBytesMax else { return .answer(.failed(tooLong)) }
+    RoundTripMeter.current?.noteRemote()
     var isObsolete: (@Sendable () async -> Bool)?
     if let tablet { isObsolete = { await self.isReplaced(node, in: tablet) } }
     let isQueued = service.queue(for: .unknown) != nil
@@ -297,16 +298,23 @@ package final class Router: Sendable {
   /// A write: a transaction of its own, or a statement of one.
   func mutate(
     _ tablet: TabletDescriptor, _ payload: MutateRequest.Payload, whole: MutateRequest.Whole? = nil,
-    transaction: TransactionContext? = nil,
+    transaction: TransactionContext? = nil, ids lent: RequestIDSource? = nil,
     deadline: Deadline?, waitsForLock: () -> Bool = { false }
   ) async throws(SQLError) -> TabletAnswer<MutateAnswer> {
+    let ids = lent ?? ids
     let ticket = ids.next(in: transaction?.id)
     defer { ids.finished(ticket.id) }
     let request = MutateRequest(
       tablet: tablet.id, id: ticket.id, floor: transaction == nil ? ticket.loggedFloor : ticket.floor, payload: payload,
       whole: whole, transaction: transaction)
+    return try await send(request, to: tablet, deadline: deadline, waitsForLock: waitsForLock)
+  }
+
+  func send(
+    _ request: MutateRequest, to tablet: TabletDescriptor, deadline: Deadline?, waitsForLock: () -> Bool = { false }
+  ) async throws(SQLError) -> TabletAnswer<MutateAnswer> {
     let members = tablet.members
-    let isLong = request.searchedSelection.map { $0.isRange || !payload.isCheap } ?? false
+    let isLong = request.searchedSelection.map { $0.isRange || !request.payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).mutate(request)) }
       let bytes = request.encoded(clusterVersion: self.catalog.current.clusterVersion)
@@ -315,7 +323,7 @@ package final class Router: Sendable {
       }
     }
     // Nothing of a transaction's statement counts before its commit.
-    if transaction != nil {
+    if request.transaction != nil {
       return try await ask(
         tablet.id, members: members, deadline: deadline, needsRoom: true, isLong: isLong, awaitsResolution: true,
         waitsForLock: waitsForLock, attempt)
@@ -323,13 +331,13 @@ package final class Router: Sendable {
     let result: Result<TabletAnswer<MutateAnswer>, SQLError> = await withTaskCancellationHandler {
       do throws(SQLError) {
         return .success(
-          try await execute(ticket.id, in: tablet.id, members: members, deadline: deadline, isLong: isLong, attempt))
+          try await execute(request.id, in: tablet.id, members: members, deadline: deadline, isLong: isLong, attempt))
       } catch {
         return .failure(error)
       }
     } onCancel: {
       // It may be waiting for a lock at this node's own replica, which hears of no cancel.
-      loop.spawn { _ = await self.settle(ticket.id, in: tablet.id, members: members, patience: Self.briefPatience) }
+      loop.spawn { _ = await self.settle(request.id, in: tablet.id, members: members, patience: Self.briefPatience) }
     }
     return try result.get()
   }
@@ -375,6 +383,8 @@ package final class Router: Sendable {
       try TabletAnswer(decoding: $0) { reader throws(CodingError) in try Membership(from: &reader) }
     }
   }
+
+  func noteLeader(_ node: NodeID, of tablet: TabletID) { leaders.withLock { $0[tablet] = node } }
 
   /// Who leads a tablet, as far as this node knows.
   func knownLeader(of tablet: TabletID) -> NodeID? { leaders.withLock { $0[tablet] } }

@@ -23,6 +23,8 @@ final class SequenceCache: Sendable {
     /// Nil where the ranges keep to the sequence's `CACHE`.
     var demand: SequenceDemand?
     var isFetchingAhead = false
+    /// The value that it has handed out last, as a range of one.
+    var latest: Range?
 
     /// How many values it has, up to a limit for each range.
     func count(upTo limit: Int64) -> Int64 { ranges.reduce(0) { $0 + min($1.left, limit) } }
@@ -31,12 +33,22 @@ final class SequenceCache: Sendable {
       var values: [Int64] = []
       while values.count < count, var first = ranges.popFirst() {
         values.append(first.next)
+        latest = Range(next: first.next, increment: first.increment, left: 1)
         first.left -= 1
         // The last value of a range may be the greatest there is.
         first.next &+= first.increment
         if first.left > 0 { ranges.prepend(first) }
       }
       return values
+    }
+
+    /// - Returns: false unless it is the latest one.
+    mutating func giveBack(_ value: Int64) -> Bool {
+      guard var range = latest, range.next == value else { return false }
+      if let first = ranges.first, first.next == value &+ range.increment { range.left += ranges.removeFirst().left }
+      ranges.prepend(range)
+      latest?.next &-= range.increment
+      return true
     }
 
     mutating func beginFetchingAhead() -> Int64? {
@@ -67,6 +79,11 @@ final class SequenceCache: Sendable {
       return (values, values.count == count ? stock.beginFetchingAhead() : nil)
     }
     return taken ?? ([], nil)
+  }
+
+  /// Puts values back from the last one on, as far as that keeps the order in which they are handed out.
+  func giveBack(_ values: ArraySlice<Int64>, to counter: Counter) {
+    _ = change(counter) { stock in values.reversed().allSatisfy { stock.giveBack($0) } }
   }
 
   /// How many values a request should ask for at least.

@@ -40,6 +40,12 @@ package protocol DataPlane: Sendable {
   /// Lets this node run the parts of queries that gateways send.
   func acceptParts(runBy runner: @escaping PartRunner)
 
+  /// Lets this node be the home of other nodes' statements.
+  func acceptStatements(runBy runner: @escaping HomeRunner)
+
+  /// Whether this node leads a tablet, as far as it knows.
+  func leads(_ tablet: TabletID) -> Bool
+
   /// Lets this node run the programs that other nodes send with their writes.
   func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder)
 
@@ -121,6 +127,8 @@ extension DataPlane {
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
   package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
+  package func acceptStatements(runBy runner: @escaping HomeRunner) {}
+  package func leads(_ tablet: TabletID) -> Bool { true }
   package func acceptParts(runBy runner: @escaping PartRunner) {}
   package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {}
 

@@ -121,6 +121,9 @@ package protocol Transaction: AnyObject, Sendable {
   func run(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
     -> PartAnswer?
 
+  /// Has another node run a statement in this transaction.
+  func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome
+
   /// Carries a statement out in one call of its tablet's leader.
   /// - Returns: nil, with nothing done, where it takes several steps.
   func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
@@ -208,6 +211,7 @@ extension Transaction {
   )
     async -> PartAnswer?
   { nil }
+  package func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome { .missed }
   package func attempt(_ write: LeaderWrite) -> MutationResult? { nil }
 
   package func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {

@@ -21,6 +21,12 @@ package struct TableDescriptor: Sendable {
   package var indexedTable: TableID?
   private var details: Details
 
+  /// Whether both are unchanged copies of one descriptor. Equal ones of different origins are not.
+  package func isCopy(of other: TableDescriptor) -> Bool {
+    details === other.details && id == other.id && version == other.version && storage == other.storage
+      && isFrozen == other.isFrozen && skipsForeignKeys == other.skipsForeignKeys
+  }
+
   package var schema: String {
     get { details.schema }
     _modify {

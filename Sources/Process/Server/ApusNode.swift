@@ -201,6 +201,7 @@ package final class ApusNode: Sendable {
     limits.clusterNumber = node.identity.cluster.high
     let sessions = SQLSessionFactory(
       dataPlane: node.gateway, runtime: node.runtime, scheduler: node.scheduler, limits: limits)
+    StandIns.accept(on: node.gateway, runtime: node.runtime, by: sessions)
     QueryParts.accept(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler)
     changes.upkeep.start(sessions.registry)
     let passwords = gatekeeper.map { PasswordChecker(for: $0, runtime: runtime) }

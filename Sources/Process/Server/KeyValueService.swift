@@ -11,7 +11,7 @@ struct KeyValueService: Sendable {
 
   init(on node: NodeCore, sessions: SQLSessionFactory, settings: RedisServer.Settings) async throws {
     front = RedisFront(on: node) { try await sessions.runAsSuperuser($0, on: node.runtime.loops[0]) }
-    front.acceptBatches(besides: LeaderProgram.decoder, WritePrograms.decoder)
+    front.acceptBatches(besides: LeaderProgram.decoder)
     server = settings.address.port == 0 ? nil : try await RedisServer.start(front, settings: settings)
     front.startSweeping()
   }

@@ -248,6 +248,7 @@ package struct Executor: Sendable {
   /// The rows of a system view.
   /// - Parameter filter: the view may leave out the rows that fail it.
   func rows(of view: VirtualTable, where filter: Expression?, as node: PlanNode, _ demand: Demand) async -> [Row] {
+    facts.gatewayNeed?.note()
     var conditions = filter?.foldConstants(evaluation).conjuncts ?? []
     if conditions.contains(where: \.isNeverTrue) { return [] }
     for (place, column) in node.columns.enumerated() {

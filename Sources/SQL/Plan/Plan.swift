@@ -294,13 +294,11 @@ extension StatementPlan.Body {
     switch self {
     case .select(let plan): return plan.rowAccess
     case .insert(let plan):
-      switch (plan.source, plan.arbiter) {
+      switch plan.source {
       case _ where !plan.fitsLeader || plan.checks.contains { !$0.subqueries.isEmpty }:
         return .several
       case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several
-      case (.query(let query, _), _) where query.readsTable: return .several
-      case (.values, let arbiter) where !arbiter.indexes.isEmpty: return .search
-      case (_, let arbiter) where !arbiter.indexes.isEmpty: return .several
+      case .query(let query, _) where query.readsTable: return .several
       default: return .single
       }
     case .change(let plan): return plan.subqueries.readTables ? .several : plan.direct?.rows.access ?? .several

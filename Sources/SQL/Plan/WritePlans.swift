@@ -47,11 +47,8 @@ package struct InsertPlan: Sendable {
 
   /// Whether a tablet's leader can do all that follows once the rows are made and have passed their policies.
   package var fitsLeader: Bool {
-    guard updateMark == nil, returning?.subqueries.isEmpty != false, !onConflict.needsCatalog,
-      checks.allSatisfy({ $0.subject == .proposed }), !arbiter.indexes.contains(where: \.deferral.isDeferrable)
-    else { return false }
-    guard case .update(let assignments, _) = onConflict else { return true }
-    return !table.hasKeyColumn(among: assignments) && !onConflict.expressions.contains { $0.hasPlaceholder() }
+    guard case .fail = onConflict, !table.hasOwnDependents else { return false }
+    return updateMark == nil && returning?.subqueries.isEmpty != false && checks.allSatisfy { $0.subject == .proposed }
   }
 }
 

@@ -125,9 +125,14 @@ package final class DatabasePlane: DataPlane {
     try await outer.run(read, deadline: deadline)
   }
 
-  package func begin(_ options: TransactionOptions) -> any Transaction {
-    DatabaseTransaction(outer.begin(options), database, views)
+  package func begin(_ options: TransactionOptions) -> any Transaction { view(of: outer.begin(options)) }
+
+  /// A transaction of the cluster, as the sessions of this database see it.
+  package func view(of transaction: any Transaction) -> any Transaction {
+    DatabaseTransaction(transaction, database, views)
   }
+
+  package func leads(_ tablet: TabletID) -> Bool { outer.leads(tablet) }
 
   package func tabletCount(of selection: KeySelection, in table: TableDescriptor) -> Int {
     outer.tabletCount(of: selection, in: table)
@@ -278,6 +283,8 @@ private final class DatabaseTransaction: Transaction {
   func readAtOnce(_ read: TableRead) -> [Row]? { cluster.readAtOnce(read) }
 
   func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { cluster.runAtOnce(read) }
+
+  func run(_ statement: HomeStatement) async throws(SQLError) -> HomeOutcome { try await cluster.run(statement) }
 
   func run(_ part: QueryPart, reading relations: [RelationUse], atLeaderOf tablet: TabletID, deadline: Deadline?) async
     -> PartAnswer?

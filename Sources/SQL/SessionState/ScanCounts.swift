@@ -25,15 +25,25 @@ package final class ScanCounts: Sendable {
   private let shares = (0..<16).map { _ in Share() }
 
   /// - Parameter catalog: tells which relations were dropped.
-  package func count(_ scan: Scan, by processID: Int32, in catalog: @autoclosure () -> CatalogSnapshot) {
+  package func count(_ scan: Scan, times: Int = 1, by processID: Int32, in catalog: @autoclosure () -> CatalogSnapshot)
+  {
     let share = shares[Int(processID & 15)]
     let kinds: Int? = share.counts.withLock { counts in
       let known = counts.count
-      counts[scan, default: 0] += 1
+      counts[scan, default: 0] += times
       return counts.count > known ? counts.count : nil
     }
     guard let kinds, case let tables = catalog().tables, kinds > 4 * tables.count else { return }
     share.counts.withLock { $0 = $0.filter { tables[$0.key.relation] != nil } }
+  }
+
+  /// For counts that one session has to itself.
+  /// - Returns: what it has counted, in a fixed order.
+  package func removeAll(by processID: Int32) -> [(scan: Scan, count: Int)] {
+    let counts = shares[Int(processID & 15)].counts.withLock { exchange(&$0, with: [:]) }
+    return counts.map { ($0.key, $0.value) }.sorted {
+      $0.0.relation == $1.0.relation ? $1.0.isSequential : $0.0.relation < $1.0.relation
+    }
   }
 
   /// Of both kinds.

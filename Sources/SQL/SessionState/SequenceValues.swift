@@ -24,5 +24,10 @@ package final class SequenceValues: Sendable {
   package func value(of sequence: TableID) -> Int64? { state.withLock { $0.values[sequence] } }
   package var last: TableID? { state.withLock { $0.last } }
 
-  package func removeAll() { state.withLock { $0 = State() } }
+  /// - Returns: what it had, with the sequence that was used last at the end.
+  @discardableResult
+  package func removeAll() -> [(sequence: TableID, value: Int64)] {
+    let had = state.withLock { exchange(&$0, with: State()) }
+    return had.values.map { ($0.key, $0.value) }.sorted { $0.0 != had.last && ($1.0 == had.last || $0.0 < $1.0) }
+  }
 }

@@ -21,6 +21,8 @@ package struct SessionFacts: Sendable {
   package var isSubscriber = false
   /// Whether it only watches the cluster. Such a session is in no list of sessions, and its statements in no statistics.
   package var isObserver = false
+  /// Set where it stands in for sessions of another node. Its process id then tells only that node.
+  package var gatewayNeed: GatewayNeed?
 
   package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
   {

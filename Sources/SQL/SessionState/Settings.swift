@@ -224,6 +224,24 @@ package struct Settings: Sendable {
     settle()
   }
 
+  // MARK: - Other nodes
+
+  /// What `unusualValues` compares with.
+  package static let usual = Settings(user: "", connectionsMax: 0)
+
+  /// In order of name.
+  package var unusualValues: [(name: String, value: String)] {
+    let usual = Self.usual.values
+    return values.compactMap { usual[$0.key] == $0.value ? nil : ($0.key, $0.value) }.sorted { $0.0 < $1.0 }
+  }
+
+  /// Takes `unusualValues` of another session, which has checked them.
+  package mutating func adopt(_ new: [String: String], inPlaceOf old: [String: String]) {
+    for key in old.keys { values[key] = Self.usual.values[key] }
+    for (key, value) in new { values[key] = value }
+    settle(changed: old.merging(new) { _, value in value }.keys)
+  }
+
   // MARK: - Roles
 
   package struct ChosenRole: Sendable {

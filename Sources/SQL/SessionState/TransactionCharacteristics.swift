@@ -22,6 +22,8 @@ package struct TransactionCharacteristics: Hashable, Sendable {
   package var isReadOnly = false
   package var isDeferrable = false
 
+  package init() {}
+
   /// The settings that show and change those of the current transaction. None of them is kept beyond it.
   package enum Name: String {
     case level = "transaction_isolation"

@@ -249,8 +249,11 @@ package final class SimulatedCluster {
           registry.failed(node, "ended: \($0)")
         }
         let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
-        front.acceptBatches(besides: LeaderProgram.decoder, WritePrograms.decoder)
+        front.acceptBatches(besides: LeaderProgram.decoder)
         core.serveIndexShares()
+        let sessions = SQLSessionFactory(
+          dataPlane: core.gateway, runtime: runtime, scheduler: core.scheduler, limits: NodeCore.sessionLimits)
+        StandIns.accept(on: core.gateway, runtime: runtime, by: sessions)
         QueryParts.accept(on: core.gateway, runtime: runtime, scheduler: core.scheduler)
         registry.started(core, with: front, as: node, start: start)
       } catch {

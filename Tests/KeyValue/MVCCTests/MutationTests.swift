@@ -110,22 +110,13 @@ import Values
     #expect(show(evaluated.result.returned) == free.map { "\($0)" })
   }
 
-  @Test("DO UPDATE sees the stored row and the proposed one")
-  func doUpdate() throws {
-    let action = ConflictAction.update(
-      [Assignment(column: 1, value: Make.excludedB), Assignment(column: 2, value: Make.c + Make.excludedC)],
-      filter: Make.c < 15)
-    let rows = [Make.row(1, "uno", 1), Make.row(2, "dos", 1), Make.row(3, "tres", 1)]
-    #expect(try writes(.insert(rows: rows, onConflict: action)) == ["1 uno 11", "3 tres 1"])
-  }
-
-  @Test("DO UPDATE affects no row twice")
-  func doUpdateTwice() {
-    let action = ConflictAction.update([Assignment(column: 1, value: Make.excludedB)], filter: nil)
-    for rows in [[Make.row(1, "x", 1), Make.row(1, "y", 1)], [Make.row(7, "x", 1), Make.row(7, "y", 1)]] {
-      let error = error(.insert(rows: rows, onConflict: action))
-      #expect(error?.state == .cardinalityViolation)
-      #expect(error?.message == "ON CONFLICT DO UPDATE command cannot affect row a second time")
+  @Test("A conflict replaces the whole row for cluster version 11, and is refused in any other form")
+  func putOfVersion11() throws {
+    let all = [Assignment(column: 1, value: Make.excludedB), Assignment(column: 2, value: Make.excludedC)]
+    let rows = [Make.row(1, "uno", 1), Make.row(3, "tres", 1)]
+    #expect(try writes(.insert(rows: rows, onConflict: .update(all, filter: nil))) == ["1 uno 1", "3 tres 1"])
+    for action in [ConflictAction.update([all[0]], filter: nil), .update(all, filter: Make.c < 15)] {
+      #expect(error(.insert(rows: rows, onConflict: action))?.state == .internalError)
     }
   }
 
@@ -246,7 +237,8 @@ import Values
   @Test("The same mutation over the same rows gives the same writes in the same order")
   func determinism() throws {
     let rows = (0..<200).map { Make.row(Int32($0 * 7919 % 1_000), "x", 1) }
-    let action = ConflictAction.update([Assignment(column: 1, value: Make.excludedB)], filter: nil)
+    let action = ConflictAction.update(
+      [Assignment(column: 1, value: Make.excludedB), Assignment(column: 2, value: Make.excludedC)], filter: nil)
     let insert = mutation(.insert(rows: rows, onConflict: action))
     let first = try target().evaluate(insert, reading: store).writes
     for _ in 0..<5 { #expect(try target().evaluate(insert, reading: store).writes == first) }

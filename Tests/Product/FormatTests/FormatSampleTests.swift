@@ -39,6 +39,15 @@ struct FormatSampleTests {
     #expect(requests.map(\.whole?.mustDecline) == [true, true, true])
   }
 
+  @Test("read the SQL programs of cluster version 12 as requests to decline")
+  func programsOfVersion12() throws {
+    let recorded = try Recording.all(of: .nodeProtocol).filter { $0.release == 12 }.flatMap(\.samples)
+    let requests = try recorded.filter { ["step with a program", "held keys with an upsert"].contains($0.name) }.map {
+      try MutateRequest(decoding: $0.bytes)
+    }
+    #expect(requests.map(\.whole?.mustDecline) == [true, true])
+  }
+
   @Test("read what every earlier release has stored", arguments: Format.allCases.filter(\.isStored))
   func earlier(format: Format) throws {
     let samples = try Sample.all(of: format)

@@ -48,7 +48,7 @@ struct Sample {
     case .descriptor: try catalogRecords()
     case .operation: try mutationResults()
     case .backup: try backupFiles()
-    case .nodeProtocol: try frames() + tabletMessages() + catalogMessages() + monitoringMessages()
+    case .nodeProtocol: try frames() + tabletMessages() + catalogMessages() + monitoringMessages() + homeMessages()
     case .raftFrame: try raftFrames()
     case .pipeline: try pipelines()
     case .aggregateState: try aggregateStates()

@@ -95,12 +95,6 @@ extension Sample {
     let held = HeldKeys(
       table: TableID(16_384), schemaVersion: 3, keys: [[1, 2]],
       locking: RowLocking(strength: .keyShare, policy: .waitOnly))
-    let programs = (
-      follow: FollowChanges(table: TableID(16_384), version: 3),
-      upsert: Upsert(
-        table: TableID(16_384), version: 3, rows: [[.int4(1)]], action: .update(assignments, filter: Example.condition),
-        returning: nil, hasPrimaryKey: true, indexes: [TableID(16_390)])
-    )
     var telling = RowLocking(strength: .noKeyUpdate, policy: .wait)
     telling.tellsVersionsSince = SavepointMark(sequence: 6)
     var keeping = RowLocking(strength: .share, policy: .noWait)
@@ -115,16 +109,12 @@ extension Sample {
       ("lock that follows rows", .lock(read, RowLocking(strength: .update, policy: .wait, followsRows: true)), nil),
       ("delete that follows rows", .rows(following), nil),
       ("step alone", rows(.delete(points, filter: nil)), MutateRequest.Whole(catalogVersion: 9, keySource: read)),
-      (
-        "step with a program", rows(.delete(points, filter: nil)),
-        MutateRequest.Whole(catalogVersion: 9, program: programs.follow)
-      ),
-      ("held keys with an upsert", .hold(held), MutateRequest.Whole(catalogVersion: 9, program: programs.upsert)),
+      ("held keys", .hold(held), MutateRequest.Whole(catalogVersion: 9)),
     ]
     mutations += wholes.map { name, payload, whole in
       let request = MutateRequest(tablet: tablet, id: request, floor: 8, payload: payload, whole: whole)
       return Sample(name, bytes: request.encoded()) {
-        try MutateRequest(decoding: $0, programs: WritePrograms.decoder).encoded()
+        try MutateRequest(decoding: $0).encoded()
       }
     }
     let commit = CommitStep(

@@ -21,10 +21,10 @@ extension SimulatedCluster {
   }
 
   /// The node that leads the tablet of `t`; fails where none does.
-  func leaderOfTable() throws -> Int {
+  func leaderOfTable(_ name: String = "t") throws -> Int {
     for node in members where registry.core(of: node) != nil {
       let leads = try run(on: node) { core in
-        let tablet = try PairTable("t", at: core).tablets[0]
+        let tablet = try PairTable(name, at: core).tablets[0]
         return await core.tablets.host(of: tablet).isServing(tablet)
       }
       if leads { return node }

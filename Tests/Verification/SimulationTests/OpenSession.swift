@@ -1,4 +1,5 @@
 import Node
+import Operations
 import SQL
 import Simulation
 import Traces
@@ -19,6 +20,16 @@ struct OpenSession {
   /// - Returns: the values of all rows, which are `bigint`s, with blanks between them.
   @discardableResult
   func run(_ sql: String) throws -> String { try start(sql)() }
+
+  /// Runs a statement.
+  /// - Returns: how often it has waited for another node.
+  func remoteTrips(of sql: String) throws -> Int {
+    let meter = RoundTripMeter()
+    try cluster.run(on: node) { [session] _ in
+      _ = try await RoundTripMeter.$current.withValue(meter) { try await session.run(sql) }
+    }
+    return meter.remoteCount
+  }
 
   /// Sends statements without waiting for them.
   /// - Returns: what waits for their rows.

@@ -3,7 +3,7 @@ import Simulation
 import Testing
 import Values
 
-@Suite("A statement that a leader carries out whole")
+@Suite("A statement with indexes and foreign keys")
 struct WholeStatementTests {
   private static let schema = """
     CREATE TABLE parent (id bigint PRIMARY KEY, code bigint UNIQUE, n bigint CHECK (n < 9));
@@ -35,7 +35,6 @@ struct WholeStatementTests {
 
   private let cluster: SimulatedCluster
 
-  /// A leader declines the statements of a transaction that has spilled.
   init() throws { cluster = try SimulatedCluster.withTable(seed: 3) { $0.spillBytes = 1 << 20 }.0 }
 
   private func session(on node: Int, in schema: String, isNew: Bool = true) throws -> OpenSession {
@@ -49,17 +48,11 @@ struct WholeStatementTests {
     do { return try run() } catch let error as SQLError { return "\(error.state.code) \(error.constraint ?? "")" }
   }
 
-  private func count(_ probe: String) -> UInt64 {
-    cluster.world.faults.probeCounts.first { $0.name == probe }?.count ?? 0
-  }
-
-  private var followed: UInt64 { count("a leader runs a program") }
-  private var declined: UInt64 { count("a leader leaves a statement to its gateway") }
-
-  @Test("gives what the gateway's steps give", arguments: [1, 2, 3])
+  @Test("gives at its home what it gives in its session", arguments: [1, 2, 3])
   func sameAsSteps(node: Int) throws {
+    try OpenSession(on: node, of: cluster).run("CREATE TABLE own (k bigint PRIMARY KEY, v bigint)")
     let (whole, steps) = (try session(on: node, in: "a"), try session(on: node, in: "b"))
-    // Such a session sends no whole statements.
+    // Such a session sends no statement to another node.
     try steps.run("SET apus.home_region_only = on")
     var generator = SeededRandom(seed: UInt64(node))
     func both(_ sql: String) throws {
@@ -79,23 +72,26 @@ struct WholeStatementTests {
       if level != nil { try both("COMMIT") }
       if round.isMultiple(of: 4) { try both(Self.contents) }
     }
-    #expect(followed > 20 && declined > 20, "\(followed), \(declined)")
+    let sent = cluster.world.faults.probeCount("a statement runs at its home")
+    #expect(try sent > 20 || cluster.leaderOfTable("own") == node)
   }
 
   @Test(
     "takes one call from any node", arguments: [1, 2, 3], ["", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
   func oneCall(node: Int, level: String) throws {
     let session = try session(on: node, in: "a")
-    let before = (followed, declined)
+    try session.run("SELECT count(*) FROM parent")
     let statements = [
       "INSERT INTO parent VALUES (1, 1, 1), (2, 2, 2)", "INSERT INTO child VALUES (1, 1, 1, 1, 1, 2)",
       "UPDATE child SET tag = 3 WHERE parent = 1", "DELETE FROM parent WHERE code = 2",
+      "INSERT INTO parent VALUES (5, 1, 1) ON CONFLICT (code) DO UPDATE SET n = 8",
     ]
-    if !level.isEmpty { try session.run("BEGIN ISOLATION LEVEL \(level)") }
-    for sql in statements { try session.run(sql) }
+    if !level.isEmpty { try session.run("BEGIN ISOLATION LEVEL \(level); SELECT 1::bigint") }
+    for sql in statements {
+      let plan = try session.run("EXPLAIN (ANALYZE, COSTS OFF) " + sql)
+      #expect(plan.split(separator: "Storage Round Trips: ").last?.hasPrefix("1 ") == true, "\(plan)")
+    }
     if !level.isEmpty { try session.run("COMMIT") }
-    try session.run("INSERT INTO parent VALUES (5, 1, 1) ON CONFLICT (code) DO UPDATE SET n = 8")
-    #expect(followed == before.0 + 5 && declined == before.1)
     #expect(try session.run("SELECT * FROM parent") == "1 1 8")
   }
 

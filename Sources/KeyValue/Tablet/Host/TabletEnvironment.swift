@@ -337,6 +337,10 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case leaderRead = 46
   /// The work of a query on one range of hashes, for the leader of that range.
   case queryPart = 47
+  /// A statement, for the node that leads its rows.
+  case homeStatement = 48
+  /// That node asks the statement's gateway for values of a sequence.
+  case homeValues = 49
   /// The rows of `pg_stat_statements` that a node has counted.
   case statements = 50
   /// `pg_stat_statements_reset`.

@@ -236,6 +236,7 @@ extension TabletLeader {
           transaction: id, commitTime: commitTime,
           participants: (commit.participants + (commit.time == nil ? [] : [self.id])).sorted()), documents)
     let step = StepOperation(id, .commit(commitTime), effect, time: time, id: commit.id, floor: commit.floor)
+    step.answer = commit.answer
     step.join(token)
     known.state = .committing(step)
     queue(step)

@@ -189,6 +189,8 @@ final class StepOperation {
   let effect: LoggedEffect
   /// Drawn when it is queued.
   var time: HybridTime
+  /// That of a `CommitStep`.
+  var answer: [UInt8]?
   /// The requests that wait for its answer.
   var tokens: [RequestToken] = []
 
@@ -218,7 +220,7 @@ final class StepOperation {
 
   private var result: [UInt8] {
     switch kind {
-    case .commit(let time): CommitResult.encoded(time: time)
+    case .commit(let time): CommitResult.encoded(time: time, answer: answer)
     case .settle: RetryTable.refusal
     case .stage where id != LoggedWrite.nobody: CommitResult.encoded(time: time)
     case .stage, .spill, .resolve, .forget, .split, .merge: CommitResult.encoded(time: nil)

@@ -134,7 +134,7 @@ extension ByteReader {
     TabletCut(key: try readBytes(), child: TabletID(try readVarint()))
   }
 
-  mutating func readOptionalTime() throws(CodingError) -> HybridTime? {
+  package mutating func readOptionalTime() throws(CodingError) -> HybridTime? {
     try readOptional { reader throws(CodingError) in HybridTime(rawValue: try reader.readFixed()) }
   }
 

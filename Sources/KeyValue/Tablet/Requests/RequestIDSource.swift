@@ -24,7 +24,22 @@ package final class RequestIDSource: Sendable {
   private let state = Mutex(State())
 
   /// - Parameter client: drawn at random; tells this gateway's requests from all others.
-  package init(client: UInt64) { self.client = client }
+  package init(client: UInt64, first: UInt64 = 1) {
+    self.client = client
+    state.withLock { $0.next = first }
+  }
+
+  /// The sequence of the next request.
+  package var upcoming: UInt64 { state.withLock { $0.next } }
+
+  /// Leaves some sequences to another node, for statements of one transaction.
+  /// - Returns: the first of them.
+  package func skip(_ count: UInt64) -> UInt64 {
+    state.withLock { state in
+      defer { state.next += count }
+      return state.next
+    }
+  }
 
   /// - Parameter transaction: of which the request is a statement. Its `floor` then leaves out the statements of other transactions.
   package func next(in transaction: TransactionID? = nil) -> Ticket {

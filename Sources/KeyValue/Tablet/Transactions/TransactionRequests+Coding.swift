@@ -54,8 +54,9 @@ extension ByteWriter {
       write(binding.participants)
     case .inquire: write(UInt8(14))
     case .commit(let commit):
-      write(UInt8(2))
+      write(UInt8(commit.answer == nil ? 2 : 15))
       write(commit)
+      if let answer = commit.answer { write(answer) }
     case .validate(let selections, let after, let through):
       write(UInt8(3))
       writeArray(selections) { $0.write($1) }
@@ -219,6 +220,10 @@ extension ByteReader {
           id: RequestID(client: try readFixed(), sequence: try readVarint()), floor: try readVarint(),
           participants: try readTablets()))
     case 14: return .inquire
+    case 15:
+      var commit = try readCommitStep()
+      commit.answer = try readBytes()
+      return .commit(commit)
     default: throw .malformed(what: "step of a transaction")
     }
   }

@@ -174,6 +174,8 @@ package struct CommitStep: Sendable {
   package var time: HybridTime?
   /// What a serializable transaction read here, and as of when, where nothing else is to be validated.
   package var readSet: ReadSet?
+  /// What the transaction's only statement has yielded. Its gateway finds it in the retry table if the node is lost that ran it.
+  package var answer: [UInt8]?
   /// What is to be written here besides, made for the commit time: the catalog's documents, by the catalog's leader for its
   /// own tablet. They never travel.
   package var documents: (@Sendable (_ commitTime: HybridTime) -> [DocumentWrite])?

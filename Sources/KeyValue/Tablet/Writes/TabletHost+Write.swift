@@ -16,7 +16,7 @@ extension TabletHost {
     defer { span?.end() }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     let isRun = if case .run = request.payload { true } else { false }
-    replica.origins.count(origin ?? environment.node, isBulk: isRun)
+    replica.origins.count(request.transaction?.id.gateway ?? origin ?? environment.node, isBulk: isRun)
     var (request, found): (MutateRequest, FoundRows?) = (request, nil)
     if request.searches, replica.leader?.hasMet(request) != true {
       if let refusal = await find(rowsOf: &request, &found, at: replica, in: span) { return refusal }
@@ -50,7 +50,7 @@ extension TabletHost {
     let span = beginSpan("write", in: request.tablet, table: request.table?.id)
     guard let answer = replica.attempt(request, token: lastToken) else { return nil }
     span?.end()
-    replica.origins.count(environment.node)
+    replica.origins.count(request.transaction?.id.gateway ?? environment.node)
     sample(request.payload, in: request.tablet, request.transaction)
     return answer
   }
@@ -136,7 +136,7 @@ extension TabletReplica {
     if let selection = request.searchedSelection {
       guard let time = leader.readTimeAtOnce(context.readTime, of: selection, for: context.id),
         !hasGivenAway(selection),
-        let rows = try? leader.search(for: request, at: time).get().runBriefly()
+        let rows = try? leader.search(for: request, at: time).get().runBriefly(), rows.rest == nil
       else { return nil }
       found = rows
     }

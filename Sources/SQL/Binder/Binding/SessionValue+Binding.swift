@@ -18,7 +18,9 @@ extension SessionValue {
       return .array(ArrayValue(context.currentSchemas(withImplicit: withImplicit).map { .text($0) }, of: .name))
     case .temporarySchema:
       return .oid(context.temporarySchema.flatMap { context.catalog.schema(named: $0) }?.id.rawValue ?? 0)
-    case .processID: return .int4(context.facts.processID)
+    case .processID:
+      context.facts.gatewayNeed?.note()
+      return .int4(context.facts.processID)
     case .version: return .text(ServerVersion.text)
     case .isInRecovery: return .bool(context.catalog.isStandby)
     case .cloud: return node.map { .text($0.cloud) } ?? .null

@@ -27,7 +27,7 @@ final class ChangeOperator: WriteOperator {
     /// Nil where it changes no stored row.
     var strength: RowLockStrength? {
       switch action {
-      case .update(let operation, _, _), .delete(let operation): operation.strength
+      case .update(let operation, _, _), .delete(let operation): operation.steps.strength
       case .nothing, .insert: nil
       }
     }
@@ -67,7 +67,7 @@ final class ChangeOperator: WriteOperator {
     do throws(SQLError) {
       repeat {
         if waiting.isEmpty {
-          try await Pace.breathe()
+          try await statement.breathe()
           guard let rows = try await run.search.nextRows() else {
             try await run.writer.finish()
             return false
@@ -128,6 +128,7 @@ final class ChangeOperator: WriteOperator {
           continue
         }
       }
+      precondition(lockedAt != nil || run.locks == nil, "a stored row is changed without its lock")
       return try await run.writer.change(
         RowChange(old: old, new: new), by: operation, lockedAt: lockedAt ?? 0, isNewer: isNewer,
         joined: row[columnCount..<plan.width])
@@ -233,7 +234,7 @@ final class ChangeOperator: WriteOperator {
     let writer = try RowWriter(operations, of: table, output: output, holdsClaims: true, executor)
     writer.isOfMerge = plan.command == .merge
     if table.isStored {
-      let mayMove = table.hasKeyColumn(among: plan.assignments) || operations.contains(where: \.callsBetweenRows)
+      let mayMove = table.hasKeyColumn(among: plan.assignments) || operations.contains(where: \.steps.callsBetweenRows)
       writer.changedKeys = statement.changedKeys(in: table.id, isNeeded: plan.isJoined || mayMove)
     }
     return Run(

@@ -73,6 +73,7 @@ final class ConflictResolver {
   }
 
   private func store(_ row: Row) async throws(SQLError) {
+    precondition(writer.isEmpty, "a row has to meet all rows before it")
     var refusal: SQLError?
     for _ in 0..<Self.attemptsMax {
       let lockedAt = writer.foreignWriteCount

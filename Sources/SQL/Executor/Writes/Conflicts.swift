@@ -5,8 +5,7 @@ import Plan
 import Schema
 import Values
 
-/// `ON CONFLICT`: which row each of some proposed ones meets. It names its look-ups, and the caller makes them: `ConflictResolver` through
-/// the gateway, `Upsert` at a leader.
+/// `ON CONFLICT`: which row each of some proposed ones meets. It names its look-ups, and `ConflictResolver` makes them.
 struct Conflicts {
   struct LookUp {
     var keys: [[UInt8]]

@@ -42,6 +42,7 @@ final class InsertOperator: WriteOperator {
   func advance() async throws(SQLError) -> Bool {
     let inserter = if let inserter { inserter } else { try await begin() }
     guard !isAtEnd else {
+      precondition(window.isEmpty && proposed.isEmpty, "an insert ends with rows that are not stored")
       try await inserter.finish()
       return false
     }
@@ -61,7 +62,7 @@ final class InsertOperator: WriteOperator {
     let areAll = isFirstWindow && isAtEnd
     if isFirstWindow {
       isFirstWindow = false
-      if isAtEnd, try await insertAtLeader(rows, inserter) { return false }
+      if isAtEnd, plan.fitsLeader, try await insertAtLeader(rows, inserter) { return false }
       if !isAtEnd { try await beginMany(inserter) }
     }
     if let load, !load.isOver {
@@ -115,7 +116,7 @@ final class InsertOperator: WriteOperator {
       window.append(admitted)
       (count, bytes) = (count + 1, bytes + admitted.sizeEstimate)
     }
-    try await Pace.breathe()
+    try await statement.breathe()
     return proposed.isEmpty && values.isEmpty && query == nil
   }
 
@@ -145,7 +146,7 @@ final class InsertOperator: WriteOperator {
 
   /// The rule that sends a whole statement to the leader of its tablet.
   private func insertAtLeader(_ rows: [Row], _ inserter: RowInserter) async throws(SQLError) -> Bool {
-    guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet, plan.table.isStored, plan.fitsLeader else {
+    guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet, plan.table.isStored else {
       return false
     }
     let write = WritePlan.insert(rows, plan, executor.evaluation, hasStableChecks: plan.table.hasStableChecks)

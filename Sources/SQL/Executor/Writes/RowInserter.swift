@@ -48,10 +48,11 @@ package final class RowInserter: @unchecked Sendable {
       }
     let statement = try executor.writingStatement
     let hasOtherCause = statement.isRowByRow || sources.contains(where: \.callsRoutine)
-    isRowByRow = hasOtherCause || insert.callsBetweenRows || update?.callsBetweenRows == true
+    isRowByRow = hasOtherCause || insert.steps.callsBetweenRows || update?.steps.callsBetweenRows == true
     let failsOnConflict = if case .fail = plan.onConflict { true } else { false }
     mayWaitForTriggers =
-      insert.callsOnlyTriggersBetweenRows && !hasOtherCause && failsOnConflict && !statement.hasParts && table.isStored
+      insert.steps.callsOnlyTriggersBetweenRows && !hasOtherCause && failsOnConflict && !statement.hasParts
+      && table.isStored
       && !insert.hasCheckOptions
     (self.plan, self.insert, self.update, self.output, self.executor) = (plan, insert, update, output, executor)
     try await insert.begin()
@@ -69,7 +70,7 @@ package final class RowInserter: @unchecked Sendable {
 
   /// Whether the session runs no function for its rows.
   package var isQuiet: Bool {
-    !isRowByRow && insert.isQuiet && update?.isQuiet != false && !executor.settings.isReplica
+    !isRowByRow && insert.steps.isQuiet && update?.steps.isQuiet != false && !executor.settings.isReplica
   }
 
   /// The rows that it has stored.

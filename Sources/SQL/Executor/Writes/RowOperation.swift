@@ -11,35 +11,17 @@ import Values
 final class RowOperation {
   let kind: TriggerDescriptor.Operation
   let table: TableDescriptor
-  /// Those of the statement and of its rows, by name.
-  let triggers: [TriggerDescriptor]
-  /// What its rows queue, in the order in which that runs.
+  let steps: RowSteps
+  /// Those of `steps`. The actions of foreign keys tell two commands apart by their reactions, so it has copies of these.
   let reactions: [Reaction]
-  /// Whether a function may read or write the table between two rows.
-  let callsBetweenRows: Bool
-  /// Whether only `BEFORE` triggers may do that.
-  let callsOnlyTriggersBetweenRows: Bool
   /// Stores the rows that it has admitted, where a trigger is about to run a statement.
   var storeAdmitted: RowStoring?
-  /// How it locks a stored row, unless the new values change a key.
-  let strength: RowLockStrength
   var returning: RowProgram?
   /// False for `ON CONFLICT DO UPDATE`.
   var mayChangePartition = true
 
-  private lazy var order = Array(reactions.indices)
-  private lazy var orderOfMoves = Reaction.orderOfMoves(reactions)
-  private let before: [TriggerDescriptor]
-  /// For row triggers, a row that moves to another partition is deleted and inserted.
-  private let beforeMoves: [TriggerDescriptor]
-  /// Whether a function runs between the two steps of a move: a `BEFORE` trigger, or the `WHEN` of the delete's `AFTER` trigger.
-  private let movesInSteps: Bool
-  /// The columns that may get other values.
-  private let open: [Int]
-  private lazy var constraints = RowConstraints(table, assigned: open)
   private let checks: [(subject: RowCheck.Subject, program: RowProgram, error: SQLError)]
   private let isStored: Bool
-  private let hasRoutineChecks: Bool
   /// Set for the action of a foreign key, which runs as the table's owner.
   let actionOwner: RoleID?
   private let executor: Executor
@@ -50,47 +32,25 @@ final class RowOperation {
     _ kind: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = [], checks: [RowCheck] = [],
     isAction: Bool = false, _ executor: Executor
   ) throws(SQLError) {
-    let (statement, catalog, isReplica) = (try executor.writingStatement, executor.catalog, executor.settings.isReplica)
-    let whole = catalog.withPartitionTriggers(table)
-    var triggers = statement.firesTriggers ? whole.triggers(for: kind, assigned: assigned, isReplica: isReplica) : []
-    if statement.skipsStatementTriggers { triggers.removeAll { !$0.isForEachRow } }
-    let before = triggers.filter { $0.isForEachRow && $0.timing != .after }
-    // A trigger can change any column.
-    let changed = kind == .update && before.isEmpty ? assigned : Array(table.columns.indices)
-    let ofMoves =
-      kind == .update && statement.firesTriggers ? whole.triggers(ofMovesBy: changed, isReplica: isReplica) : []
-    let beforeMoves = ofMoves.filter { $0.timing == .before }
-    let movesInSteps =
-      !beforeMoves.isEmpty || ofMoves.contains { $0.operations.contains(.delete) && !$0.functionsOfCondition.isEmpty }
-    let hasRoutineChecks = statement.firesTriggers && kind != .delete && table.hasRoutineChecks
-    let called =
-      (hasRoutineChecks ? table.routineChecks.flatMap(\.routines) : []) + triggers.flatMap(\.functionsOfCondition)
-    let open = movesInSteps ? Array(table.columns.indices) : changed
-
-    (self.kind, self.table, self.executor, self.statement) = (kind, table, executor, statement)
-    (self.triggers, self.before, self.beforeMoves, self.hasRoutineChecks) = (
-      triggers, before, beforeMoves, hasRoutineChecks
-    )
-    (isStored, actionOwner, self.movesInSteps) = (table.isStored, isAction ? table.access.owner : nil, movesInSteps)
-    let namesKey = statement.firesTriggers && table.hasTriggerBeforeUpdate && table.hasKey(among: assigned)
-    strength = kind == .update && !namesKey ? .noKeyUpdate : .update
-    self.open = open
+    self.kind = kind
+    self.table = table
+    self.executor = executor
+    statement = try executor.writingStatement
+    let wanted = RowSteps.Kind(
+      operation: kind, assigned: assigned, firesTriggers: statement.firesTriggers,
+      skipsStatementTriggers: statement.skipsStatementTriggers, isReplica: executor.settings.isReplica)
+    steps = RowSteps.of(wanted, on: table, in: executor.catalog)
+    reactions =
+      kind == .insert
+      ? steps.reactions : steps.reactions.map { $0.referencedKey == nil ? $0 : Reaction($0.kind, on: table) }
+    isStored = table.isStored
+    actionOwner = isAction ? table.access.owner : nil
     self.checks = checks.map { check in
       (
         check.subject, RowProgram([check.condition], check.subqueries, behind: table.columns.count, executor),
         check.error
       )
     }
-    reactions = Reaction.all(
-      of: kind, on: table, changing: open, triggers: triggers, ofMoves: ofMoves, skipsForeignKeys: isReplica,
-      in: catalog)
-    let callsOthers = movesInSteps || called.contains { catalog.tables[$0]?.function?.volatility == .volatile }
-    (callsBetweenRows, callsOnlyTriggersBetweenRows) = (!before.isEmpty || callsOthers, !before.isEmpty && !callsOthers)
-  }
-
-  /// Whether the session runs no function for it.
-  var isQuiet: Bool {
-    triggers.isEmpty && !callsBetweenRows && !hasRoutineChecks && !reactions.contains(where: \.isTrigger)
   }
 
   // MARK: The statement
@@ -99,7 +59,7 @@ final class RowOperation {
   func begin() async throws(SQLError) {
     guard let events = statementEvents, !events.hasBegun else { return }
     events.hasBegun = true
-    for trigger in triggers where trigger.timing == .before && !trigger.isForEachRow {
+    for trigger in steps.triggers where trigger.timing == .before && !trigger.isForEachRow {
       // The trigger may wait for a transaction whose rows the statement must not see.
       try await executor.inTransaction().transaction?.takeSnapshot()
       let event = event(trigger, kind, RowChange(old: nil, new: nil))
@@ -111,21 +71,16 @@ final class RowOperation {
   func end() async throws(SQLError) {
     guard let events = statementEvents else { return }
     events.round += 1
-    for trigger in triggers where trigger.timing == .after && !trigger.isForEachRow {
+    for trigger in steps.triggers where trigger.timing == .after && !trigger.isForEachRow {
       let change = RowChange(old: nil, new: nil)
       guard try await statement.session.holds(event(trigger, kind, change)) else { continue }
       statement.queue.append(AfterEvent(Reaction(.trigger(trigger, kind), on: table), change, among: events))
     }
   }
 
-  /// Nil where no trigger looks at the statement as a whole. As in PostgreSQL, one of other columns counts too: the first part of a
-  /// statement decides which `BEFORE` triggers fire, and the last one which `AFTER` triggers do.
+  /// Nil where no trigger looks at the statement as a whole.
   var statementEvents: StatementEvents? {
-    guard
-      triggers.contains(where: { !$0.isForEachRow || $0.hasTransitionTable })
-        || table.triggers.contains(where: { !$0.isForEachRow && $0.operations.contains(kind) })
-    else { return nil }
-    return statement.queue.events(of: kind, on: table.id)
+    steps.hasStatementEvents ? statement.queue.events(of: kind, on: table.id) : nil
   }
 
   // MARK: One row
@@ -134,10 +89,12 @@ final class RowOperation {
   /// - Parameter leave: deletes a row that moves, so that the triggers of its next partition do not find it.
   /// - Returns: what is to be stored; nil where a trigger skips the row.
   func admit(_ given: RowChange, leave: () async throws(SQLError) -> Void = {}) async throws(SQLError) -> RowChange? {
+    precondition(
+      (given.old == nil) == (kind == .insert) && (given.new == nil) == (kind == .delete), "a change of another kind")
     var change = given
     // The values whose domains are tested. A value has to pass before a trigger sees it.
     var tested = given.old
-    if !before.isEmpty || movesInSteps {
+    if !steps.before.isEmpty || steps.movesInSteps {
       if isStored, let new = given.new {
         try await requireDomains(of: new, besides: exchange(&tested, with: new), areGenerated: false)
       }
@@ -146,11 +103,11 @@ final class RowOperation {
     }
     guard var new = change.new.take() else { return change }
     if isStored {
-      try constraints.generate(in: &new, executor.evaluation)
+      try steps.constraints.generate(in: &new, executor.evaluation)
       if !mayChangePartition, let old = change.old { try requirePartition(of: old, for: new) }
       if !checks.isEmpty { try await require(change.old == nil ? .proposed : .updated, of: new, isWritten: false) }
-      try constraints.check(new, replacing: change.old, executor.evaluation)
-      if hasRoutineChecks {
+      try steps.constraints.check(new, replacing: change.old, executor.evaluation)
+      if steps.hasRoutineChecks {
         try await requireDomains(of: new, besides: tested, areGenerated: true)
         try await requireRoutineChecks(of: new)
       }
@@ -176,7 +133,7 @@ final class RowOperation {
 
   /// The places of the reactions, in the order in which a row queues them.
   func reactionOrder(for change: RowChange) -> [Int] {
-    reactions.count > 1 && changesPartition(change) ? orderOfMoves : order
+    reactions.count > 1 && changesPartition(change) ? steps.orderOfMoves : steps.order
   }
 
   /// The policies for a row that `ON CONFLICT` or MERGE has found.
@@ -213,19 +170,19 @@ final class RowOperation {
       for position in new.indices where table.columns[position].isGenerated && !table.columns[position].isHidden {
         new[position] = .null
       }
-      if change.old == nil { try constraints.route(&new, evaluation) }
+      if change.old == nil { try steps.constraints.route(&new, evaluation) }
       change.new = new
     }
-    guard let fired = try await fire(before, kind, change) else { return nil }
+    guard let fired = try await fire(steps.before, kind, change) else { return nil }
     guard let place, var new = fired.new, let old = fired.old, mayChangePartition else { return fired }
-    new[place] = try constraints.partition(of: new, evaluation)
+    new[place] = try steps.constraints.partition(of: new, evaluation)
     guard !new[place].isIdentical(to: old[place]) else { return fired }
-    try constraints.requireBounds(of: new, evaluation)
-    guard try await fire(beforeMoves, .delete, RowChange(old: old, new: nil)) != nil else { return nil }
+    try steps.constraints.requireBounds(of: new, evaluation)
+    guard try await fire(steps.beforeMoves, .delete, RowChange(old: old, new: nil)) != nil else { return nil }
     try await leave()
-    try constraints.requirePartition(of: new, replacing: old, evaluation)
+    try steps.constraints.requirePartition(of: new, replacing: old, evaluation)
     // As in PostgreSQL, the row has left its partition even if the next one does not take it.
-    return RowChange(old: old, new: try await fire(beforeMoves, .insert, RowChange(old: nil, new: new))?.new)
+    return RowChange(old: old, new: try await fire(steps.beforeMoves, .insert, RowChange(old: nil, new: new))?.new)
   }
 
   private func requirePartition(of old: Row, for new: Row) throws(SQLError) {
@@ -247,7 +204,7 @@ final class RowOperation {
       guard try await statement.session.holds(event, beforeStatements: storeAdmitted) else { continue }
       guard var row = try await statement.session.fire(event, beforeStatements: storeAdmitted) else { return nil }
       if let place, row[place].isNull, let number = given.new?[place] {
-        hasLeft = try !constraints.partition(of: row, executor.evaluation).isIdentical(to: number)
+        hasLeft = try !steps.constraints.partition(of: row, executor.evaluation).isIdentical(to: number)
         if hasLeft, trigger.owner == nil {
           throw SQLError(
             .featureNotSupported,

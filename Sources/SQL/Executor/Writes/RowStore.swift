@@ -16,7 +16,7 @@ struct RowStore: Sendable {
 
   /// - Throws: 40001 where an index is gone.
   init(_ table: TableDescriptor, _ keyValues: KeyValueTransaction) throws(SQLError) {
-    (writes, self.keyValues) = (try TableWrites(table, in: keyValues.base.catalog), keyValues)
+    (writes, self.keyValues) = (try TableWrites.of(table, in: keyValues.base.catalog), keyValues)
   }
 
   /// - Returns: as `KeyValueTransaction.write`.

@@ -70,11 +70,11 @@ final class RowWriter {
       table, operations, output, executor, statement
     )
     store = table.isStored ? try RowStore(table, keyValues) : nil
-    let isRowByRow = statement.isRowByRow || operations.contains(where: \.callsBetweenRows)
+    let isRowByRow = statement.isRowByRow || operations.contains(where: \.steps.callsBetweenRows)
     windowRows = isRowByRow && !takesWindows ? 1 : executor.limits.queriedBatchRows
     self.holdsClaims = holdsClaims
     mayPassKeys = operations.contains(where: \.mayUpdateReferenced) && operations.contains(where: \.mayDeleteReferenced)
-    standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.isQuiet)
+    standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.steps.isQuiet)
     lastWrite = output == nil ? keyValues.mark() : executor.beginning ?? keyValues.mark()
     beginning = lastWrite
   }
@@ -138,6 +138,8 @@ final class RowWriter {
 
   /// Adds a row that its operation has admitted.
   func add(_ change: RowChange, by operation: RowOperation, joined: ArraySlice<Datum> = []) {
+    precondition(operation.table.id == table.id, "a row of another table")
+    precondition(change.new?.count ?? table.columns.count == table.columns.count, "a row of another width")
     window.append(Entry(change: change, operation: operation, joined: joined))
     windowBytes += (change.new ?? change.old)?.sizeEstimate ?? 0
   }
@@ -166,6 +168,7 @@ final class RowWriter {
   /// - Parameter mayWait: if not, a key that another transaction is writing refuses too, with 55P03.
   /// - Returns: the refusal. None of the rows is written then.
   func attemptFlush(mayWait: Bool = true) async throws(SQLError) -> SQLError? {
+    precondition(held == nil, "held claims would not refuse these rows")
     let entries = window
     discard()
     if let refusal = try await attempt(entries.compactMap(\.unwritten), .all, mayWait: mayWait) { return refusal }
@@ -176,6 +179,7 @@ final class RowWriter {
   /// Takes rows that the tablets have changed by themselves. They have all their locks.
   /// - Parameter mayBeRefused: false where no claim follows from them.
   func adopt(_ changes: [RowChange], of operation: RowOperation, mayBeRefused: Bool) async throws(SQLError) {
+    precondition(window.isEmpty, "the tablets have changed rows before earlier ones are written")
     let entries = changes.map { Entry(change: $0, operation: operation, joined: []) }
     if mayBeRefused { return try await write(entries[...], .indexes) }
     try await send(changes, .indexes)
@@ -186,6 +190,7 @@ final class RowWriter {
   func finish() async throws(SQLError) {
     try await flush()
     try await makeHeldClaims()
+    precondition(window.isEmpty && held == nil, "a command ends with rows or claims that are not written")
     for operation in operations.reversed() { try await operation.end() }
   }
 
@@ -318,6 +323,7 @@ final class RowWriter {
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
     let pinned = try await store.write(
       changes, parts, pinning: pins, in: table.hasStableChecks ? executor.evaluation.session : nil)
+    precondition(pinned.count <= pins.count, "locks that no check has asked for")
     lastWrite = store.keyValues.mark()
     return pinned
   }
@@ -342,7 +348,7 @@ final class RowWriter {
       let run = entries[start...].prefix { $0.operation === operation }
       start = run.endIndex
       let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
-      let keepsRows = (isOfMerge ? table.triggers : operation.triggers).contains(where: \.hasTransitionTable)
+      let keepsRows = (isOfMerge ? table.triggers : operation.steps.triggers).contains(where: \.hasTransitionTable)
       let unsettled = try await (ahead ?? checkAhead(run, of: writtenCount))?.unsettled() ?? [:]
       for (index, entry) in run.enumerated() {
         let change = entry.change
@@ -418,7 +424,7 @@ final class RowWriter {
   /// Whether no function runs between the write of the command's only row and one of its reactions.
   private func comesNext(_ place: Int, of operation: RowOperation) -> Bool {
     hasOneRow && operations.count == 1 && !statement.isRowByRow && !statement.hasParts
-      && operation.triggers.allSatisfy(\.functionsOfCondition.isEmpty)
+      && operation.steps.triggers.allSatisfy(\.functionsOfCondition.isEmpty)
       && !operation.reactions[..<place].contains(where: \.isTrigger)
   }
 }

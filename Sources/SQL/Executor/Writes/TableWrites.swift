@@ -10,7 +10,7 @@ import Values
 /// A *claim* is a write that another row can refuse: an entry of a unique or exclusion constraint, or a row at a new key. All entries
 /// of such a row are claims too, as the row that has its key now may have equal ones. The removals of a batch come before its claims, so a
 /// key may pass from one of its rows to another.
-struct TableWrites: Sendable {
+final class TableWrites: Sendable {
   /// Which writes of some changes are meant.
   struct Parts: OptionSet {
     let rawValue: UInt8
@@ -72,8 +72,20 @@ struct TableWrites: Sendable {
   /// The keys that a foreign key can refer to by way of an index, with the partitions that have them; nil for all.
   private let referable: [(columns: [Int], scope: PartitionScope?)]
 
+  /// Those of its key, its indexes and its foreign keys.
+  let followedColumns: [Int]
+
+  /// Made once for each catalog, where that has the same table.
   /// - Throws: 40001 where an index is gone.
-  init(_ table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
+  static func of(_ table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) -> TableWrites {
+    let known = catalog.derived.value(for: table.id) {
+      catalog.tables[table.id].flatMap { try? TableWrites($0, in: catalog) }
+    }
+    if let known, known.table.isCopy(of: table) { return known }
+    return try TableWrites(table, in: catalog)
+  }
+
+  private init(_ table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
     indexes = try table.indexes.map { index throws(SQLError) in try Index(index, of: table, in: catalog) }
     referable = table.indexes.compactMap { index in
       let columns = table.referableColumns(of: index)
@@ -81,6 +93,7 @@ struct TableWrites: Sendable {
     }
     (self.table, keyPositions) = (table, table.keyPositions)
     lockingColumns = table.lockingColumns
+    followedColumns = keyPositions + indexes.flatMap(\.columns) + table.foreignKeys.flatMap(\.columns)
   }
 
   /// Whether the row gets another key, or another spelling of it.

@@ -46,6 +46,8 @@ package final class WritingStatement: @unchecked Sendable {
   private var changedKeys: [TableID: ChangedKeys] = [:]
   private var namedTwice: Set<TableID> = []
   private let limits: ExecutionLimits
+  /// A statement of one row ends without a turn for others, which would wait for its locks.
+  private var stepsWithoutTurn = 3
 
   package init(
     _ session: any WritingSession, deferred: DeferredEvents, firesTriggers: Bool, moves: [RowMoves],
@@ -54,6 +56,13 @@ package final class WritingStatement: @unchecked Sendable {
     (self.session, self.deferred, self.firesTriggers, limits) = (session, deferred, firesTriggers, executor.limits)
     (self.moves, queue) = (moves, AfterQueue(executor.limits))
     isRowByRow = !executor.settings.optimizes
+  }
+
+  /// Comes between two windows of rows or events.
+  func breathe() async throws(SQLError) {
+    guard stepsWithoutTurn > 0 else { return try await Pace.breathe() }
+    stepsWithoutTurn -= 1
+    try Pace.checkCancellation()
   }
 
   /// The keys that the statement has changed in a table; nil where no part can meet a row twice.
@@ -80,7 +89,7 @@ package final class WritingStatement: @unchecked Sendable {
     isRowByRow = isRowByRow || plan.writesRowByRow
     hasParts = !plan.changes.isEmpty
     var named: Set<TableID> = []
-    for table in plan.parts.compactMap(\.changedTable) where !named.insert(table.id).inserted {
+    for table in hasParts ? plan.parts.compactMap(\.changedTable) : [] where !named.insert(table.id).inserted {
       namedTwice.insert(table.id)
     }
     // Each part keeps the executor, which keeps the statement.
@@ -102,6 +111,7 @@ package final class WritingStatement: @unchecked Sendable {
     }
     for table in plan.changes.reversed() { try await parts[ObjectIdentifier(table)]?.complete() }
     try await executor.endStatement()
+    precondition(queue.isEmpty, "a statement ends with AFTER events that have not run")
     return WriteOutcome(
       affectedCount: output.count, countInWith: parts.values.reduce(0) { $0 + $1.changedCount },
       returned: output.rows.pieces)
@@ -115,7 +125,7 @@ package struct WriteOutcome: Sendable {
   package var countInWith: Int
   package var returned: [KeptRows]
 
-  package var reader: any Operator { AppendOperator(returned.map(\.reader)) }
+  package var reader: any Operator { returned.count == 1 ? returned[0].reader : AppendOperator(returned.map(\.reader)) }
 }
 
 extension Executor {

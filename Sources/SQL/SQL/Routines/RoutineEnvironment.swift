@@ -22,7 +22,8 @@ final class RoutineEnvironment: Sendable {
 
   fileprivate init(_ stamp: Stamp, _ catalog: CatalogSnapshot, of session: isolated SQLSession) {
     (self.stamp, self.catalog, context) = (stamp, catalog, session.evaluation(parameters: []))
-    checksAsserts = (try? session.settings.value("plpgsql.check_asserts")) != "off"
+    let earlier = session.routines.environment.flatMap { $0.changeCount == session.settings.changeCount ? $0 : nil }
+    checksAsserts = earlier?.checksAsserts ?? ((try? session.settings.value("plpgsql.check_asserts")) != "off")
     (changeCount, temporarySchema) = (session.settings.changeCount, session.temporarySchema)
   }
 

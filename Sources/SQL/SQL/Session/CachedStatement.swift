@@ -51,7 +51,9 @@ final class CachedStatement {
   /// Whether the types of its parameters are those of an older catalog, or of other settings.
   private var keepsOldTypes = false
   private var viewOf: TransactionID?
-  private var settingsGeneration = 0
+  private(set) var settingsGeneration = 0
+  /// Its `StatementForm`, once it was sent to a home with this plan.
+  var form: [UInt8]?
 
   init(_ statement: ParsedScript.Statement, text: String, given: [SQLType] = []) {
     self.statement = statement
@@ -148,6 +150,7 @@ final class CachedStatement {
     nanoseconds: UInt64
   ) {
     plan = made.plan
+    form = nil
     basis = viewOf == nil ? made.basis : nil
     bindingNanoseconds = nanoseconds
     plans = PlanCache()

@@ -14,7 +14,9 @@ final class PlannedStatement: Sendable {
   let place: TreePlace?
   /// Whether the session's loop may carry the plan out.
   let isCheap: Bool
+  let callsStableFunctionForRows: Bool
   let writePlan: WritePlan?
+  let homeKey: HomeKey?
   let leaderQuery: LeaderQuery?
   let planningNanoseconds: UInt64
   private let knownKeys = Mutex<(catalogVersion: UInt64, keys: [KeyRange])?>(nil)
@@ -26,7 +28,9 @@ final class PlannedStatement: Sendable {
     place = statement.place
     planningNanoseconds = nanoseconds
     isCheap = plan.isCheap(in: context.catalog)
-    writePlan = context.optimizes ? WritePlan.of(plan, isCheap: isCheap) : nil
+    callsStableFunctionForRows = plan.callsStableFunctionForRows
+    writePlan = context.optimizes ? WritePlan.of(plan, isCheap: isCheap, in: context.catalog) : nil
+    homeKey = context.optimizes && writePlan == nil ? HomeKey.of(plan) : nil
     guard case .select(let query) = plan.body, let tree = query.tree, let place else {
       leaderQuery = nil
       return

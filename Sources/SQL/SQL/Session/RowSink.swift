@@ -2,7 +2,7 @@ import SessionState
 import Synchronization
 import Values
 
-/// For the sessions that a node runs by itself: keeps the rows, and drops all else that a statement yields.
+/// For the sessions that a node runs by itself: keeps the rows and some notices, and drops all else that a statement yields.
 package final class RowSink: ResultSink {
   /// Yields the data of `COPY FROM STDIN`, and nil at its end.
   package typealias Input = @Sendable () async throws(SQLError) -> [UInt8]?
@@ -10,7 +10,17 @@ package final class RowSink: ResultSink {
   private let kept = Mutex<[Row]>([])
   private let input: Input
 
-  package init(input: @escaping Input = { nil }) { self.input = input }
+  private let noted: Mutex<(notices: [(notice: SQLError, severity: NoticeSeverity)], bytesLeft: Int)>
+
+  package init(noticeBytesMax: Int = 0, input: @escaping Input = { nil }) {
+    self.input = input
+    noted = Mutex(([], noticeBytesMax))
+  }
+
+  /// Nil where they were too many.
+  var notices: [(notice: SQLError, severity: NoticeSeverity)]? {
+    noted.withLock { $0.bytesLeft < 0 ? nil : $0.notices }
+  }
 
   package var rows: [Row] { kept.withLock { $0 } }
 
@@ -20,7 +30,14 @@ package final class RowSink: ResultSink {
   package func columns(_ columns: [ResultColumn]) {}
   package func complete(tag: String) {}
   package func emptyQuery() {}
-  package func notice(_ notice: SQLError, severity: NoticeSeverity) {}
+  package func notice(_ notice: SQLError, severity: NoticeSeverity) {
+    noted.withLock { noted in
+      noted.bytesLeft -= [notice.message, notice.detail, notice.hint, notice.context].reduce(256) {
+        $0 + ($1?.utf8.count ?? 0)
+      }
+      if noted.bytesLeft >= 0 { noted.notices.append((notice, severity)) }
+    }
+  }
   package func parameterStatus(name: String, value: String) {}
   package func copyInBegin(format: DataFormat, columnCount: Int) {}
   package func copyOutBegin(format: DataFormat, columnCount: Int) {}

@@ -197,7 +197,8 @@ extension SQLSession {
     try requireNotFailed(portal.statement)
     guard try beginStatement(), let data = transaction.data, plan.fits(data) else { return nil }
     let step = step(of: plan, context)
-    guard case .success(.send(let write)) = step, let result = write.request(in: catalog).flatMap(data.attempt) else {
+    guard case .success(.send(let write)) = step, write.standsAlone(in: catalog), let result = data.attempt(write)
+    else {
       portal.begunWrite = (plan, step)
       return nil
     }

@@ -8,6 +8,11 @@ import Values
 extension SQLSession {
   /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
   func explain(_ plan: ExplainPlan, _ execution: Execution, sink: any ResultSink) async throws(SQLError) -> [Row] {
+    if let report = try await HomeCall.run(execution, of: self, sink: sink) {
+      try requireWritable(plan.statement.body.command)
+      transaction?.noteWrite(of: 0)
+      return report.rows
+    }
     let executor = execution.executor
     let mayUseLeader =
       settings.optimizes && readTime == nil && settings.stalenessMilliseconds == 0
@@ -35,6 +40,7 @@ extension SQLSession {
       var counted = executor
       let counters = ExecutionCounters()
       counted.counters = counters
+      if HomeCall.isAtHome(execution, self) { counters.roundTrips.noteHome() }
       counted.limits.spillSpace?.meter = counters.spills
       let start = clock.monotonicNanoseconds()
       let rows = try await counters.roundTrips.counting { () throws(SQLError) -> Int in

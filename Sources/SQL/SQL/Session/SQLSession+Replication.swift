@@ -27,6 +27,7 @@ extension SQLSession {
   func rows(
     of function: ReplicationFunction, _ routine: RoutineCall, _ arguments: Row, _ make: @escaping (Datum) -> Row
   ) async throws(SQLError) -> KeptRows {
+    if let standIn { throw standIn.decline() }
     let caller = replicationCaller()
     let results = Results(of: routine, caller.limits, make)
     if routine.function.isStrict, arguments.contains(where: \.isNull) {

@@ -91,13 +91,13 @@ extension SQLSession {
       && error.message.hasPrefix("could not serialize access due to")
   }
 
-  private func chooseSnapshot(for execution: Execution, _ planned: PlannedStatement, in data: any Transaction)
+  func chooseSnapshot(for execution: Execution, _ planned: PlannedStatement, in data: any Transaction)
     async throws(SQLError)
   {
     if routines.keepsSnapshot {
       routines.sharedReadCount &+= 1
       try await data.takeSnapshot()
-    } else if execution.plan.callsStableFunctionForRows {
+    } else if planned.callsStableFunctionForRows {
       // No plan tells which tables the function will read.
       data.beginStatement()
       try await data.takeSnapshot()

@@ -221,6 +221,9 @@ extension SQLSession {
   /// Carries a statement out up to its first rows.
   func start(_ begun: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     var execution = begun
+    if let standIn, case .utility(let syntax) = execution.plan.body {
+      guard case .notify = syntax else { throw standIn.decline() }
+    }
     passOnLockTimeout()
     var hasSnapshot = false
     if !execution.plan.slots.isEmpty, !execution.plan.explainsGenericPlan {

@@ -75,6 +75,7 @@ extension SQLSession {
     func flag(_ expression: Expression) async throws(SQLError) -> Bool {
       if case .bool(true) = try await evaluate(expression, context) { true } else { false }
     }
+    if let known = try standIn?.value(of: slot) { return known }
     switch slot {
     case .within(let function, let call):
       return try await value(of: call, context, in: function, from: caller, sink: sink)
@@ -118,14 +119,16 @@ extension SQLSession {
       guard let name = try await text(name) else { return .null }
       let sequence = try sequence(named: name, needing: [.usage, .select], in: function)
       guard let value = sequenceValues.value(of: sequence.id) else {
-        throw SQLError(
-          .objectNotInPrerequisiteState, "currval of sequence \"\(name)\" is not yet defined in this session")
+        throw standIn?.decline()
+          ?? SQLError(
+            .objectNotInPrerequisiteState, "currval of sequence \"\(name)\" is not yet defined in this session")
       }
       return .int8(value)
     case .lastValue:
       guard let last = sequenceValues.last, catalog.tables[last] != nil, let value = sequenceValues.value(of: last)
       else {
-        throw SQLError(.objectNotInPrerequisiteState, "lastval is not yet defined in this session")
+        throw standIn?.decline()
+          ?? SQLError(.objectNotInPrerequisiteState, "lastval is not yet defined in this session")
       }
       if let sequence = catalog.tables[last] { try rights(in: function).require([.usage, .select], on: sequence) }
       return .int8(value)

@@ -19,6 +19,10 @@ extension SQLSession {
     switch try await send(execution) {
     case .done(let result): (count, rows) = (result.affectedCount, ListedRows(result.returned))
     case .declined(let declined):
+      if let report = try await HomeCall.run(execution, of: self, sink: sink) {
+        (count, countInWith, rows) = (report.affectedCount, report.countInWith, ListedRows(report.rows))
+        break
+      }
       var executor = execution.executor
       // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
       if plan.changes.isEmpty,
@@ -75,7 +79,7 @@ extension SQLSession {
     return executor
   }
 
-  fileprivate func beginWrites(reading scope: @escaping @Sendable () -> [KeyRange]) async throws(SQLError)
+  func beginWrites(reading scope: @escaping @Sendable () -> [KeyRange]) async throws(SQLError)
     -> any Transaction
   {
     if let data = transaction?.data { return data }

@@ -86,6 +86,10 @@ package actor SQLSession: Session {
   var temporarySchema: String?
   /// Whether it may own a replication slot.
   var usesSlots = false
+  /// As it was last sent to a home.
+  var profile: SessionProfile?
+  /// Set where it runs the statements of other nodes' sessions.
+  let standIn: StandIn?
 
   enum Work {
     case statement(CachedStatement)
@@ -111,6 +115,7 @@ package actor SQLSession: Session {
     settings.isOnStandby = dataPlane.catalog.isStandby
     self.settings = settings
     self.facts = facts
+    standIn = facts.gatewayNeed.map(StandIn.init)
     self.loop = loop
     self.admission = admission
     if let admission { queryLoop = admission.queryLoop } else { queryLoop = loop }

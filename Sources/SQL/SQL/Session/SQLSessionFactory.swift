@@ -145,6 +145,25 @@ package struct SQLSessionFactory: SessionFactory {
       hint: "Startup options have the form -c name=value.")
   }
 
+  /// A session for the statements of sessions that another node has admitted.
+  func makeStandIn(for given: SessionFacts, _ settings: Settings, loop: any Loop) -> SQLSession {
+    var facts = given
+    let isOwn = limits.databases.contains(facts.database)
+    let plane = isOwn ? dataPlane : planes.plane(of: DatabaseName(name: facts.database), dataPlane)
+    facts.clusterDatabases = limits.databases.sorted()
+    facts.locale = facts.databaseObject(in: plane.catalog).database?.locale ?? DatabaseLocale()
+    facts.isObserver = true
+    facts.gatewayNeed = GatewayNeed()
+    var own = limits
+    // Plans that it shared could hold values of the other node.
+    own.lifting = .never
+    return SQLSession(
+      dataPlane: plane, clock: clock, random: random, limits: own, settings: settings, facts: facts,
+      registry: SessionRegistry(),
+      sharedPlans: sharedPlans, loop: loop,
+      admission: scheduler.map { SessionAdmission(to: facts.record(ofDatabase: facts.database), by: $0, on: loop) })
+  }
+
   package func makeSession(
     user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop
   ) async throws(SQLError) -> any Session {

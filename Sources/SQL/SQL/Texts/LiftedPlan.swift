@@ -12,6 +12,8 @@ final class LiftedPlan: Sendable {
   let plan: StatementPlan
   /// False where it has a value of the session that made it.
   let isShareable: Bool
+  /// For each literal of the text, whether it is lifted.
+  let mask: [Bool]
   private let literals: [LiftedLiteral]
   /// Conversions that the binder would have made of the literals. They fail even where no row is changed.
   private let conversions: [Expression]
@@ -38,17 +40,18 @@ final class LiftedPlan: Sendable {
       plan.yieldsSameColumns(as: plain)
     else { return .isWorse }
     return .made(
-      LiftedPlan(statement, plan, lifter.literals, assignments, isShareable: !plainContext.sessionUse.isNoted))
+      LiftedPlan(statement, plan, lifter, assignments, isShareable: !plainContext.sessionUse.isNoted))
   }
 
   private init(
-    _ statement: ParsedScript.Statement, _ plan: StatementPlan, _ literals: [LiftedLiteral],
+    _ statement: ParsedScript.Statement, _ plan: StatementPlan, _ lifter: LiteralLifter,
     _ assignments: [Assignment],
     isShareable: Bool
   ) {
     self.statement = statement
     self.plan = plan
-    self.literals = literals
+    literals = lifter.literals
+    mask = lifter.mask
     self.isShareable = isShareable
     conversions = assignments.map(\.value).filter(\.convertsParameter)
   }

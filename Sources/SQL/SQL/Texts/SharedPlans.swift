@@ -34,6 +34,8 @@ final class SharedPlans: Sendable {
   }
 
   private let entries: Mutex<RecentValues<Key, Entry>>
+  /// How the statements have fared at their homes.
+  let homes = HomeRecords()
 
   init(bytesMax: Int) { entries = Mutex(RecentValues(weightMax: bytesMax)) }
 

@@ -39,7 +39,7 @@ extension NodeCore {
   func serveIndexShares() { Self.sessionLimits.serveIndexShares(on: gateway, runtime: runtime, scheduler: scheduler) }
 
   /// The few rows of a simulation take the ways of many.
-  private static var sessionLimits: SessionLimits {
+  static var sessionLimits: SessionLimits {
     var limits = SessionLimits()
     limits.execution.queriedBatchRows = 8
     limits.execution.runBytesMax = 256

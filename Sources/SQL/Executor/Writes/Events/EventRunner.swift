@@ -46,12 +46,13 @@ final class EventRunner {
               try await add(event)
             }
           }
-          try await Pace.breathe()
+          try await statement.breathe()
         }
         try await runBatch()
         try await actions.endLevel()
       }
     } while try await actions.searchAgain()
+    precondition(groups.isEmpty, "batched events have not run")
   }
 
   /// Runs events that were deferred.

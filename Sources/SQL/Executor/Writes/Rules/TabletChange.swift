@@ -9,7 +9,7 @@ import Values
 
 /// The rule that lets the tablets find, lock and change the rows of an UPDATE or a DELETE (`ChangePlan.Direct`).
 ///
-/// Where one tablet has all that the statement touches, its leader does everything in one request. Otherwise the tablets report their
+/// Where one tablet has the rows and nothing follows from them, its leader does everything in one request. Otherwise the tablets report their
 /// changes, and the statement's `RowWriter` goes on from there.
 final class TabletChange: @unchecked Sendable {
   // `@unchecked`: the transaction hands over the changes of several tablets one part at a time.
@@ -38,7 +38,7 @@ final class TabletChange: @unchecked Sendable {
     (table, self.operation, self.executor) = (change.table, operation, executor)
     assigned = direct.assignments?.map(\.column)
     mayUseLeader =
-      (operation.isQuiet || direct.inlinesTriggers) && !executor.settings.isReplica
+      (operation.steps.isQuiet || direct.inlinesTriggers) && !executor.settings.isReplica
       && change.returning?.subqueries.isEmpty != false
     plan = WritePlan(direct, of: change.table, returning: change.returning?.expressions)
   }
@@ -60,7 +60,7 @@ final class TabletChange: @unchecked Sendable {
     }
     let writer = try RowWriter([operation], of: table, output: output, holdsClaims: true, executor)
     self.writer = writer
-    if case .send(let write) = step, case .change(let mutation) = write.action {
+    if case .send(let write) = step, case .change(let mutation) = write.step {
       guard try await send(mutation, writer, output) else { return false }
     }
     // `keys(of:)` has counted the scan of an index.
@@ -91,7 +91,7 @@ final class TabletChange: @unchecked Sendable {
     if mutation.needsCatalog { return false }
     mutation.wantsChanges =
       operation.returning != nil || !operation.reactions.isEmpty
-      || operation.triggers.contains(where: \.hasTransitionTable)
+      || operation.steps.triggers.contains(where: \.hasTransitionTable)
       || assigned.map(store.writes.hasIndex) ?? !table.indexes.isEmpty
     var early: EarlyChanges?
     if mutation.wantsChanges, !isFew {

@@ -7,11 +7,11 @@ import SessionState
 import Values
 
 /// A statement that changes or locks rows of one table and has no subqueries, ready for many executions. Each execution makes one
-/// `WholeWrite` of it, without waiting.
+/// `LeaderWrite` of it, without waiting.
 package final class WritePlan: Sendable {
   /// What an execution has to do.
   package enum Step {
-    case send(WholeWrite)
+    case send(LeaderWrite)
     /// No row can match.
     case nothing
     /// It needs something that has to be waited for. Nothing was done.
@@ -69,7 +69,7 @@ package final class WritePlan: Sendable {
   }
 
   /// Nil for any other statement, and where the session's loop may not compute its expressions.
-  package static func of(_ plan: StatementPlan, isCheap: Bool) -> WritePlan? {
+  package static func of(_ plan: StatementPlan, isCheap: Bool, in catalog: CatalogSnapshot) -> WritePlan? {
     guard plan.slots.isEmpty, plan.changes.isEmpty, !plan.runsRoutines else { return nil }
     switch plan.body {
     case .insert(let insert) where isCheap && insert.checks.isEmpty && insert.fitsLeader:
@@ -77,7 +77,8 @@ package final class WritePlan: Sendable {
         insert.table, .insert, .insert(insert, RowConstraints(insert.table)), rows: .keys(.whole), filter: nil,
         returning: nil)
     case .change(let change) where isCheap && change.subqueries.isEmpty:
-      return change.direct.map { WritePlan($0, of: change.table, returning: change.returning?.expressions) }
+      guard let direct = change.direct, !change.table.isFollowed(direct.assignments, in: catalog) else { return nil }
+      return WritePlan(direct, of: change.table, returning: change.returning?.expressions)
     case .select(let query): return locking(query)
     default: return nil
     }
@@ -154,37 +155,28 @@ package final class WritePlan: Sendable {
       let output = RowPipeline.Output.rows(
         projection: returning?.map { $0.foldConstants(evaluation) } ?? [], limit: nil)
       return .send(
-        WholeWrite(
+        LeaderWrite(
           .lock(read(of: table, selection, RowPipeline(filter: filter, output: output)), locking), keySource: source))
     }
   }
 
   static func insert(_ rows: [Row], _ plan: InsertPlan, _ evaluation: EvaluationContext, hasStableChecks: Bool)
-    -> WholeWrite
+    -> LeaderWrite
   {
-    let session = hasStableChecks ? evaluation.session : nil
-    let (id, version) = (plan.table.id, plan.table.version)
-    let returning = plan.returning?.expressions.map { $0.foldConstants(evaluation) }
-    if case .fail = plan.onConflict {
-      var mutation = TableMutation(
-        table: id, schemaVersion: version, mutation: .insert(rows: rows, onConflict: .fail), returning: returning)
-      mutation.session = session
-      return WholeWrite(.change(mutation))
-    }
-    var upsert = Upsert(
-      table: id, version: version, rows: rows, action: plan.onConflict.mapped { $0.foldConstants(evaluation) },
-      returning: returning, hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: plan.arbiter.indexes.map(\.relation))
-    (upsert.assignsPrimaryKey, upsert.session) = (plan.arbiter.assignsPrimaryKey, session)
-    return WholeWrite(.upsert(upsert))
+    var mutation = TableMutation(
+      table: plan.table.id, schemaVersion: plan.table.version, mutation: .insert(rows: rows, onConflict: .fail),
+      returning: plan.returning?.expressions.map { $0.foldConstants(evaluation) })
+    mutation.session = hasStableChecks ? evaluation.session : nil
+    return LeaderWrite(.change(mutation))
   }
 
-  private func change(_ change: Mutation, _ source: TableRead?, _ evaluation: EvaluationContext) -> WholeWrite {
+  private func change(_ change: Mutation, _ source: TableRead?, _ evaluation: EvaluationContext) -> LeaderWrite {
     var mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: change,
       returning: returning?.map { $0.foldConstants(evaluation) })
     (mutation.hasFoundKeys, mutation.followsRows) = (index != nil, true)
     if hasStableChecks { mutation.session = evaluation.session }
-    return WholeWrite(.change(mutation), keySource: source)
+    return LeaderWrite(.change(mutation), keySource: source)
   }
 
   private func read(of relation: TableDescriptor, _ selection: KeySelection, _ pipeline: RowPipeline) -> TableRead {

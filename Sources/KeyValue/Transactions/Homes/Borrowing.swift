@@ -1,0 +1,121 @@
+import Coding
+import Keys
+import Operations
+import Schema
+import Synchronization
+import Tablet
+import Values
+
+/// What a home keeps of a `Loan` while its statement runs. The statement takes all values of sequences from the gateway, so those of one
+/// session ascend wherever its statements run.
+final class Borrowing: Sendable {
+  private struct State {
+    var values: [TableID: LentValues]
+    var hasWaited = false
+    var isDeclined = false
+  }
+
+  let loan: Loan
+  let ids: RequestIDSource
+  private let state: Mutex<State>
+
+  init(_ loan: Loan) {
+    self.loan = loan
+    ids = RequestIDSource(client: loan.id.client, first: loan.firstRequest)
+    state = Mutex(State(values: loan.values.mapValues { LentValues(all: $0) }))
+  }
+
+  var isDeclined: Bool { state.withLock { $0.isDeclined } }
+  var values: [TableID: LentValues] { state.withLock { $0.values } }
+
+  /// The gateway has to run the statement, also if a function handles this error.
+  func decline() -> SQLError {
+    state.withLock { $0.isDeclined = true }
+    return .needsGateway
+  }
+
+  /// Comes before each request. Half of the numbers are kept for the calls that are under way.
+  func requireNumbers(after statement: UInt32) throws(SQLError) {
+    let countMax = Loan.numberCount / 2
+    guard statement - loan.statement < countMax, ids.upcoming - loan.firstRequest < countMax else { throw decline() }
+  }
+
+  /// The holder of a lock may have taken later values than those that came with the loan. A log that triggers write would then
+  /// have the changes of that row in the wrong order.
+  func noteWait() { state.withLock { $0.hasWaited = true } }
+
+  func cachedValues(of sequence: TableID, count: Int) -> [Int64]? {
+    state.withLock { state in
+      guard !state.hasWaited, let left = state.values[sequence]?.left, left.count >= count else { return nil }
+      state.values[sequence]?.takenCount += count
+      return Array(left.prefix(count))
+    }
+  }
+
+  func nextValues(of sequence: TableID, count: Int, through router: Router) async throws(SQLError) -> [Int64] {
+    if let values = cachedValues(of: sequence, count: count) { return values }
+    let unused = state.withLock { state in
+      let left = Array(state.values[sequence]?.left ?? [])
+      state.values[sequence]?.all.removeLast(left.count)
+      return left
+    }
+    let trip = RoundTripMeter.begun()
+    defer { trip?.end() }
+    let request = ValuesRequest(sequence: sequence, count: count, unused: unused, catalogVersion: loan.catalogVersion)
+    let attempt = await router.remote(
+      loan.id.gateway, .homeValues, request.encoded(), timeout: router.settings.attemptNanoseconds
+    ) {
+      try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readValues() }
+    }
+    guard case .answer(.done(let values)) = attempt, values.count == count else { throw decline() }
+    state.withLock { state in
+      state.values[sequence, default: LentValues()].all += values
+      state.values[sequence]?.takenCount += count
+    }
+    return values
+  }
+}
+
+/// A home asks the gateway of its statement for more values of a sequence.
+package struct ValuesRequest {
+  var sequence: TableID
+  var count: Int
+  var unused: [Int64]
+  /// That of the loan.
+  var catalogVersion: UInt64
+
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter()
+    writer.writeVarint(UInt64(sequence.rawValue))
+    writer.writeCount(count)
+    writer.write(values: unused)
+    writer.writeVarint(catalogVersion)
+    return writer.bytes
+  }
+}
+
+extension ValuesRequest {
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    sequence = try reader.readTableID()
+    count = Int(try reader.readNarrow() as UInt16)
+    unused = try reader.readValues()
+    catalogVersion = try reader.readVarint()
+  }
+}
+
+extension GatewayTransaction: BorrowedTransaction {
+  package var isAlone: Bool { borrowing?.loan.commit != nil }
+  package var lendersCatalogVersion: UInt64 { borrowing?.loan.catalogVersion ?? 0 }
+  package var cameWithSnapshot: Bool { borrowing?.loan.snapshot != nil }
+
+  /// The gateway can settle a commit only if that is one entry in the tablet of the loan.
+  package var mayCommitHere: Bool {
+    guard isAlone, let tablet = borrowing?.loan.tablet else { return false }
+    let bytesMax = router.settings.inlineCommitBytesMax
+    return state.withLock { state in
+      state.participants.allSatisfy { $0.key == tablet && $0.value.pendingBytes <= bytesMax }
+        && state.readSet.keys.allSatisfy { $0 == tablet }
+    }
+  }
+}

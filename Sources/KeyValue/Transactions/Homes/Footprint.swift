@@ -1,0 +1,130 @@
+import Coding
+import Keys
+import Operations
+import Schema
+import Tablet
+import Values
+
+/// What a statement has added to a borrowed transaction. The gateway needs it to commit or to roll back.
+struct Footprint: Sendable {
+  struct Part {
+    var stake: Loan.Stake
+    var pendingBytes: Int
+    var locksRows: Bool
+    var contenderCount: Int
+    var relations: [TableID: Bool]
+  }
+
+  /// A read of a serializable transaction.
+  private struct Read {
+    var tablet: TabletID
+    var whole: KeyRange
+    var selection: KeySelection
+  }
+
+  /// The last one that the home has begun.
+  private let statement: UInt32
+  let parts: [Part]
+  private let written: [TableID: UInt32]
+  let storages: [TableID: StorageID]
+  private let reads: [Read]
+  private let readPartitions: [TableID: Set<StorageID>]
+
+  init(of state: borrowing GatewayTransaction.State) {
+    statement = state.statement
+    parts = state.participants.values.map {
+      Part(
+        stake: Loan.Stake($0), pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
+        contenderCount: $0.contenderCount,
+        relations: $0.relations)
+    }.sorted { $0.stake.tablet < $1.stake.tablet }
+    written = state.written
+    storages = state.storages
+    reads = state.readSet.sorted { $0.key < $1.key }.flatMap { tablet, reads in
+      reads.entries.map { Read(tablet: tablet, whole: $0.whole, selection: $0.selection) }
+    }
+    readPartitions = state.readPartitions
+  }
+
+  /// Adds it to the lender's state.
+  /// - Parameter catalog: that of the loan.
+  /// - Returns: false, with nothing changed, where a tablet was split or a table was emptied meanwhile.
+  func add(to state: inout GatewayTransaction.State, after loan: Loan, in catalog: CatalogSnapshot) -> Bool {
+    for part in parts {
+      let stake = part.stake
+      guard catalog.tablets[stake.tablet] != nil, state.participants[stake.tablet]?.splits.last == stake.lastSplit
+      else { return false }
+    }
+    guard (loan.statement...loan.statements.upperBound).contains(statement),
+      storages.allSatisfy({ state.storages[$0.key] ?? $0.value == $0.value })
+    else { return false }
+    let first = loan.statements.lowerBound
+    state.statement = max(statement, first)
+    for part in parts {
+      guard let tablet = catalog.tablets[part.stake.tablet] else { continue }
+      state.participants[tablet.id, default: .init(tablet: tablet)].add(part)
+      for (relation, writes) in part.relations { state.note(using: relation, writes: writes, by: first) }
+    }
+    for (table, version) in written {
+      if state.written[table] == nil { state.firstWrites.append((first, table)) }
+      state.written[table] = min(state.written[table] ?? .max, version)
+      state.lastWrites[table] = state.statement
+    }
+    state.storages.merge(storages) { known, _ in known }
+    for read in reads { state.readSet[read.tablet, default: ReadSelections()].add(read.selection, within: read.whole) }
+    state.readPartitions.merge(readPartitions) { known, _ in known }
+    return true
+  }
+
+  func write(to writer: inout ByteWriter) {
+    writer.writeVarint(UInt64(statement))
+    writer.writeArray(parts) { writer, part in
+      part.stake.write(to: &writer)
+      writer.writeCount(part.pendingBytes)
+      writer.write(part.locksRows)
+      writer.writeCount(part.contenderCount)
+      writer.writeByTable(part.relations) { $0.write($1) }
+    }
+    writer.writeByTable(written) { $0.writeVarint(UInt64($1)) }
+    writer.writeByTable(storages) { $0.write($1) }
+    writer.writeArray(reads) { writer, read in
+      writer.writeVarint(read.tablet.rawValue)
+      writer.write(read.whole)
+      writer.write(read.selection)
+    }
+    writer.writeByTable(readPartitions) { writer, storages in
+      writer.writeArray(storages.sorted()) { $0.write($1) }
+    }
+  }
+
+  init(from reader: inout ByteReader) throws(CodingError) {
+    statement = try reader.readNarrow()
+    parts = try reader.readArray { reader throws(CodingError) in
+      Part(
+        stake: try Loan.Stake(from: &reader), pendingBytes: try reader.readNarrow(), locksRows: try reader.readBool(),
+        contenderCount: try reader.readNarrow(),
+        relations: try reader.readByTable { reader throws(CodingError) in try reader.readBool() })
+    }
+    written = try reader.readByTable { reader throws(CodingError) in try reader.readNarrow() }
+    storages = try reader.readByTable { reader throws(CodingError) in try reader.readStorageID() }
+    reads = try reader.readArray { reader throws(CodingError) in
+      Read(
+        tablet: TabletID(try reader.readVarint()), whole: try reader.readKeyRange(),
+        selection: try reader.readKeySelection())
+    }
+    readPartitions = try reader.readByTable { reader throws(CodingError) in
+      Set(try reader.readArray { reader throws(CodingError) in try reader.readStorageID() })
+    }
+  }
+}
+
+extension GatewayTransaction.Participant {
+  fileprivate mutating func add(_ part: Footprint.Part) {
+    epoch = epoch ?? part.stake.epoch
+    lastKept = part.stake.lastKept
+    pendingBytes = max(pendingBytes, part.pendingBytes)
+    locksRows = locksRows || part.locksRows
+    contenderCount = max(contenderCount, part.contenderCount)
+    for (relation, writes) in part.relations { touch(relation, writes: writes) }
+  }
+}

@@ -1,0 +1,178 @@
+import Executor
+import Expressions
+import Keys
+import MVCC
+import Operations
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// What a session has that runs the statements of other nodes' sessions. It lives on that session's loop.
+///
+/// Such a statement changes only its transaction and its `StatementReport`. Where it would change or read anything else of its own session,
+/// the stand-in declines. The gateway then rolls the statement back and runs it.
+final class StandIn {
+  private let need: GatewayNeed
+  private var statements = RecentValues<HashedKey, CachedStatement>(weightMax: 256)
+  private var ownSettings: (bytes: [UInt8], values: [String: String]) = ([], [:])
+  private var facts: [Datum] = []
+
+  private static let reportBytesMax = 4 << 20
+  /// A longer report stays out of the log, so the gateway commits.
+  private static let loggedBytesMax = 64 << 10
+
+  init(_ need: GatewayNeed) { self.need = need }
+
+  /// - Parameter data: the borrowed transaction, as the session's database sees it.
+  /// - Returns: nil to decline. The session must not be used again then, as its plans may hold what it has declined for.
+  func run(
+    _ sent: SentStatement, in borrowed: any BorrowedTransaction, as data: any Transaction,
+    by session: isolated SQLSession
+  ) async -> HomeReply? {
+    defer {
+      session.transaction = nil
+      session.giveBackMemory()
+    }
+    guard let execution = try? begin(sent, in: data, session),
+      execution.statement.catalogVersion == borrowed.lendersCatalogVersion,
+      let transaction = session.transaction
+    else { return nil }
+    let sink = RowSink(noticeBytesMax: Self.reportBytesMax)
+    var report = StatementReport()
+    do throws(SQLError) {
+      try await carryOut(
+        execution, in: data, hasSnapshot: borrowed.cameWithSnapshot, session, sink: sink, into: &report)
+      if borrowed.isAlone { try await session.runDeferred(.all) }
+      guard transaction.deferred?.events.isUnused != false || borrowed.isAlone else { return nil }
+    } catch {
+      // The gateway may have the memory, or the connections, that this node lacks.
+      if error.state.code.hasPrefix("53") || error.state == .cannotConnectNow { return nil }
+      report = StatementReport(failure: error)
+    }
+    guard !need.isNoted, session.portals.isEmpty, let notices = sink.notices else { return nil }
+    report.notices = notices
+    report.messages = transaction.channels.messages
+    report.sequenceValues = session.sequenceValues.removeAll()
+    report.rowsChanged = transaction.rowsChanged
+    report.scans = session.registry.scans.removeAll(by: session.facts.processID)
+    report.hasID = transaction.hasID
+    let bytes = report.encoded()
+    let commits =
+      borrowed.mayCommitHere && bytes.count <= Self.loggedBytesMax
+      && mayLog(report, of: execution.plan, in: data.catalog)
+    // EXPLAIN ANALYZE has to show the cost of a commit that the gateway makes.
+    if case .explain = execution.plan.body, borrowed.isAlone, !commits { return nil }
+    return HomeReply(bytes, commits: commits)
+  }
+
+  /// Notifications take their turn at the gateway before the commit. And a rule may keep values of other tables off this tablet's disks.
+  private func mayLog(_ report: StatementReport, of plan: StatementPlan, in catalog: CatalogSnapshot) -> Bool {
+    guard report.failure == nil, report.messages.isEmpty else { return false }
+    if catalog.tablespaces.isEmpty { return true }
+    return report.notices.isEmpty && (report.rows.isEmpty || plan.returnsOnlyItsRows)
+  }
+
+  private func begin(_ sent: SentStatement, in data: any Transaction, _ session: isolated SQLSession) throws
+    -> Execution
+  {
+    if ownSettings.bytes != sent.ownSettings {
+      let values = try SessionProfile.values(decoding: sent.ownSettings)
+      session.settings.adopt(values, inPlaceOf: ownSettings.values)
+      ownSettings = (sent.ownSettings, values)
+    }
+    facts = sent.facts
+    session.statementTime = sent.transactionTime
+    session.beginImplicitTransaction()
+    session.statementTime = sent.statementTime
+    session.settings.setCharacteristics(sent.characteristics)
+    session.admission?.queryLoop.beginStatement()
+    // As the later statements of a block, those of its functions neither commit the transaction nor begin it anew.
+    session.transaction?.phase = .block
+    session.transaction?.statementCount = 1
+    session.transaction?.hasQueried = true
+    session.transaction?.data = data
+    let execution = try session.begin(try statement(of: sent.form, session), parameters: sent.parameters)
+    let plan = execution.plan
+    guard plan.writes, plan.userParameterCount + plan.slots.count == sent.parameters.count else {
+      throw SQLError.needsGateway
+    }
+    return execution
+  }
+
+  private func statement(of form: [UInt8], _ session: isolated SQLSession) throws -> CachedStatement {
+    let key = HashedKey(form)
+    if let known = statements.value(of: key) { return known }
+    guard let made = try StatementForm.statement(decoding: form, in: session.bindingContext()) else {
+      throw SQLError.needsGateway
+    }
+    statements.set(made, of: key, weight: 1 + form.count / 512)
+    return made
+  }
+
+  private func carryOut(
+    _ begun: Execution, in data: any Transaction, hasSnapshot: Bool, _ session: isolated SQLSession, sink: RowSink,
+    into report: inout StatementReport
+  ) async throws(SQLError) {
+    var execution = begun
+    let planned = try await session.optimize(&execution)
+    if !hasSnapshot { try await session.chooseSnapshot(for: execution, planned, in: data) }
+    execution.executor.transaction = data
+    execution.executor.beginning = data.mark()
+    try await execution.executor.notePartitions(readBy: execution.plan)
+    if case .explain(let plan) = execution.plan.body {
+      report.rows = try await session.explain(plan, execution, sink: sink)
+      return
+    }
+    let outcome = try await session.execute(
+      execution.plan, execution.executor, isCheap: planned.isCheap, within: planned, sink: sink)
+    report.affectedCount = outcome.affectedCount
+    report.countInWith = outcome.countInWith
+    guard execution.plan.columns != nil else { return }
+    let reader = outcome.reader
+    var byteCount = 0
+    while let rows = try await reader.nextRows() {
+      byteCount += rows.reduce(0) { $0 + $1.sizeEstimate }
+      guard byteCount <= Self.reportBytesMax else { throw decline() }
+      report.rows += rows
+    }
+  }
+
+  // MARK: What a statement may ask for
+
+  func decline() -> SQLError {
+    need.note()
+    return .needsGateway
+  }
+
+  /// - Returns: nil where the stand-in's session computes the same value as the statement's own.
+  func value(of slot: SlotSource) throws(SQLError) -> Datum? {
+    switch slot {
+    case .within, .routine, .fold, .domain, .nextValue, .currentValue, .lastValue, .underSettings, .outerColumn,
+      .notify,
+      .currentSetting, .fact(.transaction), .fact(.triggerDepth), .fact(.schema), .fact(.encoding),
+      .fact(.serverAddress),
+      .fact(.serverPort), .fact(.start):
+      return nil
+    case .fact(let fact):
+      guard let place = HomeCall.askedFacts.firstIndex(of: fact), place < facts.count else { throw decline() }
+      return facts[place]
+    default: throw decline()
+    }
+  }
+}
+
+extension StatementPlan {
+  /// Whether all that it returns follows from its parameters and from the rows that it changes.
+  fileprivate var returnsOnlyItsRows: Bool {
+    guard changes.isEmpty, slots.isEmpty else { return false }
+    return switch body {
+    case .insert(let plan): plan.returning?.subqueries.isEmpty != false
+    case .change(let plan):
+      !plan.isJoined && plan.width == plan.table.columns.count && plan.returning?.subqueries.isEmpty != false
+    case .explain: true
+    case .select, .routine, .utility: false
+    }
+  }
+}
