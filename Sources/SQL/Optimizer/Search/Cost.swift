@@ -40,6 +40,9 @@ enum Cost {
   /// What computing these adds to the cost of a row.
   static func of(_ expressions: [Expression]) -> Double { Double(expressions.count { !$0.isCheap }) }
 
+  /// What rows cost beyond their steps, if they are read whole only to be dropped by a sort. Large scans read columns, and pay none of it.
+  static func ofUnwanted(_ rows: Double) -> Double { 2 * min(rows, 1_000) }
+
   /// - Parameter kept: the first rows, which are all that a reader wants.
   static func sort(of rows: Double, keeping kept: Double) -> Double {
     rows * (0.1 + 0.04 * Double(max(2, min(rows, kept)).exponent))

@@ -220,7 +220,7 @@ final class Search {
       node = PlanNode(.sort(keys, presortedCount: ordered.sortedCount), [node], columns: node.columns, estimate)
     }
     // Where the rows are more than expected, the sort reads all of them, and the ordered path still only the first.
-    let margin = goal.share < 1 && hasFewTies ? Cost.read : 0
+    let margin = goal.share < 1 && hasFewTies ? Cost.read + Cost.ofUnwanted(rows * (1 - own.share)) : 0
     return node.estimate.cost(of: own.share) <= whole.estimate.cost(of: own.share) + margin ? node : whole
   }
 
