@@ -238,6 +238,8 @@ extension GatewayTransaction {
       if case .done(let done) = answer, !note(done, to: context, in: tablet.id) { return .failure(.transactionLost) }
       return .success(answer)
     } catch {
+      // Only the gateway hears that the request waits for a lock, and so may take any time.
+      if let borrowing, error.state == .cannotConnectNow { return .failure(borrowing.decline()) }
       return .failure(error)
     }
   }
@@ -284,6 +286,8 @@ extension GatewayTransaction.State {
 extension MutateRequest.Payload {
   fileprivate var namesFewRows: Bool {
     let countMax = 32
+    // A lock that is to be kept goes through the log.
+    if case .lock(_, let locking) = self, locking.keptKey != nil { return false }
     if case .rows(let mutation) = self, case .insert(let rows, _) = mutation.mutation { return rows.count <= countMax }
     return if case .points(let keys)? = selection { keys.count <= countMax } else { false }
   }

@@ -118,6 +118,21 @@ struct HomeTests {
     #expect(count(isInBlock ? "the answer of a home is lost" : "the answer of a lost home comes from the log") > 0)
   }
 
+  @Test("runs again without what a lost home has written to another tablet")
+  func otherTablet() throws {
+    try session.run(
+      "CREATE TABLE jobs (k bigint PRIMARY KEY) SPLIT AT VALUES ((100)); INSERT INTO jobs SELECT generate_series(1, 24)"
+    )
+    cluster.world.faults.set("lose an answer of a tablet", probability: 0.3)
+    for last in stride(from: 2, through: 24, by: 2) {
+      try session.run(
+        "INSERT INTO replies (tenant, ticket, code) VALUES (1, 1, 'DELETE FROM jobs WHERE k BETWEEN \(last - 1) AND \(last)')"
+      )
+    }
+    #expect(try session.run("SELECT count(*) FROM jobs") == "0")
+    #expect(count("the answer of a home is lost") > 0)
+  }
+
   @Test("counts once, though its home dies", arguments: [false, true])
   func lostHome(hasCommitted: Bool) throws {
     for _ in 0..<2 { try session.run(Self.reply) }

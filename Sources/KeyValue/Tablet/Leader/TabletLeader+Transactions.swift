@@ -20,10 +20,7 @@ extension TabletLeader {
     guard transaction.isOpen, context.statement > transaction.refusedThrough else {
       return turns.answer(token, .write(.failed(.transactionLost)))
     }
-    // Statements that overlap know nothing of each other's fate: what is dropped came before all of them.
-    if context.oldestRunning > transaction.newestStatement {
-      keep(through: context.lastKept, of: transaction, refusingThrough: context.oldestRunning - 1)
-    }
+    dropStatements(takenBackBefore: context, of: transaction)
     if let known = transaction.answer(to: request.id) {
       probe("retry of a transaction's statement answered from memory")
       return turns.answer(token, .write(.done(known)))
@@ -41,6 +38,15 @@ extension TabletLeader {
     transaction.running[request.id] = operation
     transaction.newestStatement = max(transaction.newestStatement, context.statement)
     lock(operation, found: found)
+  }
+
+  /// Comes before a statement looks at the transaction's writes. Statements that overlap know nothing of each other's fate, so what is
+  /// dropped came before all of them.
+  func dropStatements(takenBackBefore context: TransactionContext, of transaction: OpenTransaction) {
+    guard transaction.isOpen, context.statement > transaction.refusedThrough,
+      context.oldestRunning > transaction.newestStatement
+    else { return }
+    keep(through: context.lastKept, of: transaction, refusingThrough: context.oldestRunning - 1)
   }
 
   func openTransaction(_ context: TransactionContext) -> OpenTransaction? {

@@ -209,6 +209,10 @@ extension TabletLeader {
     of selection: KeySelection, _ codec: RowCodec, at time: HybridTime, for context: TransactionContext?
   ) -> RowReader? {
     let transaction = context.flatMap { transactions[$0.id] }
+    if let context, let transaction, context.epoch ?? transaction.epoch == transaction.epoch, !mustWaitForHeir(context)
+    {
+      dropStatements(takenBackBefore: context, of: transaction)
+    }
     guard let store = tablet.store,
       let committed = tablet.committedIntents(in: selection, at: time, except: transaction?.id)
     else { return nil }

@@ -24,8 +24,13 @@ struct Lending {
   private var loan: Loan
 
   private static let stakesMax = 32
-  /// A statement may wait for a lock for any time. The loss of its home shows by the connection.
-  private static let timeoutNanoseconds: UInt64 = 86_400_000_000_000
+
+  /// A statement may wait for a lock for any time, and the loss of its home shows by the connection. But tablets keep all results of this
+  /// gateway while the id of a commit is out, so such a statement goes on waiting here.
+  private var timeoutNanoseconds: UInt64 {
+    let milliseconds = loan.commit == nil ? 86_400_000 : 10_000 + min(loan.options.lockTimeoutMilliseconds, 50_000)
+    return milliseconds * 1_000_000
+  }
 
   private var gateway: Gateway { transaction.gateway }
   private var router: Router { transaction.router }
@@ -109,8 +114,9 @@ struct Lending {
     defer { trip?.end() }
     let executor = router.tablets.hosts.first { $0.loop.isCurrent }?.loop ?? router.loop
     // The search for deadlocks has to be able to end it.
-    let task = Task.immediate(executorPreference: executor) { [router, home, id = tablet.id, bytes = loan.encoded()] in
-      await router.remote(home, leading: id, .homeStatement, bytes, timeout: Self.timeoutNanoseconds) {
+    let task = Task.immediate(executorPreference: executor) {
+      [router, home, id = tablet.id, bytes = loan.encoded(), timeoutNanoseconds] in
+      await router.remote(home, leading: id, .homeStatement, bytes, timeout: timeoutNanoseconds) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try LoanReturn(from: &reader) }
       }
     }

@@ -36,7 +36,14 @@ enum HomeCall {
     let data = try await session.beginWrites { [catalog = session.catalog, values = execution.executor.evaluation] in
       planned.keys(in: catalog, values)
     }
-    let outcome = try await data.run(statement)
+    let mark = data.mark()
+    let outcome: HomeOutcome
+    do throws(SQLError) { outcome = try await data.run(statement) } catch {
+      // A function may have a handler for the deadlock, and meets it again here.
+      guard error.state == .deadlockDetected, execution.plan.runsRoutines else { throw error }
+      try await data.rollback(to: mark)
+      return nil
+    }
     session.sharedPlans.homes.note(outcome, of: key)
     guard case .answered(let answer) = outcome else { return nil }
     if answer.isCommitted { session.transaction?.data = nil }

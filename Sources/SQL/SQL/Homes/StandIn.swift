@@ -40,6 +40,7 @@ final class StandIn {
       let transaction = session.transaction
     else { return nil }
     let sink = RowSink(noticeBytesMax: Self.reportBytesMax)
+    let settingBytes = session.settings.bytes
     var report = StatementReport()
     do throws(SQLError) {
       try await carryOut(
@@ -52,6 +53,8 @@ final class StandIn {
       report = StatementReport(failure: error)
     }
     guard !need.isNoted, session.portals.isEmpty, let notices = sink.notices else { return nil }
+    // The `SET` clause of a function has made a name known, which the statement's own session has to keep.
+    guard session.settings.bytes == settingBytes else { return nil }
     report.notices = notices
     report.messages = transaction.channels.messages
     report.sequenceValues = session.sequenceValues.removeAll()
