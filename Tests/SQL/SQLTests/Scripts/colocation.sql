@@ -52,7 +52,7 @@ EXPLAIN (COSTS OFF) SELECT changed_at FROM tickets WHERE tenant = 2 ORDER BY cha
 ----
 QUERY PLAN:text
 Limit
-  Runs At: leader of tablet 1013
+  Runs At: leader of tablet 1004
   ->  Index Only Scan Backward using newest on tickets
         Index Cond: (tenant = 2)
         Tablets: 1 of 2
