@@ -12,6 +12,7 @@ struct PinnedKeyTests {
   init() throws {
     let (cluster, watch) = try SimulatedCluster.withTable(seed: 1) { $0 = TabletSettings() }
     self.cluster = cluster
+    cluster.world.faults.set("run a statement at its gateway", probability: 1)
     sessions = try cluster.members.map { try OpenSession(on: $0, of: cluster) }
     for sql in [
       "CREATE TABLE parent (tenant int, id int, PRIMARY KEY (tenant, id))",
