@@ -91,15 +91,18 @@ package struct ReferencingRows {
   }
 
   /// The keys of the partitions that can have such rows; nil where the foreign key's columns exclude none.
-  package var partitionRanges: [KeyRange]? {
+  /// - Parameter relation: the referring table, or one of its indexes.
+  package func partitionRanges(of relation: TableDescriptor) -> [KeyRange]? {
     partitions.map { all in
-      Set(all.joined()).map { (try? child.keyRange(prefix: [.int2($0)], lower: nil, upper: nil)) ?? child.wholeRange }
-        .merged
+      Set(all.joined()).map {
+        (try? relation.keyRange(prefix: [.int2($0)], lower: nil, upper: nil)) ?? relation.wholeRange
+      }
+      .merged
     }
   }
 
   /// What a search reads that has no index.
-  package var scannedRanges: [KeyRange] { partitionRanges ?? [child.range(of: key.scope)] }
+  package var scannedRanges: [KeyRange] { partitionRanges(of: child) ?? [child.range(of: key.scope)] }
 
   /// What holds for just these rows.
   package var condition: Expression {

@@ -38,6 +38,11 @@ struct Regions {
   /// - Parameter read: the tablets of its scans.
   func names(askedBy plan: StatementPlan, reading read: Set<TabletID>, _ scans: ScanDescriber) -> [String] {
     var reach = Reach(read: read)
+    if plan.writes, !plan.body.subqueries.isEmpty, !scans.isGeneric {
+      // Its snapshot also covers the plans by which it tests a changed row again.
+      let scope = ReadScope(of: plan, in: catalog, executor.evaluation).keys
+      reach.read.formUnion(scope.flatMap { catalog.tablets(in: $0) }.map(\.id))
+    }
     let inWith = plan.changes.compactMap { if case .change(let body) = $0.rows { body } else { nil } }
     for body in [plan.body] + inWith {
       switch body {

@@ -95,7 +95,9 @@ final class ForeignKeyActions {
     let resume = transaction.suspendStatement()
     defer { resume() }
     let relations = [child] + child.indexes.compactMap { executor.catalog.tables[$0.relation] }
-    transaction.beginStatement { relations.flatMap(\.allKeys.asRanges).merged }
+    let rows = ReferencingRows(child, action.key, action.keys, in: executor.catalog)
+    let scope = relations.flatMap { rows.partitionRanges(of: $0) ?? $0.allKeys.asRanges }
+    transaction.beginStatement { scope.merged }
     // The lock must find the rows that the search has found, to notice one that has moved since.
     try await transaction.takeSnapshot()
 

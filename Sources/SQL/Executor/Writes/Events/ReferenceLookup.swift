@@ -51,8 +51,10 @@ struct ReferenceLookup {
     async throws(SQLError) -> [GroupKey: [[UInt8]]]
   {
     let (child, count) = (action.child, action.key.columns.count)
+    // The later search finds the rows of other partitions, as those beyond the limit.
+    let ranges = ReferencingRows(child, action.key, action.keys, in: keyValues.base.catalog).scannedRanges
     let read = child.read(
-      action.key.columns + child.keyPositions, of: .ranges([child.range(of: action.key.scope)]), where: nil,
+      action.key.columns + child.keyPositions, of: .ranges(ranges), where: nil,
       limit: rowsMax)
     let batches = try await keyValues.base.read(keyValues.current(read), locking: nil, deadline: keyValues.deadline)
     var rows: [GroupKey: [[UInt8]]] = [:]
