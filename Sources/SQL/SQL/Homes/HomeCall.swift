@@ -25,7 +25,8 @@ enum HomeCall {
       RoundTripMeter.current?.noteHome()
       return nil
     }
-    let isAlone = session.runsAlone && session.transaction?.channels.isEmpty == true
+    let isAlone =
+      session.runsAlone && session.transaction?.channels.isEmpty == true && session.transaction?.deferred == nil
     let key = HomeRecords.Key(statement: execution.statement.normalized.id, table: home.table, isAlone: isAlone)
     guard mayLeave(execution, session), let draws = session.sharedPlans.homes.draws(of: key) else { return nil }
     var statement = HomeStatement(
@@ -75,7 +76,7 @@ enum HomeCall {
       && session.temporarySchema == nil && session.seededRandom == nil && !session.facts.isSubscriber
       && !session.settings.isReadOnly && session.readTime == nil
       && session.portals.allSatisfy { $0.value === portal || $0.value.isDone }
-      && transaction.deferred?.events.isUnused != false && transaction.statistics == nil
+      && transaction.deferred?.events.hasModes != true && transaction.statistics == nil
       // A function among its slots may have changed the settings under which it was bound.
       && statement.settingsGeneration == session.planGeneration
   }

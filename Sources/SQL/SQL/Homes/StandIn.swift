@@ -46,7 +46,7 @@ final class StandIn {
       try await carryOut(
         execution, in: data, hasSnapshot: borrowed.cameWithSnapshot, session, sink: sink, into: &report)
       if borrowed.isAlone { try await session.runDeferred(.all) }
-      guard transaction.deferred?.events.isUnused != false || borrowed.isAlone else { return nil }
+      guard transaction.deferred?.events.isEmpty != false else { return nil }
     } catch {
       // The gateway may have the memory, or the connections, that this node lacks.
       if error.state.code.hasPrefix("53") || error.state == .cannotConnectNow { return nil }

@@ -36,8 +36,8 @@ package final class DeferredEvents: @unchecked Sendable {
   package init(memory: MemoryBudget?) { self.memory = MemoryShare(of: memory) }
 
   package var isEmpty: Bool { pending.isEmpty }
-  /// Whether it is as at the beginning of its transaction.
-  package var isUnused: Bool { entries.isEmpty && modes.areAllDeferred == nil && modes.named.isEmpty }
+  /// Whether `SET CONSTRAINTS` has run.
+  package var hasModes: Bool { modes.areAllDeferred != nil || !modes.named.isEmpty }
 
   /// With those that have run.
   package var addedCount: Int { entries.count }
