@@ -59,12 +59,12 @@ extension Definer {
       try await TableRewrite(
         changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true
       ).run()
-      // An entry with NULL has its row's key, which begins with the storage. So such an index cannot stay where it is.
-      for index in elsewhere where index.isUnique && !index.nullsAreEqual {
-        if index.keys.allSatisfy({ $0.column.map { table.columns[$0].isNotNull } ?? false }) { continue }
-        let rebuilt = RebuiltIndex(index, in: changes.catalog)
-        try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
-        try await rebuilt.build(on: table.id, changes)
+      // An entry with NULL or a deferred duplicate has its row's key, which begins with the storage. So such an index is built again.
+      for index in elsewhere where index.isUnique {
+        let hasNoNull = index.keys.allSatisfy { $0.column.map { table.columns[$0].isNotNull } ?? false }
+        if hasNoNull || index.nullsAreEqual, !index.deferral.isDeferrable { continue }
+        try await IndexReplacement(index: index, table: table.id, changes: changes)
+          .run(as: "apus_rewrite_\(index.relation.rawValue)")
       }
       return
     }

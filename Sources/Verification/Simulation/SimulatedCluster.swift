@@ -41,6 +41,7 @@ package final class SimulatedCluster {
   private let logger: Logger
   /// Turns a node's numbers once more, when it starts.
   package var tuneTablets: (inout TabletSettings) -> Void = { _ in }
+  package var tuneRouter: (inout RouterSettings) -> Void = { _ in }
   /// The longest frame that the transport takes, in bytes.
   package var payloadBytesMax = TransportSettings().payloadBytesMax
   /// One in so many messages between nodes is delivered twice; 0 for none.
@@ -133,6 +134,7 @@ package final class SimulatedCluster {
     }
     chooseLimitsOfTransactions(&configuration)
     tuneTablets(&configuration.tablets)
+    tuneRouter(&configuration.router)
     configuration.processorTimes = { [processorTimes] in processorTimes(node) }
     configuration.catalogObserver = { [placement, registry] catalog in
       guard let problem = placement.problem(in: catalog) else { return }

@@ -7,6 +7,7 @@ import Schema
 import Simulation
 import Tablet
 import Testing
+import Transactions
 import Values
 
 @Suite("Tablets that are used together")
@@ -23,6 +24,7 @@ struct ColocationTests {
         $0.crowdedSpillBytes = $0.spillBytes
       }
       for node in cluster.members { cluster.versions[node] = version.map { ClusterVersion.initial...$0 } }
+      cluster.tuneRouter = { $0.inlineCommitBytesMax = 1 << 20 }
       watch = ClusterWatch(cluster)
       try cluster.startAll()
       try watch.settle()
@@ -102,7 +104,8 @@ struct ColocationTests {
         BEGIN; INSERT INTO a VALUES (1, -\(node), -\(node)); INSERT INTO b VALUES (1, \(node), 0);
         UPDATE a SET v = v + 100 WHERE tenant = 1 AND id = 1; COMMIT
         """)
-      #expect(try entryCount() - before == 1)
+      let count = try entryCount() - before
+      #expect(count == 1)
     }
   }
 
@@ -220,6 +223,19 @@ struct ColocationTests {
     try scene.run("INSERT INTO d VALUES (1, 11)")
     #expect(throws: SQLError.self) { try scene.run("INSERT INTO d VALUES (1, 12)") }
     #expect(throws: SQLError.self) { try scene.run("INSERT INTO c VALUES (1, 99, 11)") }
+  }
+
+  @Test("Members meet again in another tablespace, and keep a foreign key to an index that lies elsewhere")
+  func tablespaces() throws {
+    let scene = try Scene(
+      size: 3, Self.tenants, "INSERT INTO b TABLE a",
+      #"CREATE TABLESPACE z WITH (replica_placement = '{"num_replicas": 1}')"#,
+      "ALTER INDEX a_tenant_v_key SET TABLESPACE z",
+      "ALTER TABLE b ADD FOREIGN KEY (tenant, v) REFERENCES a (tenant, v)", "ALTER TABLE a SET TABLESPACE z",
+      "ALTER TABLE b SET TABLESPACE z")
+    #expect(scene.ranges.map { scene.catalog.tablets[$0]?.replicas.count } == [1, 1, 1])
+    #expect(try scene.numbers(Self.audit) == "20 210")
+    #expect(throws: SQLError.self) { try scene.run("INSERT INTO b VALUES (1, 99, 12)") }
   }
 
   private static let grown = "ALTER TABLE t SPLIT AT VALUES ((10), (20), (30), (40), (50))"
