@@ -37,6 +37,9 @@ extension TabletLeader {
         giveUpSpilling(request.transaction)
       } else if tablet.ledger.staged[request.transaction] != nil {
         return resolve(request.transaction, nil, token: token)
+      } else if let staging = transactions[request.transaction], keepsLocks(staging) {
+        // The gateway asks again, which frees the locks much sooner than a recovery would.
+        return turns.answer(token, .step(.notReady))
       } else {
         transactions[request.transaction]?.lastHeard = 0
       }
