@@ -125,9 +125,11 @@ struct StatusPages: Sendable {
 
   private func statusDocument() async -> StatusDocument {
     async let reports = alarms.ofCluster()
+    // A later catalog could give a table a tablet that the status lacks, and its move would seem complete.
+    let catalog = node.catalog.current
     let cluster = await node.gateway.clusterStatus()
     var document = StatusDocument(
-      cluster: cluster, catalog: node.catalog.current, node: node.configuration.node,
+      cluster: cluster, catalog: catalog, node: node.configuration.node,
       replicationFactor: node.configuration.replicationFactor)
     for report in await reports {
       if report.node == node.configuration.node { document.alarms = report.alarms }
