@@ -20,8 +20,9 @@ struct CompactionTests {
     }
     for round in 1...10 {
       try cluster.run(on: 1) { core in
+        let session = try await core.openSession(timeout: "4s")
         for _ in 0..<30 {
-          _ = try await PairTable("t", at: core).update(to: "v + 1")
+          _ = try await session.run("UPDATE t SET v = v + 1")
           await core.runtime.loops[0].sleep(nanoseconds: 100_000_000)
         }
       }

@@ -36,10 +36,13 @@ struct SnapshotTests {
     try cluster.run(on: 2) { core in
       let writers = (Int64(0)..<4).map { writer in
         core.runtime.loops[0].spawn {
+          guard let session = try? await core.openSession(timeout: "4s") else {
+            Issue.record("a writer has no session")
+            return
+          }
           while !Task.isCancelled {
-            guard let pairs = try? PairTable("t", at: core) else { return }
             let key = Int64(core.runtime.random.next() % 10) * 4 + writer
-            try? await pairs.put([[.int8(key), .int8(1)]])
+            _ = try? await session.run("UPDATE t SET v = 1 WHERE k = \(key)")
           }
         }
       }
