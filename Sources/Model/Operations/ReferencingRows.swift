@@ -156,18 +156,17 @@ package struct ReferencingRows {
       of: child)
   }
 
-  /// A read that yields nothing if there is no such row; nil where there can be none.
-  package func probe(in catalog: CatalogSnapshot) throws(SQLError) -> TableRead? {
-    if keys.isEmpty || partitions?.allSatisfy(\.isEmpty) == true { return nil }
-    switch try path(in: catalog) {
-    case .index(let entries, _):
-      var read = TableRead(counting: entries.selection, of: entries.table, version: entries.schemaVersion)
-      read.rowLimit = 1
-      return read
-    case .ranges(let all):
-      let ranges = all.subtracting(catalog.rangesOfDroppedPartitions(in: child))
-      return ranges.isEmpty ? nil : child.read([], of: .ranges(ranges), where: condition, limit: 1)
-    }
+  /// The keys that a search for such rows can read: those of their partitions, or of their tenants.
+  /// - Parameter relation: the referring table, or one of its indexes.
+  package func scope(in relation: TableDescriptor, _ catalog: CatalogSnapshot) -> [KeyRange] {
+    if let ranges = partitionRanges(of: relation) { return ranges }
+    let count = relation.primaryKey.hashColumnCount
+    let columns = child.index(relation: relation.id)?.keys.map(\.column) ?? child.keyPositions.map { Optional($0) }
+    let places = covered(Array(columns.prefix(count)))
+    guard count > 0, places.count == count, child.partitioning == nil, exactColumns.isEmpty,
+      let tenants = try? ranges(of: relation, places, in: catalog)
+    else { return relation.allKeys.asRanges }
+    return tenants
   }
 
   /// Whether each row that has to keep the foreign key has an entry.

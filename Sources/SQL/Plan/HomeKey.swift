@@ -3,80 +3,157 @@ import Keys
 import Schema
 import Values
 
-/// Says in which tablet a statement that changes few rows is likely to find them. The statement has the same result on any node.
+/// Guesses in which tablet a statement that changes few rows will find them. The statement has the same result on any node.
 package final class HomeKey: Sendable {
+  /// Values that the statement gives to the first key columns of a relation.
+  private struct Hint {
+    var relation: TableDescriptor
+    var prefix: [Expression]
+  }
+
   /// The table that it changes.
   package let table: TableID
-  private let relation: TableDescriptor
-  /// The values of the first key columns of `relation`, as far as the statement gives each one value.
-  private let prefix: [Expression]
+  /// The first one counts that leads to a tablet.
+  private let hints: [Hint]
 
   private static let rowsMax = 1_000.0
 
   /// Nil for a statement that changes many rows, or none.
-  package static func of(_ given: StatementPlan) -> HomeKey? {
+  package init?(_ given: StatementPlan) {
     let plan = if case .explain(let explained) = given.body, explained.isAnalyze { explained.statement } else { given }
-    guard plan.changesRows else { return nil }
-    let keys = plan.parts.filter { $0.changedTable != nil }.map(of)
-    return keys.allSatisfy { $0 != nil } ? keys.first ?? nil : nil
-  }
-
-  private static func of(_ body: StatementPlan.Body) -> HomeKey? {
-    switch body {
-    case .insert(let plan):
-      switch plan.source {
-      case .values(let rows): return rows.first.map { HomeKey(plan.table, $0) }
-      case .query(let query, _): return of(query, changing: plan.table)
-      }
-    case .change(let plan):
-      guard let direct = plan.direct else { return of(plan.search, changing: plan.table) }
-      return direct.rowCount <= rowsMax ? HomeKey(plan.table, TableScan.Access(direct.rows, of: plan.table)) : nil
-    case .select, .explain, .routine, .utility: return nil
-    }
-  }
-
-  private static func of(_ query: SelectPlan, changing table: TableDescriptor) -> HomeKey? {
-    guard let nodes = query.tree?.root.nodes, nodes.allSatisfy({ $0.estimate.rows <= rowsMax }) else { return nil }
-    let accesses = nodes.compactMap { if case .scan(let scan) = $0.operation { scan.access } else { nil } }
-    return (accesses.first { $0.table.id == table.id } ?? accesses.first).map { HomeKey(table, $0) }
-  }
-
-  private init(_ changed: TableDescriptor, _ sources: [ColumnSource]) {
-    var values: [Expression] = []
-    for position in changed.keyPositions {
-      guard position < sources.count, case .value(let value) = sources[position] else { break }
-      values.append(value)
+    guard plan.changesRows, let changed = plan.parts.lazy.compactMap(\.changedTable).first else { return nil }
+    var all: [Hint] = []
+    for body in plan.parts {
+      guard let own = Self.hints(of: body) else { return nil }
+      all += own
     }
     table = changed.id
-    relation = changed
-    prefix = values.prefix { !$0.hasPlaceholder() }
+    // Another table tells the tenant, if it is distributed.
+    let isOwn = { (hint: Hint) in hint.relation.indexedTable ?? hint.relation.id == changed.id }
+    hints = all.filter(isOwn) + all.filter { !isOwn($0) && $0.relation.primaryKey.hashColumnCount > 0 }
   }
 
-  private init(_ changed: TableDescriptor, _ access: TableScan.Access) {
+  /// Nil where it has many rows.
+  private static func hints(of body: StatementPlan.Body) -> [Hint]? {
+    var hints: [Hint] = []
+    var fixed: [(subquery: Int, parameter: Int)] = []
+    if case .insert(let plan) = body { hints.append(Hint(relation: plan.table, prefix: plan.keyOfFirstRow)) }
+    if case .change(let plan) = body {
+      fixed = plan.fixedValues
+      if let direct = plan.direct {
+        guard direct.rowCount <= rowsMax else { return nil }
+        hints.append(hint(of: TableScan.Access(direct.rows, of: plan.table)))
+      }
+    }
+    var queries = body.queries
+    var seen: Set<ObjectIdentifier> = []
+    while let query = queries.popLast() {
+      for node in query.tree?.root.nodes ?? [] {
+        guard node.estimate.rows <= rowsMax else { return nil }
+        if case .scan(let scan) = node.operation { hints.append(hint(of: scan.access)) }
+        if case .common(let table) = node.operation, seen.insert(ObjectIdentifier(table)).inserted {
+          queries += table.queries
+        }
+      }
+    }
+    let guesses = body.subqueries.map(\.guess)
+    return hints.map { hint in
+      let values = hint.prefix.map { value in
+        value.guessing(guesses).replacing { node in
+          guard case .parameter(let number, _) = node, let own = fixed.first(where: { $0.parameter == number }) else {
+            return nil
+          }
+          return guesses.dropFirst(own.subquery).first ?? nil
+        }
+      }
+      return Hint(relation: hint.relation, prefix: values.prefix { !$0.hasPlaceholder() && $0.columnsUsed.isEmpty })
+    }
+  }
+
+  private static func hint(of access: TableScan.Access) -> Hint {
     let search = access.searches[0]
     var values: [Expression] = []
     for candidate in search.keys.candidates {
-      guard case .values(let list) = candidate, list.count == 1 else { break }
-      values.append(list[0])
+      guard case .values(let list) = candidate, let first = list.first else { break }
+      values.append(first)
     }
-    table = changed.id
-    relation = search.relation
-    prefix = values.prefix { !$0.hasPlaceholder() }
+    return Hint(relation: search.relation, prefix: values)
   }
 
-  /// Nil where the rows may lie in several tablets.
+  /// Nil where the statement names none.
   package func tablet(in catalog: CatalogSnapshot, _ context: EvaluationContext) -> TabletID? {
     if let sole = catalog.placed(table)?.tablet { return sole }
-    var values: [Datum] = []
-    for (expression, position) in zip(prefix, relation.keyPositions) {
-      guard let value = expression.quickValue(context)?.exactly(as: relation.columns[position].type), !value.isNull
-      else { break }
-      values.append(value)
+    for hint in hints where hint.relation.isStored {
+      let relation = hint.relation
+      var values: [Datum] = []
+      for (expression, position) in zip(hint.prefix, relation.keyPositions) {
+        guard let value = expression.guessedValue(context)?.exactly(as: relation.columns[position].type), !value.isNull
+        else { break }
+        values.append(value)
+      }
+      guard values.count >= max(1, relation.primaryKey.hashColumnCount),
+        let range = try? relation.keyRange(prefix: values, lower: nil, upper: nil),
+        let part = catalog.map.part(with: range.lower),
+        !KeyRange.isLess(part.range.upper, range.upper)
+      else { continue }
+      return part.tablet
     }
-    guard relation.isStored || relation.isIndex, values.count >= max(1, relation.primaryKey.hashColumnCount),
-      let range = try? relation.keyRange(prefix: values, lower: nil, upper: nil),
-      let part = catalog.map.part(with: range.lower)
-    else { return nil }
-    return KeyRange.isLess(part.range.upper, range.upper) ? nil : part.tablet
+    return nil
+  }
+}
+
+extension InsertPlan {
+  /// As far as expressions give it.
+  fileprivate var keyOfFirstRow: [Expression] {
+    var output: [Expression] = []
+    let sources: [ColumnSource]
+    switch source {
+    case .values(let rows): sources = rows.first ?? []
+    case .query(let query, let own):
+      sources = own
+      if case .plain(let projection) = query.shape {
+        output = projection.map { $0.guessing(query.subqueries.map(\.guess)) }
+      }
+    }
+    var values: [Expression] = []
+    for position in table.keyPositions {
+      guard position < sources.count, case .value(let value) = sources[position] else { break }
+      values.append(
+        value.replacing { if case .column(let place, _) = $0 { output.dropFirst(place).first } else { nil } })
+    }
+    return values
+  }
+}
+
+extension SubqueryPlan {
+  /// Its likely value, where it reads no table: tenants often come from `current_setting`.
+  fileprivate var guess: Expression? {
+    switch (kind, query.source, query.shape) {
+    case (.call(.currentSetting), _, _):
+      outer.first.flatMap { name in Expression.settingReaders.first.map { .call($0, [name.value], type) } }
+    case (.scalar, .nothing, .plain(let values)): values.first?.guessing(query.subqueries.map(\.guess))
+    default: nil
+    }
+  }
+}
+
+extension Expression {
+  /// The forms of `current_setting`, that of one argument first.
+  fileprivate static let settingReaders = FunctionCatalog.functions(named: "current_setting").map(\.id).sorted {
+    $0.rawValue < $1.rawValue
+  }
+
+  fileprivate func guessing(_ guesses: [Expression?]) -> Expression {
+    replacingSubqueries { number, _ in guesses.dropFirst(number).first ?? nil }
+  }
+
+  fileprivate func guessedValue(_ context: EvaluationContext) -> Datum? {
+    if let value = quickValue(context) { return value }
+    return replacing { node in
+      guard case .call(let id, let arguments, let type) = node, Self.settingReaders.contains(id),
+        arguments.allSatisfy(\.operands.isEmpty)
+      else { return nil }
+      return (try? node.evaluate(row: [], context)).map { .constant($0, type) }
+    }.quickValue(context)
   }
 }

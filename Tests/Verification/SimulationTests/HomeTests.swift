@@ -67,6 +67,31 @@ struct HomeTests {
     #expect(try session.run("SELECT replies FROM tickets WHERE id = 1") == "12")
   }
 
+  @Test("is found by any form of its tenant")
+  func forms() throws {
+    try session.run(
+      """
+      ALTER TABLE replies ADD FOREIGN KEY (tenant, ticket) REFERENCES tickets ON DELETE CASCADE, DROP CONSTRAINT replies_tenant_ticket_fkey
+      """)
+    try session.run(
+      "SELECT create_distributed_table('tickets', 'tenant'), create_distributed_table('replies', 'tenant')")
+    let statements = [
+      "INSERT INTO tickets SELECT 1, unnest(ARRAY[3, 4]), 0",
+      "INSERT INTO replies VALUES (current_setting('desk.tenant')::bigint, 1, 3)",
+      "UPDATE tickets SET replies = 7 WHERE tenant = (SELECT current_setting('desk.tenant'))::bigint AND id = 3",
+      "UPDATE tickets SET replies = 8 WHERE (tenant, id) IN ((1, 3), (1, 4))",
+      "DELETE FROM tickets WHERE tenant = 1 AND id > 2",
+    ]
+    for node in 1...3 {
+      let client = try OpenSession(on: node, of: cluster)
+      try client.run("SET desk.tenant = 1; SELECT count(*) FROM tickets")
+      for sql in statements {
+        let plan = try client.run("EXPLAIN ANALYZE " + sql)
+        #expect(plan.split(separator: "Storage Round Trips: ").last?.hasPrefix("1 ") == true, "\(sql): \(plan)")
+      }
+    }
+  }
+
   @Test("takes the values of a sequence in the order of its session, and leaves no gap")
   func sequences() throws {
     let before = count("a statement runs at its home")

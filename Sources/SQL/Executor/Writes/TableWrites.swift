@@ -29,9 +29,7 @@ final class TableWrites: Sendable {
 
     static let claims: Parts = [.rowClaims, .entryClaims]
     static let indexes: Parts = [.entries, .entryClaims]
-    /// What is left where a tablet has written the rows.
-    static let following: Parts = [.indexes, .locks]
-    static let all: Parts = [.rows, .rowClaims, .following]
+    static let all: Parts = [.rows, .rowClaims, .indexes, .locks]
   }
 
   final class Index: Sendable {

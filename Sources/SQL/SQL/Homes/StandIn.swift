@@ -18,6 +18,8 @@ final class StandIn {
   private var statements = RecentValues<HashedKey, CachedStatement>(weightMax: 256)
   private var ownSettings: (bytes: [UInt8], values: [String: String]) = ([], [:])
   private var facts: [Datum] = []
+  /// Whether the running statement is all of its transaction.
+  private(set) var isAlone = false
 
   private static let reportBytesMax = 4 << 20
   /// A longer report stays out of the log, so the gateway commits.
@@ -40,6 +42,7 @@ final class StandIn {
       let transaction = session.transaction
     else { return nil }
     let sink = RowSink(noticeBytesMax: Self.reportBytesMax)
+    isAlone = borrowed.isAlone
     let settingBytes = session.settings.bytes
     var report = StatementReport()
     do throws(SQLError) {
@@ -65,8 +68,8 @@ final class StandIn {
     let commits =
       borrowed.mayCommitHere && bytes.count <= Self.loggedBytesMax
       && mayLog(report, of: execution.plan, in: data.catalog)
-    // EXPLAIN ANALYZE has to show the cost of a commit that the gateway makes.
-    if case .explain = execution.plan.body, borrowed.isAlone, !commits { return nil }
+    // EXPLAIN ANALYZE has to show the cost of a commit over several tablets.
+    if case .explain = execution.plan.body, borrowed.isAlone, !borrowed.mayCommitHere { return nil }
     return HomeReply(bytes, commits: commits)
   }
 

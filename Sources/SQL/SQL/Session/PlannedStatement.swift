@@ -30,7 +30,7 @@ final class PlannedStatement: Sendable {
     isCheap = plan.isCheap(in: context.catalog)
     callsStableFunctionForRows = plan.callsStableFunctionForRows
     writePlan = context.optimizes ? WritePlan.of(plan, isCheap: isCheap, in: context.catalog) : nil
-    homeKey = context.optimizes && writePlan == nil ? HomeKey.of(plan) : nil
+    homeKey = context.optimizes && writePlan == nil ? HomeKey(plan) : nil
     guard case .select(let query) = plan.body, let tree = query.tree, let place else {
       leaderQuery = nil
       return

@@ -81,6 +81,8 @@ extension SQLSession {
   /// Commits a statement that is all of its transaction.
   /// - Returns: what that has cost, with deferred constraints. A leader that runs a whole statement has committed it already.
   private func commitIfAlone(_ counters: ExecutionCounters) async throws(SQLError) -> [ExplainNode.Detail] {
+    // The gateway commits a statement that has notifications.
+    if standIn?.isAlone == true, transaction?.channels.isEmpty == false { counters.roundTrips.add(remote: 1) }
     guard routines.frames.isEmpty, runsAlone, transaction?.data != nil else { return [] }
     let (start, before) = (clock.monotonicNanoseconds(), counters.roundTrips.count)
     try await counters.roundTrips.counting { () throws(SQLError) in try await commitStep() }

@@ -393,9 +393,12 @@ extension SQLSession {
   /// Whether the running statement is all that its transaction has done so far and will do, and nobody opened a block.
   var isAlone: Bool { transaction?.phase == .implicit && transaction?.data == nil && mayCommitByItself }
 
-  /// Whether nothing follows the running statement in an implicit transaction: no other statement, and no `ON COMMIT` action.
+  /// Whether nothing follows the running statement in an implicit transaction: no other statement, no `ON COMMIT` action, and no
+  /// conversion of its rows, which may fail.
   var mayCommitByItself: Bool {
     place.isLast && emptiedAtCommit.isEmpty && transaction?.droppedAtCommit.isEmpty != false
+      && !(settings.clientEncoding.converts
+        && runningPortal?.statement.plan.map { $0.columns != nil && ($0.changesRows || $0.runsRoutines) } == true)
   }
 }
 

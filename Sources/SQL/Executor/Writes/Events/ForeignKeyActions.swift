@@ -96,7 +96,7 @@ final class ForeignKeyActions {
     defer { resume() }
     let relations = [child] + child.indexes.compactMap { executor.catalog.tables[$0.relation] }
     let rows = ReferencingRows(child, action.key, action.keys, in: executor.catalog)
-    let scope = relations.flatMap { rows.partitionRanges(of: $0) ?? $0.allKeys.asRanges }
+    let scope = relations.flatMap { rows.scope(in: $0, executor.catalog) }
     transaction.beginStatement { scope.merged }
     // The lock must find the rows that the search has found, to notice one that has moved since.
     try await transaction.takeSnapshot()

@@ -45,7 +45,7 @@ struct ReferenceSearch {
       var first = entries
       first.rowLimit = 1
       if try await read(first, at: nil).all().isEmpty { return [] }
-      let stored = rows.partitionRanges(of: child) ?? child.allKeys.asRanges
+      let stored = rows.scope(in: child, transaction.catalog)
       let time = try await transaction.newestTime(of: (entries.selection.asRanges + stored).merged)
       let batches = try await read(entries, at: time)
       var found: [[UInt8]] = []

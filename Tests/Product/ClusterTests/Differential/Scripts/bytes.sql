@@ -19,3 +19,9 @@ SELECT convert_from('\xe9', 'SQL_ASCII') -- fails
 SELECT convert_from('\x00', 'LATIN1') -- fails
 SELECT convert_from('\x93', 'SJIS') -- fails
 SELECT convert('a', 'UTF8', 'runes') -- fails
+-- A row that the client's encoding lacks fails its statement.
+CREATE TABLE unsent (k int PRIMARY KEY, v text)
+SET client_encoding = 'LATIN1'
+INSERT INTO unsent VALUES (1, chr(8364)) RETURNING v -- fails
+RESET client_encoding
+SELECT count(*) FROM unsent
