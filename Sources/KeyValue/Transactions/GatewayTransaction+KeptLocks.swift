@@ -19,15 +19,17 @@ extension GatewayTransaction {
 
   package var hasLostLocks: Bool { state.withLock { $0.hasLostLocks } }
 
-  /// Looks whether the locks are still there.
+  /// Asks until it knows whether the locks are still there.
   func reviseLocks() async {
-    guard state.withLock({ $0.keepsLocks && $0.phase == .active }) else { return }
-    do throws(SQLError) {
-      try await keepLocks(deadline: nil)
-    } catch {
-      guard error.state == .serializationFailure else { return }
-      router.runtime.faults.probe("locks are gone that a gateway kept")
-      state.withLock { $0.hasLostLocks = true }
+    while state.withLock({ $0.keepsLocks && $0.phase == .active }) {
+      do throws(SQLError) { return try await keepLocks(deadline: nil) } catch
+        where error.state == .serializationFailure
+      {
+        router.runtime.faults.probe("locks are gone that a gateway kept")
+        return state.withLock { $0.hasLostLocks = true }
+      } catch {
+        guard await router.loop.sleep(nanoseconds: 200_000_000) else { return }
+      }
     }
   }
 }

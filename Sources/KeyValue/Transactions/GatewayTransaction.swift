@@ -309,7 +309,11 @@ package final class GatewayTransaction: Transaction {
         part.selection = share.selection
         return (share.tablet, .lock(part, locking))
       }, searches: true, isNewest: isNewest, table: table, deadline: deadline)
-    if locking.keptKey != nil { state.withLock { $0.keepsLocks = true } }
+    if locking.keptKey != nil {
+      state.withLock { $0.keepsLocks = true }
+      // This node may have been cut off while the answer was on its way, and the lock given to another.
+      if router.now - started > 1_000_000_000 { try await keepLocks(deadline: deadline) }
+    }
     var rows = answers.flatMap(\.returned)
     if let limit = read.rowLimit, rows.count > limit { rows.removeLast(rows.count - limit) }
     return ListedBatches(rows)

@@ -8,6 +8,8 @@ struct LostRegions {
   /// The nodes of these regions.
   private let nodes: [NodeDescriptor]
 
+  private static let restartNanoseconds: UInt64 = 15_000_000_000
+
   /// - Parameter isLost: whether a connection that is down since a monotonic time counts as lost. The time is 0 if it never stood.
   init(seenBy node: NodeID, in catalog: CatalogSnapshot, peers: [NodeID: PeerStatus], isLost: (UInt64) -> Bool) {
     let reached = catalog.nodes.keys.filter { id in
@@ -21,7 +23,9 @@ struct LostRegions {
   var text: String? { Self.text(of: nodes) }
 
   /// Nil where the tablet has a majority of its voters elsewhere.
-  func error(for tablet: TabletDescriptor) -> SQLError? {
+  /// - Parameter waited: the nanoseconds since the request began. A single node may only be restarting, and gets more time.
+  func error(for tablet: TabletDescriptor, waited: UInt64) -> SQLError? {
+    guard nodes.count > 1 || waited >= Self.restartNanoseconds else { return nil }
     let voters = tablet.replicas.filter(\.isVoter).map(\.node)
     let lost = nodes.filter { voters.contains($0.id) }
     guard 2 * lost.count >= voters.count, let text = Self.text(of: lost) else { return nil }

@@ -162,7 +162,8 @@ package final class Router: Sendable {
         target = member(after: node, of: tablet, members)
       }
       if now - began >= settings.lostRegionPatienceNanoseconds, result.foundNoLeader,
-        let known = catalog.current.tablets[tablet], let error = lostRegions(askedSince: began).error(for: known)
+        let known = catalog.current.tablets[tablet],
+        let error = lostRegions(askedSince: began).error(for: known, waited: now - began)
       {
         throw error
       }

@@ -70,17 +70,21 @@ struct AdvisoryLockRequest {
     var keeping = locking
     let key = try table.documentKey(for: own)
     keeping.keptKey = key
-    var rows = [own]
-    if passingCommon {
-      let map = dataPlane.catalog.map
-      // An operator may have split the table.
-      guard map.tablet(of: key) == map.tablet(of: try table.documentKey(for: common)) else {
-        _ = try await lock([common], locking, in: transaction)
-        return false
-      }
-      rows.append(common)
+    guard passingCommon else {
+      _ = try await lock([own], keeping, in: transaction)
+      return true
     }
-    return try await !lock(rows, keeping, in: transaction).contains { $0.isEqual(to: common, at: [0]) }
+    let map = dataPlane.catalog.map
+    // An operator may have split the table.
+    if map.tablet(of: key) == map.tablet(of: try table.documentKey(for: common)) {
+      // With the common row, a waiter would keep other databases from their locks.
+      keeping.policy = .noWait
+      do throws(SQLError) {
+        return try await !lock([own, common], keeping, in: transaction).contains { $0.isEqual(to: common, at: [0]) }
+      } catch  where error.state == .lockNotAvailable && locking.policy == .wait {}
+    }
+    _ = try await lock([common], locking, in: transaction)
+    return false
   }
 
   /// - Returns: false where the row had to be made first.

@@ -2,12 +2,13 @@ import SessionState
 import Synchronization
 import Values
 
-/// For the sessions that a node runs by itself: keeps the rows and some notices, and drops all else that a statement yields.
+/// For the sessions that a node runs by itself: keeps the rows, the tag and some notices, and drops all else that a statement yields.
 package final class RowSink: ResultSink {
   /// Yields the data of `COPY FROM STDIN`, and nil at its end.
   package typealias Input = @Sendable () async throws(SQLError) -> [UInt8]?
 
   private let kept = Mutex<[Row]>([])
+  private let lastTag = Mutex("")
   private let input: Input
 
   private let noted: Mutex<(notices: [(notice: SQLError, severity: NoticeSeverity)], bytesLeft: Int)>
@@ -22,13 +23,16 @@ package final class RowSink: ResultSink {
     noted.withLock { $0.bytesLeft < 0 ? nil : $0.notices }
   }
 
+  /// That of the last statement.
+  package var tag: String { lastTag.withLock { $0 } }
+
   package var rows: [Row] { kept.withLock { $0 } }
 
   package func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) { kept.withLock { $0 += rows } }
   package func copyData() async throws(SQLError) -> [UInt8]? { try await input() }
 
   package func columns(_ columns: [ResultColumn]) {}
-  package func complete(tag: String) {}
+  package func complete(tag: String) { lastTag.withLock { $0 = tag } }
   package func emptyQuery() {}
   package func notice(_ notice: SQLError, severity: NoticeSeverity) {
     noted.withLock { noted in

@@ -4,7 +4,9 @@ import Keys
 import Node
 import Operations
 import Runtime
+import SQL
 import Schema
+import SessionState
 import Synchronization
 import Values
 
@@ -203,7 +205,9 @@ package struct PairTable {
 
   /// - Returns: the number of rows that the statement has changed.
   private func write(_ sql: String) async throws(SQLError) -> Int {
-    try await core.run("\(sql) RETURNING k", timeout: Self.timeout).count
+    let sink = RowSink()
+    try await core.openSession(timeout: Self.timeout).simpleQuery(sql, sink: sink)
+    return CommandTag.count(in: sink.tag)
   }
 
   package func insert(_ rows: [Row]) async throws(SQLError) -> Int {

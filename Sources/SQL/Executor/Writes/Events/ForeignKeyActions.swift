@@ -99,7 +99,7 @@ final class ForeignKeyActions {
     let scope = relations.flatMap { rows.scope(in: $0, executor.catalog) }
     transaction.beginStatement { scope.merged }
     // The lock must find the rows that the search has found, to notice one that has moved since.
-    try await transaction.takeSnapshot()
+    if !scope.isEmpty { try await transaction.takeSnapshot() }
 
     let checks = ForeignKeyChecks(action.key, of: child, keyValues)
     var run = Run(action, checks, command.operation, command.writer, keyValues, executor)

@@ -191,7 +191,7 @@ struct ForeignKeyChecks {
   func isUnindexed(_ gone: GoneKeys.Key) throws(SQLError) -> Bool {
     let rows = ReferencingRows(child, key, [gone], in: catalog)
     guard case .ranges(let ranges) = try rows.path(in: catalog) else { return false }
-    return ranges == rows.scannedRanges
+    return !ranges.isEmpty && ranges == rows.scannedRanges
   }
 
   /// The referring rows, locked. They have only the columns of the foreign key and of the primary key.

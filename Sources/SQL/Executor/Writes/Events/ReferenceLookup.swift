@@ -15,6 +15,8 @@ struct ReferenceLookup {
   private var scanCounts: [Name: Int] = [:]
   /// The document keys of the referring rows, by the key that they refer to.
   private var rows: [Name: [GroupKey: [[UInt8]]]] = [:]
+  /// The partitions that these rows are of.
+  private var ranges: [Name: [KeyRange]] = [:]
   private var served: [ReferenceAction] = []
 
   /// So many scans cost about as much as reading the table once.
@@ -33,7 +35,12 @@ struct ReferenceLookup {
     guard try checks.isUnindexed(action.keys[0]) else { return nil }
     scanCounts[name, default: 0] += 1
     guard scanCounts[name, default: 0] > Self.scansMax else { return nil }
-    if rows[name] == nil { rows[name] = try await Self.read(action, checks, keyValues) }
+    let wanted = ReferencingRows(action.child, action.key, action.keys, in: keyValues.base.catalog).scannedRanges
+    if !wanted.subtracting(ranges[name] ?? []).isEmpty {
+      let all = (wanted + (ranges[name] ?? [])).merged
+      rows[name] = try await Self.read(all, for: action, checks, keyValues)
+      ranges[name] = all
+    }
     if let place = served.lastIndex(where: { $0.child.id == name.child && $0.key.name == name.key }),
       served[place].keys.count < Self.searchedKeysMax
     {
@@ -47,12 +54,12 @@ struct ReferenceLookup {
   /// An action that it has served and that has not run with a search since.
   mutating func takeServed() -> ReferenceAction? { served.popLast() }
 
-  private static func read(_ action: ReferenceAction, _ checks: ForeignKeyChecks, _ keyValues: KeyValueTransaction)
+  private static func read(
+    _ ranges: [KeyRange], for action: ReferenceAction, _ checks: ForeignKeyChecks, _ keyValues: KeyValueTransaction
+  )
     async throws(SQLError) -> [GroupKey: [[UInt8]]]
   {
     let (child, count) = (action.child, action.key.columns.count)
-    // The later search finds the rows of other partitions, as those beyond the limit.
-    let ranges = ReferencingRows(child, action.key, action.keys, in: keyValues.base.catalog).scannedRanges
     let read = child.read(
       action.key.columns + child.keyPositions, of: .ranges(ranges), where: nil,
       limit: rowsMax)
