@@ -49,8 +49,9 @@ package final class Router: Sendable {
     /// The request did not get there, or its answer did not come back.
     case lost(mayHaveRun: Bool, reason: String)
 
-    fileprivate var foundNoLeader: Bool {
+    fileprivate func foundNoLeader(among transport: Transport) -> Bool {
       switch self {
+      case .answer(.notLeader(let hint?)): transport.peerStatus()[hint]?.isConnected == false
       case .lost, .answer(.notLeader): true
       case .answer: false
       }
@@ -161,7 +162,7 @@ package final class Router: Sendable {
         wait = exchange(&hasSkippedNode, with: true) || ran
         target = member(after: node, of: tablet, members)
       }
-      if now - began >= settings.lostRegionPatienceNanoseconds, result.foundNoLeader,
+      if now - began >= settings.lostRegionPatienceNanoseconds, result.foundNoLeader(among: transport),
         let known = catalog.current.tablets[tablet],
         let error = lostRegions(askedSince: began).error(for: known, waited: now - began)
       {
