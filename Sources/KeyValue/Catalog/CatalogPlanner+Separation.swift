@@ -45,7 +45,8 @@ extension CatalogPlanner {
     for table in catalog.tablesWithExposedStatistics {
       if let known = catalog.statistics[table.id] { plan.puts.append(.statistics(table.id, known.withoutValues)) }
     }
-    plan.removals += catalog.misplacedRetired.map { .retired($0.key) }
+    // Former members of colocation groups wait for their readers (`FormerMembers`).
+    plan.removals += catalog.misplacedRetired.filter { $0.key.group == nil }.map { .retired($0.key) }
   }
 
   /// The shared tablets of tablespaces that have no rows left in any of them. They would keep their nodes from leaving.

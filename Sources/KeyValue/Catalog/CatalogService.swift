@@ -54,6 +54,7 @@ package actor CatalogService {
   private var successors: (version: UInt64, tablets: [TabletID]) = (0, [])
   /// The version of the catalog in which no relation had to leave a shared tablet.
   private var arrangedVersion: UInt64 = 0
+  private var formerMembers = FormerMembers()
   var sequences = SequenceQueues()
   private var isBusy = false
   private var queue: [CheckedContinuation<Void, Never>] = []
@@ -435,7 +436,8 @@ package actor CatalogService {
   private func forgetRetired() async {
     let history = host.neededHistory
     func due(_ catalog: CatalogSnapshot) -> [StorageID] {
-      history.needless(of: catalog.retired, keeping: Self.retiredMax)
+      let early = formerMembers.needless(in: catalog, history, windowMicroseconds: host.historyMicroseconds)
+      return Set(early + history.needless(of: catalog.retired, keeping: Self.retiredMax)).sorted()
     }
     if due(box.current).isEmpty { return }
     await enter()

@@ -103,8 +103,8 @@ package struct StatusDocument: Codable, Sendable {
     package var requestsPerSecond: Int
     /// First the one that is to lead.
     package var replicas: [Replica]
-    /// Set where it has a range of a colocation group.
-    package var colocated: Bool?
+    /// Its own id where it has a range of a colocation group. Nodes of earlier releases name the tablet whose nodes it follows.
+    package var guide: UInt64?
     /// Set where its leader's replica does not move for balance.
     package var keepsLeader: Bool?
   }
@@ -222,7 +222,7 @@ package struct StatusDocument: Codable, Sendable {
           return Replica(
             node: replica.node.rawValue, lag: lag, joining: replica.isJoining, reader: replica.isReader,
             copiedBytes: copy?.copiedBytes, totalBytes: copy?.totalBytes, secondsLeft: copy?.secondsLeft)
-        }, colocated: status.tablet.group == nil ? nil : true,
+        }, guide: status.tablet.group == nil ? nil : status.tablet.id.rawValue,
         keepsLeader: catalog.keepsLeader(status.tablet) ? true : nil)
     }
   }

@@ -68,7 +68,9 @@ extension Definer {
       }
       return
     }
-    let transaction = dataPlane.begin(TransactionOptions(processID: facts.processID))
+    var options = changes.options
+    options.isolation = .readCommitted
+    let transaction = dataPlane.begin(options)
     do throws(SQLError) {
       try await move(table, to: tablespace, sharding, changes.within(transaction))
       try await transaction.commit(deadline: changes.deadline)

@@ -149,7 +149,9 @@ struct TableRewrite {
     throw SQLError(
       .programLimitExceeded,
       "table \"\(table.name)\" has more than \(changes.limits.rewriteRowsMax) rows, too many to rewrite",
-      hint: "Create a table as it is to be, and copy the rows in parts with INSERT … SELECT … WHERE.")
+      hint: changes.transaction?.options.isolation == .readCommitted
+        ? "Create a table as it is to be, and copy the rows in parts with INSERT … SELECT … WHERE."
+        : "Run the statement at READ COMMITTED.")
   }
 
   /// The rows as the replacement has them.

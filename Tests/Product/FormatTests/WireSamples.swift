@@ -202,6 +202,10 @@ extension Sample {
 
   static func catalogMessages() throws -> [Sample] {
     let table = TableID(16_384)
+    let model = Example.table([.int4])
+    let founder = NewTable(
+      name: TableName(schema: "s", name: "t"), columns: model.columns, primaryKey: model.primaryKey, checks: [],
+      sequences: [], sharding: .group(tabletCount: 3))
     let changes: KeyValuePairs<String, CatalogChange> = [
       "drop tables": .dropTables([TableName(schema: "s", name: "t")], ifExists: true, cascade: false),
       "truncate": .truncate([table]), "alter table": .alterTable(table, .addCheck(Example.check)),
@@ -215,6 +219,7 @@ extension Sample {
       "plan merge": .mergeTablets(.plan(TabletID(1_005), TabletID(1_006))), "balance": .balance(isOn: true),
       "upgrade": .upgrade(to: 11), "spend token": .spendToken(7, by: [1, 2]),
       "made from": .made(.balance(isOn: true), from: 5), "drop slot": .slot(from: slot, to: nil),
+      "create table in a new group": .createTable(founder, ifNotExists: false),
     ]
     let owner = CatalogChangeRequest.Owner(transaction: Example.transaction, statement: 7)
     let requests = changes.map { name, change in

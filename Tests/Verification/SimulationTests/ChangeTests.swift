@@ -36,6 +36,24 @@ struct ChangeTests {
     #expect(try slot.changes(on: 4) == [#"the changes of table "t" may not pass through node 4"#])
   }
 
+  @Test("a distributed table leaves its history on forbidden nodes as long as a slot needs it", arguments: [1, 2])
+  func formerMember(memberCount: Int) throws {
+    let members = (1...memberCount).map {
+      "CREATE TABLE t\($0) (k int PRIMARY KEY); SELECT create_distributed_table('t\($0)', 'k', shard_count => 1)"
+    }
+    let slot = try Slot(after: members.joined(separator: "; "))
+    let block = #"{"cloud": "sim", "region": "r", "zone": "z1", "min_num_replicas": 1}"#
+    let rule = #"{"num_replicas": 1, "placement_blocks": [\#(block)]}"#
+    try slot.run("INSERT INTO t1 VALUES (1)")
+    try slot.run("CREATE TABLESPACE near WITH (replica_placement = '\(rule)')")
+    try slot.run("ALTER TABLE t1 SET TABLESPACE near", thenWait: 20)
+    try slot.run("INSERT INTO t1 VALUES (2)")
+    #expect(try slot.changes() == ["insert 1", "insert 2"])
+    #expect(try slot.hasMisplacedRows())
+    try slot.drop(thenWait: 20)
+    #expect(try !slot.hasMisplacedRows())
+  }
+
   @Test("a table that has outlived its first tablespace keeps its rows for a slot when it is emptied")
   func droppedTablespace() throws {
     let slot = try Slot(after: "CREATE TABLESPACE first WITH (survive = 'zone')")
@@ -85,11 +103,22 @@ private struct Slot {
     start = try cluster.run(on: 1) { core in
       _ = try await core.run(setup, timeout: "60s")
       let start = StreamPosition(after: try await core.gateway.timeForBackup())
-      let slot = ReplicationSlot(name: "s", plugin: "wal2json", database: nil, isTemporary: false, confirmed: start)
-      _ = try await core.gateway.change(.slot(from: nil, to: slot), deadline: nil)
+      _ = try await core.gateway.change(.slot(from: nil, to: Self.record(at: start)), deadline: nil)
       return start
     }
   }
+
+  private static func record(at start: StreamPosition) -> ReplicationSlot {
+    ReplicationSlot(name: "s", plugin: "wal2json", database: nil, isTemporary: false, confirmed: start)
+  }
+
+  func drop(thenWait seconds: UInt64) throws {
+    let record = Self.record(at: start)
+    _ = try cluster.run(on: 1) { try await $0.gateway.change(.slot(from: record, to: nil), deadline: nil) }
+    cluster.advance(seconds: seconds)
+  }
+
+  func hasMisplacedRows() throws -> Bool { try cluster.run(on: 1) { !$0.catalog.current.misplacedRetired.isEmpty } }
 
   func run(_ sql: String, thenWait seconds: UInt64 = 0) throws {
     _ = try cluster.run(on: 1) { try await $0.run(sql, timeout: "60s") }

@@ -236,6 +236,13 @@ struct ColocationTests {
     #expect(scene.ranges.map { scene.catalog.tablets[$0]?.replicas.count } == [1, 1, 1])
     #expect(try scene.numbers(Self.audit) == "20 210")
     #expect(throws: SQLError.self) { try scene.run("INSERT INTO b VALUES (1, 99, 12)") }
+    let writer = try OpenSession(on: 2, of: scene.cluster)
+    try writer.run("BEGIN; DELETE FROM b")
+    let mover = try OpenSession(on: 1, of: scene.cluster)
+    try mover.run("SET lock_timeout = '100ms'")
+    let error = #expect(throws: SQLError.self) { try mover.run("ALTER TABLE b SET TABLESPACE pg_default") }
+    #expect(error?.state.code == "55P03")
+    try writer.run("ROLLBACK")
   }
 
   private static let grown = "ALTER TABLE t SPLIT AT VALUES ((10), (20), (30), (40), (50))"

@@ -31,7 +31,7 @@ extension StatusDocument {
               readers.map { (NodeID($0.node), !$0.joining) }, uniquingKeysWith: { first, _ in first }),
             leader: voters.first.map { NodeID($0.node) }),
           byteCount: tablet.bytes)
-        placed.isOfGroup = tablet.colocated ?? false
+        placed.isOfGroup = tablet.guide != nil
         placed.keepsLeader = tablet.keepsLeader ?? false
         return placed
       })

@@ -41,6 +41,12 @@ extension Definer {
     distributed.keyLayout.colocation = group?.colocation
     let sharesTablets = catalog.clusterVersion >= ClusterVersion.groupTablets
     key.model = (sharesTablets ? changes.catalog.host(for: distributed) : group?.member)?.id
+    if key.model == nil, let member = group?.member {
+      try await notice(
+        SQLError(
+          "00000", "table \"\(member.name)\" does not lie in the tablets of its colocation group yet",
+          hint: "update_distributed_table_colocation copies it there."), .notice)
+    }
     // With a capture list, Swift 6.3 would run the closure outside of the session's actor.
     try await withoutForeignKeys(to: table.id, losesRows: false, changes) { () async throws(SQLError) in
       try await rekey(try changes.table(table.id), as: key, changes) { columns throws(SQLError) in
