@@ -19,12 +19,15 @@ final class PartService: Sendable {
     var snapshot: HybridTime
   }
 
-  private let runner = Mutex<PartRunner?>(nil)
+  /// A closure that is a mutex's whole value would get two more thunks around it at each `withLock`.
+  private struct Installed { var run: PartRunner? }
+
+  private let runner = Mutex(Installed())
 
   /// A part may compute for long. The loss of its node shows sooner, by the connection.
   private static let timeoutNanoseconds: UInt64 = 3_600_000_000_000
 
-  func install(_ runner: @escaping PartRunner) { self.runner.withLock { $0 = runner } }
+  func install(_ runner: @escaping PartRunner) { self.runner.withLock { $0.run = runner } }
 
   /// - Returns: nil where the caller has to run the part, which also reports what is wrong.
   func ask(
@@ -65,7 +68,7 @@ final class PartService: Sendable {
   private func answer(_ request: Request, through gateway: Gateway) async -> TabletAnswer<PartAnswer?> {
     let host = gateway.router.tablets.host(of: request.tablet)
     let leadership = await host.membership(MembershipRequest(tablet: request.tablet))
-    guard case .done = leadership, let run = runner.withLock({ $0 }) else { return leadership.map { _ in nil } }
+    guard case .done = leadership, let run = runner.withLock({ $0.run }) else { return leadership.map { _ in nil } }
     let transaction = gateway.beginTransaction(TransactionOptions(isReadOnly: true))
     transaction.state.withLock { $0.snapshot = request.snapshot }
     var found = await run(request.part, transaction)

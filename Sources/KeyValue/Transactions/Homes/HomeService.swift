@@ -10,9 +10,12 @@ import Values
 
 /// Runs the statements that other nodes send with a `Loan`. The node keeps nothing of a transaction between two of them.
 final class HomeService: Sendable {
-  private let runner = Mutex<HomeRunner?>(nil)
+  /// A closure that is a mutex's whole value would get two more thunks around it at each `withLock`.
+  private struct Installed { var run: HomeRunner? }
 
-  func install(_ runner: @escaping HomeRunner) { self.runner.withLock { $0 = runner } }
+  private let runner = Mutex(Installed())
+
+  func install(_ runner: @escaping HomeRunner) { self.runner.withLock { $0.run = runner } }
 
   func serve(through gateway: Gateway) {
     let router = gateway.router
@@ -37,7 +40,8 @@ final class HomeService: Sendable {
     let tablets = gateway.router.tablets
     let host = tablets.host(of: loan.tablet)
     let borrowing = Borrowing(loan)
-    guard await host.leads(loan.tablet), let run = runner.withLock({ $0 }), let transaction = gateway.borrow(borrowing)
+    guard await host.leads(loan.tablet), let run = runner.withLock({ $0.run }),
+      let transaction = gateway.borrow(borrowing)
     else {
       return .notReady
     }

@@ -424,7 +424,7 @@ final class RowWriter {
   /// Whether no function runs between the write of the command's only row and one of its reactions.
   private func comesNext(_ place: Int, of operation: RowOperation) -> Bool {
     hasOneRow && operations.count == 1 && !statement.isRowByRow && !statement.hasParts
-      && operation.steps.triggers.allSatisfy(\.functionsOfCondition.isEmpty)
+      && operation.steps.triggers.allSatisfy { $0.functionsOfCondition.isEmpty }
       && !operation.reactions[..<place].contains(where: \.isTrigger)
   }
 }
