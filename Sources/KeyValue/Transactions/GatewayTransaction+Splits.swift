@@ -107,7 +107,7 @@ extension GatewayTransaction.State {
   /// Copies a participant for each new tablet. Its leader has refused all statements since the split, so the participant is as
   /// it was then, but for answers that are on their way.
   /// - Returns: false where a new tablet has begun the transaction anew.
-  fileprivate mutating func divide(_ tablet: TabletID, among children: [TabletID]) -> Bool {
+  mutating func divide(_ tablet: TabletID, among children: [TabletID]) -> Bool {
     for child in children {
       guard let whole = participants[tablet], child > whole.splits.last ?? tablet else { continue }
       // A statement may have listed it already, and asks the old tablet before it goes there.

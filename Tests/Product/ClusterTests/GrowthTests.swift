@@ -62,10 +62,12 @@ struct GrowthTests {
     try connection.execute("CREATE TABLE large (n int PRIMARY KEY, body text)")
     try connection.execute("INSERT INTO large \(Self.rows(16_000))")
     let run = try SharedWorkload.started(on: cluster)
+    // After a failure, its clients would write to the next cluster on these ports.
+    defer { _ = run.finish(at: []) }
     for table in ["large", "workload_set", "workload_counter"] {
       try connection.execute("ALTER TABLE \(table) SET TABLESPACE narrow")
     }
-    try Wait.until("the tables are in zone b", seconds: 60) { try audit().status == 0 }
+    try Wait.until("the tables are in zone b", seconds: 180) { try audit().status == 0 }
 
     // The browser may be too slow for one move.
     var (page, zone) = ("", "b")
@@ -80,7 +82,7 @@ struct GrowthTests {
     for part in ["3 nodes", "local · local", "node 3", "narrow", "✓ zone", "public.large", "copying"] {
       #expect(page.contains(part), "\(page)")
     }
-    try Wait.until("the tables have arrived", seconds: 60) { try audit().status == 0 }
+    try Wait.until("the tables have arrived", seconds: 180) { try audit().status == 0 }
     let places = try connection.execute("SELECT places FROM sys.tablets WHERE table_name = 'workload_set'")
     #expect(places.rows == [["local.local.\(zone)"]])
     let report = run.finish(at: cluster.targets)

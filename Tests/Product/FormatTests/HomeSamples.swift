@@ -28,7 +28,7 @@ extension Sample {
     let loan = joined(
       [7, 9], written { $0.write(id) }, [IsolationLevel.readCommitted.rawValue, 0, 0, 4, 10, 1], stake, [1, 12, 2],
       values, [1, 1])
-    let footprint = joined([5, 1], stake, [40, 1, 0, 1, 8, 1], [1, 8, 3], [0, 0, 0])
+    let footprint = joined([5, 1], stake, [0, 40, 1, 0, 1, 8, 1], [1, 8, 3], [0, 0, 0])
     let returned = joined([0, 1, 1, 1, 1], footprint, [0, 0], values, [1], [3, 0])
     var commit = CommitStep(
       id: RequestID(client: 3, sequence: 12), floor: 2, lastKept: 5, participants: [], after: .zero)

@@ -173,6 +173,21 @@ struct HomeTests {
     #expect(count("the answer of a lost home comes from the log") == (hasCommitted ? 1 : 0))
   }
 
+  @Test("keeps the earlier writes of its transaction, where its tablet splits while it waits")
+  func split() throws {
+    let holder = try OpenSession(on: home, of: cluster)
+    for sql in ["BEGIN", "UPDATE tickets SET replies = 5 WHERE tenant = 1 AND id = 1"] { try holder.run(sql) }
+    for sql in ["BEGIN", "INSERT INTO tickets VALUES (9, 1, 7)"] { try session.run(sql) }
+    let waiting = try session.start(Self.reply)
+    cluster.advance(seconds: 1)
+    try OpenSession(on: home, of: cluster).run("ALTER TABLE tickets SPLIT AT VALUES ((5), (20))")
+    try holder.run("COMMIT")
+    #expect(try waiting() == "1")
+    try session.run("COMMIT")
+    #expect(try session.run("SELECT replies FROM tickets WHERE id = 1 ORDER BY tenant") == "6 7")
+    #expect(count("a split divides a transaction") > 0 && count("a home leaves a statement to its gateway") == 0)
+  }
+
   @Test("is the victim of a deadlock")
   func deadlock() throws {
     let older = try OpenSession(on: home, of: cluster)

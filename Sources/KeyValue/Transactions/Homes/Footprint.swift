@@ -9,6 +9,8 @@ import Values
 struct Footprint: Sendable {
   struct Part {
     var stake: Loan.Stake
+    /// With those that the home has learned of.
+    var splits: [TabletID]
     var pendingBytes: Int
     var locksRows: Bool
     var contenderCount: Int
@@ -34,7 +36,7 @@ struct Footprint: Sendable {
     statement = state.statement
     parts = state.participants.values.map {
       Part(
-        stake: Loan.Stake($0), pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
+        stake: Loan.Stake($0), splits: $0.splits, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
         contenderCount: $0.contenderCount,
         relations: $0.relations)
     }.sorted { $0.stake.tablet < $1.stake.tablet }
@@ -47,13 +49,16 @@ struct Footprint: Sendable {
   }
 
   /// Adds it to the lender's state.
-  /// - Parameter catalog: that of the loan.
-  /// - Returns: false, with nothing changed, where a tablet was split or a table was emptied meanwhile.
-  func add(to state: inout GatewayTransaction.State, after loan: Loan, in catalog: CatalogSnapshot) -> Bool {
+  /// - Parameter descriptor: a tablet as it was before the splits that the home has not learned of.
+  /// - Returns: false where a tablet is unknown here, or a table was emptied meanwhile. No statement of the loan counts then.
+  func add(to state: inout GatewayTransaction.State, after loan: Loan, descriptor: (TabletID) -> TabletDescriptor?)
+    -> Bool
+  {
+    // A new tablet comes behind the one that it was split from, and inherits what the earlier statements have there.
     for part in parts {
-      let stake = part.stake
-      guard catalog.tablets[stake.tablet] != nil, state.participants[stake.tablet]?.splits.last == stake.lastSplit
-      else { return false }
+      let id = part.stake.tablet
+      if state.participants[id] == nil { state.participants[id] = descriptor(id).map { .init(tablet: $0) } }
+      guard state.participants[id] != nil, state.divide(id, among: part.splits) else { return false }
     }
     guard (loan.statement...loan.statements.upperBound).contains(statement),
       storages.allSatisfy({ state.storages[$0.key] ?? $0.value == $0.value })
@@ -61,8 +66,7 @@ struct Footprint: Sendable {
     let first = loan.statements.lowerBound
     state.statement = max(statement, first)
     for part in parts {
-      guard let tablet = catalog.tablets[part.stake.tablet] else { continue }
-      state.participants[tablet.id, default: .init(tablet: tablet)].add(part)
+      state.participants[part.stake.tablet]?.add(part)
       for (relation, writes) in part.relations { state.note(using: relation, writes: writes, by: first) }
     }
     for (table, version) in written {
@@ -80,6 +84,7 @@ struct Footprint: Sendable {
     writer.writeVarint(UInt64(statement))
     writer.writeArray(parts) { writer, part in
       part.stake.write(to: &writer)
+      writer.writeArray(part.splits) { $0.writeVarint($1.rawValue) }
       writer.writeCount(part.pendingBytes)
       writer.write(part.locksRows)
       writer.writeCount(part.contenderCount)
@@ -101,7 +106,9 @@ struct Footprint: Sendable {
     statement = try reader.readNarrow()
     parts = try reader.readArray { reader throws(CodingError) in
       Part(
-        stake: try Loan.Stake(from: &reader), pendingBytes: try reader.readNarrow(), locksRows: try reader.readBool(),
+        stake: try Loan.Stake(from: &reader),
+        splits: try reader.readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) },
+        pendingBytes: try reader.readNarrow(), locksRows: try reader.readBool(),
         contenderCount: try reader.readNarrow(),
         relations: try reader.readByTable { reader throws(CodingError) in try reader.readBool() })
     }

@@ -142,6 +142,9 @@ struct Lending {
 
   private func take(_ returned: LoanReturn) async throws(SQLError) -> HomeOutcome {
     RoundTripMeter.current?.add(remote: returned.trips.remote)
+    for part in returned.footprint?.parts ?? [] where catalog.tablets[part.stake.tablet] == nil {
+      await gateway.awaitTablet(part.stake.tablet)
+    }
     let isAdded = returned.footprint.map(add) ?? true
     guard let bytes = returned.bytes, isAdded else {
       router.runtime.faults.probe("a home leaves a statement to its gateway")
@@ -171,7 +174,16 @@ struct Lending {
         _ = try? transaction.table(relation.id, version: relation.version)
       }
     }
-    return transaction.state.withLock { footprint.add(to: &$0, after: loan, in: catalog) }
+    let newest = gateway.catalog
+    return transaction.state.withLock { state in
+      footprint.add(to: &state, after: loan) { id in
+        if let known = catalog.tablets[id] { return known }
+        // With this end it counts as reshaped, so that it is asked for its splits.
+        var later = newest.tablets[id]
+        later?.upper = KeyRange.everything.upper
+        return later
+      }
+    }
   }
 
   private func end(at time: HybridTime?) {
@@ -210,6 +222,14 @@ struct Lending {
     guard await Task(executorPreference: router.loop, operation: { await undo(true) }).value else {
       throw .transactionLost
     }
+  }
+}
+
+extension Gateway {
+  /// Gives this node's catalog a moment to name a tablet that a home has used.
+  fileprivate func awaitTablet(_ id: TabletID) async {
+    let giveUp = router.now + 1_000_000_000
+    while catalog.tablets[id] == nil, router.now < giveUp, await router.loop.sleep(nanoseconds: 2_000_000) {}
   }
 }
 
