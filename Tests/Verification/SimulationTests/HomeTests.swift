@@ -150,7 +150,8 @@ struct HomeTests {
     )
     cluster.world.faults.set("lose an answer of a tablet", probability: 0.3)
     for last in stride(from: 2, through: 24, by: 2) {
-      try session.run(
+      // One session would soon keep a statement that leaves its home.
+      try OpenSession(on: gateway, of: cluster).run(
         "INSERT INTO replies (tenant, ticket, code) VALUES (1, 1, 'DELETE FROM jobs WHERE k BETWEEN \(last - 1) AND \(last)')"
       )
     }
