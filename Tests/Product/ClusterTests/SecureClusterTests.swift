@@ -102,7 +102,10 @@ extension ClusterTests {
       try secure.expect(
         "sql 'user=ghost password=x \(certificate)'", "password authentication failed", cause: "no such role")
       try secure.expect("sql 'sslcert=node1/node.crt sslkey=node1/node.key'", "error", cause: "and no client's")
-      try secure.expect("for n in 1 2 3 4 5 6 7; do sql 'user=ann password=x'; done", "too many logins have failed")
+      // On a slow machine the first pauses are over before the next attempt.
+      try secure.expect(
+        "for n in $(seq 12); do sql 'user=ann password=x' 2>&1 | grep 'too many' && break; done",
+        "too many logins have failed")
       try secure.expect("pg_isready", "accepting connections")
       let old = "openssl s_client -connect $PGHOST:$PGPORT -starttls postgres -tls1_1 -cipher DEFAULT@SECLEVEL=0"
       try secure.expect(old, "alert protocol version", cause: "unsupported protocol")

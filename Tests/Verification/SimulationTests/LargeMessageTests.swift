@@ -37,9 +37,10 @@ struct LargeMessageTests {
   func refusals() throws {
     try start(payloadBytesMax: 64 << 10)
     for statement in [
-      "UPDATE t SET v = repeat(repeat(v, 1000), 40000) WHERE k = 1", "INSERT INTO t VALUES (0, repeat('x', 100000))",
+      "UPDATE t SET v = repeat(repeat(v, 1000), 40000) WHERE k = 1",
+      "INSERT INTO t VALUES (0, '\(String(repeating: "x", count: 100_000))')",
       "BEGIN; DELETE FROM t WHERE k = 1 RETURNING repeat(v, 100000)",
-    ] { #expect(try outcome(statement) == "54000", "\(statement)") }
+    ] { #expect(try outcome(statement) == "54000", "\(statement.prefix(80))") }
     #expect(try outcome("DELETE FROM t WHERE k > 1 RETURNING k") == "49 rows")
   }
 }
