@@ -43,7 +43,7 @@ extension Sample {
           $1.write(to: &$0)
         }
       },
-      Sample("values for a home", bytes: [9, 2, 1, 26, 9]) { try ValuesRequest(decoding: $0).encoded() },
+      Sample("values for a home", bytes: [11, 9, 2, 1, 26, 9]) { try ValuesRequest(decoding: $0).encoded() },
       Sample("commit with an answer", bytes: step.encoded()) { try TransactionRequest(decoding: $0).encoded() },
     ]
   }

@@ -61,7 +61,8 @@ final class Borrowing: Sendable {
     }
     let trip = RoundTripMeter.begun()
     defer { trip?.end() }
-    let request = ValuesRequest(sequence: sequence, count: count, unused: unused, catalogVersion: loan.catalogVersion)
+    let request = ValuesRequest(
+      number: ids.skip(1), sequence: sequence, count: count, unused: unused, catalogVersion: loan.catalogVersion)
     let attempt = await router.remote(
       loan.id.gateway, .homeValues, request.encoded(), timeout: router.settings.attemptNanoseconds
     ) {
@@ -78,6 +79,8 @@ final class Borrowing: Sendable {
 
 /// A home asks the gateway of its statement for more values of a sequence.
 package struct ValuesRequest {
+  /// One of the loan's request ids.
+  var number: UInt64
   var sequence: TableID
   var count: Int
   var unused: [Int64]
@@ -86,6 +89,7 @@ package struct ValuesRequest {
 
   package func encoded() -> [UInt8] {
     var writer = ByteWriter()
+    writer.writeVarint(number)
     writer.writeVarint(UInt64(sequence.rawValue))
     writer.writeCount(count)
     writer.write(values: unused)
@@ -97,6 +101,7 @@ package struct ValuesRequest {
 extension ValuesRequest {
   package init(decoding bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
+    number = try reader.readVarint()
     sequence = try reader.readTableID()
     count = Int(try reader.readNarrow() as UInt16)
     unused = try reader.readValues()

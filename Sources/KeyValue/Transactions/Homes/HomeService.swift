@@ -15,6 +15,18 @@ final class HomeService: Sendable {
 
   private let runner = Mutex(Installed())
 
+  /// The latest loans and requests for values. No node sends one twice, and a copy must not run.
+  private let seen = Mutex((young: Set<RequestID>(), old: Set<RequestID>()))
+
+  private static let seenMax = 8_192
+
+  private func isFirst(_ id: RequestID) -> Bool {
+    seen.withLock { seen in
+      if seen.young.count == Self.seenMax { seen.old = exchange(&seen.young, with: []) }
+      return !seen.old.contains(id) && seen.young.insert(id).inserted
+    }
+  }
+
   func install(_ runner: @escaping HomeRunner) { self.runner.withLock { $0.run = runner } }
 
   func serve(through gateway: Gateway) {
@@ -27,7 +39,9 @@ final class HomeService: Sendable {
     }
     router.transport.handle(NodeService.homeValues.rawValue, on: router.loop) { _, bytes, _ in
       let request = try ValuesRequest(decoding: bytes)
-      gateway.giveBack(request.unused[...], of: request.sequence, takenSince: request.catalogVersion)
+      if self.isFirst(RequestID(client: router.ids.client, sequence: request.number)) {
+        gateway.giveBack(request.unused[...], of: request.sequence, takenSince: request.catalogVersion)
+      }
       // The search for deadlocks would not see a wait here.
       let user = SequenceUser(transaction: nil, lockTimeoutMilliseconds: 1, deadline: nil)
       let values = try? await gateway.nextValues(of: request.sequence, count: request.count, for: user)
@@ -37,6 +51,7 @@ final class HomeService: Sendable {
 
   @concurrent
   private func answer(_ loan: Loan, through gateway: Gateway) async -> TabletAnswer<LoanReturn> {
+    guard isFirst(RequestID(client: loan.id.client, sequence: loan.firstRequest)) else { return .outcomeUnknown }
     let tablets = gateway.router.tablets
     let host = tablets.host(of: loan.tablet)
     let borrowing = Borrowing(loan)
