@@ -141,7 +141,7 @@ struct AdvisoryLockRequest {
       constraintName: "advisory_locks_pkey", hashColumnCount: 0,
       columns: [KeyColumn(column: 0, descending: false), KeyColumn(column: 1, descending: false)])
     // One tablet for each space, and none that it shares with other tables: a lock may be held for days, and no tablet is cut in
-    // two while somebody has something there.
+    // two while a transaction holds a lock in it.
     var secondSpace: [UInt8] = []
     try key.append([.int2(2)], columns: columns, to: &secondSpace)
     _ = try await dataPlane.change(
