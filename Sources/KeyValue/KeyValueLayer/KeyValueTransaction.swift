@@ -16,8 +16,6 @@ package struct KeyValueTransaction: Sendable {
     case newest
   }
 
-  package typealias Pin = (keys: [[UInt8]], relation: TableDescriptor)
-
   package let base: any Transaction
   package let deadline: Deadline?
   private let version: @Sendable (TableID, UInt32) -> UInt32
@@ -111,18 +109,13 @@ package struct KeyValueTransaction: Sendable {
   // MARK: Writes
 
   /// One request where the relations lie in one tablet.
-  /// - Parameter pins: what the caller will `pin` next.
-  /// - Returns: what `pin` yields for the first of them, as far as they were free and could travel with the batch.
-  @discardableResult
-  package func write(_ batch: WriteBatch, pinning pins: [Pin] = []) async throws(SQLError) -> [Set<[UInt8]>] {
-    if batch.isEmpty { return [] }
+  package func write(_ batch: WriteBatch) async throws(SQLError) {
+    if batch.isEmpty { return }
     var mutations = batch.mutations
     for place in mutations.indices {
       mutations[place].schemaVersion = version(mutations[place].table, mutations[place].schemaVersion)
     }
-    let reads = pins.map { read(.points($0.keys.sortedOnce), of: $0.relation, columns: $0.relation.keyPositions) }
-    let found = try await base.mutateAlone(inOrder: mutations, pinning: reads, deadline: deadline)
-    return try zip(found, pins).map { rows, pin throws(SQLError) in try Self.keys(of: rows, in: pin.relation) }
+    try await base.mutateAlone(inOrder: mutations, deadline: deadline)
   }
 
   package func mark() -> SavepointMark { base.mark() }

@@ -1,14 +1,12 @@
 import Keys
 import Operations
 import Runtime
-import Scheduling
 import Schema
 import Synchronization
 import Tablet
 import Values
 
-/// A batch of mutations that run in order, as a row and its index entries do. Neighbours in one tablet are one request, and
-/// neighbouring requests for the tablets that one node leads are one message. The locks of referenced keys may follow in that message.
+/// A batch of mutations that run in order, as a row and its index entries do. Neighbours in one tablet are one request.
 extension GatewayTransaction {
   private struct Placed {
     var mutation: TableMutation
@@ -16,22 +14,17 @@ extension GatewayTransaction {
     var tablet: TabletDescriptor
   }
 
-  package func mutateAlone(inOrder mutations: [TableMutation], pinning reads: [TableRead], deadline: Deadline?)
-    async throws(SQLError) -> [[Row]]
-  {
+  package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
     var left = mutations[...]
     while let next = left.first {
-      let placed = (left.count > 1 || !reads.isEmpty) && !isLedOnThisLoop(next) ? try placedPrefix(of: left) : []
-      let pins = placed.count == left.count ? pins(of: reads, behind: placed) : []
-      if placed.count > 1 || !pins.isEmpty {
-        let pinned = try await write(placed, then: pins, deadline: deadline)
+      let placed = left.count > 1 && !isLedOnThisLoop(next) ? try placedPrefix(of: left) : []
+      if placed.count > 1 {
+        try await write(placed, deadline: deadline)
         left.removeFirst(placed.count)
-        if left.isEmpty { return pinned }
       } else {
         _ = try await mutateAlone(left.removeFirst(), deadline: deadline)
       }
     }
-    return []
   }
 
   /// Such a mutation is a call, and gains nothing by a batch.
@@ -49,32 +42,6 @@ extension GatewayTransaction {
     return key.flatMap { catalog.map.tablet(of: $0) }.map(isLedOnThisLoop) ?? false
   }
 
-  /// The locks of the first reads, as far as they lie at the other node that gets the last mutation. They do not wait, so the caller
-  /// keeps the order of its waits.
-  private func pins(of reads: [TableRead], behind placed: [Placed]) -> [Part] {
-    guard !reads.isEmpty, options.isolation == .readCommitted, !isHomeRegionOnly,
-      let leader = placed.last.flatMap({ chainLeader(of: $0.tablet.id) })
-    else { return [] }
-    var pins: [Part] = []
-    for read in reads {
-      guard gateway.blocker(ofWritesTo: read.table, by: self) == nil, let relation = try? table(of: read),
-        relation.partitioning == nil,
-        case let shares = TabletShares(of: relation, in: catalog).shares(of: read.selection), shares.count == 1,
-        router.knownLeader(of: shares[0].tablet.id) == leader
-      else { break }
-      pins.append((shares[0].tablet, .lock(read, RowLocking(strength: .keyShare, policy: .noWait))))
-    }
-    return pins
-  }
-
-  /// The other node that leads a tablet, if it can take several requests in one message.
-  private func chainLeader(of tablet: TabletID) -> NodeID? {
-    guard let leader = router.knownLeader(of: tablet), leader != router.node,
-      gateway.catalog.clusterVersion >= ClusterVersion.bindingPrepares
-    else { return nil }
-    return leader
-  }
-
   /// The first mutations, as far as each lies in one tablet and all are small enough for a message.
   private func placedPrefix(of mutations: ArraySlice<TableMutation>) throws(SQLError) -> [Placed] {
     let catalog = catalog
@@ -90,8 +57,7 @@ extension GatewayTransaction {
     return placed
   }
 
-  /// - Returns: the rows of the pins that were done.
-  private func write(_ placed: [Placed], then pins: [Part], deadline: Deadline?) async throws(SQLError) -> [[Row]] {
+  private func write(_ placed: [Placed], deadline: Deadline?) async throws(SQLError) {
     try requireActive()
     for one in placed {
       try requireAtHome([one.tablet], of: one.relation)
@@ -111,84 +77,25 @@ extension GatewayTransaction {
       if parts.last?.tablet.id != one.tablet.id { parts.append((one.tablet, [])) }
       parts[parts.count - 1].changes.append(.init(id: id, mutation: gateway.sendable(one.mutation, of: one.relation)))
     }
-    let results = try await statement(
-      on: parts.map { ($0.tablet, .entries($0.changes)) } + pins, searches: false, table: placed[0].relation,
+    _ = try await statement(
+      on: parts.map { ($0.tablet, .entries($0.changes)) }, searches: false, table: placed[0].relation,
       deadline: deadline)
-    return results.dropFirst(parts.count).map(\.returned)
   }
 
-  /// The answers to the parts of a batch, up to the first that is not done. A pin has an answer only if it was done within a chain.
+  /// The answers to the parts of a batch, up to the first that is not done.
   func answers(
     inOrder parts: [Part], statement: UInt32, readTime: HybridTime?, deadline: Deadline?
   ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
     var results: [Result<TabletAnswer<MutateAnswer>, SQLError>] = []
-    while results.count < parts.count, parts[results.count].payload.isBatch {
-      let next = parts[results.count...]
-      let chained = await attemptChain(of: next, statement: statement, readTime: readTime, deadline: deadline)
-      results += chained
-      if chained.isEmpty, let part = next.first {
-        if let interruption = state.withLock({ $0.interruption }) { return results + [.failure(interruption)] }
-        results.append(
-          await answer(
-            of: part, isWhole: true, statement: statement, readTime: readTime, isolation: options.isolation,
-            deadline: deadline))
-      }
+    for part in parts {
+      if let interruption = state.withLock({ $0.interruption }) { return results + [.failure(interruption)] }
+      results.append(
+        await answer(
+          of: part, isWhole: true, statement: statement, readTime: readTime, isolation: options.isolation,
+          deadline: deadline))
       guard case .success(.done)? = results.last else { break }
     }
     return results
-  }
-
-  /// Sends the first parts in one message, where another node leads the tablets of several.
-  /// - Returns: their final answers. The next part may have run, too. Its tablet then knows its changes by their ids.
-  private func attemptChain(
-    of parts: ArraySlice<Part>, statement: UInt32, readTime: HybridTime?, deadline: Deadline?
-  ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
-    guard parts.count > 1, let leader = parts.first.flatMap({ chainLeader(of: $0.tablet.id) }),
-      case let chain = parts.prefix(while: { router.knownLeader(of: $0.tablet.id) == leader }), chain.count > 1,
-      reshapedParticipants.isEmpty, state.withLock({ $0.interruption == nil })
-    else { return [] }
-    // A tablet may get several of the requests, and knows each by its id.
-    let tickets = chain.map { _ in self.ids.next(in: id) }
-    defer { for ticket in tickets { self.ids.finished(ticket.id) } }
-    let contexts = chain.map {
-      context(
-        of: statement, in: $0.tablet.id, isBatch: $0.payload.isBatch, readTime: readTime, isolation: options.isolation)
-    }
-    let requests = zip(chain, zip(tickets, contexts)).map { part, own in
-      MutateRequest(
-        tablet: part.tablet.id, id: own.0.id, floor: tickets[0].floor, payload: part.payload, transaction: own.1)
-    }
-    let answers = await router.attemptChain(requests, at: leader, deadline: deadline)
-    var results: [Result<TabletAnswer<MutateAnswer>, SQLError>] = []
-    for (answer, (part, context)) in zip(answers, zip(chain, contexts)) {
-      switch answer {
-      case .done(let done):
-        guard note(done, to: context, in: part.tablet.id) else { return results + [.failure(.transactionLost)] }
-        if !part.payload.isBatch { router.runtime.faults.probe("the lock of a referenced key travels with a write") }
-        results.append(.success(answer))
-      case .failed, .schemaMismatch: return part.payload.isBatch ? results + [.success(answer)] : results
-      case .moved, .notLeader, .notReady, .noRoom, .unknownTablet, .outcomeUnknown: return results
-      }
-    }
-    return results
-  }
-}
-
-extension Router {
-  /// One attempt at requests that a node runs in order, until one is not done.
-  /// - Returns: no answer where the message or its answer was lost.
-  fileprivate func attemptChain(
-    _ requests: [MutateRequest], at leader: NodeID, deadline: Deadline?
-  ) async -> [TabletAnswer<MutateAnswer>] {
-    let answers = await attempt(
-      .mutateChain, MessageBatch.encoded(requests), at: leader, leading: requests.map(\.tablet), deadline: deadline
-    ) { try MessageBatch.mutateAnswers(decoding: $0) }
-    // Unless the node has refused the message, the requests that are sent again may have run.
-    if case .answer(.failed(let error)) = answers, error.state == .insufficientResources { return [] }
-    AdmissionPass.current?.endRefusals()
-    guard case .answer(.done(let answers)) = answers else { return [] }
-    runtime.faults.probe("writes for several tablets share a message")
-    return answers
   }
 }
 

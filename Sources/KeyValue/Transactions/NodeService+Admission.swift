@@ -6,7 +6,7 @@ extension NodeService {
   /// those of commits, resolutions, leases and heartbeats.
   package func queue(for database: DatabaseTag) -> WorkSource? {
     switch self {
-    case .read, .readPast, .leaderRead, .queryPart, .homeStatement, .mutate, .mutateChain: .peers(database)
+    case .read, .readPast, .leaderRead, .queryPart, .homeStatement, .mutate: .peers(database)
     case .export: .background
     default: nil
     }

@@ -138,11 +138,7 @@ package protocol Transaction: AnyObject, Sendable {
   ) async throws(SQLError) -> MutationResult
 
   /// Several such mutations, in one request where their relations lie in one tablet.
-  /// - Parameter reads: of rows that the caller will lock `FOR KEY SHARE` next, as `readNewest` does.
-  /// - Returns: the rows of the first reads, as far as their locks were free and cost no round trip.
-  @discardableResult
-  func mutateAlone(inOrder mutations: [TableMutation], pinning reads: [TableRead], deadline: Deadline?)
-    async throws(SQLError) -> [[Row]]
+  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError)
 
   /// Whether it may have written to a relation after a mark.
   func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool

@@ -312,10 +312,8 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.mutateAlone(mutation, early: early, deadline: deadline)
   }
 
-  func mutateAlone(inOrder mutations: [TableMutation], pinning reads: [TableRead], deadline: Deadline?)
-    async throws(SQLError) -> [[Row]]
-  {
-    try await cluster.mutateAlone(inOrder: mutations, pinning: reads, deadline: deadline)
+  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+    try await cluster.mutateAlone(inOrder: mutations, deadline: deadline)
   }
 
   func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {

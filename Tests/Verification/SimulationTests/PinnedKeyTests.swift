@@ -3,7 +3,7 @@ import Tablet
 import Testing
 import Values
 
-@Suite("The locks of referenced keys that travel with a write")
+@Suite("The locks of referenced keys that a gateway takes")
 struct PinnedKeyTests {
   private let cluster: SimulatedCluster
   private let sessions: [OpenSession]
@@ -27,16 +27,6 @@ struct PinnedKeyTests {
     ] { try sessions[0].run(sql) }
     try watch.settle()
     for (number, session) in sessions.enumerated() { try session.run("INSERT INTO child VALUES (1, \(number), 1, 2)") }
-  }
-
-  @Test("cost no round trip")
-  func roundTrips() throws {
-    let plans = try sessions.enumerated().map { number, session in
-      try session.run("EXPLAIN ANALYZE INSERT INTO child VALUES (1, \(10 + number), 1, 2)")
-    }
-    // The third node leads the tablets, and sends no message.
-    #expect(plans.count { $0.contains("Storage Round Trips: 2 ") } == 2, "\(plans)")
-    #expect(cluster.world.faults.probeCount("the lock of a referenced key travels with a write") >= 4)
   }
 
   @Test("hold a key that is there, and miss one that is not")

@@ -78,15 +78,7 @@ package struct TabletDirectory: Sendable {
       return MessageBatch.joined(
         await requests.mapConcurrently { await self.host(of: $0.tablet).step($0).encoded { $0.write($1) } })
     }
-    transport.handle(NodeService.mutateChain.rawValue, on: loop) { origin, bytes, _ in
-      var answers: [[UInt8]] = []
-      for request in try MessageBatch.parts(of: bytes).map({ try MutateRequest(decoding: $0) }) {
-        let answer = await self.host(of: request.tablet).mutate(request, from: origin)
-        answers.append(answer.encoded { $0.write($1) })
-        guard case .done = answer else { break }
-      }
-      return MessageBatch.joined(answers)
-    }
+    transport.handle(NodeService.writesOfVersion12.rawValue, on: loop) { _, _, _ in MessageBatch.joined([]) }
     let readAtOnce: RequestHandlerAtOnce = { origin, bytes in
       guard let request = try? ReadRequest(decoding: bytes),
         let answer = self.host(of: request.tablet).readOnCallingThread(request, from: origin)

@@ -327,8 +327,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case notificationTurns = 33
   /// Steps of transactions for several tablets that one node leads.
   case transactionSteps = 34
-  /// Writes of a transaction for several tablets that one node leads. Each runs if the one before is done.
-  case mutateChain = 35
+  /// A node of version 12 offers writes for several tablets in one message. It gets no answer for any, and sends each alone.
+  case writesOfVersion12 = 35
   /// The history that the snapshots and statements of a node hold.
   case historyHolds = 40
   /// A time for a snapshot of some keys, from their tablet's leader.

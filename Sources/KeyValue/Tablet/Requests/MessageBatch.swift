@@ -5,17 +5,10 @@ import Coding
 /// Format: count · each request or answer, length-prefixed, as it would travel alone.
 package enum MessageBatch {
   package static func encoded(_ requests: [TransactionRequest]) -> [UInt8] { joined(requests.map { $0.encoded() }) }
-  package static func encoded(_ requests: [MutateRequest]) -> [UInt8] { joined(requests.map { $0.encoded() }) }
 
   package static func stepAnswers(decoding bytes: [UInt8]) throws -> [TabletAnswer<TransactionAnswer>] {
     try parts(of: bytes).map {
       try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readTransactionAnswer() }
-    }
-  }
-
-  package static func mutateAnswers(decoding bytes: [UInt8]) throws -> [TabletAnswer<MutateAnswer>] {
-    try parts(of: bytes).map {
-      try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readMutateAnswer() }
     }
   }
 

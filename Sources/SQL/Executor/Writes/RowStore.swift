@@ -19,13 +19,8 @@ struct RowStore: Sendable {
     (writes, self.keyValues) = (try TableWrites.of(table, in: keyValues.base.catalog), keyValues)
   }
 
-  /// - Returns: as `KeyValueTransaction.write`.
   /// - Throws: 23505 or 23P01 for a claim that is refused.
-  @discardableResult
-  func write(
-    _ changes: [RowChange], _ parts: Parts = .all, pinning pins: [KeyValueTransaction.Pin] = [],
-    in session: SessionContext? = nil
-  ) async throws(SQLError) -> [Set<[UInt8]>] {
+  func write(_ changes: [RowChange], _ parts: Parts = .all, in session: SessionContext? = nil) async throws(SQLError) {
     var models: [TableID: IndexModels] = [:]
     for index in writes.indexes where index.entries.hasModels && !parts.isDisjoint(with: .indexes) {
       let rows = changes.filter { !$0.keeps(index.columns) }.flatMap { [$0.old, $0.new].compactMap { $0 } }
@@ -39,14 +34,13 @@ struct RowStore: Sendable {
       // A write that will fail needs no lock, and waiting for one could end in a deadlock that hides its error.
       let willFail = own.excluded.isEmpty ? false : try await meetsObstacle(own, of: changes)
       for (exclusion, rows) in own.excluded where !willFail { try await lock(rows, for: exclusion) }
-      let pinned = try await keyValues.write(own.batch, pinning: own.excluded.isEmpty ? pins : [])
+      try await keyValues.write(own.batch)
       for (exclusion, rows) in own.excluded { try await check(rows, by: exclusion) }
       // The obstacle has gone meanwhile.
       for (exclusion, rows) in own.excluded where willFail {
         try await lock(rows, for: exclusion)
         try await check(rows, by: exclusion)
       }
-      return pinned
     } catch { throw explained(error) }
   }
 
@@ -165,8 +159,7 @@ struct RowStore: Sendable {
   }
 
   private func lock(_ rows: [Row], for exclusion: Exclusion) async throws(SQLError) {
-    try await keyValues.base.mutateAlone(
-      inOrder: try exclusion.locks(for: rows), pinning: [], deadline: keyValues.deadline)
+    try await keyValues.base.mutateAlone(inOrder: try exclusion.locks(for: rows), deadline: keyValues.deadline)
   }
 
   private func check(_ rows: [Row], by exclusion: Exclusion) async throws(SQLError) {

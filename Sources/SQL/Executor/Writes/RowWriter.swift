@@ -216,12 +216,7 @@ final class RowWriter {
   private func write(_ entries: ArraySlice<Entry>, _ parts: RowStore.Parts) async throws(SQLError) {
     let changes = entries.compactMap(\.unwritten)
     if held == nil {
-      var ahead =
-        entries.allSatisfy { $0.operation === entries.first?.operation }
-        ? checkAhead(entries, of: writtenCount + entries.count) : nil
-      guard let refusal = try await attempt(changes, parts, &ahead) else {
-        return try await follow(entries, areClaimed: true, ahead)
-      }
+      guard let refusal = try await attempt(changes, parts) else { return try await follow(entries, areClaimed: true) }
       guard holdsClaims else {
         if entries.count == 1 { throw refusal }
         // The first row that fails decides the error.
@@ -277,17 +272,8 @@ final class RowWriter {
     try await claim(changes.dropFirst(changes.count / 2))
   }
 
-  private func attempt(_ changes: [RowChange], _ parts: RowStore.Parts, mayWait: Bool = true) async throws(SQLError)
-    -> SQLError?
-  {
-    var none: CheckAhead?
-    return try await attempt(changes, parts, &none, mayWait: mayWait)
-  }
-
   /// - Returns: the refusal of a claim. Nothing is written then.
-  private func attempt(
-    _ changes: [RowChange], _ parts: RowStore.Parts, _ ahead: inout CheckAhead?, mayWait: Bool = true
-  ) async throws(SQLError)
+  private func attempt(_ changes: [RowChange], _ parts: RowStore.Parts, mayWait: Bool = true) async throws(SQLError)
     -> SQLError?
   {
     guard let keyValues = store?.keyValues else { return nil }
@@ -299,8 +285,7 @@ final class RowWriter {
       if !mayWait { keyValues.base.setLockTimeout(milliseconds: UInt64(executor.settings.lockTimeoutMilliseconds)) }
     }
     do throws(SQLError) {
-      let pinned = try await send(changes, parts, pinning: ahead?.pins() ?? [])
-      ahead?.pinned = pinned
+      try await send(changes, parts)
       return nil
     } catch {
       guard error.refusesClaim || !mayWait && error.state == .lockNotAvailable else { throw error }
@@ -310,22 +295,16 @@ final class RowWriter {
     }
   }
 
-  @discardableResult
-  private func send(_ changes: [RowChange], _ parts: RowStore.Parts, pinning pins: [KeyValueTransaction.Pin] = [])
-    async throws(SQLError) -> [Set<[UInt8]>]
-  {
-    guard let store, !changes.isEmpty else { return [] }
+  private func send(_ changes: [RowChange], _ parts: RowStore.Parts) async throws(SQLError) {
+    guard let store, !changes.isEmpty else { return }
     _ = foreignWriteCount
     if let sources = executor.limits.spillSpace?.sources {
       let rows = changes.compactMap(\.old) + changes.compactMap(\.new)
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
     }
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
-    let pinned = try await store.write(
-      changes, parts, pinning: pins, in: table.hasStableChecks ? executor.evaluation.session : nil)
-    precondition(pinned.count <= pins.count, "locks that no check has asked for")
+    try await store.write(changes, parts, in: table.hasStableChecks ? executor.evaluation.session : nil)
     lastWrite = store.keyValues.mark()
-    return pinned
   }
 
   private func notePresent(_ change: RowChange) throws(SQLError) {
@@ -334,11 +313,8 @@ final class RowWriter {
 
   // MARK: Behind the write
 
-  /// - Parameters:
-  ///   - areClaimed: false where rows with new keys are not there yet.
-  ///   - ahead: of all entries, where the write has begun it.
-  private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool, _ ahead: CheckAhead? = nil) async throws(SQLError)
-  {
+  /// - Parameter areClaimed: false where rows with new keys are not there yet.
+  private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool) async throws(SQLError) {
     var (returned, returnedBytes, count): ([Row], Int, Int) = ([], 0, 0)
     var start = entries.startIndex
     writtenCount += entries.count
@@ -349,7 +325,7 @@ final class RowWriter {
       start = run.endIndex
       let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
       let keepsRows = (isOfMerge ? table.triggers : operation.steps.triggers).contains(where: \.hasTransitionTable)
-      let unsettled = try await (ahead ?? checkAhead(run, of: writtenCount))?.unsettled() ?? [:]
+      let unsettled = try await checkAhead(run)?.unsettled() ?? [:]
       for (index, entry) in run.enumerated() {
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
@@ -409,13 +385,14 @@ final class RowWriter {
   }
 
   /// For entries of one operation; nil where the rule is off.
-  /// - Parameter rowCount: of the command so far, with these.
-  private func checkAhead(_ entries: ArraySlice<Entry>, of rowCount: Int) -> CheckAhead? {
+  private func checkAhead(_ entries: ArraySlice<Entry>) -> CheckAhead? {
     guard executor.settings.optimizes, let store, let operation = entries.first?.operation, !table.foreignKeys.isEmpty
     else { return nil }
     return CheckAhead(entries.map(\.change), of: operation, store) { place, key, checks in
       // The early lock of a deferred key shows: a transaction that deletes the key waits, and then fails in this one's place.
-      if statement.deferred.defers(operation.reactions[place]) { return statement.deferred.isCrowded(with: rowCount) }
+      if statement.deferred.defers(operation.reactions[place]) {
+        return statement.deferred.isCrowded(with: writtenCount)
+      }
       return (standsAlone || comesNext(place, of: operation)) && !checks.mindsWaits
         && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
     }

@@ -237,13 +237,10 @@ final class MemoryTransaction: Transaction {
     return result
   }
 
-  func mutateAlone(inOrder mutations: [TableMutation], pinning reads: [TableRead], deadline: Deadline?)
-    async throws(SQLError) -> [[Row]]
-  {
+  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
     plane.note("mutate")
     for mutation in mutations { _ = try await apply(mutation, deadline: deadline) }
     try plane.failIfAsked(.mutate)
-    return []
   }
 
   func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {

@@ -35,14 +35,6 @@ struct ForeignKeyChecks {
     try await missing(rows, asksSnapshot: snapshotCounts)
   }
 
-  /// What `missing` would pin; nil where it has more to do.
-  func plainReferences(of rows: [Row]) -> (references: References, target: TableDescriptor)? {
-    guard keyValues.base.options.isolation == .readCommitted,
-      let keys = try? ReferencedKeys(of: key, on: child, in: catalog), !keys.areEntries
-    else { return nil }
-    return (References(of: rows, by: keys), keys.target)
-  }
-
   /// False also where the snapshot is older than the table or the index, and so has none of its keys. PostgreSQL does not ask the
   /// snapshot of a partitioned table either.
   private var snapshotCounts: Bool {

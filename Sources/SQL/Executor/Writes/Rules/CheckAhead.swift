@@ -15,10 +15,6 @@ struct CheckAhead {
   }
 
   private var checks: [Check] = []
-  /// Those of the first checks.
-  private var references: [References] = []
-  /// The keys that the write has found for the first of `pins`.
-  var pinned: [Set<[UInt8]>] = []
 
   /// - Parameter mayCheck: says whether the check of the reaction at a place may come early.
   init(
@@ -35,26 +31,12 @@ struct CheckAhead {
     }
   }
 
-  /// The locks of the first checks, for the write to take along.
-  mutating func pins() -> [KeyValueTransaction.Pin] {
-    var pins: [KeyValueTransaction.Pin] = []
-    for check in checks {
-      guard let (own, target) = check.checks.plainReferences(of: check.rows), case let keys = own.keys, !keys.isEmpty
-      else { break }
-      references.append(own)
-      pins.append((keys, target))
-    }
-    return pins
-  }
-
-  /// Takes the locks that the write has not taken.
+  /// Locks the referenced keys.
   /// - Returns: by the places of the reactions that it has checked, the rows that still need them.
   func unsettled() async throws(SQLError) -> [Int: Set<Int>] {
     var unsettled: [Int: Set<Int>] = [:]
-    for (number, check) in checks.enumerated() {
-      let missing =
-        number < pinned.count
-        ? references[number].missing(from: pinned[number]) : try await check.checks.missing(check.rows)
+    for check in checks {
+      let missing = try await check.checks.missing(check.rows)
       unsettled[check.place] = Set(missing.map { check.indices[$0.index] })
     }
     return unsettled
