@@ -8,7 +8,7 @@ extension PostgresSettings {
       for setting in settings.split(whereSeparator: \.isWhitespace) {
         let parts = setting.split(separator: "=", omittingEmptySubsequences: false).map(String.init)
         var initial = parts[1]
-        if case .integer(_, let unit?) = kind, let number = Int(initial) { initial = Settings.shown(number, unit) }
+        if case .integer(_, let unit?) = kind, let number = Int(initial) { initial = SettingParser.shown(number, unit) }
         all.append(
           SettingDefinition(
             name: parts[0], kind: kind, initial: initial, isReadOnly: true, category: "Compatibility",

@@ -13,7 +13,7 @@ import Values
 package struct Settings: Sendable {
   private var box = Box(Parts())
   /// Of all names and values.
-  package private(set) var bytes = 0
+  package var bytes: Int { values.bytes }
   /// Those of the current transaction; nil between transactions, when they are what the next one begins with.
   private(set) var characteristics: TransactionCharacteristics?
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
@@ -83,7 +83,7 @@ package struct Settings: Sendable {
     for definition in SettingCatalog.own { initial[definition.name.lowercased()] = definition.initial }
     initial.merge(Self.sessionValues(of: ChosenRole(role, name: user, isSuperuser: isSuperuser))) { _, new in new }
     initial["max_connections"] = String(connectionsMax)
-    values = initial
+    values = SettingValues(initial)
     settle()
   }
 
@@ -91,7 +91,7 @@ package struct Settings: Sendable {
 
   /// - Throws: 42704 for a name that there is not.
   package func value(_ name: String) throws(SQLError) -> String {
-    guard let value = shown(name.lowercased()) else { throw Self.unknown(name) }
+    guard let value = shown(name.lowercased()) else { throw SettingParser.unknown(name) }
     return value
   }
 
@@ -112,7 +112,7 @@ package struct Settings: Sendable {
 
   /// Equal for two sessions whose settings give the same plans.
   package var planningValues: [String] {
-    let own = values.filter { $0.key != "application_name" && !$0.key.contains(".") || $0.key.hasPrefix("apus.") }
+    let own = values.all.filter { $0.key != "application_name" && !$0.key.contains(".") || $0.key.hasPrefix("apus.") }
     return own.filter { $0.key != Self.traceKey }.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
   }
 
@@ -142,10 +142,12 @@ package struct Settings: Sendable {
 
   // MARK: - Changing
 
+  private var parser: SettingParser { SettingParser(format: format) }
+
   /// Sets a startup parameter: it is also what RESET goes back to.
   package mutating func start(_ name: String, _ value: String) throws(SQLError) {
     let key = name.lowercased()
-    let stored = try accepted(name, value)
+    let stored = try parser.accepted(name, value)
     try requireRoom(for: stored, as: key)
     values[key] = stored
     initial[key] = stored
@@ -179,9 +181,9 @@ package struct Settings: Sendable {
     let key = name.lowercased()
     let stored: String
     if let value {
-      stored = try accepted(name, value)
+      stored = try parser.accepted(name, value)
     } else {
-      _ = try Self.changeable(name)
+      _ = try SettingParser.changeable(name)
       stored = resetValue(key)
     }
     try requireRoom(for: stored, as: key)
@@ -202,7 +204,7 @@ package struct Settings: Sendable {
   package mutating func beginCall(with settings: [RoutineTraits.Setting]) throws(SQLError) {
     clauses.beginCall()
     var new: [String: String] = [:]
-    for setting in settings { new[setting.name.lowercased()] = try accepted(setting.name, setting.value) }
+    for setting in settings { new[setting.name.lowercased()] = try parser.accepted(setting.name, setting.value) }
     for key in new.keys { clauses.note(key, from: shown(key) ?? "") }
     take(new)
   }
@@ -218,8 +220,8 @@ package struct Settings: Sendable {
 
   /// The roles stay, as in PostgreSQL.
   package mutating func resetAll() {
-    replaceValues(by: initial.merging(values.filter { Self.roleKeys.contains($0.key) }) { _, kept in kept })
-    clauses.keep(values.keys)
+    replaceValues(by: initial.merging(values.all.filter { Self.roleKeys.contains($0.key) }) { _, kept in kept })
+    clauses.keep(values.all.keys)
     beforeLocal = beforeLocal.filter { Self.roleKeys.contains($0.key) }
     settle()
   }
@@ -232,7 +234,7 @@ package struct Settings: Sendable {
   /// In order of name.
   package var unusualValues: [(name: String, value: String)] {
     let usual = Self.usual.values
-    return values.compactMap { usual[$0.key] == $0.value ? nil : ($0.key, $0.value) }.sorted { $0.0 < $1.0 }
+    return values.all.compactMap { usual[$0.key] == $0.value ? nil : ($0.key, $0.value) }.sorted { $0.0 < $1.0 }
   }
 
   /// Takes `unusualValues` of another session, which has checked them.
@@ -297,7 +299,7 @@ package struct Settings: Sendable {
 
   /// The value for one of the transaction's own settings, in the form in which it is kept.
   package func accepted(_ name: TransactionCharacteristics.Name, _ value: String) throws(SQLError) -> String {
-    try accepted(name.rawValue, value)
+    try parser.accepted(name.rawValue, value)
   }
 
   /// The transaction committed: what was set locally goes back.
@@ -312,193 +314,26 @@ package struct Settings: Sendable {
     if box === earlier.box { return }
     clauses.restore(earlier.clauses)
     if values == earlier.values, beforeLocal == earlier.beforeLocal { return }
-    replaceValues(by: earlier.values)
+    replaceValues(by: earlier.values.all)
     beforeLocal = earlier.beforeLocal
     settle()
   }
 
   /// The client's own names stay known, unless they would keep new ones out.
   private mutating func replaceValues(by new: [String: String]) {
-    let others = values.keys.filter { new[$0] == nil }
-    values = new
+    let others = values.all.keys.filter { new[$0] == nil }
+    values.replaceAll(by: new)
     guard others.reduce(0, { $0 + $1.utf8.count }) < Self.bytesMax / 8 else { return }
     for key in others { values[key] = resetValue(key) }
   }
 
-  // MARK: - Rules
-
-  /// Nil for a name with a dot, which is the client's own.
-  private static func changeable(_ name: String) throws(SQLError) -> SettingDefinition? {
-    let key = name.lowercased()
-    guard let definition = SettingCatalog.byName[key] else {
-      guard key.contains("."), !key.hasPrefix("."), !key.hasSuffix(".") else { throw unknown(name) }
-      return nil
-    }
-    if definition.isReadOnly { throw readOnly(definition.name) }
-    return definition
-  }
-
-  private static func unknown(_ name: String) -> SQLError {
-    if name.lowercased() == "seed" {
-      return .unsupported("the setting \"\(name)\"", hint: "SHOW ALL lists the settings of Apus.")
-    }
-    return SQLError(.undefinedObject, "unrecognized configuration parameter \"\(name)\"")
-  }
-
-  private static func readOnly(_ name: String) -> SQLError {
-    SQLError(SQLState(code: "55P02"), "parameter \"\(name)\" cannot be changed")
-  }
-
-  private static func invalid(_ name: String, _ value: String, hint: String? = nil) -> SQLError {
-    SQLError(.invalidParameterValue, "invalid value for parameter \"\(name)\": \"\(value)\"", hint: hint)
-  }
-
-  /// The value in the form in which it is kept and shown.
-  private func accepted(_ name: String, _ value: String) throws(SQLError) -> String {
-    guard let definition = try Self.changeable(name) else { return value }
-    let kept = try parsed(value, as: definition)
-    guard let supported = definition.supportedValues, !supported.contains(kept) else { return kept }
-    throw .unsupported("\(definition.name) = \(kept)", hint: "Leave it at \"\(definition.initial)\".")
-  }
-
-  private func parsed(_ value: String, as definition: SettingDefinition) throws(SQLError) -> String {
-    let trimmed = value.trimmingBlanks
-    switch definition.name.lowercased() {
-    case "client_encoding":
-      guard let encoding = try ClientEncoding.supported(value) else { throw Self.invalid(definition.name, value) }
-      return encoding.name
-    case "datestyle":
-      var format = self.format
-      guard format.setDateStyle(trimmed) else { throw Self.invalid("DateStyle", value) }
-      return format.dateStyleName
-    case "default_text_search_config":
-      guard let language = try? SearchLanguage.named(value, as: .regconfig) else {
-        throw Self.invalid(
-          definition.name, value, hint: "It has to be a built-in configuration. Name your own in each call.")
-      }
-      return "pg_catalog." + language.name
-    case "intervalstyle":
-      var format = self.format
-      guard format.setIntervalStyle(trimmed) else {
-        throw Self.invalid(
-          "IntervalStyle", value, hint: "Available values: postgres, postgres_verbose, sql_standard, iso_8601.")
-      }
-      return format.intervalStyleName
-    case "timezone":
-      guard let zone = Self.timeZone(trimmed) else { throw Self.invalid("TimeZone", value) }
-      return zone.name
-    case Self.traceKey:
-      guard trimmed.isEmpty || TraceContext(traceparent: trimmed.utf8) != nil else {
-        throw Self.invalid(
-          definition.name, value, hint: "A W3C traceparent is expected: 00-TRACE-SPAN-FLAGS, in lower-case hexadecimal."
-        )
-      }
-      return trimmed
-    case "jit":
-      // There is nothing to compile; clients switch it off around introspection and back.
-      return try Self.boolean(definition.name, trimmed)
-    default: break
-    }
-    switch definition.kind {
-    case .boolean: return try Self.boolean(definition.name, trimmed)
-    case .integer(let bounds, let unit): return try Self.integer(definition.name, trimmed, bounds, unit)
-    case .real(let bounds):
-      guard let number = Double(trimmed), bounds.contains(number) else { throw Self.invalid(definition.name, value) }
-      return String(number).hasSuffix(".0") ? String(String(number).dropLast(2)) : String(number)
-    case .choice(let choices):
-      let word = (choices.contains("on") ? try? Self.boolean(definition.name, trimmed) : nil) ?? trimmed.lowercased()
-      guard let choice = choices.first(where: { $0 == word }) else {
-        throw Self.invalid(
-          definition.name, value, hint: "Available values: \(choices.joined(separator: ", ")).")
-      }
-      return choice
-    case .string: return value
-    }
-  }
-
-  private static func boolean(_ name: String, _ text: String) throws(SQLError) -> String {
-    let word = text.lowercased()
-    if word == "on" || word == "1" || (!word.isEmpty && ("true".hasPrefix(word) || "yes".hasPrefix(word))) {
-      return "on"
-    }
-    if word == "0" || word == "off" || word == "of"
-      || (!word.isEmpty && ("false".hasPrefix(word) || "no".hasPrefix(word)))
-    {
-      return "off"
-    }
-    throw SQLError(.invalidParameterValue, "parameter \"\(name)\" requires a Boolean value")
-  }
-
-  private static func integer(
-    _ name: String, _ text: String, _ bounds: ClosedRange<Int>, _ unit: SettingDefinition.Unit?
-  ) throws(SQLError) -> String {
-    let digits = text.prefix { $0.isNumber || $0 == "-" || $0 == "+" || $0 == "." }
-    let suffix = text.dropFirst(digits.count).description.trimmingBlanks
-    let multiples = unit?.multiples ?? []
-    guard let number = Double(digits),
-      let factor = suffix.isEmpty ? 1 : multiples.first(where: { $0.name == suffix })?.factor
-    else {
-      let names = multiples.reversed().map { "\"\($0.name)\"" }
-      let hint = names.last.map {
-        "Valid units for this parameter are \(names.dropLast().joined(separator: ", ")), and \($0)."
-      }
-      throw invalid(name, text, hint: hint)
-    }
-    let scaled = (number * factor).rounded()
-    guard scaled.magnitude < 1e15, bounds.contains(Int(scaled)) else {
-      let shown = unit.map { " \($0.rawValue)" } ?? ""
-      throw SQLError(
-        .invalidParameterValue,
-        "\(text) is outside the valid range for parameter \"\(name)\" (\(bounds.lowerBound)\(shown) .. "
-          + "\(bounds.upperBound)\(shown))")
-    }
-    return shown(Int(scaled), unit)
-  }
-
-  /// As SHOW writes a number with a unit: in the greatest that divides it.
-  static func shown(_ value: Int, _ unit: SettingDefinition.Unit?) -> String {
-    guard let unit, value > 0 else { return String(value) }
-    for (name, factor) in unit.multiples where Double(value).truncatingRemainder(dividingBy: factor) == 0 {
-      return "\(Int(Double(value) / factor))\(name)"
-    }
-    return String(value)
-  }
-
-  /// The number behind a value that `shown` wrote.
-  package static func base(_ text: String, _ unit: SettingDefinition.Unit) -> Int {
-    if let number = Int(text) { return number }
-    for (name, factor) in unit.multiples where text.hasSuffix(name) {
-      if let number = Double(text.dropLast(name.count)) { return Int(number * factor) }
-    }
-    return 0
-  }
-
-  /// As PostgreSQL's `check_timezone` reads it: an interval, hours east of UTC, or a zone's name.
-  private static func timeZone(_ text: String) -> TimeZoneRule? {
-    let lowered = text.lowercased()
-    if lowered == "default" || lowered == "local" { return .utc }
-    if lowered.hasPrefix("interval"), let quote = text.firstIndex(of: "'") {
-      let quoted = String(text[text.index(after: quote)...].prefix { $0 != "'" })
-      let parsed = try? TextFormat.parse(quoted, as: .interval, settings: .standard, now: 0)
-      guard case .interval(let offset) = parsed, offset.months == 0, offset.days == 0 else { return nil }
-      return timeZone(secondsEast: Double(offset.microseconds) / 1e6)
-    }
-    if let hours = Double(text) { return timeZone(secondsEast: hours * (Rule.zoneHoursCountEast.holds ? 3600 : -3600)) }
-    return TimeZoneRule(named: text)
-  }
-
-  /// Nil for a week or more, and for what is no number.
-  private static func timeZone(secondsEast: Double) -> TimeZoneRule? {
-    guard secondsEast.magnitude < 168 * 3600 || !Rule.checksZoneOffsets.holds else { return nil }
-    return TimeZoneRule(secondsEast: Int(secondsEast))
-  }
+  // MARK: - What execution reads
 
   /// Brings what execution reads up to date. An application may set a role and settings of its own in every transaction, so these
   /// cost no look at the others.
   /// - Parameter changed: nil for all.
   private mutating func settle(changed: [String: String].Keys? = nil) {
     changeCount += 1
-    bytes = values.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
     if changed?.contains(where: {
       $0 != Self.traceKey && $0 != Self.pathKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
     }) ?? true {
@@ -517,7 +352,7 @@ package struct Settings: Sendable {
         searchPath: searchPath, format: format, planning: planning))
   }
 
-  private static let traceKey = "apus.traceparent"
+  static let traceKey = "apus.traceparent"
   package static let pathKey = "search_path"
 
   /// A function's `SET search_path`.
@@ -531,7 +366,7 @@ package struct Settings: Sendable {
     var format = format
     _ = format.setDateStyle(current("datestyle"))
     _ = format.setIntervalStyle(current("intervalstyle"))
-    if let zone = Self.timeZone(current("timezone")) { format.timeZone = zone }
+    if let zone = SettingParser.timeZone(current("timezone")) { format.timeZone = zone }
     if current("client_encoding") != clientEncoding.name {
       parts.clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
     }
@@ -542,8 +377,8 @@ package struct Settings: Sendable {
     parts.format = format
     isReplica = current("session_replication_role") == "replica"
     parts.applicationName = current("application_name")
-    statementTimeoutMilliseconds = Self.base(current("statement_timeout"), .milliseconds)
-    workMemoryBytes = 1024 * Self.base(current("work_mem"), .kilobytes)
+    statementTimeoutMilliseconds = SettingParser.base(current("statement_timeout"), .milliseconds)
+    workMemoryBytes = 1024 * SettingParser.base(current("work_mem"), .kilobytes)
     clientMinMessages =
       switch current("client_min_messages") {
       case "notice": .notice
@@ -551,18 +386,19 @@ package struct Settings: Sendable {
       case "warning", "error": .warning
       default: .debug
       }
-    lockTimeoutMilliseconds = Self.base(current("lock_timeout"), .milliseconds)
-    idleInTransactionTimeoutMilliseconds = Self.base(current("idle_in_transaction_session_timeout"), .milliseconds)
-    idleSessionTimeoutMilliseconds = Self.base(current("idle_session_timeout"), .milliseconds)
-    transactionTimeoutMilliseconds = Self.base(current("transaction_timeout"), .milliseconds)
-    logMinDurationMilliseconds = Self.base(current("log_min_duration_statement"), .milliseconds)
+    lockTimeoutMilliseconds = SettingParser.base(current("lock_timeout"), .milliseconds)
+    idleInTransactionTimeoutMilliseconds = SettingParser.base(
+      current("idle_in_transaction_session_timeout"), .milliseconds)
+    idleSessionTimeoutMilliseconds = SettingParser.base(current("idle_session_timeout"), .milliseconds)
+    transactionTimeoutMilliseconds = SettingParser.base(current("transaction_timeout"), .milliseconds)
+    logMinDurationMilliseconds = SettingParser.base(current("log_min_duration_statement"), .milliseconds)
     copyRowsPerTransaction = Int(current("apus.copy_rows_per_transaction")) ?? 0
     parts.readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")
     isHomeRegionOnly = current("apus.home_region_only") == "on"
-    readStaleness = Self.base(current("apus.read_staleness"), .milliseconds)
+    readStaleness = SettingParser.base(current("apus.read_staleness"), .milliseconds)
     followerStaleness =
       current("yb_read_from_followers") == "on"
-      ? Self.base(current("yb_follower_read_staleness_ms"), .milliseconds) : 0
+      ? SettingParser.base(current("yb_follower_read_staleness_ms"), .milliseconds) : 0
     defaultCharacteristics.set(.level, to: current("default_transaction_isolation"))
     defaultCharacteristics.set(.readOnly, to: current("default_transaction_read_only"))
     defaultCharacteristics.set(.deferrable, to: current("default_transaction_deferrable"))
@@ -577,7 +413,7 @@ package struct Settings: Sendable {
   private struct Parts {
     var initial: [String: String] = [:]
     /// Those of `PostgresSettings` are here only once they were set.
-    var values: [String: String] = [:]
+    var values = SettingValues([:])
     /// What each setting goes back to when the transaction ends (`SET LOCAL`).
     var beforeLocal: [String: String] = [:]
     var clauses = SettingClauses()
@@ -608,7 +444,7 @@ package struct Settings: Sendable {
     get { box.parts.initial }
     _modify { yield &parts.initial }
   }
-  private var values: [String: String] {
+  private var values: SettingValues {
     get { box.parts.values }
     _modify { yield &parts.values }
   }
@@ -634,17 +470,6 @@ extension Settings {
   /// The value of an integer setting, in its own unit.
   package func integer(_ name: String, in unit: SettingDefinition.Unit?) -> Int {
     let text = values[name] ?? ""
-    return unit.map { Self.base(text, $0) } ?? Int(text) ?? 0
-  }
-}
-
-extension String {
-  /// Without blanks and single quotes around it (some clients quote startup values).
-  var trimmingBlanks: String {
-    var text = Substring(self)
-    while let first = text.first, first.isWhitespace { text.removeFirst() }
-    while let last = text.last, last.isWhitespace { text.removeLast() }
-    if text.count >= 2, text.first == "'", text.last == "'" { text = text.dropFirst().dropLast() }
-    return String(text)
+    return unit.map { SettingParser.base(text, $0) } ?? Int(text) ?? 0
   }
 }

@@ -111,6 +111,6 @@ package struct DumpedSharding {
 extension Settings {
   /// `pg_dump` may be given any application name. But it turns off a setting that other clients leave alone.
   package var isOfDump: Bool {
-    (try? value("application_name")) == "pg_dump" || (try? value("synchronize_seqscans")) == "off"
+    applicationName == "pg_dump" || (try? value("synchronize_seqscans")) == "off"
   }
 }

@@ -200,7 +200,7 @@ extension SettingDefinition {
   /// `pg_settings` shows numbers in the base unit, where SHOW takes the greatest that divides.
   fileprivate func inBaseUnit(_ shown: String) -> String {
     guard case .integer(_, let unit?) = kind else { return shown }
-    return String(Settings.base(shown, unit))
+    return String(SettingParser.base(shown, unit))
   }
 }
 

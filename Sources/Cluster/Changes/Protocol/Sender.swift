@@ -142,7 +142,8 @@ final class Sender: Sendable {
 
   private func listen() async throws(SQLError) {
     let timeout =
-      UInt64(max(0, (try? caller.settings.value("wal_sender_timeout")).map { Settings.base($0, .milliseconds) } ?? 0))
+      UInt64(
+        max(0, (try? caller.settings.value("wal_sender_timeout")).map { SettingParser.base($0, .milliseconds) } ?? 0))
       * Self.millisecond
     var (input, heard, told, hasAsked): (ArraySlice<UInt8>, UInt64, UInt64, Bool) = ([], now, 0, false)
     while true {
