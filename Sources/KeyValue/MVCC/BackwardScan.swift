@@ -17,13 +17,16 @@ package struct BackwardScan: ~Copyable {
   private let versions: Place
   /// Nil where the read must not use the store's caches.
   private var dead: DeadRun?
+  /// The key and the value of the latest document. Each document uses their memory again.
+  private var current: [UInt8] = []
+  private var seen: [UInt8] = []
   /// Versions looked at, for budgets.
   package private(set) var versionCount = 0
 
   package init(_ reader: RowReader, _ range: KeyRange, at time: HybridTime) throws(MVCCError) {
     // First the intents: a write that is resolved in between is then met twice, never missed.
     let intents = reader.overlay?.hasIntents == true ? try Place.lastIntent(in: range, reader.store) : nil
-    let versions = try Place.last(of: RowScan.versions(reader.store, range, at: time, reader.overlay))
+    let versions = try Place.last(of: RowScan.versions(reader.store, range, at: time, reader.overlay, isAtEnd: true))
     self.reader = reader
     self.time = time
     self.intents = intents
@@ -39,7 +42,8 @@ package struct BackwardScan: ~Copyable {
     documentKey: [UInt8], isRow: Bool
   )? {
     let overlaid = Self.greater(ownWrites.last?.documentKey, intents?.document)
-    guard let key = Self.greater(overlaid, versions.document) else { return nil }
+    if let next = Self.greater(overlaid, versions.document) { current.assign(span: next.span) } else { return nil }
+    let key = current
     let isRow = try leave(key, isOverlaid: key == overlaid, columns: columns, into: &row)
     if isRow || key == overlaid {
       dead?.end()
@@ -72,16 +76,19 @@ package struct BackwardScan: ~Copyable {
 
   /// - Returns: whether the read sees a row; nil where the document has too many versions to step over.
   private mutating func stepOver(_ key: [UInt8], columns: [Int], into row: inout Row) throws(StorageError) -> Bool? {
-    var seen: [UInt8]?
+    var isSeen = false
     var steps = 0
     while versions.document == key {
       if steps == Self.stepsBeforeLookup { return nil }
       steps += 1
       versionCount += 1
-      if versions.time <= time { seen = versions.value }
+      if versions.time <= time {
+        versions.copyValue(to: &seen)
+        isSeen = true
+      }
       try versions.stepBack()
     }
-    guard let seen else { return false }
+    guard isSeen else { return false }
     do { return try reader.codec.unpack(seen.span, at: key.span, columns: columns, into: &row) } catch {
       throw .corruptRow(at: key, error)
     }
@@ -104,16 +111,16 @@ private final class Place {
 
   static func lastIntent(in range: KeyRange, _ store: any Store) throws(MVCCError) -> Place {
     let cursor: Cursor
-    do { cursor = try store.cursor(.intents, lower: range.lower, upper: range.upper, pointPrefix: nil) } catch {
+    do { cursor = try store.cursorAtEnd(.intents, lower: range.lower, upper: range.upper) } catch {
       throw .storage(error)
     }
     return try last(of: cursor)
   }
 
+  /// - Parameter cursor: at the end of its range.
   static func last(of cursor: consuming Cursor) throws(MVCCError) -> Place {
     let place = Place(cursor)
     do throws(StorageError) {
-      try place.cursor.seekToLast()
       try place.land()
       return place
     } catch {
@@ -121,7 +128,11 @@ private final class Place {
     }
   }
 
-  var value: [UInt8] { cursor.value }
+  func copyValue(to bytes: inout [UInt8]) { Self.copyValue(under: cursor, to: &bytes) }
+
+  private static func copyValue(under cursor: borrowing Cursor, to bytes: inout [UInt8]) {
+    bytes.assign(span: cursor.valueSpan)
+  }
 
   func stepBack() throws(StorageError) {
     try cursor.previous()
@@ -139,14 +150,16 @@ private final class Place {
   }
 
   private func land() throws(StorageError) {
-    document = nil
+    var key = document.take() ?? []
     guard cursor.isValid else { return }
-    (document, time) = try Self.version(under: cursor)
+    time = try Self.time(under: cursor, document: &key)
+    document = key
   }
 
-  private static func version(under cursor: borrowing Cursor) throws(StorageError) -> ([UInt8], HybridTime) {
+  private static func time(under cursor: borrowing Cursor, document: inout [UInt8]) throws(StorageError) -> HybridTime {
     let key = cursor.keySpan
     guard let time = VersionedKey.time(of: key) else { throw .corrupt("a version's key is too short") }
-    return (Array(copying: key.extracting(droppingLast: VersionedKey.suffixByteCount)), time)
+    document.assign(span: key.extracting(droppingLast: VersionedKey.suffixByteCount))
+    return time
   }
 }

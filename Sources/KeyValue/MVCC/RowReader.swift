@@ -46,8 +46,8 @@ package struct RowReader: Sendable {
     if let own = try ownWrite(of: documentKey) { return try codec.unpack(own, columns: columns, into: &row) }
     try requireHistory(at: time)
     do throws(StorageError) {
-      let remembered = cached(documentKey, isEager: true)
-      if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
+      let remembered = try cached(documentKey, isEager: true, at: time, columns: columns, into: &row)
+      if let found = remembered.isRow { return found }
       var cursor = try store.documentCursor(.regular)
       try cursor.seek(toVersionOf: documentKey, notAfter: remembered.seekTime(time))
       if remembered.brings(cursor, to: store.rows, time) {
@@ -122,8 +122,8 @@ package struct RowReader: Sendable {
         if sweep.isWorthwhile { cursor.sweep = consume sweep }
         return isThere
       }
-      let remembered = cached(documentKey)
-      if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
+      let remembered = try cached(documentKey, isEager: false, at: time, columns: columns, into: &row)
+      if let found = remembered.isRow { return found }
       // A cursor that began before the permit was given may have missed a write that the permit does not count.
       if remembered.permits { cursor.renew() }
       try cursor.seek(toVersionOf: documentKey, notAfter: remembered.seekTime(time), in: store)
@@ -136,10 +136,6 @@ package struct RowReader: Sendable {
     }
   }
 
-  private func cached(_ documentKey: [UInt8], isEager: Bool = false) -> RowCache.Answer {
-    overlay?.allowsCaches ?? true ? store.rows.look(up: documentKey, isEager: isEager) : .unknown(nil)
-  }
-
   /// The cursor stands on the newest version that the read sees, if there is one.
   private func version(
     under cursor: borrowing Cursor, columns: [Int]?, into row: inout Row
@@ -148,31 +144,40 @@ package struct RowReader: Sendable {
     return try codec.unpack(cursor, columns: columns, into: &row)
   }
 
-  /// What the row cache knows of a document, if that is what the read needs: the newest version is no later than its time.
-  private func version(
-    of remembered: RowCache.Answer, _ documentKey: [UInt8], at time: HybridTime, columns: [Int]?,
-    into row: inout Row
-  ) throws(StorageError) -> Bool? {
-    guard case .known(let newest) = remembered, newest.time <= time else { return nil }
-    do throws(CodingError) {
-      return try codec.unpack(newest.value.span, at: documentKey.span, columns: columns, into: &row)
-    } catch {
-      throw .corruptRow(at: documentKey, error)
+  /// Unpacks what the row cache has of a document, if that is what the read needs: the newest version is no later than its time.
+  private func cached(
+    _ documentKey: [UInt8], isEager: Bool, at time: HybridTime, columns: [Int]?, into row: inout Row
+  ) throws(StorageError) -> Remembered {
+    guard overlay?.allowsCaches ?? true else { return Remembered() }
+    var isRow: Bool?
+    var failure: CodingError?
+    let permit = store.rows.lend(documentKey, isEager: isEager) { written, _, value in
+      guard written <= time else { return }
+      do throws(CodingError) {
+        isRow = try codec.unpack(value, at: documentKey.span, columns: columns, into: &row)
+      } catch { failure = error }
     }
+    if let failure { throw .corruptRow(at: documentKey, failure) }
+    return Remembered(isRow: isRow, permit: permit)
   }
 }
 
-extension RowCache.Answer {
+/// What the row cache has told a read.
+private struct Remembered {
+  /// Nil where the read has to ask the store.
+  var isRow: Bool?
+  var permit: RowCache.Permit?
+
   /// Whether the cache wants to have the newest version.
-  fileprivate var permits: Bool { if case .unknown(.some) = self { true } else { false } }
+  var permits: Bool { permit != nil }
 
   /// Where to look in the store: for the newest version of all, if the cache wants to have it.
-  fileprivate func seekTime(_ time: HybridTime) -> HybridTime { permits ? .max : time }
+  func seekTime(_ time: HybridTime) -> HybridTime { permits ? .max : time }
 
   /// Brings the newest version, under the cursor, to the cache that has asked for it.
   /// - Returns: whether the read must not see that one, so that it has to look for another.
-  fileprivate func brings(_ cursor: borrowing Cursor, to rows: RowCache.Part, _ readTime: HybridTime) -> Bool {
-    guard case .unknown(let permit?) = self, cursor.isValid, let time = VersionedKey.time(of: cursor.keySpan),
+  func brings(_ cursor: borrowing Cursor, to rows: RowCache.Part, _ readTime: HybridTime) -> Bool {
+    guard let permit, cursor.isValid, let time = VersionedKey.time(of: cursor.keySpan),
       let writeID = VersionedKey.writeID(of: cursor.keySpan)
     else { return false }
     rows.keep(NewestVersion(time: time, writeID: writeID, value: cursor.value), by: permit)

@@ -68,15 +68,19 @@ package struct RowScan: ~Copyable {
   }
 
   /// A cursor over the stored versions of a range, or over as many of them as the read needs.
-  static func versions(_ store: any Store, _ range: KeyRange, at time: HybridTime, _ overlay: OverlayView?)
+  static func versions(
+    _ store: any Store, _ range: KeyRange, at time: HybridTime, _ overlay: OverlayView?, isAtEnd: Bool = false
+  )
     throws(MVCCError) -> Cursor
   {
     do {
       if overlay?.allowsCaches ?? true,
-        let cached = try store.cachedVersions(lower: range.lower, upper: range.upper, at: time)
+        var cached = try store.cachedVersions(lower: range.lower, upper: range.upper, at: time)
       {
+        if isAtEnd { try cached.seekToLast() }
         return cached
       }
+      if isAtEnd { return try store.cursorAtEnd(.regular, lower: range.lower, upper: range.upper) }
       return try store.cursor(.regular, lower: range.lower, upper: range.upper, pointPrefix: nil)
     } catch {
       throw .storage(error)

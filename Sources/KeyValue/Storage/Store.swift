@@ -107,6 +107,9 @@ package protocol Store: AnyObject, Sendable {
     _ family: ColumnFamily, lower: [UInt8], upper: [UInt8]?, pointPrefix: [UInt8]?
   ) throws(StorageError) -> Cursor
 
+  /// A cursor at the last key in `[lower, upper)`.
+  func cursorAtEnd(_ family: ColumnFamily, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor
+
   /// A cursor for one pass over many versions. It meets all that are later than `time`, and perhaps others.
   func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor
 
@@ -168,6 +171,11 @@ package protocol Store: AnyObject, Sendable {
 
 extension Store {
   package func dropSpareCursors() {}
+  package func cursorAtEnd(_ family: ColumnFamily, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
+    var cursor = try cursor(family, lower: lower, upper: upper, pointPrefix: nil)
+    try cursor.seekToLast()
+    return cursor
+  }
   package func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
     try cursor(.regular, lower: lower, upper: upper, pointPrefix: nil)
   }

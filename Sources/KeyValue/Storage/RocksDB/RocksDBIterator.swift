@@ -12,7 +12,10 @@ import CRocksDB
   private var spares: SpareIterators?
 
   /// An iterator of the kind `documents` stands nowhere yet.
-  init(_ database: RocksDBHandle, _ kind: NativeIterator.Kind, range: KeyRange, spares: SpareIterators)
+  init(
+    _ database: RocksDBHandle, _ kind: NativeIterator.Kind, range: KeyRange, spares: SpareIterators,
+    isAtEnd: Bool = false
+  )
     throws(StorageError)
   {
     RocksDBHandle.stopCounting()
@@ -22,7 +25,11 @@ import CRocksDB
     unsafe iterator = native.pointer
     self.range = range
     self.spares = spares
-    if kind != .documents { _ = try land(at: range.isPoint ? range.target(for: []) : range.lower) }
+    if isAtEnd {
+      _ = try seekToLast()
+    } else if kind != .documents {
+      _ = try land(at: range.isPoint ? range.target(for: []) : range.lower)
+    }
   }
 
   deinit { spares?.giveBack(native) }

@@ -108,6 +108,11 @@ final class RocksDBStore: PlainStore {
       .rocksDB(try RocksDBIterator(openDatabase(), range.isPoint ? .point : .range, range: range, spares: spares)))
   }
 
+  func cursorAtEnd(_ family: ColumnFamily, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
+    let range = KeyRange(family, lower: lower, upper: upper, pointPrefix: nil)
+    return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), .range, range: range, spares: spares, isAtEnd: true)))
+  }
+
   func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
     let range = KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil)
     return Cursor(

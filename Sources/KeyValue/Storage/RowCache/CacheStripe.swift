@@ -19,17 +19,22 @@ struct CacheStripe: Sendable {
 
   var byteCount: Int { young.byteCount + old.byteCount }
 
-  mutating func look(up key: CacheTable.Key, _ bytes: Span<UInt8>) -> NewestVersion? {
+  /// - Returns: whether it has the key.
+  mutating func lend(_ key: CacheTable.Key, _ bytes: Span<UInt8>, to read: RowCache.Reading) -> Bool {
     guard let (isYoung, entry, header) = find(key, bytes), header.valueCount > 0 else {
       misses += 1
-      return nil
+      return false
     }
     hits += 1
-    if isYoung { return young.version(at: entry) }
-    let version = old.version(at: entry)
-    let value = version.value
-    add(key, bytes, version.time, version.writeID, value.span)
-    return version
+    if isYoung {
+      young.lend(entry, to: read)
+    } else {
+      // `add` may drop the old half.
+      let half = old
+      half.lend(entry, to: read)
+      half.lend(entry) { time, writeID, value in add(key, bytes, time, writeID, value) }
+    }
+    return true
   }
 
   /// Whether a key that was just missed is worth an entry: at its second miss, or at an eager reader's first while there is room.

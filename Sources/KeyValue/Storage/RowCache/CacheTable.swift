@@ -49,12 +49,11 @@ struct CacheTable: Sendable {
     unsafe bytes.withUnsafeBytes { unsafe $0.loadUnaligned(fromByteOffset: entry, as: Header.self) }
   }
 
-  func version(at entry: Int) -> NewestVersion {
+  func lend(_ entry: Int, to read: RowCache.Reading) {
     let header = header(at: entry)
     let start = entry + Self.headerByteCount + Int(header.keyCount)
-    return NewestVersion(
-      time: HybridTime(rawValue: header.time), writeID: header.writeID,
-      value: Array(copying: bytes.span.extracting(start..<start + Int(header.valueCount))))
+    read(
+      HybridTime(rawValue: header.time), header.writeID, bytes.span.extracting(start..<start + Int(header.valueCount)))
   }
 
   /// Gives an entry another value.

@@ -45,7 +45,16 @@ package final class RowCache: Sendable {
     case known(NewestVersion)
     /// Not here. With a permit, the one who asked should look for the newest version and bring it.
     case unknown(Permit?)
+
+    fileprivate init(copying lend: (Reading) -> Permit?) {
+      var found: NewestVersion?
+      let permit = lend { found = NewestVersion(time: $0, writeID: $1, value: Array(copying: $2)) }
+      self = if let found { .known(found) } else { .unknown(permit) }
+    }
   }
+
+  /// Gets the parts of a `NewestVersion`. It runs under a lock of the cache, and must not use the cache.
+  package typealias Reading = (_ time: HybridTime, _ writeID: UInt32, _ value: Span<UInt8>) -> Void
 
   /// The entries of one store. A store that is opened again gets another part.
   package final class Part: Sendable {
@@ -72,11 +81,17 @@ package final class RowCache: Sendable {
 
     /// The newest version of a document, if it is here.
     package func look(up document: [UInt8], isEager: Bool = false) -> Answer {
-      let answer = cache.look(up: document, of: number, isEager: isEager)
-      if case .unknown(.some) = answer, !isUsed.load(ordering: .sequentiallyConsistent) {
+      Answer { lend(document, isEager: isEager, to: $0) }
+    }
+
+    /// The same without a copy.
+    /// - Returns: the permit of `Answer.unknown`.
+    package func lend(_ document: [UInt8], isEager: Bool = false, to read: Reading) -> Permit? {
+      let permit = cache.lend(document, of: number, isEager: isEager, to: read)
+      if permit != nil, !isUsed.load(ordering: .sequentiallyConsistent) {
         isUsed.store(true, ordering: .sequentiallyConsistent)
       }
-      return answer
+      return permit
     }
 
     /// Keeps what was found in the store after the permit was given.
@@ -143,12 +158,15 @@ package final class RowCache: Sendable {
   }
 
   func look(up bytes: [UInt8], of owner: UInt32, isEager: Bool) -> Answer {
-    guard halfBytes > 0 else { return .unknown(nil) }
+    Answer { lend(bytes, of: owner, isEager: isEager, to: $0) }
+  }
+
+  private func lend(_ bytes: [UInt8], of owner: UInt32, isEager: Bool, to read: Reading) -> Permit? {
+    guard halfBytes > 0 else { return nil }
     let key = CacheTable.Key(bytes.span, of: owner)
     return withStripe(of: key) { stripe in
-      if let version = stripe.look(up: key, bytes.span) { return .known(version) }
-      guard stripe.wants(key, isEager: isEager) else { return .unknown(nil) }
-      return .unknown(Permit(key: key, bytes: bytes, writeCount: stripe.writeCount))
+      guard !stripe.lend(key, bytes.span, to: read), stripe.wants(key, isEager: isEager) else { return nil }
+      return Permit(key: key, bytes: bytes, writeCount: stripe.writeCount)
     }
   }
 
