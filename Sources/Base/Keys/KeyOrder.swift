@@ -5,6 +5,7 @@ package enum KeyOrder {
   /// Most pairs are told apart by eight bytes that are taken out of each key once, so that the sort touches no array.
   /// - Parameter shared: so many bytes at the beginning are the same in all keys.
   package static func places(of keys: [[UInt8]], sharedCount shared: Int) -> [Int] {
+    if keys.count == 1 { return [0] }
     var entries: [Entry] = []
     entries.reserveCapacity(keys.count)
     for place in keys.indices { entries.append(Entry(lead: lead(of: keys[place], from: shared), place: place)) }

@@ -21,9 +21,21 @@ extension GatewayTransaction {
 
   package func suspendStatement() -> @Sendable () -> Void {
     guard options.isolation == .readCommitted else { return {} }
-    let (time, scope, statementScope) = state.withLock { ($0.snapshot, $0.snapshotScope, $0.statementScope) }
+    // A tuple would wrap the function in further closures each time.
+    struct Suspended {
+      let time: HybridTime?
+      let scope: [KeyRange]?
+      let statementScope: (@Sendable () -> [KeyRange])?
+    }
+    let saved = state.withLock {
+      Suspended(time: $0.snapshot, scope: $0.snapshotScope, statementScope: $0.statementScope)
+    }
     return {
-      self.state.withLock { ($0.snapshot, $0.snapshotScope, $0.statementScope) = (time, scope, statementScope) }
+      self.state.withLock { state in
+        state.snapshot = saved.time
+        state.snapshotScope = saved.scope
+        state.statementScope = saved.statementScope
+      }
     }
   }
 

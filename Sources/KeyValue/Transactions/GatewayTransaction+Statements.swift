@@ -88,7 +88,10 @@ extension GatewayTransaction {
     guard let answer = router.tablets.host(of: tablet).assumeIsolated({ $0.attempt(request) }) else { return nil }
     precondition(answer.rest == nil, "an attempt has left rows")
     state.withLock { state in
-      state.participants[tablet]?.note(answer, of: context.statement)
+      // Through the key, the change would allocate two coroutines.
+      if let place = state.participants.index(forKey: tablet) {
+        state.participants.values[place].note(answer, of: context.statement)
+      }
       state.lastRead = readTime ?? state.lastRead
     }
     RoundTripMeter.current?.countAnswered()

@@ -314,7 +314,7 @@ package final class GatewayTransaction: Transaction {
       // This node may have been cut off while the answer was on its way, and the lock given to another.
       if router.now - started > 1_000_000_000 { try await keepLocks(deadline: deadline) }
     }
-    var rows = answers.flatMap(\.returned)
+    var rows = answers.count == 1 ? answers[0].returned : answers.flatMap(\.returned)
     if let limit = read.rowLimit, rows.count > limit { rows.removeLast(rows.count - limit) }
     return ListedBatches(rows)
   }
@@ -354,7 +354,7 @@ package final class GatewayTransaction: Transaction {
       let answers = try await statement(
         on: cut.shares.map { share in
           var part = mutation
-          part.mutation = .insert(rows: share.positions.map { rows[$0] }, onConflict: onConflict)
+          if rows.count > 1 { part.mutation = .insert(rows: share.positions.map { rows[$0] }, onConflict: onConflict) }
           return (share.tablet, .rows(part))
         }, searches: false, table: table, deadline: deadline)
       return cut.merged(answers)
@@ -386,7 +386,7 @@ package final class GatewayTransaction: Transaction {
         part.mutation = make(share.selection)
         return (share.tablet, .rows(part))
       }, searches: searches || mutation.hasFoundKeys, table: table, early: early, deadline: deadline)
-    return answers.reduce(into: .none) { $0.add($1) }
+    return answers.count == 1 ? answers[0] : answers.reduce(into: .none) { $0.add($1) }
   }
 
   /// Rows of an insert that are sent at a time: a leader evaluates them in one turn.

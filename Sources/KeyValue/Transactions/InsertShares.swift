@@ -16,6 +16,10 @@ package struct InsertShares {
   package let shares: [Share]
 
   package init(_ rows: [Row], of table: TableDescriptor, shares tablets: TabletShares) throws(SQLError) {
+    if rows.count == 1, let tablet = tablets.tablet(of: try table.documentKey(for: rows[0])) {
+      shares = [Share(tablet: tablet, positions: [0])]
+      return
+    }
     var keys: [[UInt8]] = []
     keys.reserveCapacity(rows.count)
     for row in rows { keys.append(try table.documentKey(for: row)) }

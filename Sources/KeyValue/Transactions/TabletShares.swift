@@ -26,6 +26,12 @@ package struct TabletShares {
     return near.isEmpty ? catalog.parts(of: relation) : near
   }
 
+  /// The tablet of one key, where it takes no list of parts to find it.
+  func tablet(of key: [UInt8]) -> TabletDescriptor? {
+    guard dropped.isEmpty, relation.isStored, relation.holds(key) else { return nil }
+    return catalog.map.tablet(of: key).flatMap { catalog.tablets[$0] }
+  }
+
   /// The tablet that has all rows of an insert, or all keys of another mutation, if there is one.
   package func soleTablet(of mutation: Mutation) throws(SQLError) -> TabletDescriptor? {
     if let whole = catalog.map.part(with: relation.wholeRange.lower), relation.allKeys.isWithin([whole.range]) {
@@ -43,6 +49,9 @@ package struct TabletShares {
 
   /// What each tablet has of a selection, in key order; tablets that have nothing of it are left out.
   package func shares(of selection: KeySelection) -> [(tablet: TabletDescriptor, selection: KeySelection)] {
+    if case .points(let keys) = selection, keys.count == 1, let tablet = tablet(of: keys[0]) {
+      return [(tablet, selection)]
+    }
     guard let hull = selection.hull, case let parts = parts(around: hull), !parts.isEmpty else { return [] }
     switch selection {
     case .points(let all):

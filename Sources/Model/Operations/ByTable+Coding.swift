@@ -4,7 +4,9 @@ import Schema
 
 extension ByteWriter {
   /// In the order of the ids, so that equal dictionaries have equal bytes.
-  package mutating func writeByTable<Value>(_ values: [TableID: Value], _ write: (inout ByteWriter, Value) -> Void) {
+  @inlinable public mutating func writeByTable<Value>(
+    _ values: [TableID: Value], _ write: (inout ByteWriter, Value) -> Void
+  ) {
     writeCount(values.count)
     if values.isEmpty { return }
     var ids = Array(values.keys)
@@ -17,7 +19,8 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-  package mutating func readByTable<Value>(_ read: (inout ByteReader) throws(CodingError) -> Value) throws(CodingError)
+  @inlinable public mutating func readByTable<Value>(_ read: (inout ByteReader) throws(CodingError) -> Value)
+    throws(CodingError)
     -> [TableID: Value]
   {
     var values: [TableID: Value] = [:]

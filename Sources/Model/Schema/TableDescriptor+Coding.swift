@@ -184,7 +184,7 @@ extension ByteReader {
     return table
   }
 
-  package mutating func readTableID() throws(CodingError) -> TableID {
+  @usableFromInline package mutating func readTableID() throws(CodingError) -> TableID {
     let id: UInt32 = try readNarrow()
     return TableID(renumbering?.id(id) ?? id)
   }
@@ -197,7 +197,7 @@ extension ByteReader {
   }
 
   /// A varint that fits a narrower type.
-  package mutating func readNarrow<T: FixedWidthInteger>() throws(CodingError) -> T {
+  @inlinable public mutating func readNarrow<T: FixedWidthInteger>() throws(CodingError) -> T {
     guard let value = T(exactly: try readVarint()) else { throw .malformed(what: "integer") }
     return value
   }

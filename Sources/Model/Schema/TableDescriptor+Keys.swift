@@ -41,6 +41,16 @@ extension TableDescriptor {
     return try keyPrefix(keyValues)
   }
 
+  /// The same for values at some positions of a row, into memory that the caller uses again.
+  package func setDocumentKey(_ key: inout [UInt8], from row: Row, at positions: [Int]) throws(SQLError) {
+    guard !hasPartitionStorages, positions.count == primaryKey.columns.count, !key.isEmpty else {
+      return key = try documentKey(keyValues: positions.map { row[$0] })
+    }
+    key.removeAll(keepingCapacity: true)
+    storage.appendPrefix(to: &key)
+    try primaryKey.append(count: positions.count, columns: columns, to: &key) { row[positions[$0]] }
+  }
+
   /// What just those document keys begin with whose leading columns equal `values`.
   ///
   /// - Parameter values: of any number of leading key columns; of a hash-sharded table none, or at least the hash columns.

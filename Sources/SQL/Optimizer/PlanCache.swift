@@ -5,46 +5,45 @@ import SessionState
 /// The few plans of one statement, by how selective the values of an execution are.
 ///
 /// A plan notes which of its estimates depend on values (`ValueProbe`). It serves each execution for which these are about the same.
-package struct PlanCache<Entry> {
-  private struct Variant {
-    var probes: [ValueProbe]
-    var outcomes: [Int]
-    var mode: PlanningContext.Mode
-    var entry: Entry
-  }
-
+package struct PlanCache<Entry: AnyObject> {
   /// The latest one first.
-  private var variants: [Variant] = []
-  private static var variantsMax: Int { 8 }
+  private var premises: [PlanPremise] = []
+  /// One for each premise.
+  private var entries: [Entry] = []
+  private static var entriesMax: Int { 8 }
 
   package init() {}
 
   package func entry(for statement: StatementPlan, _ evaluation: EvaluationContext, in context: PlanningContext)
     -> Entry?
   {
-    var values: KnownValues?
-    return variants.first { variant in
-      guard variant.mode == context.mode else { return false }
-      if variant.probes.isEmpty { return true }
-      let known = values ?? KnownValues(evaluation, of: statement, isGeneric: false)
-      values = known
-      return zip(variant.probes, variant.outcomes).allSatisfy { $0.outcome(known) == $1 }
-    }?.entry
+    let values = KnownValues(evaluation, of: statement, isGeneric: false)
+    guard let place = premises.firstIndex(where: { $0.holds(for: values, context.mode) }) else { return nil }
+    return entries[place]
   }
 
   package mutating func keep(_ entry: Entry, for made: NewPlan) {
     guard made.isReusable else { return }
-    variants.insert(Variant(probes: made.probes, outcomes: made.outcomes, mode: made.mode, entry: entry), at: 0)
-    if variants.count > Self.variantsMax { variants.removeLast() }
+    premises = [made.premise] + premises.prefix(Self.entriesMax - 1)
+    entries = [entry] + entries.prefix(Self.entriesMax - 1)
+  }
+}
+
+/// What tells which executions a plan serves.
+private struct PlanPremise {
+  let probes: [ValueProbe]
+  let outcomes: [Int]
+  let mode: PlanningContext.Mode
+
+  func holds(for values: KnownValues, _ mode: PlanningContext.Mode) -> Bool {
+    self.mode == mode && probes.indices.allSatisfy { probes[$0].outcome(values) == outcomes[$0] }
   }
 }
 
 /// A statement's plan for the values of one execution, with what tells which other executions it serves.
 package struct NewPlan: Sendable {
   package let statement: OptimizedStatement
-  fileprivate let probes: [ValueProbe]
-  fileprivate let outcomes: [Int]
-  fileprivate let mode: PlanningContext.Mode
+  fileprivate let premise: PlanPremise
   fileprivate let isReusable: Bool
 
   /// - Parameter isGeneric: whether to plan without the values of the parameters.
@@ -56,9 +55,8 @@ package struct NewPlan: Sendable {
     let planning = Planning(
       context, values, parameterCount: max(bound.parameterTypes.count, bound.userParameterCount + bound.slots.count))
     statement = Optimizer(planning).optimized(bound)
-    probes = mode == .generic ? [] : planning.probes
-    outcomes = probes.map { $0.outcome(values) }
-    self.mode = context.mode
+    let probes = mode == .generic ? [] : planning.probes
+    premise = PlanPremise(probes: probes, outcomes: probes.map { $0.outcome(values) }, mode: context.mode)
     // A cancelled search may have stopped early.
     isReusable = (mode != .custom || bound.userParameterCount == 0) && !Task.isCancelled
   }

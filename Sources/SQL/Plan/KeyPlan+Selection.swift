@@ -27,7 +27,7 @@ extension KeyPlan {
     let keyColumns = table.primaryKey.columns
 
     // One value for each column is the common case, and needs no product.
-    if isPoints, !hasNull, candidates.allSatisfy(\.isOneValue) {
+    if isPoints || rowBounds.isEmpty && !skipsNulls, !hasNull, candidates.allSatisfy(\.isOneValue) {
       var key: [Datum] = []
       key.reserveCapacity(candidates.count)
       for (index, candidate) in candidates.enumerated() {
@@ -36,7 +36,10 @@ extension KeyPlan {
         else { return nil }
         key.append(value)
       }
-      return .points([try table.documentKey(keyValues: key)])
+      if isPoints { return .points([try table.documentKey(keyValues: key)]) }
+      guard let bounds = try bounds(in: table, context) else { return nil }
+      let range = try table.keyRange(prefix: key, lower: bounds.lower, upper: bounds.upper)
+      return range.isEmpty ? nil : .ranges([range])
     }
 
     var prefixes: [[Datum]] = [[]]

@@ -42,6 +42,8 @@ package final class StatementPlan: Sendable {
   package let readsInSteps: Bool
   /// Whether each row has to be written before the next is computed, because a call could tell the difference.
   package let writesRowByRow: Bool
+  /// For each parameter, whether it has its value before the statement runs.
+  package let parametersKnownAtStart: [Bool]
 
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
@@ -60,6 +62,9 @@ package final class StatementPlan: Sendable {
     rowAccess = isOneStep ? body.rowAccess : .several
     writes = !changes.isEmpty || body.writes
     readsInSteps = body.readsInSteps
+    parametersKnownAtStart =
+      Array(repeating: true, count: userParameterCount)
+      + slots.map { if case .outerColumn = $0 { false } else { true } }
     writesRowByRow = writes && Self.writesRowByRow(Self.parts(of: body, behind: changes), runsRoutines: runsRoutines)
   }
 

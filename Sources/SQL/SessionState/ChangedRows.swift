@@ -41,12 +41,12 @@ package final class ChangedRows: Sendable {
       if tables[table] == nil, tables.count > catalog.tables.count {
         tables = tables.filter { catalog.tables[$0.key] != nil }
       }
-      tables[table, default: Table()].count += changes.count
-      tables[table]?.total += changes
-      guard let changed = tables[table], !changed.isWatched, Self.isMany(changed.count, of: table, in: catalog) else {
-        return false
-      }
-      tables[table]?.isWatched = true
+      var own = tables[table] ?? Table()
+      defer { tables[table] = own }
+      own.count += changes.count
+      own.total += changes
+      guard !own.isWatched, Self.isMany(own.count, of: table, in: catalog) else { return false }
+      own.isWatched = true
       return true
     }
   }

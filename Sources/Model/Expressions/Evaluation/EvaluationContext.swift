@@ -3,6 +3,25 @@ import Values
 
 /// What an expression may see besides its row: fixed for one statement, so that every row meets the same.
 package final class EvaluationContext: Sendable {
+  /// What changes while a statement runs. All statements of a session have the same.
+  package final class Sources: Sendable {
+    /// 64 uniformly distributed bits (`random`, `gen_random_uuid`).
+    fileprivate let random: @Sendable () -> UInt64
+    /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).
+    fileprivate let clock: @Sendable () -> Int64
+    /// Asked before each call that may take long.
+    fileprivate let isCanceled: (@Sendable () -> Bool)?
+
+    package init(
+      random: @escaping @Sendable () -> UInt64, clock: @escaping @Sendable () -> Int64,
+      isCanceled: (@Sendable () -> Bool)?
+    ) {
+      self.random = random
+      self.clock = clock
+      self.isCanceled = isCanceled
+    }
+  }
+
   package let session: SessionContext
   package var statementTime: Int64 { session.statementTime }
   package var transactionTime: Int64 { session.transactionTime }
@@ -12,12 +31,10 @@ package final class EvaluationContext: Sendable {
   /// By the numbers of parameters whose subqueries have failed. Their values are NULL.
   let failures: [Int: SQLError]
   package var hasFailures: Bool { !failures.isEmpty }
-  /// 64 uniformly distributed bits (`random`, `gen_random_uuid`).
-  package let random: @Sendable () -> UInt64
-  /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).
-  package let clock: @Sendable () -> Int64
-  /// Asked before each call that may take long.
-  package let isCanceled: (@Sendable () -> Bool)?
+  private let sources: Sources
+  package var random: @Sendable () -> UInt64 { sources.random }
+  package var clock: @Sendable () -> Int64 { sources.clock }
+  package var isCanceled: (@Sendable () -> Bool)? { sources.isCanceled }
   /// Set for the call of a variant of a function.
   package let letters: Letters
   /// The same for the session of the last expression that brought its own.
@@ -41,32 +58,30 @@ package final class EvaluationContext: Sendable {
     if let clock { ownClock = clock } else { ownClock = { statementTime } }
     self.init(
       SessionContext(statementTime: statementTime, transactionTime: transactionTime, settings: settings),
-      parameters: parameters, failures: [:], random: ownRandom, clock: ownClock, isCanceled: isCanceled)
+      parameters: parameters, sources: Sources(random: ownRandom, clock: ownClock, isCanceled: isCanceled))
   }
 
-  private init(
-    _ session: SessionContext, parameters: [Datum], failures: [Int: SQLError], random: @escaping @Sendable () -> UInt64,
-    clock: @escaping @Sendable () -> Int64, isCanceled: (@Sendable () -> Bool)?, letters: Letters = .unicode
+  package init(
+    _ session: SessionContext, parameters: [Datum], failures: [Int: SQLError] = [:], sources: Sources,
+    letters: Letters = .unicode
   ) {
     self.letters = letters
     self.failures = failures
     self.session = session
     self.parameters = parameters
-    self.random = random
-    self.clock = clock
-    self.isCanceled = isCanceled
+    self.sources = sources
   }
 
   /// The same, in which a call that may take long fails once the condition holds.
   package func stopping(when isCanceled: @escaping @Sendable () -> Bool) -> EvaluationContext {
     EvaluationContext(
-      session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled)
+      session, parameters: parameters, failures: failures,
+      sources: Sources(random: random, clock: clock, isCanceled: isCanceled))
   }
 
   /// The same with other parameters.
   package func with(parameters: [Datum]) -> EvaluationContext {
-    EvaluationContext(
-      session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled)
+    EvaluationContext(session, parameters: parameters, failures: failures, sources: sources)
   }
 
   /// The same with room for the parameters that a plan sets.
@@ -77,22 +92,18 @@ package final class EvaluationContext: Sendable {
 
   /// The same for a statement that numbers its parameters anew.
   package func ofOtherStatement(parameters: [Datum]) -> EvaluationContext {
-    EvaluationContext(
-      session, parameters: parameters, failures: [:], random: random, clock: clock, isCanceled: isCanceled)
+    EvaluationContext(session, parameters: parameters, failures: [:], sources: sources)
   }
 
   /// The same, in which reading a parameter raises an error.
   package func raising(_ error: SQLError, for parameter: Int) -> EvaluationContext {
     var all = failures
     all[parameter] = error
-    return EvaluationContext(
-      session, parameters: parameters, failures: all, random: random, clock: clock, isCanceled: isCanceled)
+    return EvaluationContext(session, parameters: parameters, failures: all, sources: sources)
   }
 
   func knowing(_ letters: Letters) -> EvaluationContext {
-    EvaluationContext(
-      session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled,
-      letters: letters)
+    EvaluationContext(session, parameters: parameters, failures: failures, sources: sources, letters: letters)
   }
 
   /// - Throws: 57014 where the statement is to stop.
@@ -105,8 +116,7 @@ package final class EvaluationContext: Sendable {
     if session === self.session { return self }
     return other.withLock { other in
       if let other, other.session === session { return other }
-      let new = EvaluationContext(
-        session, parameters: parameters, failures: failures, random: random, clock: clock, isCanceled: isCanceled)
+      let new = EvaluationContext(session, parameters: parameters, failures: failures, sources: sources)
       other = new
       return new
     }

@@ -9,7 +9,9 @@ final class InnerRun {
   private let wanted: Int?
   /// The rows after which the loop's reader will probably stop.
   private let expected: Int?
-  private let open: (Demand) throws(SQLError) -> any Operator
+  private let loop: NestedLoopOperator.Compiled
+  private let run: Run
+  private let context: EvaluationContext
   private var source: (any Operator)?
   private var rows: [Row] = []
   /// The first rows are gone where memory does not hold all.
@@ -24,24 +26,29 @@ final class InnerRun {
   private var obstacle: Result<Step, SQLError>?
 
   /// - Parameter wanted: it ends with so many rows.
-  init(wanted: Int?, expected: Int?, _ open: @escaping (Demand) throws(SQLError) -> any Operator) {
+  init(of loop: NestedLoopOperator.Compiled, _ run: Run, _ context: EvaluationContext, wanted: Int?, expected: Int?) {
     self.wanted = wanted
     self.expected = expected
-    self.open = open
+    self.loop = loop
+    self.run = run
+    self.context = context
   }
 
   var count: Int { droppedCount + rows.count }
 
   func rows(from position: Int) -> ArraySlice<Row> { rows[(position - droppedCount)...] }
 
-  func again() -> InnerRun { InnerRun(wanted: wanted, expected: expected, open) }
+  func again() -> InnerRun { InnerRun(of: loop, run, context, wanted: wanted, expected: expected) }
 
   /// - Returns: nil where it has more rows or is over, and otherwise what to wait for.
   func advance() throws(SQLError) -> Step? {
     if let step = try obstacle.take()?.get() {
       guard case .lookup(let lookup) = step, lookup.isServed else { return step }
     }
-    let own = if let source { source } else { try open(Demand(bound: wanted, expected: wanted ?? expected)) }
+    let own =
+      if let source { source } else {
+        try loop.inner(run, context, Demand(bound: wanted, expected: wanted ?? expected))
+      }
     source = own
     switch try own.next() {
     case .rows(let more):
@@ -100,6 +107,9 @@ struct KnownRuns {
   /// Without parameters there is one run for all rows.
   private let isOnlyRun: Bool
 
+  /// Each growth of the dictionary hashes its keys again.
+  private static let firstRoom = 24
+
   /// - Parameter limits: nil at a leader, whose budget bounds the rows.
   init(_ loop: NestedLoop, _ limits: ExecutionLimits?) {
     repetition = loop.repetition
@@ -127,6 +137,7 @@ struct KnownRuns {
 
   mutating func add(_ run: InnerRun, for parameters: Row) {
     guard credit > 0 else { return }
+    if runs.count == 1 { runs.reserveCapacity(Self.firstRoom) }
     credit -= 1
     bytes += parameters.sizeEstimate + 200
     runs[Key(values: parameters)] = run

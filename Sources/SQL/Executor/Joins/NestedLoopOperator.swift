@@ -11,7 +11,10 @@ import Values
 final class NestedLoopOperator: Operator {
   final class Compiled: Sendable {
     fileprivate let plan: NestedLoop
-    fileprivate let inner: Opener
+    let inner: Opener
+    fileprivate let partnersWanted: Int?
+    /// The numbers of `parameters`.
+    fileprivate let numbers: [Int]
     fileprivate let parameters: [CompiledExpression]
     fileprivate let premise: CompiledExpression?
     /// Over the outer row, and behind it a partner.
@@ -27,6 +30,8 @@ final class NestedLoopOperator: Operator {
       self.plan = plan
       self.inner = inner
       self.output = output
+      partnersWanted = plan.type.partnersWanted
+      numbers = plan.parameters.map(\.parameter)
       self.comparison = comparison.map { CompiledExpression($0) }
       parameters = plan.parameters.map { CompiledExpression($0.value) }
       key = plan.key.map { (CompiledExpression($0.left), CompiledExpression($0.right)) }
@@ -52,8 +57,12 @@ final class NestedLoopOperator: Operator {
   /// Set where the reader will probably stop early, and each partner makes a row.
   private let expectedPartners: Int?
   private var stepRows: Int
-  private var waiting: ArraySlice<Row> = []
-  private var turns: ArraySlice<Turn> = []
+  private var waiting = RowQueue()
+  /// Those before `firstTurn` are over.
+  private var turns: [Turn] = []
+  private var firstTurn = 0
+  /// Of the latest outer row.
+  private var parameterValues: Row = []
   /// How many turns go together, and how many of them have begun. The next ones begin when these are over.
   private var width: Int
   private var startedCount = 0
@@ -105,26 +114,32 @@ final class NestedLoopOperator: Operator {
     let isInTurn = loop.plan.repetition == .inTurn || loop.plan.repetition == .sharedInTurn
     while made.count < stepRows, madeBytes < Self.stepBytesMax {
       if run.takesPause() { return .pause }
-      if turns.isEmpty {
+      if firstTurn == turns.count {
         if !made.isEmpty, waiting.isEmpty || isInTurn { return nil }
-        if waiting.isEmpty {
+        guard let row = waiting.next() else {
           let step = try outer.next()
           guard case .rows(let rows) = step else { return step }
-          waiting = rows[...]
+          waiting = RowQueue(rows)
+          made.reserveCapacity(min(stepRows, waiting.count))
+          continue
         }
         if startedCount == width { width = min(4 * width, Self.widthMax) }
+        turns.removeAll(keepingCapacity: true)
+        firstTurn = 0
         startedCount = 1
-        turns = [try turn(of: waiting.removeFirst())]
+        turns.append(try turn(of: row))
       }
-      if try advance(&turns[turns.startIndex]) {
-        if let partners = turns.removeFirst().partners { try known.note(partners, taken: partners.droppedCount) }
+      if try advance(&turns[firstTurn]) {
+        let partners = exchange(&turns[firstTurn], with: Turn(row: [])).partners
+        firstTurn += 1
+        if let partners { try known.note(partners, taken: partners.droppedCount) }
         continue
       }
-      guard let partners = turns.first?.partners, turns.first?.position == partners.count else { continue }
+      guard let partners = turns[firstTurn].partners, turns[firstTurn].position == partners.count else { continue }
       if isInTurn, !made.isEmpty { return nil }
       let taken = partners.count
       guard let step = try partners.advance() else {
-        try known.note(partners, taken: loop.plan.type.partnersWanted == nil ? taken : 0)
+        try known.note(partners, taken: loop.partnersWanted == nil ? taken : 0)
         continue
       }
       guard case .lookup = step, made.isEmpty, !isInTurn else { return step }
@@ -137,7 +152,7 @@ final class NestedLoopOperator: Operator {
   /// - Returns: a pause, or nil.
   private func lookAhead() throws(SQLError) -> Step? {
     var bytes = 0
-    var place = turns.startIndex + 1
+    var place = firstTurn + 1
     while bytes < known.bytesMax / 4, !run.lookups.areFull {
       if place == turns.endIndex {
         guard startedCount < width, let row = waiting.first else { break }
@@ -145,7 +160,7 @@ final class NestedLoopOperator: Operator {
         guard let own = try? turn(of: row) else { break }
         turns.append(own)
         startedCount += 1
-        waiting.removeFirst()
+        _ = waiting.next()
       }
       defer { place += 1 }
       guard let partners = turns[place].partners else { continue }
@@ -157,20 +172,19 @@ final class NestedLoopOperator: Operator {
 
   private func turn(of row: Row) throws(SQLError) -> Turn {
     guard try loop.premise?.isTrue(row, context) ?? true else { return Turn(row: row) }
-    var values: Row = []
-    values.reserveCapacity(loop.parameters.count)
+    var values = exchange(&parameterValues, with: [])
+    defer { parameterValues = values }
+    values.removeAll(keepingCapacity: true)
     for parameter in loop.parameters { values.append(try parameter.evaluate(row, context)) }
     if let partners = known[values] { return Turn(row: row, partners: partners) }
     var parameters = context.parameters
-    for (outer, value) in zip(loop.plan.parameters, values) {
-      parameters[outer.parameter] = value
+    for (number, value) in zip(loop.numbers, values) {
+      parameters[number] = value
       run.weigh(bytes: value.heapSizeEstimate)
     }
     try run.charge(1)
-    let partners = InnerRun(wanted: loop.plan.type.partnersWanted, expected: expectedPartners) {
-      [loop, run, own = context.with(parameters: parameters)] demand throws(SQLError) in
-      try loop.inner(run, own, demand)
-    }
+    let partners = InnerRun(
+      of: loop, run, context.with(parameters: parameters), wanted: loop.partnersWanted, expected: expectedPartners)
     known.add(partners, for: values)
     return Turn(row: row, partners: partners)
   }
@@ -250,8 +264,7 @@ final class NestedLoopOperator: Operator {
 
   private func append(_ row: Row, _ partner: Row) throws(SQLError) {
     let pair = loop.output.map { $0 < row.count ? row[$0] : partner[$0 - row.count] }
-    try run.charge(for: pair)
-    madeBytes += pair.sizeEstimate
+    madeBytes += try run.charge(for: pair)
     made.append(pair)
   }
 }

@@ -9,9 +9,12 @@ final class Projection: Sendable {
   private let filter: CompiledExpression?
   private let output: [CompiledExpression]
   /// Where the output is columns of the input: their positions.
-  private let positions: [Int]?
+  let positions: [Int]?
   private let widthMin: Int
+  private let isPrefix: Bool
 
+  /// No estimate of memory counts the slots that a shortened row keeps.
+  private static let unusedSlotsMax = 2
   private static let rowBytesMax = 256 << 20
 
   init(_ output: [Expression], where filter: Expression?) {
@@ -22,6 +25,7 @@ final class Projection: Sendable {
     self.positions = positions.count == output.count ? positions : nil
     self.output = positions.count == output.count ? [] : output.map { CompiledExpression($0) }
     widthMin = positions.max().map { $0 + 1 } ?? 0
+    isPrefix = positions.elementsEqual(output.indices)
   }
 
   /// Whether its output may be larger than its input.
@@ -35,6 +39,15 @@ final class Projection: Sendable {
 
   func admits(_ row: Row, _ context: EvaluationContext) throws(SQLError) -> Bool {
     try filter?.isTrue(row, context) ?? true
+  }
+
+  /// The output in the memory of its row, where it is the row's first columns.
+  func output(inPlaceOf row: consuming Row, _ context: EvaluationContext) throws(SQLError) -> Row {
+    guard isPrefix, (widthMin...widthMin + Self.unusedSlotsMax).contains(row.count) else {
+      return try output(of: row, context)
+    }
+    row.removeLast(row.count - widthMin)
+    return row
   }
 
   func output(of row: Row, _ context: EvaluationContext) throws(SQLError) -> Row {
@@ -63,7 +76,7 @@ final class ProjectOperator: Operator {
   private let context: EvaluationContext
   private let demand: Demand
   private var remaining: Int
-  private var waiting: ArraySlice<Row> = []
+  private var waiting = RowQueue()
   /// The next one last.
   private var batches: [Batch] = []
   private lazy var overColumns = ColumnProjection(projection.folded(context))
@@ -96,7 +109,7 @@ final class ProjectOperator: Operator {
         if !rows.isEmpty { return .rows(rows) }
       } else {
         switch try input.next() {
-        case .rows(let rows): waiting = rows[...]
+        case .rows(let rows): waiting = RowQueue(rows)
         case .columns(let batch): batches = [batch]
         case let other: return other
         }
@@ -112,13 +125,14 @@ final class ProjectOperator: Operator {
     }
     var rows: [Row] = []
     var bytes = 0
-    var rest = waiting.prefix(Batch.usualCount)
-    let count = rest.count
+    let count = waiting.count
     rows.reserveCapacity(min(count, 64))
     do throws(SQLError) {
-      while rows.count < remaining, bytes < Self.stepBytesMax, let row = rest.popFirst() {
+      while rows.count < remaining, bytes < Self.stepBytesMax, count - waiting.count < Batch.usualCount,
+        let row = waiting.next()
+      {
         guard try projection.admits(row, context) else { continue }
-        let output = try projection.output(of: row, context)
+        let output = try projection.output(inPlaceOf: row, context)
         bytes += output.sizeEstimate
         rows.append(output)
       }
@@ -127,9 +141,8 @@ final class ProjectOperator: Operator {
       guard demand.expected != nil, error.isOfValues else { throw error }
       failure = error
     }
-    let taken = count - rest.count
+    let taken = count - waiting.count
     try run.charge(bytes >> 10 + (run.tablet == nil ? taken / 2 : 0))
-    waiting = waiting.dropFirst(taken)
     rowCount += taken
     remaining -= rows.count
     return rows

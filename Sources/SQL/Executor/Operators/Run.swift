@@ -121,7 +121,13 @@ final class Run {
     nextCheck = max(0, workLeft - Self.workBetweenChecks)
   }
 
-  func charge(for row: Row) throws(SQLError) { try charge(rowCost + row.sizeEstimate / Self.bytesPerRow) }
+  /// - Returns: the row's size in bytes.
+  @discardableResult
+  func charge(for row: Row) throws(SQLError) -> Int {
+    let size = row.sizeEstimate
+    try charge(rowCost + size / Self.bytesPerRow)
+    return size
+  }
 
   /// Whether the operator has to yield `Step.pause` now.
   func takesPause() -> Bool {

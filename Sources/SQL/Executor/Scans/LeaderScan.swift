@@ -96,6 +96,7 @@ final class LeaderScan: Operator {
   private var groups: GroupTable?
   /// The row that an entry leads to.
   private var row: Row = []
+  private var key: [UInt8] = []
   /// In this step.
   private var rowsRead = 0
   /// Whether `selection` has keys of rows that were gathered from entries.
@@ -103,6 +104,8 @@ final class LeaderScan: Operator {
 
   /// So many steps over stored keys cost as much as one row.
   private static let stepsPerRow = 4
+  /// A step that finds a second row makes room for so many.
+  private static let firstRoom = 32
 
   init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
@@ -138,9 +141,9 @@ final class LeaderScan: Operator {
   /// Takes one of the rows that the keys select.
   /// - Returns: whether the batch has room for more.
   private func take(_ found: Row, by search: Search?) throws(SQLError) -> Bool {
-    guard let toRow = search?.toRow else { return try push(found) }
+    guard let toRow = search?.toRow, let positions = toRow.positions else { return try push(found) }
     guard try toRow.admits(found, context) else { return true }
-    let key = try scan.relation.documentKey(keyValues: toRow.output(of: found, context))
+    try scan.relation.setDocumentKey(&key, from: found, at: positions)
     guard try tablet.read(scan.use, at: key, into: &row) else { return true }
     rowsRead += 1
     try run.charge(for: row)
@@ -150,6 +153,7 @@ final class LeaderScan: Operator {
   private func push(_ row: Row) throws(SQLError) -> Bool {
     guard try projection.admits(row, context) else { return true }
     if try groups?.add(row, context) != nil { return true }
+    if rows.count == 1 { rows.reserveCapacity(min(batchRows, Self.firstRoom)) }
     rows.append(try projection.output(of: row, context))
     remaining -= 1
     return rows.count < batchRows

@@ -13,11 +13,10 @@ struct KnownValues {
   /// - Parameter isGeneric: whether to ignore the values of all parameters.
   init(_ context: EvaluationContext, of statement: StatementPlan, isGeneric: Bool) {
     self.context = context
-
-    isKnown = isGeneric ? [] : Array(statement.parametersKnownAtStart.prefix(context.parameters.count))
+    isKnown = isGeneric ? [] : statement.parametersKnownAtStart
   }
 
-  func knows(parameter number: Int) -> Bool { number < isKnown.count && isKnown[number] }
+  func knows(parameter number: Int) -> Bool { number < min(isKnown.count, context.parameters.count) && isKnown[number] }
 
   /// Whether another execution may give an expression another meaning that estimates can see.
   func affects(_ expression: Expression) -> Bool {

@@ -39,6 +39,7 @@ struct Selectivity {
   private static let listedMax = 64
 
   func fraction(of conditions: [Expression]) -> Double {
+    if conditions.count == 1, Bound(conditions[0]) == nil { return min(1, max(part(conditions[0]), 1e-9)) }
     // Conditions on one column, as the two ends of a range, depend on one another.
     var fraction = 1.0
     var byColumn: [Int: [Expression]] = [:]

@@ -123,10 +123,3 @@ package struct ReadScope {
     }
   }
 }
-
-extension StatementPlan {
-  /// For each parameter, whether it has its value before the statement runs.
-  package var parametersKnownAtStart: [Bool] {
-    Array(repeating: true, count: userParameterCount) + slots.map { if case .outerColumn = $0 { false } else { true } }
-  }
-}

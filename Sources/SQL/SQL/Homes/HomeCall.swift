@@ -10,7 +10,7 @@ import Values
 
 /// The rule that sends a client's statement to the node that leads its rows ("Homes" in the module's pages).
 enum HomeCall {
-  /// What triggers commonly record about their client.
+  /// What triggers commonly record about their client. Only the last one changes.
   static let askedFacts: [SessionFact] = [.clientAddress, .clientPort, .query]
 
   private static let bytesMax = 1 << 20
@@ -94,7 +94,8 @@ enum HomeCall {
       characteristics: session.settings.currentCharacteristics, transactionTime: session.transaction?.startTime ?? 0,
       statementTime: session.statementTime)
     if execution.plan.runsRoutines, session.runningPortal?.clientText.utf8.count ?? 0 <= StatementCache.textBytesMax {
-      sent.facts = askedFacts.map { session.value(of: $0) }
+      if session.clientFacts.isEmpty { session.clientFacts = askedFacts.dropLast().map { session.value(of: $0) } }
+      sent.facts = session.clientFacts + [session.value(of: .query)]
     }
     return sent
   }

@@ -8,6 +8,7 @@ final class RoutineState {
   private var catalogNumber = 0
   private var compiled: [CompiledRoutine.Key: CompiledRoutine] = [:]
   private var former: [CompiledRoutine.Key: FormerStatements] = [:]
+  private var triggers: [TriggerCalls.Kind: PreparedTrigger] = [:]
   /// The one that was made last.
   var environment: RoutineEnvironment?
   /// The functions that are running and have needed the session, the innermost last.
@@ -69,7 +70,18 @@ final class RoutineState {
     return made
   }
 
+  /// - Precondition: `number(of:)` was called for the session's catalog.
+  func trigger(_ kind: TriggerCalls.Kind, on table: TableDescriptor, _ prepare: () throws(SQLError) -> PreparedTrigger)
+    throws(SQLError) -> PreparedTrigger
+  {
+    if let known = triggers[kind], known.table.isCopy(of: table) { return known }
+    let made = try prepare()
+    if triggers.count < Self.countMax { triggers[kind] = made }
+    return made
+  }
+
   private func evictAll() {
+    triggers = [:]
     for routine in compiled.values { routine.evict() }
     compiled = [:]
   }

@@ -13,7 +13,7 @@ final class TriggerCalls: @unchecked Sendable {
   // `@unchecked`: it belongs to one statement, whose parts run one at a time.
 
   /// The events that run with the same function and the same variables, but for their rows.
-  fileprivate struct Kind: Hashable {
+  struct Kind: Hashable {
     var table: TableID
     var version: UInt32
     var trigger: String
@@ -102,7 +102,7 @@ final class TriggerCalls: @unchecked Sendable {
         } else if kind.isCondition {
           try TriggerFunction(conditionOf: event, in: session)
         } else {
-          try TriggerFunction(of: event, partition: kind.partition, from: caller, in: session)
+          try TriggerFunction(of: event, kind, from: caller, in: session)
         }
       (known[kind], running) = (function, (function, function.frame(for: event, sink: sink)))
     }
@@ -130,33 +130,19 @@ private final class TriggerFunction {
     layout = RowLayout(of: event.table, as: nil)
   }
 
-  init(of event: TriggerEvent, partition: Int16?, from caller: CallingStatement, in session: isolated SQLSession)
+  init(
+    of event: TriggerEvent, _ kind: TriggerCalls.Kind, from caller: CallingStatement, in session: isolated SQLSession
+  )
     throws(SQLError)
   {
-    let (table, trigger, catalog) = (event.table, event.trigger, session.catalog)
-    guard let object = trigger.functionObject(in: catalog), let function = object.function else {
-      throw SQLError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" was dropped")
+    let prepared = try session.routines.trigger(kind, on: event.table) { () throws(SQLError) in
+      try PreparedTrigger(of: event, partition: kind.partition, in: session)
     }
-    // For a row, the function sees the partition as its table.
-    let shown = partition.flatMap { number in catalog.partitions(of: table).first { $0.partition?.number == number } }
-    layout = RowLayout(of: table, as: (shown ?? table).partition)
-    let key = CompiledRoutine.Key(
-      id: object.id, fields: layout.fields, table: trigger.owner?.partition ?? table.id,
-      trigger: trigger.builtIn.map { _ in trigger.name })
-    let routine = try session.routines.routine(key, in: catalog, session.bindingContext()) {
-      [layout] context throws(SQLError) in
-      try CompiledRoutine(
-        function, fields: key.fields, domains: layout.positions.map { table.columns[$0].domain?.type },
-        in: context)
-    }
-    site = CallSite(routine, of: object, within: FunctionContext(role: event.actionOwner))
+    layout = prepared.layout
+    facts = prepared.facts
+    site = CallSite(prepared.routine, of: prepared.object, within: FunctionContext(role: event.actionOwner))
     site.triggerDepth = event.actionOwner == nil ? 1 : 2
     if event.actionOwner == nil, caller.hasSnapshot { site.statement = caller }
-    for (place, variable) in TriggerVariable.allCases.enumerated()
-    where ![.new, .old, .newTable, .oldTable].contains(variable) {
-      let (value, type) = variable.value(in: trigger, of: shown ?? table, event.operation)
-      facts.append(((routine.program.firstOfTrigger ?? 0) + place, TypedValue(value, type)))
-    }
   }
 
   func frame(for event: TriggerEvent, sink: any ResultSink) -> RoutineFrame {
@@ -176,6 +162,43 @@ private final class TriggerFunction {
       frame.tables.append((name, first + place))
     }
     return frame
+  }
+}
+
+/// What all statements of one catalog have in common that call a trigger's function for one kind of event.
+final class PreparedTrigger {
+  let table: TableDescriptor
+  fileprivate let object: TableDescriptor
+  fileprivate let routine: CompiledRoutine
+  fileprivate let layout: RowLayout
+  fileprivate var facts: [(variable: Int, value: TypedValue)] = []
+
+  fileprivate init(of event: TriggerEvent, partition: Int16?, in session: isolated SQLSession) throws(SQLError) {
+    let table = event.table
+    let trigger = event.trigger
+    let catalog = session.catalog
+    guard let object = trigger.functionObject(in: catalog), let function = object.function else {
+      throw SQLError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" was dropped")
+    }
+    self.table = table
+    self.object = object
+    // For a row, the function sees the partition as its table.
+    let shown = partition.flatMap { number in catalog.partitions(of: table).first { $0.partition?.number == number } }
+    layout = RowLayout(of: table, as: (shown ?? table).partition)
+    let key = CompiledRoutine.Key(
+      id: object.id, fields: layout.fields, table: trigger.owner?.partition ?? table.id,
+      trigger: trigger.builtIn.map { _ in trigger.name })
+    routine = try session.routines.routine(key, in: catalog, session.bindingContext()) {
+      [layout] context throws(SQLError) in
+      try CompiledRoutine(
+        function, fields: key.fields, domains: layout.positions.map { table.columns[$0].domain?.type },
+        in: context)
+    }
+    for (place, variable) in TriggerVariable.allCases.enumerated()
+    where ![.new, .old, .newTable, .oldTable].contains(variable) {
+      let (value, type) = variable.value(in: trigger, of: shown ?? table, event.operation)
+      facts.append(((routine.program.firstOfTrigger ?? 0) + place, TypedValue(value, type)))
+    }
   }
 }
 

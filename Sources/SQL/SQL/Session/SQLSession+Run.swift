@@ -182,13 +182,9 @@ extension SQLSession {
   }
 
   func evaluation(parameters: [Datum]) -> EvaluationContext {
-    let (clock, random) = (self.clock, self.random)
-    return EvaluationContext(
-      statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime, settings: formatSettings,
-      parameters: parameters,
-      random: { random.next() },
-      clock: { Int64(clamping: clock.wallMicroseconds()) &- SystemTime.epochMicroseconds },
-      isCanceled: { Task.isCancelled })
+    let session = SessionContext(
+      statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime, settings: formatSettings)
+    return EvaluationContext(session, parameters: parameters, sources: sources)
   }
 
   func executor(parameters: [Datum]) -> Executor {

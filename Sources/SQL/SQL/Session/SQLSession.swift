@@ -88,6 +88,9 @@ package actor SQLSession: Session {
   var usesSlots = false
   /// As it was last sent to a home.
   var profile: SessionProfile?
+  /// The client's address and port, once a statement has taken them to its home.
+  var clientFacts: [Datum] = []
+  let sources: EvaluationContext.Sources
   /// Set where it runs the statements of other nodes' sessions.
   let standIn: StandIn?
 
@@ -109,6 +112,9 @@ package actor SQLSession: Session {
     self.dataPlane = dataPlane
     self.clock = clock
     self.random = random
+    sources = EvaluationContext.Sources(
+      random: { random.next() }, clock: { Int64(clamping: clock.wallMicroseconds()) &- SystemTime.epochMicroseconds },
+      isCanceled: { Task.isCancelled })
     self.limits = limits.forOneSession(countingIn: spills)
     keptMemory = MemoryShare(of: self.limits.execution.memory)
     var settings = settings
