@@ -15,6 +15,7 @@ public struct SQLError: Error, Hashable, Sendable {
     var constraint: String?
     var context: String?
     var partition: Int16?
+    var isRaised = false
   }
 
   private indirect enum Box: Hashable { case of(Fields) }
@@ -86,6 +87,13 @@ public struct SQLError: Error, Hashable, Sendable {
     get { fields.partition }
     set { fields.partition = newValue }
   }
+  /// Whether a function's `RAISE` has chosen its state, which then says nothing about the node or the session.
+  package var isRaised: Bool {
+    get { fields.isRaised }
+    set { fields.isRaised = newValue }
+  }
+  /// Operator intervention and the end of a transaction's time: PostgreSQL sends these as FATAL.
+  package var hasFatalState: Bool { [.adminShutdown, "57P02", .cannotConnectNow, "25P03", "25P04"].contains(state) }
 }
 
 extension SQLError: CustomStringConvertible {

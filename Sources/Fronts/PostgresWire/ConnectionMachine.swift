@@ -292,7 +292,7 @@ extension ConnectionMachine {
   }
 
   package mutating func failed(_ error: SQLError, effects: inout [Effect]) {
-    if error.state.endsConnection { return ended(error, effects: &effects) }
+    if error.hasFatalState, !error.isRaised { return ended(error, effects: &effects) }
     switch phase {
     case .simpleQuery, .ready, .copyIn(during: .simpleQuery), .copyOut(during: .simpleQuery), .copyBoth:
       phase = .ready
@@ -367,13 +367,6 @@ extension BackendMessage {
     case .suspended: self = .portalSuspended
     case .empty: self = .emptyQueryResponse
     }
-  }
-}
-
-extension SQLState {
-  /// Operator intervention and the end of a transaction's time: PostgreSQL sends these as FATAL.
-  fileprivate var endsConnection: Bool {
-    self == .adminShutdown || self == "57P02" || self == .cannotConnectNow || self == "25P03" || self == "25P04"
   }
 }
 

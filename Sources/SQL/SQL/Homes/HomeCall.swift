@@ -78,7 +78,7 @@ enum HomeCall {
       && session.portals.allSatisfy { $0.value === portal || $0.value.isDone }
       && transaction.deferred?.events.hasModes != true && transaction.statistics == nil
       // A function among its slots may have changed the settings under which it was bound.
-      && statement.settingsGeneration == session.planGeneration
+      && statement.settingsGeneration == session.planGeneration && !statement.keepsOldLiterals
   }
 
   private static func sent(_ execution: Execution, by session: isolated SQLSession) -> SentStatement {

@@ -51,8 +51,8 @@ final class StandIn {
       if borrowed.isAlone { try await session.runDeferred(.all) }
       guard transaction.deferred?.events.isEmpty != false else { return nil }
     } catch {
-      // The gateway may have the memory, or the connections, that this node lacks.
-      if error.state.code.hasPrefix("53") || error.state == .cannotConnectNow { return nil }
+      // The gateway may have the memory, or the connections, that this node lacks. And a report cannot say that an error was raised.
+      if error.state.code.hasPrefix("53") || error.hasFatalState { return nil }
       report = StatementReport(failure: error)
     }
     guard !need.isNoted, session.portals.isEmpty, let notices = sink.notices else { return nil }

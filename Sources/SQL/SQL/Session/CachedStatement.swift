@@ -50,6 +50,9 @@ final class CachedStatement {
   private(set) var basis: PlanBasis?
   /// Whether the types of its parameters are those of an older catalog, or of other settings.
   private var keepsOldTypes = false
+  /// The settings under which its literals were read, and whether the session has had others at the latest binding.
+  private var literalFormat: LiteralFormat?
+  private(set) var keepsOldLiterals = false
   private var viewOf: TransactionID?
   private(set) var settingsGeneration = 0
   /// Its `StatementForm`, once it was sent to a home with this plan.
@@ -100,6 +103,15 @@ final class CachedStatement {
       given = Array(plan.parameterTypes.prefix(plan.userParameterCount))
       keepsOldTypes = keepsOldTypes || !isOf(catalogVersion, settingsGeneration)
     }
+    // As in PostgreSQL, a prepared statement reads its literals anew only when its names may have changed their meaning.
+    let format = LiteralFormat(context)
+    if !isPrepared || !mayOutliveCatalog || self.catalogVersion != catalogVersion
+      || literalFormat?.searchPath != format.searchPath
+    {
+      literalFormat = format
+    }
+    keepsOldLiterals = literalFormat != format
+    literalFormat?.apply(to: &context.format)
     let made: BoundPlan
     do {
       made = try make(given, context)
@@ -116,6 +128,7 @@ final class CachedStatement {
     on thread: any Loop, in context: BindingContext, viewOf: TransactionID?, settingsGeneration: Int, clock: any Clock
   ) async throws(SQLError) {
     let start = clock.monotonicNanoseconds()
+    literalFormat = LiteralFormat(context)
     let made = try await thread.compute { [statement, given, text] () throws(SQLError) -> BoundPlan in
       do throws(SQLError) {
         return BoundPlan(plan: try Self.bind(statement, given: given, context: context))
@@ -188,6 +201,27 @@ final class CachedStatement {
 
   func isCurrent(_ catalogVersion: UInt64, _ viewOf: TransactionID?, _ settingsGeneration: Int) -> Bool {
     isOf(catalogVersion, settingsGeneration) && self.viewOf == viewOf && plan?.isReusable == true
+  }
+}
+
+/// The settings that give a literal date, time or interval its value.
+private struct LiteralFormat: Equatable {
+  let searchPath: [String]
+  private let fieldOrder: FormatSettings.FieldOrder
+  private let intervalStyle: FormatSettings.IntervalStyle
+  private let timeZone: TimeZoneRule
+
+  init(_ context: BindingContext) {
+    searchPath = context.searchPath.written
+    fieldOrder = context.format.fieldOrder
+    intervalStyle = context.format.intervalStyle
+    timeZone = context.format.timeZone
+  }
+
+  func apply(to format: inout FormatSettings) {
+    format.fieldOrder = fieldOrder
+    format.intervalStyle = intervalStyle
+    format.timeZone = timeZone
   }
 }
 

@@ -145,7 +145,7 @@ extension SQLSession {
       return BoundPlan(plan: plan, basis: basis)
     }
     guard statement.isOfParse, written.parameterCount > 0, written.readTime == nil, routines.frames.isEmpty,
-      mayUseLiftedPlans,
+      mayUseLiftedPlans, !statement.keepsOldLiterals,
       statement.text.utf8.count <= StatementCache.textBytesMax, case let scope = currentScope(),
       scope.catalogVersion == context.catalog.version
     else { return try bind() }

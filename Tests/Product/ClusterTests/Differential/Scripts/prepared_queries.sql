@@ -22,3 +22,16 @@ DROP TABLE empty, inside
 DEALLOCATE few
 DEALLOCATE one
 DEALLOCATE adding
+
+-- A prepared statement keeps the values of its literals, and converts under the present settings.
+PREPARE dated AS SELECT '01/02/2020'::date, '2020-01-01 12:00'::timestamptz, '2020-01-01 12:00'::timestamp::timestamptz, '01/02/2020'::text::date
+SET datestyle = 'ISO, DMY'
+SET timezone = 'Asia/Tokyo'
+EXECUTE dated
+SELECT '01/02/2020'::date
+RESET datestyle
+RESET timezone
+-- A raised error ends no session, whatever its state.
+DO $$BEGIN RAISE 'not really' USING errcode = '57P01'; END$$
+EXECUTE dated
+DEALLOCATE dated
