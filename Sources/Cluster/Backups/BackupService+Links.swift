@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import MVCC
 import Schema
 import Storage
 import Tablet

@@ -94,7 +94,9 @@ final class SourceService: Sendable {
         continue
       }
       guard !batch.isWhole else { throw SQLError.snapshotTooOld }
-      try Self.addNetEffect(of: batch.bytes, to: &rows)
+      let net = try NetChanges(of: batch.bytes)
+      rows.written += net.written
+      rows.deleted += net.deleted
     }
     rows.resume = ranges.first?.lower
     // Tablets let go of the rows of a relation that the catalog has forgotten, and do not say so.
@@ -103,22 +105,6 @@ final class SourceService: Sendable {
       throw SQLError(.undefinedTable, "the source has dropped a table while the standby read it")
     }
     return rows
-  }
-
-  private static func addNetEffect(of versions: [UInt8], to rows: inout Rows) throws(CodingError) {
-    var (written, deleted, entries) = (VersionRun(), VersionRun(), VersionRun.Entries(of: versions))
-    var (key, needsRow) = ([UInt8](), false)
-    while try entries.next() {
-      if entries.key != key {
-        (key, needsRow) = (entries.key, entries.row.isEmpty)
-        if !needsRow { written.append(key, time: entries.time, row: entries.row) }
-      } else if needsRow, !entries.row.isEmpty {
-        deleted.append(key, time: entries.time, row: entries.row)
-        needsRow = false
-      }
-    }
-    rows.written += written.bytes
-    rows.deleted += deleted.bytes
   }
 
   private func keptKeys(in catalog: CatalogSnapshot) -> (keys: BackedUpKeys, all: [KeyRange]) {

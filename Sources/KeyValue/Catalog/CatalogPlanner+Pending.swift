@@ -228,12 +228,13 @@ extension CatalogPlanner {
 
   /// The statistics of a table whose rows were copied to another storage. Only a copy freezes the table before that.
   private func statistics(ofCopied table: TableDescriptor, _ pending: PendingTable) -> TableStatistics? {
-    guard let base = catalog.tables[table.id], base.storage != table.storage, base.tablespace == table.tablespace,
+    guard let base = catalog.tables[table.id], base.storage != table.storage,
       let old = catalog.statistics[table.id], old.storage == base.storage
     else { return nil }
     let states = [base] + pending.states.compactMap(\.table)
     guard zip(states, states.dropFirst()).allSatisfy({ $0.storage == $1.storage || $0.isFrozen }) else { return nil }
-    return TableStatistics(storage: table.storage, rowCount: old.rowCount, columns: old.columns)
+    let kept = TableStatistics(storage: table.storage, rowCount: old.rowCount, columns: old.columns)
+    return catalog.isConfined(table) ? kept.withoutValues : kept
   }
 
   /// The number of a partition that has brought its rows along.

@@ -67,12 +67,14 @@ extension CatalogPlanner {
     return plan
   }
 
-  /// Puts a table and its indexes where those of a copy lie (`CatalogChange.moveStorage`).
+  /// Puts a table where its copy lies, and so each index that has a copy (`CatalogChange.moveStorage`).
   func moveStorage(of id: TableID, expectedVersion: UInt32, to copyID: TableID) throws(SQLError) -> Plan {
     guard let table = catalog.tables[id], let copy = catalog.tables[copyID] else {
       throw SQLError(.undefinedTable, "a table was dropped while it was moved")
     }
-    let indexes = table.indexes.compactMap { catalog.tables[$0.relation] }.filter { $0.tablespace == table.tablespace }
+    let indexes = table.indexes.compactMap { catalog.tables[$0.relation] }.filter { relation in
+      CopyName.allCases.contains { copy.index(named: $0.of(relation.id)) != nil }
+    }
     let copies = copy.indexes.compactMap { catalog.tables[$0.relation] }
     guard table.version == expectedVersion, indexes.count == copies.count else {
       throw SQLError(

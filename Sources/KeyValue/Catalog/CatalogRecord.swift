@@ -194,6 +194,8 @@ extension CatalogRecord {
   package static let definitions = KeyRange(lower: prefix + [4], upper: prefix + [11])
   /// The descriptors of objects alone.
   package static let objects = KeyRange(lower: prefix + [4], upper: prefix + [5])
+  /// What open transactions have made of objects.
+  package static let pendingObjects = KeyRange(lower: prefix + [7], upper: prefix + [8])
 }
 
 package struct CatalogCounters: Hashable, Sendable {

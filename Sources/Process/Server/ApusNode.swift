@@ -17,6 +17,7 @@ import SessionState
 import Standby
 import Storage
 import Subscriptions
+import Values
 
 import class Encryption.DirectoryKeys
 
@@ -41,14 +42,16 @@ package final class ApusNode: Sendable {
   private let standby: StandbyService
   private let backups: BackupService
   private let changes: ChangeService
+  private let conversion: Task<Void, Never>
 
   private init(
     standby: StandbyService, traces: TraceService?,
     core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
     files: SecurityFiles?, backups: BackupService, changes: ChangeService, subscriptions: SubscriptionService,
-    runtime: Runtime
+    conversion: Task<Void, Never>, runtime: Runtime
   ) {
     self.changes = changes
+    self.conversion = conversion
     self.backups = backups
     self.keyValues = keyValues
     self.standby = standby
@@ -252,10 +255,19 @@ package final class ApusNode: Sendable {
         "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
         "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
+    let conversion = limits.convertGroups(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler) {
+      table, failure in
+      guard let failure else {
+        return logger.notice("a table has moved into its colocation group", metadata: ["table": "\(table.name)"])
+      }
+      logger.warning(
+        "a table could not move into its colocation group yet",
+        metadata: ["table": "\(table.name)", "reason": "\(failure.message)"])
+    }
     return ApusNode(
       standby: standby, traces: traces,
       core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
-      changes: changes, subscriptions: subscriptions, runtime: runtime)
+      changes: changes, subscriptions: subscriptions, conversion: conversion, runtime: runtime)
   }
 
   /// Says which address could not be had, where the system only says that one could not.
@@ -281,6 +293,7 @@ package final class ApusNode: Sendable {
     standby.stop()
     backups.stop()
     changes.upkeep.stop()
+    conversion.cancel()
     await keyValues.stop()
     await sql.stop(gracefully: true)
     await subscriptions.stop()

@@ -111,7 +111,7 @@ extension Definer {
       }
     if case .hash(let count) = sharding { sharding = catalog.sharding(of: sharded.layout, tabletCount: count) }
     let replacement = NewTable(
-      name: TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)"), columns: columns,
+      name: TableName(schema: table.schema, name: CopyName.rewrite.of(table.id)), columns: columns,
       primaryKey: key, checks: table.checks, sequences: [],
       sharding: sharding, tablespace: table.tablespace)
     var rewrite = TableRewrite(

@@ -148,7 +148,7 @@ extension Definer {
         isSpread: false, at: constraint.location)
       key = try plain.including(constraint.keyIncludes, of: columns, in: catalog)
     } catch { throw error.located(in: text) }
-    let replacement = TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)")
+    let replacement = TableName(schema: table.schema, name: CopyName.rewrite.of(table.id))
     let made = NewTable(
       name: replacement, columns: columns, primaryKey: key,
       checks: table.checks.map {

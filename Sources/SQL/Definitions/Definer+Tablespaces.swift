@@ -1,5 +1,6 @@
 import CatalogChanges
 import Keys
+import MVCC
 import Operations
 import Schema
 import SessionState
@@ -43,8 +44,7 @@ extension Definer {
     try await changes.change(.alterTable(relation.id, .setTablespace(tablespace)))
   }
 
-  /// Copies a table into other tablets, with the indexes that lie beside it. Others can read it meanwhile, and wait with
-  /// writing, as in PostgreSQL.
+  /// Copies a table into other tablets, with the indexes that lie beside it. Writers go on where `TableMove` can do it.
   func move(
     _ table: TableDescriptor, to tablespace: TableID, _ sharding: NewTable.Sharding, _ changes: SchemaChanges
   ) async throws(SQLError) {
@@ -53,30 +53,18 @@ extension Definer {
         .objectNotInPrerequisiteState, "an index of table \"\(table.name)\" is being built or dropped",
         hint: "Run the statement again when that has ended.")
     }
-    if changes.transaction != nil {
+    let evaluation = executor.evaluation
+    try await changes.inTransaction { changes throws(SQLError) in
+      if let move = TableMove(of: table, to: tablespace, changes) { return try await move.run(sharding) }
       let elsewhere = table.indexes.filter { changes.catalog.tables[$0.relation]?.tablespace != table.tablespace }
       let copy = table.emptyCopy(in: tablespace, sharding, changes.catalog)
       try await TableRewrite(
-        changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true
+        changes: changes, evaluation: evaluation, table: table, hidden: [], replacement: copy, isMove: true
       ).run()
-      // An entry with NULL or a deferred duplicate has its row's key, which begins with the storage. So such an index is built again.
-      for index in elsewhere where index.isUnique {
-        let hasNoNull = index.keys.allSatisfy { $0.column.map { table.columns[$0].isNotNull } ?? false }
-        if hasNoNull || index.nullsAreEqual, !index.deferral.isDeferrable { continue }
+      for index in elsewhere where index.mayHaveTies(in: table) {
         try await IndexReplacement(index: index, table: table.id, changes: changes)
-          .run(as: "apus_rewrite_\(index.relation.rawValue)")
+          .run(as: CopyName.rewrite.of(index.relation))
       }
-      return
-    }
-    var options = changes.options
-    options.isolation = .readCommitted
-    let transaction = dataPlane.begin(options)
-    do throws(SQLError) {
-      try await move(table, to: tablespace, sharding, changes.within(transaction))
-      try await transaction.commit(deadline: changes.deadline)
-    } catch {
-      await transaction.rollback()
-      throw error
     }
   }
 
@@ -102,19 +90,26 @@ extension TablespaceChange {
 
 extension TableDescriptor {
   /// A table for the same rows, in another tablespace. Constraints that rows are known to keep are left out.
-  func emptyCopy(in tablespace: TableID, _ sharding: NewTable.Sharding, _ catalog: CatalogSnapshot) -> NewTable {
+  /// - Parameter relations: those of the indexes that it gets; nil for all that lie in the table's tablespace.
+  func emptyCopy(
+    _ name: CopyName = .rewrite, with relations: [TableID]? = nil, in tablespace: TableID,
+    _ sharding: NewTable.Sharding, _ catalog: CatalogSnapshot
+  ) -> NewTable {
     let indexes = self.indexes.compactMap { index -> NewIndex? in
-      guard let relation = catalog.tables[index.relation], relation.tablespace == self.tablespace else { return nil }
+      guard let relation = catalog.tables[index.relation] else { return nil }
+      let isBeside = relation.tablespace == self.tablespace
+      guard relations?.contains(relation.id) ?? isBeside else { return nil }
       var copy = NewIndex(
-        name: "apus_rewrite_\(index.relation.rawValue)", isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
+        name: name.of(index.relation), isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         keys: index.keys, includes: index.includes, predicate: index.predicate,
         hashColumnCount: relation.primaryKey.hashColumnCount,
         sharding: isColocated(with: relation) ? sharding : catalog.sharding(like: relation) ?? .range(splits: []))
       copy.method = index.method
+      if !isBeside { copy.tablespace = relation.tablespace }
       return copy
     }
     return NewTable(
-      name: TableName(schema: schema, name: "apus_rewrite_\(id.rawValue)"), columns: columns, primaryKey: primaryKey,
+      name: TableName(schema: schema, name: name.of(id)), columns: columns, primaryKey: primaryKey,
       checks: [], sequences: [], sharding: sharding, indexes: indexes, tablespace: tablespace)
   }
 }

@@ -38,6 +38,21 @@ package struct SchemaChanges: Sendable {
       deadline: deadline, activity: activity, basis: basis, creator: creator)
   }
 
+  /// Runs `body` in the statement's transaction, or else in a `READ COMMITTED` one that ends with it.
+  func inTransaction(_ body: (SchemaChanges) async throws(SQLError) -> Void) async throws(SQLError) {
+    guard transaction == nil else { return try await body(self) }
+    var options = options
+    options.isolation = .readCommitted
+    let own = dataPlane.begin(options)
+    do throws(SQLError) {
+      try await body(within(own))
+      try await own.commit(deadline: deadline)
+    } catch {
+      await own.rollback()
+      throw error
+    }
+  }
+
   package var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
 
   /// Nil where the transaction cannot write in bulk: above `READ COMMITTED` it would not see these rows itself.

@@ -39,10 +39,7 @@ struct TableRewrite {
     try await changes.change(.createTable(replacement, ifNotExists: false))
     try await changes.change(.freeze(table.id, expectedVersion: table.version, isFrozen: true))
     guard let frozen = changes.catalog.tables[table.id], let target = found else {
-      // The catalog's leader has changed, and the transaction is lost.
-      throw SQLError(
-        .serializationFailure, "could not go on with the change of table \"\(table.name)\"",
-        detail: "Nothing was changed.", hint: "Run the statement again.")
+      throw .rewriteLost(table.name)
     }
     try await changes.requireSnapshot(of: frozen)
     changes.activity.advance { $0.phase = .scanning }
@@ -210,5 +207,14 @@ struct TableRewrite {
     (duplicate.schema, duplicate.table) = (table.schema, table.name)
     duplicate.constraint = target.primaryKey.constraintName
     return duplicate
+  }
+}
+
+extension SQLError {
+  /// The catalog's leader has changed, and the transaction that copies a table is lost.
+  static func rewriteLost(_ table: String) -> SQLError {
+    SQLError(
+      .serializationFailure, "could not go on with the change of table \"\(table)\"", detail: "Nothing was changed.",
+      hint: "Run the statement again.")
   }
 }

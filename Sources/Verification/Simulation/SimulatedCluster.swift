@@ -253,6 +253,10 @@ package final class SimulatedCluster {
         let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
         front.acceptBatches(besides: LeaderProgram.decoder)
         core.serveIndexShares()
+        _ = NodeCore.sessionLimits.convertGroups(on: core.gateway, runtime: runtime, scheduler: core.scheduler) {
+          guard let failure = $1, failure.state.code.hasPrefix("XX") else { return }
+          registry.failed(node, "cannot convert \($0.name): \(failure.message)")
+        }
         let sessions = SQLSessionFactory(
           dataPlane: core.gateway, runtime: runtime, scheduler: core.scheduler, limits: NodeCore.sessionLimits)
         StandIns.accept(on: core.gateway, runtime: runtime, by: sessions)

@@ -1,3 +1,4 @@
+import Keys
 import Logging
 import Node
 import Runtime
@@ -72,7 +73,7 @@ package struct SimulationRun {
       drawn.families += [.join, .nodeLoss]
     }
     var chance = SeededRandom(seed: seed ^ 0x7370_6c69_74)
-    if settings.families == nil, chance.oneIn(2) { drawn.families.append(.split) }
+    if settings.families == nil, chance.oneIn(2) || settings.workload == .convert { drawn.families.append(.split) }
     if settings.families == nil, chance.oneIn(2) {
       drawn.families += [.handOver, .handOver]
     }
@@ -119,6 +120,9 @@ package struct SimulationRun {
   private static func run(on cluster: SimulatedCluster, settings: Settings, faults: FaultPlan) throws -> Report {
     let watch = ClusterWatch(cluster)
     let workload = settings.workload.make(scale: settings.scale, seed: cluster.seed)
+    if settings.workload == .convert {
+      for node in cluster.members { cluster.versions[node] = ClusterVersion.initial...ClusterVersion.colocation }
+    }
     try cluster.startAll()
     try watch.settle()
     var random = SeededRandom(seed: cluster.seed ^ 0x7461_626c_6574)
@@ -132,7 +136,8 @@ package struct SimulationRun {
 
     let changes = settings.readsChanges ? try ChangeWatch(cluster) : nil
     let standby = settings.hasStandby ? try StandbyWatch(cluster) : nil
-    try setUp(workload, in: cluster)
+    try setUp(workload.setup, in: cluster)
+    if settings.workload == .convert { try upgrade(cluster, watch) }
     let done = DoneCount()
     for number in 0..<workload.clientCount {
       let client = SimulatedClient(number, of: cluster)
@@ -185,10 +190,10 @@ package struct SimulationRun {
   }
 
   /// Some seeds' faults end every long transaction. Under them the workload would never get its tables, and judge nothing.
-  private static func setUp(_ workload: any Workload, in cluster: SimulatedCluster) throws {
+  private static func setUp(_ scripts: [String], in cluster: SimulatedCluster) throws {
     cluster.world.faults.isPaused = true
     defer { cluster.world.faults.isPaused = false }
-    for script in workload.setup {
+    for script in scripts {
       do {
         // Leaders may still move, and a transaction then loses its locks.
         _ = try patiently(cluster) { try cluster.run(on: 1) { try await $0.run(script, timeout: "100s") } }
@@ -196,6 +201,16 @@ package struct SimulationRun {
         throw cluster.failed("the setup failed with \(error): \(script)")
       }
     }
+  }
+
+  /// Restarts all nodes with this release, and raises the cluster version.
+  private static func upgrade(_ cluster: SimulatedCluster, _ watch: ClusterWatch) throws {
+    try watch.settle()
+    cluster.versions = [:]
+    for node in cluster.members { cluster.crash(node) }
+    for node in cluster.members { cluster.launch(node) }
+    try watch.settle()
+    try setUp(["SELECT apus_finalize_upgrade(\(ClusterVersion.groupTablets))"], in: cluster)
   }
 
   private static func check(_ cluster: SimulatedCluster, _ watch: ClusterWatch, _ workload: any Workload) throws {

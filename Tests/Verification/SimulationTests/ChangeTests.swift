@@ -54,6 +54,18 @@ struct ChangeTests {
     #expect(try !slot.hasMisplacedRows())
   }
 
+  @Test("a move to another group streams nothing but the later writes of its transaction")
+  func movedMember() throws {
+    let members = ["a", "b"].map {
+      "CREATE TABLE \($0) (k int PRIMARY KEY); SELECT create_distributed_table('\($0)', 'k', shard_count => 1)"
+    }
+    let slot = try Slot(after: members.joined(separator: "; "))
+    try slot.run("INSERT INTO a VALUES (1)")
+    try slot.run("SELECT update_distributed_table_colocation('a', colocate_with => 'none')")
+    try slot.run("SELECT update_distributed_table_colocation('a', colocate_with => 'b'); INSERT INTO a VALUES (2)")
+    #expect(try slot.changes() == ["insert 1", "insert 2"])
+  }
+
   @Test("a table that has outlived its first tablespace keeps its rows for a slot when it is emptied")
   func droppedTablespace() throws {
     let slot = try Slot(after: "CREATE TABLESPACE first WITH (survive = 'zone')")

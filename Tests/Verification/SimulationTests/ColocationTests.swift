@@ -145,7 +145,7 @@ struct ColocationTests {
     try scene.watch.checkStores()
   }
 
-  @Test("A group of cluster version 12 works on, and a statement converts each table")
+  @Test("A group of cluster version 12 is converted beside an open writer, and through a crash of all nodes")
   func converts() throws {
     let scene = try Scene(size: 3, version: 12, Self.tenants, "INSERT INTO b TABLE a")
     for node in scene.cluster.members {
@@ -154,12 +154,41 @@ struct ColocationTests {
       try scene.cluster.start(node)
     }
     try scene.watch.settle()
+    let writer = try OpenSession(on: 2, of: scene.cluster)
+    try writer.run("BEGIN; DELETE FROM a WHERE id = 1")
     try scene.run("SELECT apus_finalize_upgrade(13)")
+    try scene.wait { !scene.catalog.pending.isEmpty }
+    try scene.run("SET lock_timeout = 1; DELETE FROM a WHERE id = 20")
     #expect(scene.ranges.count == 12)
-    for (table, count) in [("b", 9), ("a", 3), ("a", 3)] {
-      try scene.run("SELECT update_distributed_table_colocation('\(table)', colocate_with => '\(table)')")
-      #expect(try scene.ranges.count == count && scene.numbers(Self.audit) == "20 210")
-    }
+    for node in scene.cluster.members { scene.cluster.crash(node) }
+    try scene.cluster.startAll()
+    try scene.watch.settle()
+    #expect(try scene.ranges.count == 3 && scene.numbers(Self.audit) == "19 190")
+  }
+
+  @Test(
+    "Writers go on while a table moves, and its rows and indexes have their changes",
+    arguments: [
+      "ALTER TABLE a SET TABLESPACE z", "SELECT update_distributed_table_colocation('a', colocate_with => 'none')",
+    ])
+  func movesBesideWriters(sql: String) throws {
+    let scene = try Scene(
+      size: 3, Self.tenants, #"CREATE TABLESPACE z WITH (replica_placement = '{"num_replicas": 1}')"#,
+      """
+      ALTER TABLE a ADD own regclass DEFAULT 'a'; UPDATE a SET v = NULL WHERE id <= 3;
+      CREATE UNIQUE INDEX ON a (v) TABLESPACE z; CREATE INDEX ON a (id)
+      """)
+    let writer = try OpenSession(on: 2, of: scene.cluster)
+    try writer.run("BEGIN; DELETE FROM a WHERE id = 1")
+    let core = try #require(scene.cluster.registry.core(of: 3))
+    core.runtime.loops[0].spawn { _ = try? await core.run(sql, timeout: "60s") }
+    scene.cluster.world.advance(nanoseconds: 3_000_000_000)
+    try scene.run("SET lock_timeout = 1; UPDATE a SET id = -id WHERE id IN (2, 4); INSERT INTO a VALUES (1, 99, NULL)")
+    try writer.run("COMMIT")
+    try scene.wait { scene.ranges.count == 6 }
+    #expect(try scene.numbers("SELECT count(*), sum(id), sum(v) FROM a WHERE own = 'a'::regclass") == "20 296 204")
+    #expect(try scene.numbers("SELECT cardinality(apus_check('a'))::int8") == "0")
+    #expect(scene.cluster.world.faults.probeCounts.contains { $0.name == "a table's copy catches up with writers" })
   }
 
   @Test("A tenant's statement waits for no node of other tenants, also for its snapshot")

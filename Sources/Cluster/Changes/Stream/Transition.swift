@@ -23,7 +23,9 @@ struct Transition {
     for (id, leaf) in after.leaves.sorted(by: { $0.key < $1.key }) where !keepsKeys(leaf) {
       if let old = before.leaves[id] {
         guard try await isEmptied(old, to: leaf) else {
-          if leaf.route != nil { try await addDifference(from: old, to: leaf, to: window) }
+          if leaf.route != nil, try await !isOnlyMoved(leaf) {
+            try await addDifference(from: old, to: leaf, to: window)
+          }
           continue
         }
         emptied.append(leaf)
@@ -84,6 +86,31 @@ struct Transition {
   }
 
   // MARK: A copy
+
+  /// Whether the table has moved with exactly its rows, and its transaction has written nothing to it afterwards.
+  private func isOnlyMoved(_ leaf: Leaf) async throws(SQLError) -> Bool {
+    var moved: HybridTime?
+    try await reader.read([CatalogRecord.pendingObjects], since: nil, at: time.previous) { version throws(SQLError) in
+      guard let key = CatalogRecord.Key(decoding: version.key),
+        case .pending(_, let pending)? = try CatalogRecord(key, version.row), let copy = pending.states[0].table,
+        copy.name == CopyName.move.of(leaf.root.id), copy.storage == leaf.root.storage
+      else { return true }
+      // The record was last written when the table took the copy's storage.
+      moved = version.time
+      return false
+    }
+    guard let moved else { return false }
+    var isWritten = false
+    do throws(SQLError) {
+      try await reader.read([leaf.range], since: moved, at: time) { _ in
+        isWritten = true
+        return false
+      }
+    } catch  where error.state == SQLError.snapshotTooOld.state {
+      return false
+    }
+    return !isWritten
+  }
 
   /// Compares the rows before with those after. Most often they are the same.
   private func addDifference(from old: Leaf, to new: Leaf, to window: Window) async throws(SQLError) {

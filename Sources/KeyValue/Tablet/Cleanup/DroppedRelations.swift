@@ -56,8 +56,6 @@ extension Store {
   /// Rewrites the ranges of dropped relations that take `bytesMin` or more. Smaller ones go with a later compaction.
   fileprivate func drop(allBut kept: KeptRelations, bytesMin: Int) throws(StorageError) {
     setRelations(kept)
-    // A link shows all members of its origin's colocation group. A rewrite would copy the rows, and free nothing.
-    if isLinked { return }
     var runs: [ClosedRange<UInt64>] = []
     for prefix in try dropped(by: kept) {
       if let last = runs.last, kept.keepsNone(between: last.upperBound, and: prefix) {
@@ -68,6 +66,13 @@ extension Store {
     }
     let ranges = runs.map {
       KeyRange(lower: KeptRelations.firstKey(of: $0.lowerBound), upper: KeptRelations.firstKey(of: $0.upperBound + 1))
+    }
+    // A link shows all members of its origin's colocation group. A rewrite copies the others, so they have to be the small part.
+    if isLinked {
+      let droppedBytes = ranges.reduce(0) { $0 + approximateSize(lower: $1.lower, upper: $1.upper) }
+      guard let all = ranges.first.flatMap({ GroupID(startOf: $0.lower) })?.keys,
+        4 * droppedBytes >= 3 * approximateSize(lower: all.lower, upper: all.upper)
+      else { return }
     }
     for range in try ranges + filledGaps(of: kept)
     where approximateSize(lower: range.lower, upper: range.upper) >= bytesMin {

@@ -62,6 +62,21 @@ extension CatalogSnapshot {
       $0.id != table.id && $0.storage.group != nil && $0.colocationKey == key
     }
   }
+
+  /// The tables that have yet to move into the tablets of their colocation group, by id. They are from before cluster version 13,
+  /// or two statements have founded tablets for their group at the same time.
+  package var strayTables: [TableDescriptor] {
+    guard clusterVersion >= ClusterVersion.groupTablets else { return [] }
+    var groups: [ColocationKey: GroupID] = [:]
+    return tables.objects(.colocated).filter { table in
+      guard let key = table.colocationKey, table.primaryKey.hashColumnCount == 1, table.partitioning == nil else {
+        return false
+      }
+      guard let own = table.storage.group else { return true }
+      groups[key] = groups[key] ?? own
+      return groups[key] != own
+    }
+  }
 }
 
 /// The bound of a tablet that lies between two hashes, and so parts no rows with the same hashed values.

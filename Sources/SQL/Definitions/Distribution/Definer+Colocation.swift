@@ -1,20 +1,16 @@
 import Binder
 import Keys
+import PlacementRules
 import Schema
 import Syntax
 import Values
 
 /// Tables join colocation groups.
 extension Definer {
-  /// `update_distributed_table_colocation`. It copies the rows into the group's tablets. Others read meanwhile, and wait with writing.
-  func colocate(_ found: TableDescriptor, _ syntax: ColocationSyntax, _ changes: SchemaChanges) async throws(SQLError) {
+  /// `update_distributed_table_colocation`. It moves the rows into the group's tablets.
+  func colocate(_ table: TableDescriptor, _ syntax: ColocationSyntax, _ changes: SchemaChanges) async throws(SQLError) {
     try catalog.requireUpgrade(for: "colocation groups", to: ClusterVersion.colocation)
-    // Writers most often take the older table first, so this order seldom deadlocks with them.
-    if case .table(let id) = syntax, let other = catalog.tables[TableID(id)] {
-      try rights.requireOwnership(of: other)
-      if other.id < found.id, other.keyLayout.colocation == nil { try await changes.lock(other.id) }
-    }
-    let table = try await changes.lock(found.id)
+    if case .table(let id) = syntax, let other = catalog.tables[TableID(id)] { try rights.requireOwnership(of: other) }
     guard let column = table.keyLayout.distributionColumn else {
       throw SQLError(.invalidParameterValue, "relation \(table.name) is not distributed")
     }
@@ -22,6 +18,14 @@ extension Definer {
     guard let choice = GroupChoice(syntax, for: table, column: column, tabletCount: count, in: changes.catalog) else {
       throw unlike(table, syntax, state: .invalidParameterValue)
     }
+    var member = table
+    member.keyLayout.colocation = choice.colocation
+    // Before any other change, which would lock a table for the whole move.
+    if catalog.clusterVersion >= ClusterVersion.groupTablets, !changes.catalog.liesInGroup(member) {
+      try await move(table, to: table.tablespace, changes.catalog.sharding(inGroupOf: member), changes)
+    }
+    // Writers most often take the older table first, so this order seldom deadlocks with them.
+    if let other = choice.member, table.id < other.id { try await changes.lock(table.id) }
     try await admitMember(of: choice, changes)
     try await enter(table.id, into: choice.colocation, changes)
   }
@@ -59,10 +63,7 @@ extension Definer {
   private func enter(_ id: TableID, into colocation: Colocation, _ changes: SchemaChanges) async throws(SQLError) {
     try await changes.redefine(id) { $0.keyLayout.colocation = colocation }
     let table = try changes.table(id)
-    if catalog.clusterVersion >= ClusterVersion.groupTablets, !changes.catalog.liesInGroup(table) {
-      try await move(table, to: table.tablespace, changes.catalog.sharding(inGroupOf: table), changes)
-    }
-    let scattered = changes.catalog.scatteredIndexes(of: try changes.table(id))
+    let scattered = changes.catalog.scatteredIndexes(of: table)
     if scattered.isEmpty { return }
     try await notice(
       SQLError(
@@ -73,6 +74,7 @@ extension Definer {
 
   /// The tablets of a group follow one rule. So a table is copied to another tablespace, and an index is built again there.
   func move(member relation: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges) async throws(SQLError) {
+    try await warnOfBounds(leftBy: relation, for: tablespace)
     guard let table = relation.indexedTable else {
       var moved = relation
       moved.tablespace = tablespace
@@ -83,6 +85,23 @@ extension Definer {
     }
     let name = DerivedName.of(index.name, [], "ccnew") { isRelation($0, in: relation.schema) }
     try await IndexReplacement(index: index, table: table, changes: changes, tablespace: tablespace).run(as: name)
+  }
+
+  /// A group that was split within a tenant keeps that key in a bound, and no audit can tell later whose it was.
+  private func warnOfBounds(leftBy member: TableDescriptor, for tablespace: TableID) async throws(SQLError) {
+    guard catalog.tablespaces[tablespace]?.rule.confines == true else { return }
+    for relation in [member] + member.indexes.compactMap({ catalog.tables[$0.relation] })
+    where relation.storage.group != nil {
+      let choice = BoundChoice(for: relation, in: catalog)
+      for part in catalog.parts(of: relation).dropFirst() where choice.hasWholeValue(part.range.lower) {
+        try await notice(
+          SQLError(
+            "01000", "a key of \"\(relation.name)\" stays in the bound of tablet \(part.tablet.id.rawValue)",
+            hint:
+              "Every node has the bounds. Merge that tablet with the one before it, or move all tables of its group."),
+          .warning)
+      }
+    }
   }
 
   private func unlike(_ table: TableDescriptor, _ syntax: ColocationSyntax, state: SQLState) -> SQLError {

@@ -45,7 +45,7 @@ extension Definer {
       try await notice(
         SQLError(
           "00000", "table \"\(member.name)\" does not lie in the tablets of its colocation group yet",
-          hint: "update_distributed_table_colocation copies it there."), .notice)
+          hint: "The cluster moves it there by itself."), .notice)
     }
     // With a capture list, Swift 6.3 would run the closure outside of the session's actor.
     try await withoutForeignKeys(to: table.id, losesRows: false, changes) { () async throws(SQLError) in

@@ -1,4 +1,5 @@
 import Catalog
+import CatalogChanges
 import Keys
 import Node
 import Runtime
@@ -165,6 +166,9 @@ package final class ClusterWatch {
         return "node \(node) has catalog version \(catalog.version), another one \(version)"
       }
       version = catalog.version
+      if let table = catalog.strayTables.first, !catalog.isStandby {
+        return "\(table.name) has yet to move into the tablets of its group"
+      }
       if let table = catalog.tables.values.filter({ !catalog.sharedTablets(toBeLeftBy: $0).isEmpty }).map(\.name).min()
       {
         return "\(table) has yet to leave a shared tablet"

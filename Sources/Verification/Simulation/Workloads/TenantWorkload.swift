@@ -8,6 +8,8 @@ import Values
 /// W-TENANT: clients book amounts in the distributed tables of one colocation group, while one of them splits and merges the group, copies a table
 /// out and back in, and builds an index again. Each balance is the sum of its bookings, by every way to read them. An acknowledged
 /// booking is there once, and a refused one not at all.
+///
+/// As the workload `convert`, its tables are from cluster version 12, and the cluster converts them meanwhile.
 package final class TenantWorkload: Workload {
   package let tables: [NewTable] = []
   package var setup: [String] { [Self.schema] }
@@ -27,23 +29,27 @@ package final class TenantWorkload: Workload {
   private static let schema = """
     CREATE TABLE balances (tenant int8, account int8, amount int8 NOT NULL, PRIMARY KEY (tenant, account));
     CREATE TABLE bookings (tenant int8, id int8, account int8 NOT NULL, amount int8 NOT NULL, PRIMARY KEY (tenant, id),
-      FOREIGN KEY (tenant, account) REFERENCES balances);
+      code int8, UNIQUE (tenant, code), FOREIGN KEY (tenant, account) REFERENCES balances);
     SELECT create_distributed_table('balances', 'tenant', shard_count => 2);
     SELECT create_distributed_table('bookings', 'tenant', colocate_with => 'balances');
-    CREATE INDEX by_account ON bookings (tenant, account) INCLUDE (amount)
+    CREATE INDEX by_account ON bookings (tenant, account) INCLUDE (amount);
+    INSERT INTO balances SELECT g, 0, 1 FROM generate_series(0, \(tenantCount - 1)) g;
+    INSERT INTO bookings SELECT tenant, 9000000 + tenant, account, amount FROM balances
     """
 
   package init(scale: Int) { operationsPerClient = 14 * scale }
 
   package func run(_ client: SimulatedClient) async {
     for step in 0..<operationsPerClient {
-      await client.think(maxNanoseconds: 400_000_000)
+      await think(client)
       if client.number == 0, client.oneIn(3) {
         await reshape(client)
       } else if client.oneIn(3) {
         let tenant = client.oneIn(4) ? nil : client.random(below: Self.tenantCount)
         let setting = "SET force_parallel_mode = \(client.oneIn(2) ? "on" : "off");"
         if case .answer(let rows) = await run(setting + Self.audit(of: tenant), client) { judge(audit: rows) }
+      } else if client.oneIn(4) {
+        await rekey(client)
       } else {
         await book(Int64(client.number * 1_000_000 + step), client)
       }
@@ -67,6 +73,24 @@ package final class TenantWorkload: Workload {
   private func note(_ problem: String) { state.withLock { $0.problem = $0.problem ?? problem } }
 
   // MARK: Clients
+
+  /// A conversion is over in a moment, so clients save their statements for it.
+  private func think(_ client: SimulatedClient) async {
+    for _ in 0..<100 {
+      guard let catalog = client.registry.running.first.flatMap(client.registry.core)?.catalog.current,
+        !catalog.strayTables.isEmpty
+      else { return await client.think(maxNanoseconds: 400_000_000) }
+      await client.think(maxNanoseconds: 40_000_000)
+      if !catalog.pending.isEmpty { return }
+    }
+  }
+
+  /// Deletes keys of the table and of its indexes, and changes no sum.
+  private func rekey(_ client: SimulatedClient) async {
+    let tenant = client.random(below: Self.tenantCount)
+    _ = await run(
+      "UPDATE bookings SET id = -id, code = CASE WHEN code IS NULL THEN abs(id) END WHERE tenant = \(tenant)", client)
+  }
 
   private func reshape(_ client: SimulatedClient) async {
     let statements =
@@ -130,7 +154,7 @@ package final class TenantWorkload: Workload {
       try cluster.run(on: cluster.members[0]) { try await $0.run(sql, timeout: "20s") }
     }
     judge(audit: try rows(Self.audit(of: nil)))
-    let booked = Set(try rows("SELECT id FROM bookings").compactMap { PairTable.integer($0[0]) })
+    let booked = Set(try rows("SELECT abs(id) FROM bookings").compactMap { PairTable.integer($0[0]) })
     for (id, isDone) in state.withLock(\.outcomes).sorted(by: { $0.key < $1.key }) where booked.contains(id) != isDone {
       note("booking \(id) was \(isDone ? "acknowledged, and is lost" : "refused, and is there")")
     }

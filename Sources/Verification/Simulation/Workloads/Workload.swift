@@ -62,6 +62,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case trigger
   case keyValue = "kv"
   case tenant
+  case convert
   case report
   case constraints
 
@@ -74,7 +75,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
       .alter, .keyValue:
       true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant,
-      .report, .constraints:
+      .convert, .report, .constraints:
       false
     }
   }
@@ -107,7 +108,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .vector: VectorWorkload(scale: scale)
     case .keyValue: KeyValueWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
-    case .tenant: TenantWorkload(scale: scale)
+    case .tenant, .convert: TenantWorkload(scale: scale)
     case .report: ReportWorkload(scale: scale)
     case .constraints: ConstraintWorkload(scale: scale, seed: seed)
     }

@@ -1,6 +1,5 @@
 import Coding
 import Keys
-import MVCC
 import Schema
 import Values
 
@@ -24,14 +23,19 @@ package struct Rekeyer: Sendable {
   private let renumbering: Renumbering
   private let clusterVersion: UInt32
 
-  /// - Parameter catalog: has the copies, under their new ids.
-  package init(_ relations: [TableDescriptor], ids: [TableID: TableID], in catalog: CatalogSnapshot) throws(SQLError) {
-    renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
+  /// - Parameters:
+  ///   - catalog: has the copies, under their new ids.
+  ///   - renumbersValues: whether a value that names a copied object is to name its copy.
+  package init(
+    _ relations: [TableDescriptor], ids: [TableID: TableID], in catalog: CatalogSnapshot, renumbersValues: Bool = true
+  ) throws(SQLError) {
+    let keepsIDs = !renumbersValues || ids.allSatisfy { $0 == $1 }
+    renumbering = Renumbering { keepsIDs ? $0 : ids[TableID($0)]?.rawValue ?? $0 }
     clusterVersion = catalog.clusterVersion
-    let (objectIDs, keepsIDs) = (ObjectIDValues(catalog: catalog), ids.allSatisfy { $0 == $1 })
+    let objectIDs = ObjectIDValues(catalog: catalog)
     for old in relations {
       guard let new = ids[old.id].flatMap(catalog.anyTable), new.columns.count == old.columns.count else {
-        throw .transactionLost
+        throw SQLError(.serializationFailure, "the copy of \"\(old.name)\" was rolled back", hint: "Try again.")
       }
       let retyped = old.columns.indices.filter {
         let (before, after) = (old.columns[$0].type, new.columns[$0].type)
@@ -53,7 +57,7 @@ package struct Rekeyer: Sendable {
   }
 
   /// Whether a copy of a relation surely has the same bytes, but for its storage id.
-  static func keepsRows(of relation: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
+  package static func keepsRows(of relation: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
     if let table = relation.indexedTable.flatMap(catalog.anyTable),
       table.index(relation: relation.id)?.mayHaveTies(in: table) == true
     {
@@ -148,7 +152,7 @@ package struct Rekeyer: Sendable {
 
 extension IndexDescriptor {
   /// Whether an entry may hold the document key of its row, which begins with the table's storage id (`IndexLayout`).
-  fileprivate func mayHaveTies(in table: TableDescriptor) -> Bool {
+  package func mayHaveTies(in table: TableDescriptor) -> Bool {
     guard layout(of: table).tiePosition != nil else { return false }
     if deferral.isDeferrable { return true }
     return !nullsAreEqual && !keys.allSatisfy { key in key.column.map { table.columns[$0].isNotNull } ?? false }
