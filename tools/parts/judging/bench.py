@@ -10,7 +10,7 @@ from parts.regression.schedule import Result, Schedule
 from parts.regression.servers import Server
 
 from .model import COLUMNS, ROLE, Case, Part, Schema, Step, Values, literal
-from .text import render
+from .text import Sharding, render
 
 DATABASE = "judge"
 NAMESPACE = f"CREATE SCHEMA judge; GRANT USAGE ON SCHEMA judge TO {ROLE}"
@@ -95,8 +95,11 @@ def restart_sequence(number: int) -> str:
 
 
 class Bench:
-    def __init__(self, server: Server, timeout: float, settings: str = "", is_apus: bool = False, is_split: bool = False) -> None:
-        self.server, self._settings, self.is_apus, self.is_split = server, settings, is_apus, is_split
+    def __init__(
+        self, server: Server, timeout: float, settings: str = "", is_apus: bool = False, sharding: Sharding = Sharding.NONE
+    ) -> None:
+        self.server, self._settings, self.is_apus = server, settings, is_apus
+        self._sharding = sharding
         *self._sessions, self._monitor = (Session(server.port, DATABASE, timeout) for _ in range(3))
         self._configure()
         self._parts: tuple[Part, ...] | None = None
@@ -144,10 +147,10 @@ class Bench:
         self._must("DROP SCHEMA IF EXISTS judge CASCADE")
         self._must(NAMESPACE)
         # One transaction is cheaper. Part by part, a failure names its part.
-        if self.is_split or self._monitor.run("; ".join(render(part.text) for part in schema.parts)).state:
+        if self._sharding != Sharding.NONE or self._monitor.run("; ".join(render(part.text) for part in schema.parts)).state:
             for part in schema.parts:
-                self._must(render(part.text, self.is_split), part=part)
-        if self.is_split:
+                self._must(render(part.text, self._sharding), part=part)
+        if self._sharding == Sharding.SPLIT:
             here = self._must(STORED_HERE).rows
             assert not here, f"the client's node has replicas of {here}"
         self._parts = schema.parts

@@ -2,7 +2,7 @@
 
 from .dice import Dice
 from .model import COLUMNS, ROLE, Part, Reference, Relation, Schema, Table, Values
-from .text import either, optional, when_split
+from .text import either, optional, when_distributed, when_split
 from .triggers import Triggers
 
 ACTIONS = {"NO ACTION": 2, "RESTRICT": 1, "CASCADE": 4, "SET NULL": 2, "SET DEFAULT": 1}
@@ -92,7 +92,8 @@ class Definitions:
             self._partitions(table, columns)
         else:
             split = " SPLIT AT VALUES ((5))" if table.primary_key else ""
-            self._parts.append(Part(table.name, text + when_split(tablespace(number) + split)))
+            group = when_distributed(f"; SELECT create_distributed_table('{table.name}', 'id', shard_count => 3)")
+            self._parts.append(Part(table.name, text + when_split(tablespace(number) + split) + group))
         self._keys(table, number)
         if dice.chance(0.35, "checks"):
             check = either("noisy(v) < 11", "v < 11") if dice.chance(0.3, "functions") else dice.choice(["v < 10", "u <> 13"])

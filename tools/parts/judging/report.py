@@ -8,7 +8,7 @@ from parts.regression.schedule import Result
 from .bench import NAMESPACE, SETTINGS, Layout, inserts, restart_sequence, stored_tables
 from .model import ROLE
 from .shrink import Finding
-from .text import render
+from .text import Sharding, render
 from .verdict import Aspect
 
 
@@ -27,21 +27,21 @@ def result_text(result: Result, with_calls: bool) -> str:
     return " | ".join(parts)
 
 
-def preparation(finding: Finding, is_split: bool) -> list[str]:
+def preparation(finding: Finding, sharding: Sharding) -> list[str]:
     schema = finding.schema
     lines = [
         "DROP SCHEMA IF EXISTS judge CASCADE",
         f"DO $$ BEGIN CREATE ROLE {ROLE}; EXCEPTION WHEN duplicate_object THEN END $$",
     ]
-    lines += [NAMESPACE, SETTINGS, *(render(part.text, is_split) for part in schema.parts)]
+    lines += [NAMESPACE, SETTINGS, *(render(part.text, sharding) for part in schema.parts)]
     if rows := inserts(schema, stored_tables(schema), Layout()):
         lines += ["SET session_replication_role = replica", *rows, "RESET session_replication_role"]
     return lines
 
 
-def script(finding: Finding, prelude: list[str], is_split: bool) -> str:
+def script(finding: Finding, prelude: list[str], sharding: Sharding) -> str:
     schema, case, judgment = finding.schema, finding.case, finding.judgment
-    lines = [f"{line};" for line in prelude + preparation(finding, is_split)]
+    lines = [f"{line};" for line in prelude + preparation(finding, sharding)]
     if case.isolation:
         lines.append(f"-- Run the steps that are marked B in a second psql, after: {SETTINGS};")
     has_gap = schema.has("seq") and not case.isolation

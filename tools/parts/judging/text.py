@@ -1,12 +1,19 @@
 """Generated SQL that carries its own simplifications.
 
 `⟦full¦simple⟧` renders as `full`, and the shrinker may replace it with `simple`. These groups nest.
-`«text»` renders only where tables are split over tablets.
+`«text»` renders only where tables are split over tablets, and `⟪text⟫` only where they are distributed.
 """
 
 import re
 from collections.abc import Iterator
+from enum import Enum, auto
 from functools import lru_cache
+
+
+class Sharding(Enum):
+    NONE = auto()
+    SPLIT = auto()
+    DISTRIBUTED = auto()
 
 
 def either(full: str, simple: str) -> str:
@@ -29,11 +36,16 @@ def when_split(text: str) -> str:
     return f"«{text}»"
 
 
-def render(text: str, is_split: bool = False) -> str:
+def when_distributed(text: str) -> str:
+    return f"⟪{text}⟫"
+
+
+def render(text: str, sharding: Sharding = Sharding.NONE) -> str:
     count = 1
     while count:
         text, count = re.subn("⟦([^⟦⟧¦]*)¦[^⟦⟧¦]*⟧", r"\1", text)
-    return re.sub("«(.*?)»", r"\1" if is_split else "", text)
+    text = re.sub("⟪(.*?)⟫", r"\1" if sharding == Sharding.DISTRIBUTED else "", text)
+    return re.sub("«(.*?)»", r"\1" if sharding == Sharding.SPLIT else "", text)
 
 
 def simplifications(text: str) -> Iterator[str]:

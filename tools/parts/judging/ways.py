@@ -13,6 +13,7 @@ from parts.regression.servers import Server
 from .bench import DATABASE, REWRITE, Bench, Failed
 from .definitions import TABLESPACES
 from .model import ROLE
+from .text import Sharding
 
 
 @dataclass(frozen=True)
@@ -21,12 +22,17 @@ class Way:
     meaning: str
     settings: str = ""
     has_empty_triggers: bool = False
-    is_split: bool = False
+    sharding: Sharding = Sharding.NONE
+
+    @property
+    def is_split(self) -> bool:
+        """Whether it needs three nodes."""
+        return self.sharding != Sharding.NONE
 
     @property
     def prelude(self) -> list[str]:
         """What a script needs on Apus."""
-        return [self.settings] if self.settings else tablespaces() if self.is_split else []
+        return [self.settings] if self.settings else tablespaces() if self.sharding == Sharding.SPLIT else []
 
 
 SELF_CHECK = Way("self-check", "PostgreSQL with yet another order of rows and other plans; a difference is a false alarm")
@@ -34,7 +40,8 @@ WAYS = (
     Way("apus", "Apus on one node"),
     Way("unoptimized", "with apus.optimize = off", settings="SET apus.optimize = off"),
     Way("triggers", "with empty triggers on every table", has_empty_triggers=True),
-    Way("split", "with tables and indexes split over tablets on two nodes, through a third node", is_split=True),
+    Way("split", "with tables and indexes split over tablets on two nodes, through a third node", sharding=Sharding.SPLIT),
+    Way("distributed", "with tables in a colocation group on three nodes", sharding=Sharding.DISTRIBUTED),
 )
 
 
@@ -76,6 +83,6 @@ def benches(ways: list[Way], directory: Path, port: int, timeout: float) -> Iter
             if way.settings:
                 # SET takes any name with a dot, so an older program would run this way with its optimizations.
                 administer(clusters[way.is_split], DATABASE, "SHOW apus.optimize")
-            bench = Bench(clusters[way.is_split], timeout, way.settings, is_apus=True, is_split=way.is_split)
+            bench = Bench(clusters[way.is_split], timeout, way.settings, is_apus=True, sharding=way.sharding)
             found[way] = stack.enter_context(closing(bench))
         yield reference, found
