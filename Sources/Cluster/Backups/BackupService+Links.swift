@@ -35,7 +35,7 @@ extension BackupService {
     let copiedMax = max(settings.copiedBytes, rest / 100)
     var linked: [KeyRange] = []
     for place in sizes.indices.sorted(by: { (sizes[$1], $0) < (sizes[$0], $1) }).prefix(Self.linksMax)
-    where rest > copiedMax && sizes[place] > settings.copiedBytes / 16 {
+    where rest > copiedMax && sizes[place] > settings.copiedBytes / 4 {
       linked.append(ranges[place])
       rest -= sizes[place]
     }

@@ -21,8 +21,8 @@ package final class BackupService: BackupPlane {
     package var runBytes = 4 << 20
     /// Of changes that a restore keeps in memory.
     package var changeBytes = 128 << 20
-    /// A branch copies so many bytes of files, or a hundredth of all, and every relation below a sixteenth of that.
-    package var copiedBytes = 2 << 20
+    /// A branch copies so many bytes of files, or a hundredth of all, and every relation below a quarter of that.
+    package var copiedBytes = 512 << 10
     /// Those under which clients reach the cluster's own database.
     package var ownDatabases: Set<String> = [DatabaseDescriptor.ownName]
     /// Finds the schemas that may be unused.

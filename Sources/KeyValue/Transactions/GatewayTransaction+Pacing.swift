@@ -20,7 +20,10 @@ extension GatewayTransaction {
       router.runtime.faults.probe("a piece of a run goes to a busy tablet")
       let began = router.now
       skipped += try await ingest(piece, into: relation, deadline: deadline)
-      pace.pieceTook(nanoseconds: router.now - began)
+      let nanoseconds = router.now - began
+      pace.pieceTook(nanoseconds: nanoseconds)
+      // So fewer of the clients' writes meet a piece in the log.
+      await router.runtime.sleep(nanoseconds: min(nanoseconds, RunPace.pauseNanosecondsMax))
     }
     return skipped
   }

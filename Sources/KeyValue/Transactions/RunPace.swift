@@ -4,6 +4,8 @@
 /// one, which is little more than a round of the log. So pieces are small between near nodes, and large between far ones.
 package struct RunPace {
   package static let pieceBytesMin = 8 << 10
+  /// After a piece the sender pauses for as long as that has taken, up to this.
+  static let pauseNanosecondsMax: UInt64 = 50_000_000
 
   package private(set) var pieceBytes = pieceBytesMin
   private var fastestNanoseconds = UInt64.max
