@@ -33,7 +33,10 @@ extension CatalogPlanner {
 
   /// Its shared tablets go, with the rows that they have kept for readers of earlier times.
   func removals(ofTablespace id: TableID) -> [CatalogRecord.Key] {
-    [.tablespace(id)] + (id == TablespaceDescriptor.clusterID ? [] : catalog.retiredKeys(in: id).map { .retired($0) })
+    if id == TablespaceDescriptor.clusterID { return [.tablespace(id)] }
+    var plan = Plan()
+    if let locks = catalog.advisoryLocks(in: id) { remove(locks, from: &plan) }
+    return [.tablespace(id)] + plan.removals + catalog.retiredKeys(in: id).map { .retired($0) }
   }
 
   /// Puts a table into another tablespace, and the indexes that lay where it did. `separate` and `ReplicaMover` do the rest.

@@ -6,7 +6,7 @@ import Schema
 import SessionState
 import Values
 
-/// Takes one advisory lock, as the lock of a key in `sys.advisory_locks`.
+/// Takes one advisory lock, as the lock of a key in `sys.advisory_locks`, or in such a table of the database's own tablespace.
 ///
 /// | cluster version | what is locked |
 /// |---|---|
@@ -27,15 +27,15 @@ struct AdvisoryLockRequest {
   private static let attemptsMax = 10
 
   init(
-    for key: AdvisoryLock.Key, of database: TableID, _ call: AdvisoryCall, in dataPlane: any DataPlane,
+    for key: AdvisoryLock.Key, of database: TableDescriptor, _ call: AdvisoryCall, in dataPlane: any DataPlane,
     _ options: TransactionOptions, deadline: Deadline?
   ) async throws(SQLError) {
     common = [.int2(key.space), .int8(key.number)]
     // The spaces -1 and 3 lie in the tablets of 1 and 2. Two databases meet only where their keys differ by one huge number.
-    let salt = Int64(database.rawValue &+ 1) &* 0x5851_F42D_4C95_7F2D
+    let salt = Int64(database.id.rawValue &+ 1) &* 0x5851_F42D_4C95_7F2D
     own = [.int2(key.space == 1 ? -1 : 3), .int8(key.number ^ salt)]
     locking = RowLocking(strength: call.isShared ? .share : .update, policy: call.action == .tryLock ? .noWait : .wait)
-    table = try await Self.table(in: dataPlane)
+    table = try await Self.table(of: database.tablespace, in: dataPlane)
     self.dataPlane = dataPlane
     self.options = options
     self.deadline = deadline
@@ -128,17 +128,18 @@ struct AdvisoryLockRequest {
     }
   }
 
-  private static let name = TableName(schema: "sys", name: "advisory_locks")
-
-  private static func table(in dataPlane: any DataPlane) async throws(SQLError) -> TableDescriptor {
-    func found() -> TableDescriptor? { dataPlane.catalog.table(schema: name.schema, name: name.name) }
+  private static func table(of tablespace: TableID, in dataPlane: any DataPlane) async throws(SQLError)
+    -> TableDescriptor
+  {
+    let name = TableName.advisoryLocks(in: tablespace)
+    func found() -> TableDescriptor? { dataPlane.catalog.advisoryLocks(in: tablespace) }
     if let table = found() { return table }
     let columns = [
       ColumnDescriptor(id: 1, name: "space", type: .int2, isNotNull: true, defaultValue: nil),
       ColumnDescriptor(id: 2, name: "key", type: .int8, isNotNull: true, defaultValue: nil),
     ]
     let key = PrimaryKey(
-      constraintName: "advisory_locks_pkey", hashColumnCount: 0,
+      constraintName: "\(name.name)_pkey", hashColumnCount: 0,
       columns: [KeyColumn(column: 0, descending: false), KeyColumn(column: 1, descending: false)])
     // One tablet for each space, and none that it shares with other tables: a lock may be held for days, and no tablet is cut in
     // two while a transaction holds a lock in it.
@@ -148,7 +149,7 @@ struct AdvisoryLockRequest {
       .createTable(
         NewTable(
           name: name, columns: columns, primaryKey: key, checks: [], sequences: [],
-          sharding: .range(splits: [secondSpace])), ifNotExists: true), deadline: nil)
+          sharding: .range(splits: [secondSpace]), tablespace: tablespace), ifNotExists: true), deadline: nil)
     guard let table = found() else { throw SQLError(.internalError, "there is no table for advisory locks") }
     return table
   }

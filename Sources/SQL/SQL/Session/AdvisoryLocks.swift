@@ -37,7 +37,8 @@ final class AdvisoryLocks {
 
   /// - Returns: false where another session has the lock and `tryLock` does not wait.
   func take(
-    _ key: Key, of database: TableID, _ call: AdvisoryCall, in dataPlane: any DataPlane, _ options: TransactionOptions,
+    _ key: Key, of database: TableDescriptor, _ call: AdvisoryCall, in dataPlane: any DataPlane,
+    _ options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError) -> Bool {
     if let hold = holds[key] {
@@ -134,7 +135,7 @@ extension SQLSession {
     let options = TransactionOptions(
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
     let isHeld = try await advisoryLocks.take(
-      key, of: facts.databaseObject(in: catalog).id, call, in: dataPlane, options, deadline: statementDeadline())
+      key, of: facts.databaseObject(in: catalog), call, in: dataPlane, options, deadline: statementDeadline())
     return call.action == .lock ? .text("") : .bool(isHeld)
   }
 }
