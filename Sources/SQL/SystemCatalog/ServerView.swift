@@ -16,7 +16,7 @@ enum ServerView {
     async let status = input.dataPlane.clusterStatus()
     let sessions = input.registry.statuses + (await input.dataPlane.otherSessions())
     let counts = Dictionary(sessions.map { (ProcessID.node(of: $0.processID), Int64(1)) }, uniquingKeysWith: +)
-    return await status.nodes.filter(\.isLive).map { status in
+    return await status.nodes.filter { $0.isLive && !$0.node.isLeaving }.map { status in
       let node = status.node
       let (listened, port) = hostAndPort(node.sqlAddress)
       // A node that listens on all of its addresses, and advertises none, is where the other nodes reach it.
