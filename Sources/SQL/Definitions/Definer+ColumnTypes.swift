@@ -103,10 +103,10 @@ extension Definer {
   private func copyRows(
     of table: TableDescriptor, _ change: TypeChange, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let placed = table.partitioning == nil ? [] : [table] + changes.catalog.partitions(of: table)
-    if placed.contains(where: { $0.tablespace != TablespaceDescriptor.clusterID }) {
+    // The copy has all rows in the table's own tablespace.
+    if changes.catalog.partitions(of: table).contains(where: { $0.tablespace != table.tablespace }) {
       throw .unsupported(
-        "another type for the primary key of a table with partitions in tablespaces",
+        "another type for the primary key of a table with partitions in other tablespaces",
         hint: "Make a new table, and put the rows there.")
     }
     var retyped = table

@@ -140,7 +140,7 @@ CREATE TABLE
 
 ALTER TABLE users ALTER id TYPE bigint;
 ----
-ERROR: 0A000: another type for the primary key of a table with partitions in tablespaces is not supported
+ERROR: 0A000: another type for the primary key of a table with partitions in other tablespaces is not supported
 HINT: Make a new table, and put the rows there.
 
 # A table keeps a copy of a function's body.
