@@ -57,9 +57,9 @@ final class Optimizer {
     case .change(let given):
       var plan = given.withFixedValues(planning)
       plan.search = planned(plan.search)
-      plan.subqueries = planned(plan.subqueries)
+      plan.subqueries = planned(plan.subqueries, where: given.equalities)
       for place in plan.clauses.indices { plan.clauses[place].checks = planned(plan.clauses[place].checks) }
-      plan.returning = planned(plan.returning)
+      plan.returning = planned(plan.returning, where: given.equalitiesOfReturnedRows)
       plan.direct = plan.direct.flatMap { planned($0, of: plan.table) }
       for (number, _) in plan.fixedValues { plan.subqueries[number].isPruned = true }
       return .change(plan)
@@ -77,17 +77,22 @@ final class Optimizer {
     checks.map { RowCheck($0.subject, condition: $0.condition, subqueries: planned($0.subqueries), error: $0.error) }
   }
 
-  private func planned(_ returning: Returning?) -> Returning? {
-    returning.map { Returning($0.expressions, subqueries: planned($0.subqueries)) }
+  private func planned(_ returning: Returning?, where equalities: [Expression] = []) -> Returning? {
+    returning.map { Returning($0.expressions, subqueries: planned($0.subqueries, where: equalities)) }
   }
 
   /// The subqueries of a write's own expressions, which run for one row after the other.
-  private func planned(_ subqueries: [SubqueryPlan]) -> [SubqueryPlan] {
+  /// - Parameter equalities: of columns with fixed values. The subqueries matter only for rows that meet them.
+  private func planned(_ subqueries: [SubqueryPlan], where equalities: [Expression] = []) -> [SubqueryPlan] {
     subqueries.map { given in
       guard !given.isCall else { return given }
       var subquery = given
       if case .exists = given.kind, given.query.limit == nil { subquery.query.limit = .constant(.int8(1), .int8) }
-      subquery.query = planned(subquery.query)
+      var outer: [Int: Expression] = [:]
+      for own in given.outer where planning.context.optimizes && !given.isVolatile {
+        if case .column(let id, _) = own.value { outer[own.parameter] = equalities.first { $0.fixedColumn == id } }
+      }
+      subquery.query = planned(subquery.query, outer: outer)
       return subquery
     }
   }
@@ -122,9 +127,13 @@ final class Optimizer {
   /// - Parameters:
   ///   - isStatement: whether the query is all that its statement runs.
   ///   - share: as `Goal.share`.
-  private func planned(_ query: SelectPlan, isStatement: Bool = false, share: Double = 1) -> SelectPlan {
+  ///   - outer: as for `CarriedPartitionKeys`.
+  private func planned(
+    _ query: SelectPlan, isStatement: Bool = false, share: Double = 1, outer: [Int: Expression] = [:]
+  ) -> SelectPlan {
     let rows = TreeBuilder(planning, planningTables: planned).build(query)
-    let relation = Rules.apply(to: rows.relation, needing: rows.output.columnsUsed, planning)
+    var relation = Rules.apply(to: rows.relation, needing: rows.output.columnsUsed, planning)
+    if !outer.isEmpty { relation = CarriedPartitionKeys(catalog: planning.catalog).apply(to: relation, outer: outer) }
     note(relation)
     let root = Search(planning, isOfStatement: isStatement).plan(
       relation, yielding: rows.output, Goal(columns: [], share: share))

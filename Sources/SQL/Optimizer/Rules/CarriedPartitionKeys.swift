@@ -72,3 +72,19 @@ extension Relation {
     return sources.first { $0.ids.contains(column) }?.equality(unlessNull: column)
   }
 }
+
+extension ChangePlan {
+  /// Those of its conditions that give a column of the table a fixed value.
+  var equalities: [Expression] {
+    guard command != .merge else { return [] }
+    return conditions.flatMap(\.conjuncts).filter {
+      !$0.hasPlaceholder() && $0.fixedColumn ?? .max < table.columns.count
+    }
+  }
+
+  /// Those that still hold after the change.
+  var equalitiesOfReturnedRows: [Expression] {
+    guard table.isTable, table.triggers.isEmpty else { return [] }
+    return equalities.filter { equality in !assignments.contains { $0.column == equality.fixedColumn } }
+  }
+}
