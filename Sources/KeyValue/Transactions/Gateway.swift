@@ -26,6 +26,7 @@ package final class Gateway: DataPlane, Sendable {
   /// Indexes and tables that statements of this node have not finished.
   let unfinished = Mutex<Set<TableID>>([])
   let turns = NotificationTurns()
+  let regionalSnapshots = RegionalSnapshots()
   let claims = TableClaims()
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()

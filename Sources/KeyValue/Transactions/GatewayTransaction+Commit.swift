@@ -266,9 +266,14 @@ extension GatewayTransaction {
 
   /// - Throws: 40001 where another transaction has written to some of these keys since the snapshot.
   func requireUnchanged(_ reads: ReadSet, deadline: Deadline?) async throws(SQLError) {
+    let keys = reads.selections.values.joined().flatMap(\.asRanges).merged
+    let now = max(try await gateway.snapshotTime(of: keys), gateway.clock.now())
+    try await requireUnchanged(reads, through: now, deadline: deadline)
+  }
+
+  func requireUnchanged(_ reads: ReadSet, through time: HybridTime, deadline: Deadline?) async throws(SQLError) {
     var reads = reads
-    let now = try await gateway.snapshotTime()
-    while try await !validate(reads, through: now, deadline: deadline) { reads = try await moved(reads) }
+    while try await !validate(reads, through: time, deadline: deadline) { reads = try await moved(reads) }
   }
 
   /// Checks that all that a serializable transaction read is still so at its commit time.

@@ -16,7 +16,12 @@ extension GatewayTransaction {
 
   private func beginStatement(in scope: (@Sendable () -> [KeyRange])?) {
     guard options.isolation == .readCommitted else { return }
-    state.withLock { ($0.snapshot, $0.snapshotScope, $0.statementScope) = (nil, nil, scope) }
+    state.withLock { state in
+      state.snapshot = nil
+      state.snapshotScope = nil
+      state.snapshotProof = nil
+      state.statementScope = scope
+    }
   }
 
   package func suspendStatement() -> @Sendable () -> Void {
@@ -25,15 +30,17 @@ extension GatewayTransaction {
     struct Suspended {
       let time: HybridTime?
       let scope: [KeyRange]?
+      let proof: SnapshotProof?
       let statementScope: (@Sendable () -> [KeyRange])?
     }
     let saved = state.withLock {
-      Suspended(time: $0.snapshot, scope: $0.snapshotScope, statementScope: $0.statementScope)
+      Suspended(time: $0.snapshot, scope: $0.snapshotScope, proof: $0.snapshotProof, statementScope: $0.statementScope)
     }
     return {
       self.state.withLock { state in
         state.snapshot = saved.time
         state.snapshotScope = saved.scope
+        state.snapshotProof = saved.proof
         state.statementScope = saved.statementScope
       }
     }
@@ -46,8 +53,37 @@ extension GatewayTransaction {
 
   package func takeSnapshot() async throws(SQLError) { _ = try await snapshot() }
 
+  package func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool {
+    guard options.readTime == nil, !isHomeRegionOnly, state.withLock({ $0.snapshot == nil && !$0.changesSchema }),
+      let (reach, scope) = gateway.regionalSnapshots.scope(for: reach, of: self)
+    else { return false }
+    // Relations are looked up as of this time, so it must not be before the changes that this node's catalog has.
+    let time = max(try await gateway.snapshotTime(of: scope), gateway.clock.now())
+    return state.withLock { state in
+      guard state.snapshot == nil else { return false }
+      state.snapshot = time
+      if case .beginning(let keys) = reach {
+        state.snapshotScope = scope
+        state.snapshotProof = SnapshotProof(after: keys)
+      }
+      return true
+    }
+  }
+
+  /// Whether a read of a relation in a tablet needs a `SnapshotProof` first.
+  func needsProof(for relation: TableDescriptor, in tablet: TabletID) -> Bool {
+    guard let scope = state.withLock({ $0.snapshotProof == nil ? nil : $0.snapshotScope }) else { return false }
+    return !KeySelection.ranges(catalog.ranges(of: relation, in: tablet)).isWithin(scope)
+  }
+
   package func exportSnapshot() async throws(SQLError) -> HybridTime {
     let (time, scope) = try await snapshot()
+    if let scope, let proof = state.withLock({ $0.snapshotProof }) {
+      let catalog = gateway.catalog
+      let keys = catalog.tables.values.flatMap(catalog.placedRanges).map { KeySelection.ranges([$0.range]) }
+      try await proof.cover(keys.filter { !$0.isWithin(scope) }, in: self)
+      return time
+    }
     guard scope == nil else {
       throw SQLError(
         .featureNotSupported, "the snapshot of one region cannot be exported", hint: "Turn apus.home_region_only off.")
@@ -63,6 +99,10 @@ extension GatewayTransaction {
     if isReadCommitted, selections.count <= 1, state.withLock({ $0.snapshot == nil }) { return nil }
     let (time, scope) = try await snapshot()
     guard let scope, !selections.allSatisfy({ $0.isWithin(scope) }) else { return time }
+    if let proof = state.withLock({ $0.snapshotProof }) {
+      try await proof.cover(selections.filter { !$0.isWithin(scope) }, in: self)
+      return time
+    }
     guard isReadCommitted else {
       throw SQLError(
         .serializationFailure, "could not serialize access because a tablet has moved into this region",

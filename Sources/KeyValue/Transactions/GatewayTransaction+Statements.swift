@@ -28,7 +28,9 @@ extension GatewayTransaction {
         readTime = try await gateway.snapshotTime(of: selections(of: parts, in: table).compactMap(\.hull))
       }
     } else if searches || isolation > .readCommitted {
-      readTime = try await self.readTime(of: selections(of: parts, in: table))
+      // An insert looks at the newest versions of its keys, whatever the snapshot has.
+      let reading = searches ? parts : parts.filter { $0.payload.selection != nil }
+      readTime = try await self.readTime(of: selections(of: reading, in: table))
       if let readTime { hasRead(at: readTime) }
     }
     if parts.count == 1, let result = attempt(parts[0], of: table.id, readTime: readTime, isolation: isolation) {

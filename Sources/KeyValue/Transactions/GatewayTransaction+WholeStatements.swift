@@ -68,7 +68,7 @@ extension GatewayTransaction {
       route.fitsWhole, !router.runtime.faults.perturb("carry out a statement in steps"),
       gateway.blocker(ofWritesTo: route.table.id, by: self) == nil,
       route.uses.allSatisfy({ gateway.blocker(ofWritesTo: $0.relation.id, by: self) == nil }),
-      state.withLock({ $0.mayTake(route) })
+      state.withLock({ $0.mayTake(route) }), !needsProof(for: route.table, in: route.tablet)
     else { return nil }
     if options.isolation == .readCommitted { return route }
     if let source = write.keySource {

@@ -64,6 +64,8 @@ package final class GatewayTransaction: Transaction {
     var snapshot: HybridTime?
     /// The keys that the snapshot is right for; nil for all keys.
     var snapshotScope: [KeyRange]?
+    /// Set where the snapshot also serves keys outside of its scope.
+    var snapshotProof: SnapshotProof?
     /// The keys that the running `READ COMMITTED` statement can read; nil where they are not known.
     var statementScope: (@Sendable () -> [KeyRange])?
     var lastRead: HybridTime?

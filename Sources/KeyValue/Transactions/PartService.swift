@@ -114,19 +114,19 @@ extension GatewayTransaction {
   )
     async -> PartAnswer?
   {
-    guard let snapshot = sharedSnapshot(for: relations) else { return nil }
+    guard let snapshot = sharedSnapshot(for: relations, in: tablet) else { return nil }
     hasRead(at: snapshot)
     return await gateway.parts.ask(part, atLeaderOf: tablet, snapshot: snapshot, through: gateway, deadline: deadline)
   }
 
   /// Nil unless another transaction that reads at this time sees the same rows of these relations, and this one need not know which.
-  private func sharedSnapshot(for relations: [RelationUse]) -> HybridTime? {
+  private func sharedSnapshot(for relations: [RelationUse], in tablet: TabletID) -> HybridTime? {
     guard options.readTime == nil, options.isolation < .serializable || options.isReadOnly, !isHomeRegionOnly,
       !seesOwnCatalog
     else { return nil }
     for use in relations {
       guard let relation = try? table(use.table, version: use.version),
-        (try? requireSnapshot(has: use.columns, of: relation)) != nil
+        (try? requireSnapshot(has: use.columns, of: relation)) != nil, !needsProof(for: relation, in: tablet)
       else { return nil }
     }
     return state.withLock { $0.phase == .active && $0.written.isEmpty && $0.participants.isEmpty ? $0.snapshot : nil }

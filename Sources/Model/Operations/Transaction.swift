@@ -94,6 +94,10 @@ package protocol Transaction: AnyObject, Sendable {
   /// The statement will read more than once: all its reads are as of one time from now on.
   func takeSnapshot() async throws(SQLError)
 
+  /// Takes the snapshot without asking other regions, if there is none yet and its keys lie in this one.
+  /// - Returns: whether it has.
+  func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool
+
   /// The time of the snapshot, at which other transactions can read, too.
   func exportSnapshot() async throws(SQLError) -> HybridTime
 
@@ -194,6 +198,7 @@ extension Transaction {
     beginStatement()
     return try await self.read(read, locking: nil, deadline: deadline)
   }
+  package func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool { false }
   package func exportSnapshot() async throws(SQLError) -> HybridTime {
     throw SQLError(.featureNotSupported, "this snapshot cannot be exported")
   }

@@ -61,7 +61,8 @@ package enum TablespaceChange: Sendable {
 extension CatalogSnapshot {
   /// Whether a database, table or index lies in a tablespace, also one that only an open transaction sees.
   fileprivate func isUsed(_ tablespace: TableID) -> Bool {
-    tables.values.contains { $0.tablespace == tablespace }
+    let locks = advisoryLocks(in: tablespace)?.id
+    return tables.values.contains { $0.tablespace == tablespace && $0.id != locks }
       || pending.values.contains { $0.states.contains { $0.table?.tablespace == tablespace } }
   }
 }

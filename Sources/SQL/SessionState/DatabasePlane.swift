@@ -273,6 +273,9 @@ private final class DatabaseTransaction: Transaction {
   func holdSnapshot() -> (any AnyObject & Sendable)? { cluster.holdSnapshot() }
   func fixSnapshot() async throws(SQLError) { try await cluster.fixSnapshot() }
   func takeSnapshot() async throws(SQLError) { try await cluster.takeSnapshot() }
+  func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool {
+    try await cluster.takeRegionalSnapshot(reach)
+  }
   func exportSnapshot() async throws(SQLError) -> HybridTime { try await cluster.exportSnapshot() }
   func setLockTimeout(milliseconds: UInt64) { cluster.setLockTimeout(milliseconds: milliseconds) }
 

@@ -10,6 +10,7 @@ struct RegionalReadTests {
   private static let (home, far) = ([1, 2, 3], [4, 5, 6])
   private static let oneWayNanoseconds: UInt64 = 60_000_000
 
+  private static let notesOfRow = "FROM notes n WHERE n.owner = p.id AND n.region = p.region"
   private static let queries: [(sql: String, expected: String)] = [
     ("SELECT v FROM users WHERE email = 'u7'", "7"),
     ("SELECT v FROM users WHERE email = 'u7' OR id = 8 ORDER BY v", "7 8"),
@@ -31,6 +32,17 @@ struct RegionalReadTests {
       "19"
     ),
     ("UPDATE orders SET n = n WHERE owner = (SELECT id FROM users WHERE email = 'u7') RETURNING n", "7 7"),
+    (
+      "UPDATE parted p SET v = v WHERE region = 'eu' AND id = 7 AND EXISTS (SELECT \(notesOfRow)) "
+        + "RETURNING (SELECT count(*) \(notesOfRow))", "1"
+    ),
+    ("SELECT value_of(region, id) FROM notes WHERE region = 'eu' AND id = 7", "7"),
+    ("BEGIN; SELECT value_of('eu', 7); COMMIT", "7"),
+    ("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT value_of('eu', 7); UPDATE orders SET n = n WHERE id = 1; COMMIT", "7"),
+    (
+      "BEGIN ISOLATION LEVEL REPEATABLE READ; UPDATE orders SET n = n WHERE id = 2; SELECT count(*) FROM users; COMMIT",
+      "20"
+    ),
   ]
 
   @Test("wait for no other region, dead or alive")
@@ -96,6 +108,57 @@ struct RegionalReadTests {
     }
   }
 
+  @Test("miss no commit of a region whose clocks are ahead, when they go on to read there")
+  func leavingTheRegion() throws {
+    let cluster = try begin(seed: 1)
+    for node in Self.far { cluster.world.clock(of: node).wallOffsetMicroseconds = 200_000 }
+    let writer = try OpenSession(on: 4, of: cluster)
+    let readers = try Self.home.map { try OpenSession(on: $0, of: cluster) }
+    func write() throws -> String {
+      try writer.run("UPDATE parted SET v = v + 1 WHERE region = 'us' AND id = 7 RETURNING v")
+    }
+    func block(_ level: String) -> String {
+      "BEGIN ISOLATION LEVEL \(level); SELECT FROM users WHERE id = 1; "
+        + "SELECT v FROM parted WHERE region = 'us' AND id = 7; COMMIT"
+    }
+    #expect(try readers[2].run(block("SERIALIZABLE")) == "7")
+    for sql in [
+      block("REPEATABLE READ"), block("SERIALIZABLE READ ONLY DEFERRABLE"),
+      "SELECT value_of('us', id) FROM users WHERE id = 7", "SELECT value_of('eu', 1) * value_of('us', 7)",
+      "UPDATE orders SET n = n + value_of('us', id) WHERE id = 7 RETURNING n - 7",
+    ] {
+      let written = try write()
+      #expect(try readers[0].run(sql) == written, "\(sql)")
+    }
+    _ = try write()
+    let error = #expect(throws: SQLError.self) { try readers[1].run(block("SERIALIZABLE")) }
+    #expect(error?.isSnapshotMiss == true)
+    let written = try write()
+    #expect(try readers[1].run("ROLLBACK; " + block("SERIALIZABLE")) == written)
+  }
+
+  @Test("stay there in a database with its own tablespace, also for advisory locks")
+  func regionalDatabase() throws {
+    let cluster = try begin(seed: 1)
+    let owner = try OpenSession(on: 1, of: cluster)
+    try owner.run("CREATE TABLESPACE own WITH (survive = 'zone', regions = 'us')")
+    try owner.run("CREATE DATABASE shop TABLESPACE own")
+    let session = try OpenSession(on: 5, of: cluster, database: "shop")
+    let lock = "SELECT pg_try_advisory_xact_lock(1)::int::bigint"
+    for sql in [
+      "CREATE TABLE t (id int, kind int, PRIMARY KEY (id, kind)) PARTITION BY LIST (kind)",
+      "CREATE TABLE t1 PARTITION OF t DEFAULT", "INSERT INTO t VALUES (7, 1)", "ALTER TABLE t ALTER id TYPE bigint",
+      lock,
+    ] { try session.run(sql) }
+    cluster.advance(seconds: 2)
+    try expectLocal(
+      "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT id FROM t; \(lock)", yields: "7 1", in: session, cluster)
+    #expect(try OpenSession(on: 2, of: cluster, database: "shop").run(lock) == "0")
+    try session.run("COMMIT")
+    try owner.run("DROP DATABASE shop WITH (FORCE)")
+    try owner.run("DROP TABLESPACE own")
+  }
+
   @Test("stay there at every isolation level with apus.home_region_only")
   func homeRegionOnly() throws {
     let cluster = try begin(seed: 1)
@@ -156,6 +219,8 @@ struct RegionalReadTests {
       "CREATE TABLE notes_eu PARTITION OF notes FOR VALUES IN ('eu') TABLESPACE eu",
       "CREATE TABLE notes_us PARTITION OF notes DEFAULT TABLESPACE us",
       "INSERT INTO notes SELECT region, id, id FROM parted",
+      "CREATE FUNCTION value_of(r text, i int) RETURNS bigint STABLE LANGUAGE plpgsql AS "
+        + "'BEGIN RETURN (SELECT v FROM parted WHERE region = r AND id = i); EXCEPTION WHEN OTHERS THEN RETURN -1; END'",
     ] { try session.run(sql) }
     let delay = Self.oneWayNanoseconds...Self.oneWayNanoseconds
     for near in Self.home {

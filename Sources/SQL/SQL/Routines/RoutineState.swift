@@ -26,10 +26,14 @@ final class RoutineState {
   var fuel = RoutineMachine.fuelOnLoop
   /// How many statements have read the snapshot of a function's caller.
   var sharedReadCount = 0
+  var regionalAttempt: RegionalAttempt?
 
   private static let countMax = 1_000
 
   deinit { evictAll() }
+
+  /// Whether the client's statement runs again after `SQLError.snapshotMiss`. No function may handle that error then.
+  var isInRegionalAttempt: Bool { regionalAttempt == .begun || regionalAttempt == .hasSnapshot }
 
   /// Whether the running statement belongs to a function whose statements all read one snapshot.
   var keepsSnapshot: Bool { frames.last.map { $0.snapshot != .forEachStatement } ?? false }

@@ -36,6 +36,9 @@ extension SQLSession {
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
       let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes, query: query)
+      if let data, data.options.isolation > .readCommitted, !data.hasSnapshot {
+        try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: self)
+      }
       // Also by a statement that finds no reason to look at a row.
       try await data?.fixSnapshot()
       let mark = data?.mark()
@@ -43,9 +46,7 @@ extension SQLSession {
       execution.executor.transaction = data
       if execution.plan.writes { execution.executor.beginning = mark }
       let catalogVersion = catalog.version
-      // Functions change more than rows.
-      let effects = execution.plan.runsRoutines ? transaction.map { ($0.channels, $0.droppedAtCommit, settings) } : nil
-      let deferred = transaction?.deferred?.events.mark ?? DeferredEvents.Mark()
+      let effects = StatementEffects(in: self, runsRoutines: execution.plan.runsRoutines)
       // What was read before is of an older snapshot.
       execution.executor.commonRows = CommonRows()
       do throws(SQLError) {
@@ -56,6 +57,7 @@ extension SQLSession {
       } catch {
         // The statements of a function have had their own attempts. Only the client's statement gets more.
         if !routines.frames.isEmpty, error.context != nil { throw error }
+        if error.isSnapshotMiss, routines.isInRegionalAttempt { throw error }
         let isAlone = routines.frames.isEmpty && transaction?.phase == .implicit && transaction?.statementCount == 0
         // It has waited for a transaction that gave the name of its table to another one.
         let isReplaced =
@@ -66,11 +68,7 @@ extension SQLSession {
           await undo(data, to: mark, wroteAlone: execution.plan.changesRows)
         else { throw error }
       }
-      if let effects, let transaction {
-        (transaction.channels, transaction.droppedAtCommit) = (effects.0, effects.1)
-        settings.restore(effects.2)
-      }
-      transaction?.deferred?.events.rollBack(to: deferred)
+      effects.undo(in: self)
       restarts += 1
       registry.countRestart()
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())
@@ -96,14 +94,15 @@ extension SQLSession {
   {
     if routines.keepsSnapshot {
       routines.sharedReadCount &+= 1
-      try await data.takeSnapshot()
     } else if planned.callsStableFunctionForRows {
       // No plan tells which tables the function will read.
       data.beginStatement()
-      try await data.takeSnapshot()
     } else {
       data.beginStatement { [catalog, context = execution.executor.evaluation] in planned.keys(in: catalog, context) }
+      return
     }
+    if routines.isInRegionalAttempt { try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: self) }
+    try await data.takeSnapshot()
   }
 
   /// A statement of the data plane's transaction succeeded. If it was the only one, and has no rows to come, it commits

@@ -220,6 +220,7 @@ extension SQLSession {
     if let standIn, case .utility(let syntax) = execution.plan.body {
       guard case .notify = syntax else { throw standIn.decline() }
     }
+    if RegionalAttempt.suits(begun, in: self) { return try await RegionalAttempt.run(begun, in: self, sink: sink) }
     passOnLockTimeout()
     var hasSnapshot = false
     if !execution.plan.slots.isEmpty, !execution.plan.explainsGenericPlan {

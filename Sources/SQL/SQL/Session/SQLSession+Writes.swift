@@ -84,6 +84,9 @@ extension SQLSession {
   {
     if let data = transaction?.data { return data }
     let data = try beginData()
+    if data.options.isolation > .readCommitted, !place.isPart, routines.regionalAttempt == nil {
+      _ = try await data.takeRegionalSnapshot { .beginning(scope()) }
+    }
     try await data.fixSnapshot()
     data.beginStatement(reading: scope)
     return data

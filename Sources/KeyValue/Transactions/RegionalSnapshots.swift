@@ -1,0 +1,51 @@
+import Keys
+import Operations
+import Schema
+import Synchronization
+import Values
+
+/// Decides whether a gateway takes a snapshot within its region ("Snapshots" on the module's page).
+final class RegionalSnapshots: Sendable {
+  private let known = Mutex<(catalog: CatalogSnapshot?, keys: [KeyRange])>((nil, []))
+  /// By the keys of a first statement: until when it gets a snapshot of all regions, so that a retry cannot miss again.
+  private let misses = Mutex<[[KeyRange]: UInt64]>([:])
+
+  /// Each tablet costs its leader some work, and its rest.
+  private static let tabletsMax = 256
+  private static let missNanoseconds: UInt64 = 30_000_000_000
+
+  /// The keys whose leaders are to be asked; nil where the clocks of all regions are.
+  func scope(for reach: () -> SnapshotReach, of transaction: GatewayTransaction) -> (SnapshotReach, [KeyRange])? {
+    let catalog = transaction.gateway.catalog
+    let home = homeKeys(of: transaction, in: catalog)
+    guard !home.isEmpty else { return nil }
+    let reach = reach()
+    let scope: [KeyRange]
+    switch reach {
+    case .only(let keys):
+      guard KeySelection.ranges(keys).isWithin(home) else { return nil }
+      scope = keys
+    case .beginning(let keys):
+      guard KeySelection.ranges(keys).isWithin(home), misses.withLock({ $0[keys] ?? 0 }) <= transaction.router.now
+      else { return nil }
+      scope = home
+    }
+    return Set(scope.flatMap(catalog.map.parts(of:)).map(\.tablet)).count <= Self.tabletsMax ? (reach, scope) : nil
+  }
+
+  func noteMiss(after firstKeys: [KeyRange], now: UInt64) {
+    misses.withLock { misses in
+      misses = misses.filter { $0.value > now }
+      misses[firstKeys] = now + Self.missNanoseconds
+    }
+  }
+
+  /// Empty in a cluster of one region.
+  private func homeKeys(of transaction: GatewayTransaction, in catalog: CatalogSnapshot) -> [KeyRange] {
+    if let keys = known.withLock({ $0.catalog === catalog ? $0.keys : nil }) { return keys }
+    let isAlone = catalog.nodes.keys.allSatisfy { catalog.isInRegion(of: transaction.router.node, $0) }
+    let keys = isAlone ? [] : transaction.homeKeys
+    known.withLock { $0 = (catalog, keys) }
+    return keys
+  }
+}

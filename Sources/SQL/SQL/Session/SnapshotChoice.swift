@@ -1,0 +1,46 @@
+import Executor
+import Keys
+import Operations
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// Tells where a snapshot of one region gives a client no error that PostgreSQL rules out.
+enum SnapshotChoice {
+  /// Takes one there, for a transaction above `READ COMMITTED`, or for a statement that shares its snapshot with functions.
+  static func tryRegion(
+    for execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
+  ) async throws(SQLError) {
+    let reach = session.dataPlane.catalog.tablespaces.isEmpty ? nil : reach(of: execution, planned, in: data, session)
+    guard let reach, try await data.takeRegionalSnapshot(reach) else { return }
+    if session.routines.regionalAttempt == .begun { session.routines.regionalAttempt = .hasSnapshot }
+  }
+
+  private static func reach(
+    of execution: Execution, _ planned: PlannedStatement, in data: any Transaction, _ session: isolated SQLSession
+  ) -> (@Sendable () -> SnapshotReach)? {
+    if session.routines.regionalAttempt == .failed { return nil }
+    let plan = execution.plan
+    let catalog = session.catalog
+    let context = execution.executor.evaluation
+    let isolation = data.options.isolation
+    let mayMiss =
+      switch isolation {
+      case .readCommitted: false
+      case .repeatableRead: plan.writes
+      case .serializable: !data.options.isReadOnly || !session.settings.currentCharacteristics.isDeferrable
+      }
+    if session.routines.isInRegionalAttempt { return { .beginning(planned.keys(in: catalog, context)) } }
+    guard isolation > .readCommitted else { return nil }
+    if session.runsAlone, case .select = plan.body, !plan.writes, !plan.runsRoutines {
+      return { .only(planned.keys(in: catalog, context)) }
+    }
+    if mayMiss { return { .beginning(planned.keys(in: catalog, context)) } }
+    guard session.facts.databaseObject(in: catalog).tablespace != TablespaceDescriptor.clusterID else { return nil }
+    // The catalog of such a database has no tables of other ones.
+    return {
+      .only(catalog.tables.values.filter { $0.schema != "sys" }.flatMap(catalog.placedRanges).map(\.range).merged)
+    }
+  }
+}

@@ -1,0 +1,29 @@
+import Executor
+import Keys
+import SessionState
+
+/// What a session has to restore, besides rows, before a statement runs again.
+struct StatementEffects {
+  private let deferred: DeferredEvents.Mark
+  private let ofRoutines: (channels: ChannelChanges, droppedAtCommit: [TableID], settings: Settings)?
+
+  /// - Parameter runsRoutines: whether the statement calls functions, which may also notify and change settings.
+  init(in session: isolated SQLSession, runsRoutines: Bool) {
+    deferred = session.transaction?.deferred?.events.mark ?? DeferredEvents.Mark()
+    if runsRoutines, let transaction = session.transaction {
+      ofRoutines = (transaction.channels, transaction.droppedAtCommit, session.settings)
+    } else {
+      ofRoutines = nil
+    }
+  }
+
+  func undo(in session: isolated SQLSession) {
+    guard let transaction = session.transaction else { return }
+    if let ofRoutines {
+      transaction.channels = ofRoutines.channels
+      transaction.droppedAtCommit = ofRoutines.droppedAtCommit
+      session.settings.restore(ofRoutines.settings)
+    }
+    transaction.deferred?.events.rollBack(to: deferred)
+  }
+}
