@@ -89,6 +89,8 @@ package enum ClusterVersion {
   package static let closedTimes: UInt32 = 13
   /// From here on one request locks a key without a row, and keeps the lock (`RowLocking.keptKey`).
   package static let keptKeys: UInt32 = 13
+  /// From here on a unique index may hold over all partitions (`GlobalKey`), and leaders answer a `KeyProbe`.
+  package static let globalKeys: UInt32 = 13
   /// From here on the record of a database may name a tablespace.
   package static let databaseTablespaces: UInt32 = 13
   /// Those at which this release can run.

@@ -70,6 +70,10 @@
     case cursorsAreSnapshots
     /// A waiting statement does not miss a row whose key has changed.
     case followsMovedRows
+    /// The writer of a global key meets an open transaction that has written the value in another partition.
+    case probesMeetOpenWriters
+    /// It does not miss a row that moves between two other partitions.
+    case probesNoticeMoves
     /// A snapshot keeps its rows across another session's `TRUNCATE` or `DROP`.
     case snapshotsKeepEmptiedTables
     /// The first query fixes the snapshot, whether it reads a table or not.

@@ -106,6 +106,11 @@ package struct KeyValueTransaction: Sendable {
     return try Self.keys(of: rows, in: relation)
   }
 
+  /// As `Transaction.probe`.
+  package func probe(_ reads: [TableRead], _ probe: KeyProbe) async throws(SQLError) -> [[Row]] {
+    try await base.probe(reads.map(current), probe, deadline: deadline)
+  }
+
   // MARK: Writes
 
   /// One request where the relations lie in one tablet.

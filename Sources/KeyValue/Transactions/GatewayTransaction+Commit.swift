@@ -95,6 +95,9 @@ extension GatewayTransaction {
     else {
       return nil
     }
+    if state.withLock({ $0.participants.count > 1 }) {
+      await release(participants.filter { $0.tablet.id != loan.tablet })
+    }
     return time
   }
 
@@ -372,8 +375,7 @@ extension GatewayTransaction {
   /// `NOWAIT`. A tablet that does not answer holds up nobody for long: what does not arrive there expires.
   private func release(_ participants: [Participant]) async {
     if participants.isEmpty { return }
-    // One that has nothing there, as far as is known, keeps nobody from a row.
-    let isHolding = participants.contains { $0.epoch == nil || $0.locksRows || $0.pendingBytes > 0 }
+    let isHolding = participants.contains(where: \.mayHoldRows)
     let release = attempt { _ = await self.sendEverywhere(.abort, to: participants) }
     if isHolding { await release.value }
   }

@@ -100,7 +100,7 @@ extension GatewayTransaction {
     return answer.result
   }
 
-  private func send(
+  func send(
     _ parts: [Part], searches: Bool, table: TableDescriptor, readTime: HybridTime?, isolation: IsolationLevel,
     early: EarlyChanges?,
     deadline: Deadline?

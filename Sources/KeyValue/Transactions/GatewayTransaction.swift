@@ -31,6 +31,9 @@ package final class GatewayTransaction: Transaction {
     /// The tablets that splits gave parts of the transaction to, as the leader lists them (`OpenTransaction.splits`).
     var splits: [TabletID] = []
 
+    /// False where its requests have left neither a lock nor a write.
+    var mayHoldRows: Bool { epoch == nil || locksRows || pendingBytes > 0 }
+
     mutating func note(_ done: MutateAnswer, of statement: UInt32) {
       epoch = done.epoch
       lastKept = max(lastKept, statement)
@@ -285,7 +288,7 @@ package final class GatewayTransaction: Transaction {
     try await gateway.snapshotTime(of: keys)
   }
 
-  private func newestTable(of read: TableRead, deadline: Deadline?) async throws(SQLError) -> TableDescriptor {
+  func newestTable(of read: TableRead, deadline: Deadline?) async throws(SQLError) -> TableDescriptor {
     try requireActive()
     try await gateway.awaitWritable(read.table, for: self, deadline: deadline)
     let table = try table(of: read)

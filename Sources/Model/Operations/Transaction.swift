@@ -159,6 +159,10 @@ package protocol Transaction: AnyObject, Sendable {
   /// - Parameter time: from `newestTime`, where several reads have to agree.
   func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
 
+  /// The rows of each of some reads of single keys, from all their tablets at the same time. The relations belong to one table.
+  /// - Throws: 40001 where a brief probe of a serializable transaction finds a row, and its reads of that table are out of date.
+  func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]]
+
   /// A time at which these keys have all that is committed now.
   func newestTime(of keys: [KeyRange]) async throws(SQLError) -> HybridTime
 

@@ -47,6 +47,7 @@ package struct RowLocking: Hashable, Sendable {
   /// A key of the read that is locked even without a row. The leader then does `keepLocks` before it answers, so the read has to lie
   /// in one tablet, and be all that its transaction does. A repeated request may get 40001. From cluster version 13.
   package var keptKey: [UInt8]?
+  package var probe: KeyProbe?
   package init(strength: RowLockStrength, policy: LockWaitPolicy, followsRows: Bool = false) {
     (self.strength, self.policy, self.followsRows) = (strength, policy, followsRows)
   }

@@ -67,6 +67,8 @@ package struct StatusDocument: Codable, Sendable {
     /// The table that a partition belongs to.
     package var partitionOf: UInt32?
     package var links: [Link]?
+    /// Of a partition: the indexes whose new values it compares with those of other partitions.
+    package var globalKeys: [UInt32]?
   }
 
   /// As `ForeignKeyLink`.
@@ -189,13 +191,18 @@ package struct StatusDocument: Codable, Sendable {
           foreignKey: $0.key.name, relation: $0.other.id.rawValue, isToReferenced: $0.isToReferenced,
           hasAction: $0.hasAction)
       }
+      let globalKeys =
+        table.partition.map { partition in
+          catalog.globalKeys(of: catalog.shape(of: table)).filter { $0.numbers.contains(partition.number) }
+        } ?? []
       return Table(
         id: table.id.rawValue, schema: table.schema, name: table.name, indexOf: table.indexedTable?.rawValue,
         tablespace: name(of: table.tablespace), tablets: tablets.count, tabletIDs: tablets.map(\.id.rawValue),
         tabletsToLeave: Set(catalog.sharedTablets(toBeLeftBy: table).map(\.id.rawValue)).sorted(),
         bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) },
         isPartitioned: isPartitioned ? true : nil, partitionOf: table.partition?.table.rawValue,
-        links: links.isEmpty ? nil : links)
+        links: links.isEmpty ? nil : links,
+        globalKeys: globalKeys.isEmpty ? nil : globalKeys.map(\.relation.id.rawValue))
     }
     droppedTablets = catalog.droppedTabletsToKeep().map(\.rawValue).sorted()
     formerRows = catalog.retired.values.compactMap { retired in

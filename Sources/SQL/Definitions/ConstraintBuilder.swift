@@ -107,6 +107,8 @@ struct ConstraintBuilder {
       name: name, isUnique: true, nullsAreEqual: nullsAreEqual, isConstraint: true, keys: keys, includes: includes,
       hashColumnCount: 0, sharding: .range(splits: []), tablespace: try tablespace(named: constraint.tablespace))
     new.deferral = deferral
+    new.method = try IndexMethod(constraint, keys: keys, in: context.catalog)
+    if new.method?.isGlobal == true, deferral.isDeferrable { throw .deferrableGlobalKey }
     return try made(new, nil, [])
   }
 
@@ -324,10 +326,16 @@ struct ConstraintBuilder {
     if wanted.count == positions.count {
       let key = table.userKeyPositions
       if table.hasUserKey, key.count == wanted.count, Set(key) == wanted { return nil }
-      let fitting = table.indexes.filter { index in
+      let matching = table.indexes.filter { index in
         let keys = index.userKeys(of: table)
         return index.isUnique && index.predicate == nil && index.state.isReadable && keys.count == wanted.count
           && Set(keys.compactMap(\.column)) == wanted
+      }
+      let isPlain = table.partitioning == nil && context.catalog.tables[table.id]?.partition == nil
+      let fitting = matching.filter { isPlain || !$0.isGlobal }
+      if fitting.isEmpty, !matching.isEmpty {
+        throw .unsupported(
+          "a foreign key to a global key", hint: "Refer to a key that includes the partition key.", at: location)
       }
       if let index = fitting.first(where: { $0.deferral == .never }) ?? fitting.first {
         guard index.deferral == .never else {

@@ -13,6 +13,7 @@ extension Definer {
     guard let index = table.index(named: name) else { return }
     let newName = constraint.name ?? name
     guard deferral == .never else {
+      if index.isGlobal { throw .deferrableGlobalKey }
       // The index of a deferrable constraint has room for equal keys, so it is built again.
       if isPrimaryKey { try table.requireNoPrimaryKey() }
       var new = index

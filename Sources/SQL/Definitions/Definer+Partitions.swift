@@ -51,7 +51,9 @@ extension Definer {
       object.tablespace = try tablespace(named: syntax.tablespace)
     }
     let hasDefault = builder.siblings.contains { $0.partition?.condition == nil }
-    let changes = try schemaChanges("CREATE TABLE", isOneStep: !hasDefault && own.isEmpty)
+    // A transaction shuts out the writers that would not ask the new partition for their keys.
+    let hasGlobalKey = table.indexes.contains(where: \.isGlobal)
+    let changes = try schemaChanges("CREATE TABLE", isOneStep: !hasDefault && own.isEmpty && !hasGlobalKey)
     try await create(partition: object, besides: builder.siblings, changes)
     guard let made = changes.catalog.relation(schema: object.schema, name: object.name) else { return }
     for (constraint, column) in own {
@@ -95,7 +97,7 @@ extension Definer {
     context.isStored = isStored
     let made = try PartitionKeyBuilder(context: context, table: table).partitioning(syntax)
     if table.hasUserKey { try table.requirePartitionKeys([made], among: table.keyPositions, "PRIMARY KEY") }
-    for index in table.indexes where index.isUnique {
+    for index in table.indexes where index.isUnique && !index.isGlobal {
       try table.requirePartitionKeys([made], among: index.keys.compactMap(\.column), "UNIQUE")
     }
     return made

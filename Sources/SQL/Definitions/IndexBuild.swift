@@ -62,14 +62,14 @@ struct IndexBuild {
       // Everybody else can read it from the commit on.
       if made.state != .ready { try await setState(.ready, relation, of: table.id, readableFrom: .max) }
       try await fill(relation, of: table.id)
-      if made.isExclusion { try await changes.validateExclusion(relation, of: table.id) }
+      try await validate(made, of: table.id)
       return true
     }
     do throws(SQLError) {
       if made.nearest != nil { try await trainBesideWriters(made, of: table.id) }
       try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero)
       try await fill(relation, of: table.id)
-      if made.isExclusion { try await changes.validateExclusion(relation, of: table.id) }
+      try await validate(made, of: table.id)
       activity.advance { $0.phase = .finishing }
       // A transaction that would begin now: every entry was committed before it.
       let next = changes.dataPlane.begin(TransactionOptions(isReadOnly: true))
@@ -80,6 +80,12 @@ struct IndexBuild {
       throw await changes.takeBack(.dropIndex(relation: relation), of: table.id, after: error)
     }
     return true
+  }
+
+  /// Finds the conflicts between rows whose entries have different keys.
+  private func validate(_ index: IndexDescriptor, of table: TableID) async throws(SQLError) {
+    if index.isExclusion { try await changes.validateExclusion(index.relation, of: table) }
+    if index.isGlobal { try await GlobalKeyValidation(changes: changes).run(index.relation, of: table) }
   }
 
   private func setState(
@@ -273,7 +279,7 @@ struct IndexBuild {
     }
   }
 
-  private static func duplicate(
+  static func duplicate(
     _ entry: Row, in target: TableDescriptor, of table: TableDescriptor, _ catalog: CatalogSnapshot
   ) -> SQLError {
     let settings = catalog.labeling()

@@ -13,7 +13,9 @@ extension IndexMethod {
     if syntax.method == .bloom || isOfVectors, catalog.installed(extension: isOfVectors ? "vector" : "bloom") == nil {
       throw SQLError(.undefinedObject, "access method \"\(syntax.method)\" does not exist")
     }
-    let options = try Self.options(syntax.options, known: syntax.method.parameters)
+    let isGlobal = { (option: OptionSyntax) in syntax.isUnique && option.name == GlobalKey.parameter }
+    var options = try Self.options(syntax.options.filter { !isGlobal($0) }, known: syntax.method.parameters)
+    if try Self.saysGlobal(syntax.options.filter(isGlobal), catalog) { options.append(Self.globalOption) }
     if isOfVectors { try VectorClass.require(options: options) }
     let isExclusion = syntax.keys.first?.exclusionOperator != nil
     guard syntax.method != .btree || isExclusion else {
@@ -46,7 +48,27 @@ extension IndexMethod {
     }
   }
 
-  /// The same for keys of other types. A standard class gives way to that of the new type.
+  /// That of a unique constraint; nil unless it is global.
+  init?(_ constraint: ConstraintSyntax, keys: [IndexKey], in catalog: CatalogSnapshot) throws(SQLError) {
+    guard try Self.saysGlobal(constraint.globalOptions, catalog) else { return nil }
+    let classes = keys.map { Key(ofBtree: nil, for: $0.expression.type) }
+    self.init(name: .btree, keys: classes, options: [Self.globalOption])
+  }
+
+  private static func saysGlobal(_ given: [OptionSyntax], _ catalog: CatalogSnapshot) throws(SQLError) -> Bool {
+    guard let option = given.first else { return false }
+    guard given.count == 1 else {
+      throw SQLError(.invalidParameterValue, "parameter \"\(option.name)\" specified more than once")
+    }
+    let value = text(of: option)
+    guard case .bool(let isGlobal)? = try? TextFormat.parse(value, as: .boolean, now: 0) else {
+      throw SQLError(.invalidParameterValue, "invalid value for boolean option \"\(option.name)\": \(value)")
+    }
+    if isGlobal { try catalog.requireUpgrade(for: "global keys", to: ClusterVersion.globalKeys) }
+    return isGlobal
+  }
+
+  /// The same method for keys of other types. A standard class gives way to that of the new type.
   func rebound(to types: [SQLType], in catalog: CatalogSnapshot) throws(SQLError) -> IndexMethod {
     var method = self
     method.keys = try zip(keys, types.suffix(keys.count)).map { old, type throws(SQLError) in
@@ -107,17 +129,20 @@ extension IndexMethod {
     guard test.volatility == .immutable else { throw .unsupported("\(shown) in an exclusion constraint") }
   }
 
+  private static func text(of option: OptionSyntax) -> String {
+    switch option.value {
+    case .text(let text): text
+    case .number(let number): String(number)
+    case .none, .list, .star: "true"
+    }
+  }
+
   private static func options(_ given: [OptionSyntax], known: [String]) throws(SQLError) -> [String] {
     try given.map { option throws(SQLError) -> String in
       guard known.contains(option.name) else {
         throw SQLError(.invalidParameterValue, "unrecognized parameter \"\(option.name)\"")
       }
-      let value =
-        switch option.value {
-        case .text(let text): text
-        case .number(let number): String(number)
-        case .none, .list, .star: "true"
-        }
+      let value = text(of: option)
       guard Double(value) != nil || value == "auto" || (try? TextFormat.parse(value, as: .boolean, now: 0)) != nil
       else {
         throw SQLError(.invalidParameterValue, "invalid value for option \"\(option.name)\": \(value)")

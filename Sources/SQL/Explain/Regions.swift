@@ -109,6 +109,13 @@ struct Regions {
     guard reach.followed[target.id, default: []].insert(write).inserted else { return }
     let indexes = target.indexes.compactMap { catalog.tables[$0.relation] }
     reach.written.formUnion(([target] + indexes).flatMap(tablets))
+    let table = catalog.shape(of: target)
+    for key in catalog.globalKeys(of: table) where target.partition.map({ key.numbers.contains($0.number) }) == true {
+      let values =
+        key.index.userKeys(of: table).map(\.expression) + [key.index.predicate?.expression].compactMap(\.self)
+      guard write.sets(values.flatMap(\.columnsUsed)) else { continue }
+      reach.read.formUnion(catalog.partitions(of: table, numbered: Set(key.numbers)).flatMap(tablets))
+    }
     for link in ForeignKeyLink.all(of: target, in: catalog) {
       if link.isToReferenced {
         if write.sets(link.key.columns) { reach.written.formUnion(tablets(of: link.other)) }

@@ -9,6 +9,8 @@ package struct OptimizedStatement: Sendable {
   package let plan: StatementPlan
   /// Set for a query that an event loop may begin.
   package let place: TreePlace?
+  /// It serves only the executions in which all of these find their entries.
+  package let nearLookups: [NearLookup]
 }
 
 /// Plans the queries of one statement: builds a logical tree for each, applies the rules, and searches the cheapest physical tree.
@@ -26,11 +28,13 @@ final class Optimizer {
   func optimized(_ statement: StatementPlan) -> OptimizedStatement {
     let plan = planned(statement)
     for scan in scans { ScanProbes(scan: scan, comparesPlans: comparesPlans, planning: planning).add() }
+    let nearLookups = planning.assumesNearRows ? planning.nearLookups : []
     let run = if case .explain(let explained) = plan.body { explained.statement } else { plan }
     guard case .select(let query) = run.body, let root = query.tree?.root, !run.writes else {
-      return OptimizedStatement(plan: plan, place: nil)
+      return OptimizedStatement(plan: plan, place: nil, nearLookups: nearLookups)
     }
-    return OptimizedStatement(plan: plan, place: Placement(planning: planning).place(of: root))
+    return OptimizedStatement(
+      plan: plan, place: Placement(planning: planning).place(of: root), nearLookups: nearLookups)
   }
 
   private func planned(_ statement: StatementPlan) -> StatementPlan {
@@ -151,11 +155,18 @@ final class Optimizer {
     var scan = Relation.Scan(table: table, facts: TableFacts(table, in: planning.catalog), alias: nil, firstID: 0)
     scan.conditions = Simplifier(planning: planning).conditions(given.filter?.conjuncts ?? [])
     scan.isLocked = true
-    let relation = KnownValuesAsConstants(planning).apply(to: Relation(.scan(scan)), needing: [])
+    var relation = KnownValuesAsConstants(planning).apply(to: Relation(.scan(scan)), needing: [])
+    if planning.assumesNearRows { relation = NearPartitions(planning).apply(to: relation, needing: []) }
     let conditions = relation.expressions
     let access = TableAccess(
       scan, where: conditions, rows: RowEstimator(planning: planning).rows(of: relation), planning)
     guard let way = access.best(for: Goal(columns: [])) else { return nil }
+    // A change of named keys ignores the snapshot, and would miss a row that has left the region since.
+    if planning.assumesNearRows, case .keys(let keys) = way.access.rows, keys.isPoints,
+      table.indexes.contains(where: \.isGlobal)
+    {
+      return nil
+    }
     var direct = given
     direct.rows = way.access.rows
     direct.filter = way.filter

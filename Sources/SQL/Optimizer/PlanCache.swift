@@ -43,6 +43,8 @@ private struct PlanPremise {
 /// A statement's plan for the values of one execution, with what tells which other executions it serves.
 package struct NewPlan: Sendable {
   package let statement: OptimizedStatement
+  /// For the executions that find their rows in the gateway's region.
+  package let near: OptimizedStatement?
   fileprivate let premise: PlanPremise
   fileprivate let isReusable: Bool
 
@@ -52,10 +54,14 @@ package struct NewPlan: Sendable {
   ) {
     let mode = context.settings.cacheMode
     let values = KnownValues(evaluation, of: bound, isGeneric: isGeneric || mode == .generic)
-    let planning = Planning(
-      context, values, parameterCount: max(bound.parameterTypes.count, bound.userParameterCount + bound.slots.count))
+    let parameterCount = max(bound.parameterTypes.count, bound.userParameterCount + bound.slots.count)
+    let planning = Planning(context, values, parameterCount: parameterCount)
     statement = Optimizer(planning).optimized(bound)
-    let probes = mode == .generic ? [] : planning.probes
+    let second =
+      planning.nearLookups.isEmpty || isGeneric
+      ? nil : Planning(context, values, parameterCount: parameterCount, assumesNearRows: true)
+    near = second.map { Optimizer($0).optimized(bound) }
+    let probes = mode == .generic ? [] : planning.probes + (second?.probes ?? [])
     premise = PlanPremise(probes: probes, outcomes: probes.map { $0.outcome(values) }, mode: context.mode)
     // A cancelled search may have stopped early.
     isReusable = (mode != .custom || bound.userParameterCount == 0) && !Task.isCancelled

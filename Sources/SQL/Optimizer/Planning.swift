@@ -36,13 +36,17 @@ final class Planning {
   private var knownSharedValues: [[Int]: SharedValues] = [:]
   /// Estimates that other values of the parameters would change.
   private(set) var probes: [ValueProbe] = []
+  /// The scans that may find their rows in the gateway's region, and whether this plan relies on that (`NearPartitions`).
+  private(set) var nearLookups: [NearLookup] = []
+  let assumesNearRows: Bool
   private(set) var hasFailed = false
   /// Bounds the search. Once it is used up, the optimizer compares no more alternatives.
   private var effortLeft = 5_000
 
   var catalog: CatalogSnapshot { context.catalog }
 
-  init(_ context: PlanningContext, _ values: KnownValues, parameterCount: Int) {
+  init(_ context: PlanningContext, _ values: KnownValues, parameterCount: Int, assumesNearRows: Bool = false) {
+    self.assumesNearRows = assumesNearRows
     self.context = context
     self.values = values
     self.parameterCount = parameterCount
@@ -121,6 +125,10 @@ final class Planning {
   }
 
   func add(_ probe: ValueProbe) { probes.append(probe) }
+
+  func add(_ lookup: NearLookup) {
+    if !nearLookups.contains(where: lookup.isSame) { nearLookups.append(lookup) }
+  }
 
   /// Over the ids of columns.
   var selectivity: Selectivity { Selectivity(columns: facts, values: values) }

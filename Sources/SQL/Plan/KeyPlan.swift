@@ -56,6 +56,14 @@ package struct KeyPlan: Sendable {
     candidates.count <= table.leadingKeyCount && lower.isEmpty && upper.isEmpty && alternatives.isEmpty
   }
 
+  /// Makes single keys of values for all keys of a unique index. Its tie is empty where no key is NULL.
+  package mutating func addEmptyTie() {
+    candidates.append(.values([.constant(.bytes([]), .bytea)]))
+    lower = []
+    upper = []
+    isPoints = true
+  }
+
   package var hasNull: Bool { candidates.contains { $0.isNull } }
   /// Whether an execution may find that there are too many keys, and has to look at every row instead.
   package var hasSpan: Bool { candidates.contains { $0.isSpan } }

@@ -330,6 +330,10 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.readNewest(read, locking: locking, deadline: deadline)
   }
 
+  func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
+    try await cluster.probe(reads, probe, deadline: deadline)
+  }
+
   func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
   {
     try await cluster.readNewest(read, at: time, deadline: deadline)

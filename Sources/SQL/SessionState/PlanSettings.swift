@@ -31,6 +31,7 @@ package struct PlanSettings: Equatable, Sendable {
     case limitBelowWindow = "limit_below_window"
     case lateSubqueries = "late_subqueries"
     case lateRows = "late_rows"
+    case nearPartitions = "near_partitions"
     case exchange
   }
 

@@ -96,6 +96,8 @@ package struct ConstraintSyntax: Sendable {
   package var name: String?
   /// `INCLUDE` of a primary key.
   package var keyIncludes: [String] = []
+  /// `WITH (global)` of a unique constraint.
+  package var globalOptions: [OptionSyntax] = []
   package var kind: Kind
   package var location: Int?
   /// `NOT VALID`: rows that are there already are not looked at.

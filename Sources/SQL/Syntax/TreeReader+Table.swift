@@ -101,6 +101,13 @@ extension TreeReader {
         "USING INDEX TABLESPACE for a primary key", hint: "The rows lie in their key. Give the table a TABLESPACE.",
         at: location)
     }
+    let globalOptions = options(
+      body.list("options").filter { $0.peek("DefElem")?.peek("defname")?.string == GlobalKey.parameter })
+    if !globalOptions.isEmpty, body.string("contype") == "CONSTR_PRIMARY" {
+      throw .unsupported(
+        "a global primary key", hint: "Add the partition key to it, and declare UNIQUE (…) WITH (global) beside it.",
+        at: location)
+    }
     func made(_ kind: ConstraintSyntax.Kind) -> ConstraintSyntax {
       if case .unsupported = kind { body.skip() }
       var constraint = ConstraintSyntax(
@@ -108,6 +115,7 @@ extension TreeReader {
         isUninherited: body.bool("is_no_inherit"),
         tablespace: tablespace)
       if body.string("contype") == "CONSTR_PRIMARY" { constraint.keyIncludes = body.names("including") }
+      constraint.globalOptions = globalOptions
       return constraint
     }
     // No table inherits from another.

@@ -43,6 +43,7 @@ package struct ListedConstraint {
       let index = table.index(named: name)
       var text = "UNIQUE \(index?.nullsAreEqual ?? false ? "NULLS NOT DISTINCT " : "")(\(names(columns, of: table)))"
       if let index, !index.includes.isEmpty { text += " INCLUDE (\(names(index.includes, of: table)))" }
+      if index?.isGlobal == true { text += " WITH (\(GlobalKey.parameter)='true')" }
       return text + (index?.deferral.shown ?? "")
     case .exclusion:
       guard let listed = catalog.listedIndexes(of: table).first(where: { $0.name == name }) else { return "" }

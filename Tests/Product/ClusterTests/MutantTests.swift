@@ -51,6 +51,8 @@ struct MutantTests {
     case .writesCutEmptySpans: .simulation("queue")
     case .writesChangeColumns, .columnsServeOnlyLaterReads: .simulation("report")
     case .cursorsAreSnapshots: .cluster("cursorAmongOwnWrites")
+    case .probesMeetOpenWriters: .test("GlobalKeyTests/openWriter")
+    case .probesNoticeMoves: .test("GlobalKeyTests/movingRow")
     case .followsMovedRows: .isolation("row-moves")
     case .snapshotsKeepEmptiedTables: .test("RetiredRelationTests/retired")
     case .firstQueryFixesSnapshot: .isolation("snapshot-without-table")

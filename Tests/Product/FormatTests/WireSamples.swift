@@ -105,6 +105,8 @@ extension Sample {
     let wholes: [(String, MutateRequest.Payload, MutateRequest.Whole?)] = [
       ("blind write", .rows(blind), nil),
       ("lock that is kept", .lock(read, keeping), nil),
+      ("waiting probe", .lock(read, KeyProbe.waiting.locking), nil),
+      ("brief probe", .lock(read, KeyProbe.brief(milliseconds: 150).locking), nil),
       ("lock with versions", .lock(read, telling), nil),
       ("lock that follows rows", .lock(read, RowLocking(strength: .update, policy: .wait, followsRows: true)), nil),
       ("delete that follows rows", .rows(following), nil),

@@ -11,10 +11,15 @@ struct OpenSession {
   private let node: Int
   private let session: any Session
 
-  init(on node: Int, of cluster: SimulatedCluster, database: String = "apus", tracer: Tracer? = nil) throws {
+  init(
+    on node: Int, of cluster: SimulatedCluster, database: String = "apus", tracer: Tracer? = nil,
+    connection: Int32? = nil
+  ) throws {
     self.cluster = cluster
     self.node = node
-    session = try cluster.run(on: node) { try await $0.openSession(timeout: "0", database: database, tracer: tracer) }
+    session = try cluster.run(on: node) {
+      try await $0.openSession(timeout: "0", database: database, tracer: tracer, connection: connection)
+    }
   }
 
   /// - Returns: the values of all rows, which are `bigint`s, with blanks between them.

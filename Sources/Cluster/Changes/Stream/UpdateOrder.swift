@@ -6,22 +6,24 @@ import Values
 
 /// The values of a table's unique indexes and exclusion constraints that an update gives up and takes, as hashes.
 struct UniqueKeys {
-  private let indexes: [(entries: IndexEntries, relation: TableDescriptor, columns: [Int])]
+  private let indexes: [(entries: IndexEntries, relation: TableDescriptor, columns: [Int], global: GlobalKey?)]
 
   init(of table: TableDescriptor, in catalog: CatalogSnapshot) {
     indexes = table.indexes.filter { $0.isUnique || $0.isExclusion }.compactMap { index in
       let columns = index.columnsUsed(of: table).filter { !table.columns[$0].isHidden }.sorted()
-      return catalog.tables[index.relation].map { (IndexEntries(of: index, on: table), $0, columns) }
+      let global = GlobalKey(index, of: table, in: catalog)
+      return catalog.tables[index.relation].map { (IndexEntries(of: index, on: table), $0, columns, global) }
     }
   }
 
   func moved(from old: Row, to new: Row) -> (freed: [UInt64], taken: [UInt64]) {
     var (freed, taken): ([UInt64], [UInt64]) = ([], [])
-    for (entries, relation, columns) in indexes where !columns.allSatisfy({ old[$0].isIdentical(to: new[$0]) }) {
+    for (entries, relation, columns, global) in indexes where !columns.allSatisfy({ old[$0].isIdentical(to: new[$0]) })
+    {
       /// Rows may exclude each other whatever their values are.
       func key(_ row: Row) -> [UInt8]? {
         if entries.index.isExclusion { return relation.storage.keyPrefix }
-        return (try? entries.entry(for: row)).flatMap { try? relation.documentKey(for: $0) }
+        return (try? entries.entry(for: row)).flatMap { try? global?.identity(of: $0) ?? relation.documentKey(for: $0) }
       }
       let (before, after) = (key(old), key(new))
       if before == after, !entries.index.isExclusion { continue }

@@ -57,6 +57,17 @@ struct FoundRowCheck {
     }
   }
 
+  /// For keys at which a request has found no row.
+  /// - Throws: 55P03 where it is a brief `KeyProbe`, and one of them has had a row since the probe's time.
+  func requireUnchangedDuringProbe(_ keys: [[UInt8]], _ target: WriteTarget) throws(MVCCError) {
+    guard operation.probeMilliseconds != nil, let time = operation.request.transaction?.readTime,
+      Rule.probesNoticeMoves.holds,
+      try !leader.keys(keys, changedSince: time, for: operation, target, reader.store).isEmpty
+    else { return }
+    leader.probe("a key loses its row during a probe")
+    throw .statement(SQLError(.lockNotAvailable, "a key of relation \"\(table.name)\" has just changed"))
+  }
+
   private func fates(of keys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> [[UInt8]: RowFate] {
     var fates = leader.tablet.appliedTime > time ? try reader.fates(of: keys, after: time) : [:]
     if !leader.unapplied.isEmpty {

@@ -35,6 +35,9 @@ extension TabletLeader {
     let operation = WriteOperation(
       request: request, owner: transaction.owner, transaction: transaction, lockRequest: drawNumber(),
       lockDeadline: timeout == 0 ? .max : now + min(timeout, UInt64(UInt32.max)) * 1_000_000, token: token)
+    if let brief = operation.probeMilliseconds {
+      operation.lockDeadline = min(operation.lockDeadline, now + UInt64(brief) * 1_000_000)
+    }
     transaction.running[request.id] = operation
     transaction.newestStatement = max(transaction.newestStatement, context.statement)
     lock(operation, found: found)
@@ -268,6 +271,7 @@ extension TabletLeader {
     return waitingForLocks.sorted { $0.key < $1.key }.compactMap { request, operation in
       // A write that must not wait has the shortest time-out, and the next tick ends it. It is part of no deadlock.
       if operation.request.transaction?.lockTimeoutMilliseconds == 1 { return nil }
+      if operation.probeMilliseconds != nil { return nil }
       guard let waiting = operation.transaction, let blockers = locks.blockers(of: request) else { return nil }
       func others(_ owners: [LockTable.Owner]) -> [TransactionID] {
         Set(owners.compactMap { transactionOwners[$0] }).subtracting([waiting.id]).sorted()

@@ -312,6 +312,7 @@ extension TabletLeader {
       readTime: operation.readTime, changedRows: operation.changedRows,
       versions: try versions(of: present, for: operation, target, reader))
     guard let evaluated = try result(of: rows, for: operation) else { return false }
+    if evaluated.result.returned.isEmpty { try found.requireUnchangedDuringProbe(keys, target) }
     operation.changedRows = nil
     operation.evaluatedKeys = keys
     operation.storage = target.codec.table.storage

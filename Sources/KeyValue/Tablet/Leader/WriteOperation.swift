@@ -78,6 +78,11 @@ final class WriteOperation {
 
   var isLockingRead: Bool { if case .lock = request.payload { true } else { false } }
 
+  /// Set for a brief `KeyProbe`.
+  var probeMilliseconds: UInt32? {
+    if case .lock(_, let locking) = request.payload { locking.probe?.milliseconds } else { nil }
+  }
+
   var onlyHolds: Bool { if case .hold = request.payload { true } else { false } }
 
   var isBlind: Bool { if case .rows(let mutation) = request.payload { mutation.isBlind } else { false } }

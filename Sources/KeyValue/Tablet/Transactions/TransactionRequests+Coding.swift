@@ -35,10 +35,12 @@ extension ByteWriter {
     let markBit = locking.tellsVersionsSince == nil ? 0 : RowLocking.hasMarkBit
     let followsBit = locking.followsRows ? RowLocking.followsRowsBit : 0
     let keptBit = locking.keptKey == nil ? 0 : RowLocking.hasKeptKeyBit
-    write(locking.policy.rawValue | orderBit | markBit | followsBit | keptBit)
+    let probeBit = locking.probe == nil ? 0 : RowLocking.isProbeBit
+    write(locking.policy.rawValue | orderBit | markBit | followsBit | keptBit | probeBit)
     if !locking.order.isEmpty { writeArray(locking.order) { $0.write($1) } }
     if let mark = locking.tellsVersionsSince { writeVarint(UInt64(mark.sequence)) }
     if let key = locking.keptKey { write(key) }
+    if let probe = locking.probe { writeOptional(probe.milliseconds) { $0.writeVarint(UInt64($1)) } }
   }
 
   mutating func write(_ step: TransactionStep) {
@@ -183,14 +185,19 @@ extension ByteReader {
   mutating func readRowLocking() throws(CodingError) -> RowLocking {
     let strength = try readLockStrength()
     let byte = try readByte()
-    let flags = RowLocking.hasOrderBit | RowLocking.hasMarkBit | RowLocking.followsRowsBit | RowLocking.hasKeptKeyBit
-    guard let policy = LockWaitPolicy(rawValue: byte & ~flags) else { throw .malformed(what: "lock wait policy") }
+    guard let policy = LockWaitPolicy(rawValue: byte & RowLocking.policyBits) else {
+      throw .malformed(what: "lock wait policy")
+    }
     var locking = RowLocking(strength: strength, policy: policy, followsRows: byte & RowLocking.followsRowsBit != 0)
     if byte & RowLocking.hasOrderBit != 0 {
       for _ in 0..<(try readCount(minimumSize: 1)) { locking.order.append(try readBytes()) }
     }
     if byte & RowLocking.hasMarkBit != 0 { locking.tellsVersionsSince = SavepointMark(sequence: try readNarrow()) }
     if byte & RowLocking.hasKeptKeyBit != 0 { locking.keptKey = try readBytes() }
+    if byte & RowLocking.isProbeBit != 0 {
+      let milliseconds = try readOptional { reader throws(CodingError) -> UInt32 in try reader.readNarrow() }
+      locking.probe = milliseconds.map(KeyProbe.brief) ?? .waiting
+    }
     return locking
   }
 
@@ -327,4 +334,6 @@ extension RowLocking {
   fileprivate static let hasMarkBit: UInt8 = 0x40
   fileprivate static let followsRowsBit: UInt8 = 0x20
   fileprivate static let hasKeptKeyBit: UInt8 = 0x10
+  fileprivate static let isProbeBit: UInt8 = 0x08
+  fileprivate static let policyBits: UInt8 = 0x07
 }

@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import Mutants
 import Operations
 import Schema
 
@@ -26,6 +27,7 @@ struct RowSearch: Sendable {
   func runBriefly() throws(MVCCError) -> FoundRows? {
     let table = target.codec.table
     if case .lock(let read, let locking) = request.payload, case .points(let keys) = read.selection {
+      if locking.probe != nil, Rule.probesMeetOpenWriters.holds { return FoundRows(keys: keys, time: time) }
       // The leader tests each of these rows before it chooses it (`firstFreeRows`), and needs few of them.
       if !locking.order.isEmpty, request.transaction?.isolation == .readCommitted,
         read.selection.isWithin(target.bounds)

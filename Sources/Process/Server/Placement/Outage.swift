@@ -8,6 +8,7 @@ package struct Outage: Sendable {
       case all = "reads and writes"
       case writes = "writes, and reads by the index"
       case references = "inserts, and changes of the reference"
+      case claims = "inserts, and changes of the global key"
       case removals = "deletes, and changes of the key"
     }
     package var table: String
@@ -77,7 +78,11 @@ package struct Outage: Sendable {
       let share = "\(table.tabletIDs.count(where: tablets.contains)) of \(table.tabletIDs.count)"
       return Effect(table: table.shownName, extent: .all, reason: "\(share) tablets in \(table.tablespace)")
     }
+    let stoppedKeys = Set(stopped.flatMap { $0.globalKeys ?? [] })
     for table in serving {
+      for key in table.globalKeys ?? [] where stoppedKeys.contains(key) {
+        effects.append(Effect(table: table.shownName, extent: .claims, reason: "global key \(names[key] ?? "?")"))
+      }
       for index in indexes[table.id] ?? [] {
         effects.append(Effect(table: table.shownName, extent: .writes, reason: "index \(index.name)"))
       }

@@ -14,6 +14,14 @@ extension StatementBinder {
     var arbiter = try self.arbiter(of: syntax, table, scope)
     subqueries = ofValues
     guard let assignments = syntax.assignments else { return (.doNothing, arbiter) }
+    // The row that it meets may lie in a partition that the statement has no right to.
+    if let writtenPartition,
+      arbiter.indexes.contains(where: { $0.isGlobal && table.scope(of: $0)?.isOwned(by: writtenPartition) != true })
+    {
+      throw .unsupported(
+        "ON CONFLICT DO UPDATE on a partition by a global key", hint: "Insert into table \"\(table.name)\".",
+        at: syntax.location)
+    }
 
     var excluded = scope
     excluded.name = "excluded"

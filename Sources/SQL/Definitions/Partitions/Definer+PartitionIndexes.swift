@@ -47,7 +47,7 @@ extension Definer {
     try requireUpgradedCluster(for: "indexes of single partitions")
     let (catalog, table) = (changes.catalog, try changes.table(of: object))
     let below = catalog.partitions(below: object)
-    if index.isUnique {
+    if index.isUnique, !index.isGlobal {
       try table.requirePartitionKeys(
         catalog.partitionings(below: object), among: index.keys.compactMap(\.column),
         index.isPrimaryKey ? "PRIMARY KEY" : "UNIQUE")

@@ -96,7 +96,8 @@ extension TableDescriptor {
       if positions.contains(position) { continue }
       throw SQLError(
         .featureNotSupported, "unique constraint on partitioned table must include all partitioning columns",
-        detail: "\(kind) constraint lacks column \"\(columns[position].name)\" which is part of the partition key.")
+        detail: "\(kind) constraint lacks column \"\(columns[position].name)\" which is part of the partition key.",
+        hint: "UNIQUE (…) WITH (global) holds over all partitions. Each new value then asks all of them.")
     }
   }
 
@@ -108,6 +109,10 @@ extension TableDescriptor {
     }
     if partition == nil { partitioning = key } else { partition?.partitioning = key }
   }
+}
+
+extension SQLError {
+  static var deferrableGlobalKey: SQLError { .unsupported("a deferrable global key") }
 }
 
 extension TableBuilder {
@@ -136,7 +141,7 @@ extension ConstraintBuilder {
   /// The index of a partitioned table is divided as the table is.
   func ledByPartition(_ index: inout NewIndex) throws(SQLError) {
     guard let position = table.partitionPosition, index.keys.first?.column != position else { return }
-    if index.isUnique {
+    if index.isUnique, index.method?.isGlobal != true {
       try table.requirePartitionKeys(
         context.catalog.partitionings(below: table), among: index.keys.compactMap(\.column), "UNIQUE")
     }

@@ -74,6 +74,11 @@ extension Succession {
       try await IndexBuild(changes: changes).fill(index, of: table.id, partition: partition)
     }
     try await requireBounds()
+    let made = try successor(of: members[0])
+    for index in table.indexes where index.isGlobal && made.partition != nil {
+      try await GlobalKeyValidation(changes: changes)
+        .run(index.relation, of: table.id, in: PartitionScope(of: made, in: changes.catalog))
+    }
   }
 
   /// - Throws: 23514 where an attached table has a row that belongs elsewhere.

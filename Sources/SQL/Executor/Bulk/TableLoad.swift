@@ -70,7 +70,7 @@ package final class TableLoad: Sendable {
       return nil
     }
     // Each row has to be compared with the others.
-    if table.indexes.contains(where: \.isExclusion) { return nil }
+    if table.indexes.contains(where: \.isExclusion) || !catalog.globalKeys(of: table).isEmpty { return nil }
     let isDeferrable =
       table.indexes.contains(where: \.deferral.isDeferrable)
       || table.foreignKeys.contains(where: \.deferral.isDeferrable)

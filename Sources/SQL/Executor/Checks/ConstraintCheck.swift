@@ -5,7 +5,7 @@ import Operations
 import Schema
 import Values
 
-/// Finds the stored rows of a table that break `NOT NULL`, a check, a domain, a foreign key or an exclusion constraint.
+/// Finds the stored rows of a table that break `NOT NULL`, a check, a domain, a foreign key, a global key or an exclusion constraint.
 /// It leaves out constraints that are `NOT VALID`, which promise nothing about older rows.
 package struct ConstraintCheck {
   package struct Result: Sendable {
@@ -40,7 +40,7 @@ package struct ConstraintCheck {
   }
 
   private func run() async throws(SQLError) -> Result {
-    var constraints = try notNulls + domains + checks + foreignKeys + exclusions()
+    var constraints = Array([notNulls, domains, checks, foreignKeys, globalKeys, try exclusions()].joined())
     var result = Result()
     if constraints.isEmpty { return result }
     try await snapshot.scan(table) { rows throws(SQLError) in
@@ -121,6 +121,16 @@ package struct ConstraintCheck {
     table.foreignKeys.filter(\.isValidated).map { key in
       Constraint(title: "foreign key constraint \"\(key.name)\"") { rows throws(SQLError) in
         try await snapshot.violations(of: key, by: rows, in: table).map { $0.detail ?? $0.message }
+      }
+    }
+  }
+
+  private var globalKeys: [Constraint] {
+    snapshot.catalog.globalKeys(of: table).filter(\.index.state.isReadable).map { key in
+      Constraint(title: "global key \"\(key.index.name)\"") { rows throws(SQLError) in
+        try await key.duplicates(among: rows, of: table, reading: snapshot.rows).map {
+          key.relation.uniqueViolation(by: $0, snapshot.catalog.labeling()).detail ?? ""
+        }
       }
     }
   }

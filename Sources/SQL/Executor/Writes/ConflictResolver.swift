@@ -77,7 +77,9 @@ final class ConflictResolver {
     var refusal: SQLError?
     for _ in 0..<Self.attemptsMax {
       let lockedAt = writer.foreignWriteCount
-      var conflicts = try await conflicts(of: [row])
+      // Most rows are new, and their write asks the other partitions anyway.
+      let asksAll = refusal != nil || !isReadCommitted || hasDeferrableKey
+      var conflicts = try await conflicts(of: [row], inAllPartitions: asksAll)
       switch try conflicts.meet(row) {
       case .nothing: break
       case .ignored: return
@@ -104,7 +106,7 @@ final class ConflictResolver {
       if !isOfArbiter(refused), try await store.excludes(row, by: names) { return }
       guard isReadCommitted else {
         // The snapshot does not have the row that it would have to meet.
-        if !isOfArbiter(refused), try await self.conflicts(of: [row], seeing: .newest).isEmpty { throw refused }
+        if !isOfArbiter(refused), try await newestConflicts(of: [row]).conflicts.isEmpty { throw refused }
         break
       }
       // Also after a refusal by another key: an equal row of another transaction has that key and the arbiter's.
@@ -182,15 +184,31 @@ final class ConflictResolver {
   }
 
   /// A row that has lost its key since the snapshot is no conflict. One that has it must be as the snapshot shows it.
-  private func conflicts(of rows: [Row], mayWait: Bool = true) async throws(SQLError) -> Conflicts {
-    let newest = try await conflicts(of: rows, seeing: .newest, mayWait: mayWait)
-    return isReadCommitted || newest.isEmpty ? newest : try await conflicts(of: rows, seeing: .snapshot)
+  private func conflicts(of rows: [Row], mayWait: Bool = true, inAllPartitions: Bool = true) async throws(SQLError)
+    -> Conflicts
+  {
+    let (newest, rivals) = try await newestConflicts(of: rows, mayWait: mayWait, inAllPartitions: inAllPartitions)
+    return isReadCommitted || newest.isEmpty ? newest : try await conflicts(of: rows, rivals, seeing: .snapshot)
   }
 
-  private func conflicts(of rows: [Row], seeing sight: KeyValueTransaction.Sight, mayWait: Bool = true)
+  /// For a global key, only the rows that meet nothing in their own partitions ask the others.
+  private func newestConflicts(of rows: [Row], mayWait: Bool = true, inAllPartitions: Bool = true)
+    async throws(SQLError) -> (conflicts: Conflicts, rivals: [TableID: [Row]])
+  {
+    let near = try await conflicts(of: rows, [:], seeing: .newest, mayWait: mayWait)
+    guard inAllPartitions, arbiter.hasGlobalKey else { return (near, [:]) }
+    var free: [Row] = []
+    for row in rows where try !near.hasKey(of: row) { free.append(row) }
+    let rivals = try await arbiter.globalClaims(of: free).rivals(.waiting, in: store.keyValues)
+    return (rivals.isEmpty ? near : try await conflicts(of: rows, rivals, seeing: .newest, mayWait: mayWait), rivals)
+  }
+
+  private func conflicts(
+    of rows: [Row], _ rivals: [TableID: [Row]], seeing sight: KeyValueTransaction.Sight, mayWait: Bool = true
+  )
     async throws(SQLError) -> Conflicts
   {
-    var conflicts = try Conflicts(of: rows, by: arbiter, readsRows: sight == .snapshot)
+    var conflicts = try Conflicts(of: rows, by: arbiter, readsRows: sight == .snapshot, rivals: rivals)
     while var next = conflicts.nextLookUp {
       if !mayWait, next.locking.policy == .wait { next.locking.policy = .noWait }
       // The entries of a newer index are newer than the snapshot, whatever their rows are.

@@ -25,7 +25,7 @@ struct Conflicts {
   private let arbiter: Arbiter
   /// False where the entry of an index says enough.
   private let readsRows: Bool
-  private var indexLookUps: ArraySlice<LookUp> = []
+  private var indexLookUps: ArraySlice<(index: TableWrites.Index, keys: [[UInt8]])> = []
   /// The keys of the table that are still to be looked up, behind the indexes.
   private var documents: [[UInt8]] = []
   /// The key of the row that has each key of the arbiter.
@@ -38,22 +38,29 @@ struct Conflicts {
   /// The same for a transaction that has written the row in any way. Above `READ COMMITTED` it minds every change since the snapshot.
   static let watching = RowLocking(strength: .share, policy: .waitOnly)
 
-  /// - Parameter readsRows: whether `DO NOTHING` also looks at the row of each index entry that it meets.
-  init(of proposed: [Row], by arbiter: Arbiter, readsRows: Bool = false) throws(SQLError) {
+  /// - Parameters:
+  ///   - readsRows: whether `DO NOTHING` also looks at the row of each index entry that it meets.
+  ///   - rivals: by global key, the entries that the proposed rows meet in other partitions than their own.
+  init(of proposed: [Row], by arbiter: Arbiter, readsRows: Bool, rivals: [TableID: [Row]]) throws(SQLError) {
     (self.arbiter, self.readsRows) = (arbiter, readsRows || arbiter.updates)
     if arbiter.hasPrimaryKey {
       documents = try proposed.map { row throws(SQLError) in try arbiter.table.documentKey(for: row) }
     }
     for index in arbiter.indexes {
       var keys: [[UInt8]] = []
-      for row in proposed { if let key = try Arbiter.key(of: row, in: index) { keys.append(key) } }
-      if !keys.isEmpty { indexLookUps.append(LookUp(keys: keys, relation: index.relation, locking: Self.waiting)) }
+      for row in proposed {
+        if let entry = try Arbiter.entry(of: row, in: index) { keys.append(try index.relation.documentKey(for: entry)) }
+      }
+      if !keys.isEmpty { indexLookUps.append((index, keys)) }
+      for entry in rivals[index.relation.id] ?? [] { try note(entry, of: index) }
     }
   }
 
   /// Nil once all are made.
   var nextLookUp: LookUp? {
-    if let first = indexLookUps.first { return first }
+    if let first = indexLookUps.first {
+      return LookUp(keys: first.keys, relation: first.index.relation, locking: Self.waiting)
+    }
     return documents.isEmpty
       ? nil : LookUp(keys: documents, relation: arbiter.table, locking: arbiter.locking)
   }
@@ -61,11 +68,7 @@ struct Conflicts {
   /// - Parameter found: the rows of `nextLookUp`.
   mutating func take(_ found: [[UInt8]: Row]) throws(SQLError) {
     if let lookUp = indexLookUps.popFirst() {
-      for key in lookUp.keys {
-        guard let entry = found[key] else { continue }
-        let document = try arbiter.table.owner(of: entry, in: lookUp.relation)
-        if readsRows { documents.append(document) } else { owners[key] = document }
-      }
+      for key in lookUp.keys { if let entry = found[key] { try note(entry, of: lookUp.index) } }
       return
     }
     for document in documents {
@@ -74,6 +77,11 @@ struct Conflicts {
       for key in readsRows ? try arbiter.keys(of: row) : [document] { owners[key] = document }
     }
     (documents, rows) = ([], found)
+  }
+
+  private mutating func note(_ entry: Row, of index: TableWrites.Index) throws(SQLError) {
+    let document = try arbiter.table.owner(of: entry, in: index.relation)
+    if readsRows { documents.append(document) } else { owners[try Arbiter.key(of: entry, in: index)] = document }
   }
 
   /// Whether the look-ups have found no row.
@@ -134,16 +142,32 @@ struct Arbiter {
   /// The document keys, in the table and in the indexes, that no two rows may share.
   fileprivate func keys(of row: Row) throws(SQLError) -> [[UInt8]] {
     var keys = hasPrimaryKey ? [try table.documentKey(for: row)] : []
-    for index in indexes { if let key = try Self.key(of: row, in: index) { keys.append(key) } }
+    for index in indexes {
+      if let entry = try Self.entry(of: row, in: index) { keys.append(try Self.key(of: entry, in: index)) }
+    }
     return keys
   }
 
+  var hasGlobalKey: Bool { indexes.contains { $0.global != nil } }
+
+  /// The values of its global keys that some new rows would take.
+  func globalClaims(of rows: [Row]) throws(SQLError) -> GlobalClaims {
+    var claims = GlobalClaims()
+    for index in indexes { if let key = index.global { try claims.add(rows, releasing: [], of: key, index.entries) } }
+    return claims
+  }
+
+  fileprivate static func key(of entry: Row, in index: TableWrites.Index) throws(SQLError) -> [UInt8] {
+    if let identity = try index.global?.identity(of: entry) { return identity }
+    return try index.relation.documentKey(for: entry)
+  }
+
   /// Nil for a row that the index's predicate leaves out, or whose key holds a NULL that is no other's equal.
-  fileprivate static func key(of row: Row, in index: TableWrites.Index) throws(SQLError) -> [UInt8]? {
+  fileprivate static func entry(of row: Row, in index: TableWrites.Index) throws(SQLError) -> Row? {
     guard let entry = try index.entries.entry(for: row), case .bytes(let tie)? = entry.last,
       tie.isEmpty || !Rule.nullsNeverConflict.holds
     else { return nil }
-    return try index.relation.documentKey(for: entry)
+    return entry
   }
 }
 

@@ -30,6 +30,7 @@ struct RowStore: Sendable {
     if let session { own.batch.check(table.id, in: session) }
     _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     do throws(SQLError) {
+      if !own.global.isEmpty { return try await claim(own, ofOneRow: changes.count == 1) }
       // The holder of an exclusion constraint's lock must meet no entry of a writer that waits for it.
       // A write that will fail needs no lock, and waiting for one could end in a deadlock that hides its error.
       let willFail = own.excluded.isEmpty ? false : try await meetsObstacle(own, of: changes)
@@ -42,6 +43,20 @@ struct RowStore: Sendable {
         try await check(rows, by: exclusion)
       }
     } catch { throw explained(error) }
+  }
+
+  /// Writes a batch that takes values of global keys.
+  private func claim(_ own: TableWrites.Writes, ofOneRow: Bool) async throws(SQLError) {
+    precondition(own.excluded.isEmpty, "a partitioned table has an exclusion constraint")
+    try await own.global.make(in: keyValues) { () throws(SQLError) in
+      let mark = keyValues.mark()
+      do throws(SQLError) { try await keyValues.write(own.batch) } catch {
+        let earlier = own.global.before(error.constraint, of: table)
+        guard error.state == .uniqueViolation, ofOneRow, !earlier.isEmpty else { throw error }
+        try await keyValues.rollback(to: mark)
+        throw try await earlier.refusal(.waiting, in: keyValues) ?? error
+      }
+    }
   }
 
   /// Takes the stronger locks of written rows whose unique keys change. Waiting for them with the weaker ones could deadlock.
@@ -180,6 +195,10 @@ struct RowStore: Sendable {
     guard error.state == .uniqueViolation else { return error }
     var renamed = error
     (renamed.schema, renamed.table) = (table.schema, table.name)
+    // A key of the whole table is reported under the table's names.
+    if let index = error.constraint.flatMap(table.index(named:)), index.isGlobal, table.scope(of: index) == nil {
+      renamed.partition = nil
+    }
     return renamed
   }
 }

@@ -39,6 +39,7 @@ final class TableWrites: Sendable {
     /// A deferrable constraint has provisional entries, which no other row refuses.
     let makesClaims: Bool
     let exclusion: Exclusion?
+    let global: GlobalKey?
 
     fileprivate init(_ index: IndexDescriptor, of table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError)
     {
@@ -46,6 +47,8 @@ final class TableWrites: Sendable {
       let makesClaims = (index.isUnique || index.isExclusion) && !index.deferral.isDeferrable
       exclusion =
         makesClaims && index.isExclusion && index.state.addsEntries ? try Exclusion(index, of: table, in: catalog) : nil
+      global = index.state.addsEntries ? GlobalKey(index, of: table, in: catalog) : nil
+      precondition(global == nil || makesClaims, "global key \(index.name) is deferrable")
       (entries, columns) = (IndexEntries(of: index, on: table), index.columnsUsed(of: table).sorted())
       (self.relation, self.makesClaims) = (relation, makesClaims)
     }
@@ -58,6 +61,7 @@ final class TableWrites: Sendable {
     var batch = WriteBatch()
     /// New rows that an exclusion constraint has to judge.
     var excluded: [(exclusion: Exclusion, rows: [Row])] = []
+    var global = GlobalClaims()
 
     static let locking = RowLocking(strength: .update, policy: .wait)
   }
@@ -127,10 +131,9 @@ final class TableWrites: Sendable {
     var writes = Writes()
     if parts.contains(.locks) { writes.rekeyed = try rekeyed(by: changes) }
     if parts.contains(.rows) { try addRows(of: changes, areLeaving: parts.contains(.leaving), to: &writes.batch) }
-    if parts.contains(.rowClaims) {
-      writes.batch.insert(changes.compactMap { takesKey($0) ? $0.new : nil }, into: table)
-    }
+    // A row that moves to another tablet gets there in one request with its entries.
     var additions = WriteBatch()
+    if parts.contains(.rowClaims) { additions.insert(changes.compactMap { takesKey($0) ? $0.new : nil }, into: table) }
     for index in indexes {
       let concernedCount = changes.count { !$0.keeps(index.columns) }
       if concernedCount == 0 || parts.isDisjoint(with: .indexes) { continue }
@@ -148,6 +151,10 @@ final class TableWrites: Sendable {
       let all = try entries(of: concerned)
       if parts.contains(.entries) { all.addRemovals(to: &writes.batch) }
       try (adding.count == concerned.count ? all : entries(of: adding)).addAdditions(to: &additions)
+      if let key = index.global, !adding.isEmpty {
+        let released = parts.contains(.entries) ? concerned.compactMap(\.old) : []
+        try writes.global.add(adding.compactMap(\.new), releasing: released, of: key, maker)
+      }
       if let exclusion = index.exclusion, !adding.isEmpty {
         writes.excluded.append((exclusion, adding.compactMap(\.new)))
       }

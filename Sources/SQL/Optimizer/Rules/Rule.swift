@@ -14,8 +14,8 @@ enum Rules {
   /// In the order in which they run. Conditions go down a second time, as those of subqueries have come up in between.
   private static var all: [any RewriteRule.Type] {
     [
-      FilterPushdown.self, Decorrelation.self, FilterPushdown.self, KnownValuesAsConstants.self, Pruning.self,
-      LimitBelowWindow.self, LateSubqueries.self, LateRows.self,
+      FilterPushdown.self, Decorrelation.self, FilterPushdown.self, KnownValuesAsConstants.self, NearPartitions.self,
+      Pruning.self, LimitBelowWindow.self, LateSubqueries.self, LateRows.self,
     ]
   }
 

@@ -176,15 +176,11 @@ struct TableAccess {
       translation(condition).map { (onTable: condition, onEntry: $0) }
     }
     var (keys, filter, used) = planner(of: relation).plan(conjuncts: pairs.map(\.onEntry))
-    // The tie of a unique index is empty where no key is NULL, and no NULL is equal to anything.
-    // Entries of a deferrable constraint may have another one until their transaction commits.
+    // Entries of a deferrable constraint may have another tie until their transaction commits.
     if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints,
       !keys.hasNull
     {
-      keys.candidates.append(.values([.constant(.bytes([]), .bytea)]))
-      keys.lower = []
-      keys.upper = []
-      keys.isPoints = true
+      keys.addEmptyTie()
     }
     let order = order(of: relation, keys, translation, conditions, goal)
     let predicate = table.predicateParts(of: index)

@@ -7,16 +7,27 @@ struct KnownValues {
   private let context: EvaluationContext
   /// For each parameter of the statement. The others get their values while it runs.
   private let isKnown: [Bool]
+  private let isGeneric: Bool
   /// Longer values take too long to be tried for each statistic.
   fileprivate static let bytesMax = 16 << 10
 
   /// - Parameter isGeneric: whether to ignore the values of all parameters.
   init(_ context: EvaluationContext, of statement: StatementPlan, isGeneric: Bool) {
     self.context = context
-    isKnown = isGeneric ? [] : statement.parametersKnownAtStart
+    self.isGeneric = isGeneric
+    isKnown = statement.parametersKnownAtStart
   }
 
-  func knows(parameter number: Int) -> Bool { number < min(isKnown.count, context.parameters.count) && isKnown[number] }
+  func knows(parameter number: Int) -> Bool { !isGeneric && isSetAtStart(number) }
+
+  private func isSetAtStart(_ number: Int) -> Bool {
+    number < min(isKnown.count, context.parameters.count) && isKnown[number]
+  }
+
+  /// As `lacksParameter`, whether or not the plan is generic.
+  func isSetLater(_ expression: Expression) -> Bool {
+    expression.contains { if case .parameter(let number, _) = $0 { !isSetAtStart(number) } else { false } }
+  }
 
   /// Whether another execution may give an expression another meaning that estimates can see.
   func affects(_ expression: Expression) -> Bool {

@@ -18,19 +18,25 @@ final class PlannedStatement: Sendable {
   let writePlan: WritePlan?
   let homeKey: HomeKey?
   let leaderQuery: LeaderQuery?
+  /// The plan for executions that find their rows in this node's region, and what that one relies on.
+  let near: PlannedStatement?
+  let nearLookups: [NearLookup]
   let planningNanoseconds: UInt64
   private let knownKeys = Mutex<(catalogVersion: UInt64, keys: [KeyRange])?>(nil)
   /// Executions that go to a query thread at once, as an earlier one was long.
   private let longRunsLeft = Atomic(0)
 
-  init(_ statement: OptimizedStatement, in context: PlanningContext, nanoseconds: UInt64) {
+  init(_ statement: OptimizedStatement, near: OptimizedStatement?, in context: PlanningContext, nanoseconds: UInt64) {
+    self.near = near.map { PlannedStatement($0, near: nil, in: context, nanoseconds: nanoseconds) }
+    nearLookups = statement.nearLookups
     plan = statement.plan
     place = statement.place
     planningNanoseconds = nanoseconds
     isCheap = plan.isCheap(in: context.catalog)
     callsStableFunctionForRows = plan.callsStableFunctionForRows
     writePlan = context.optimizes ? WritePlan.of(plan, isCheap: isCheap, in: context.catalog) : nil
-    homeKey = context.optimizes && writePlan == nil ? HomeKey(plan) : nil
+    // A home makes its own plan, which a snapshot of one region would not cover.
+    homeKey = context.optimizes && writePlan == nil && near == nil && nearLookups.isEmpty ? HomeKey(plan) : nil
     guard case .select(let query) = plan.body, let tree = query.tree, let place else {
       leaderQuery = nil
       return
@@ -43,8 +49,17 @@ final class PlannedStatement: Sendable {
     if let last = knownKeys.withLock({ $0 }), last.catalogVersion == catalog.version { return last.keys }
     let scope = ReadScope(of: plan, in: catalog, context)
     let keys = scope.keys
+    if !nearLookups.isEmpty {
+      return (keys + nearLookups.flatMap { $0.entries(context)?.keys ?? [] }.compactMap(KeyRange.init(prefix:))).merged
+    }
     if scope.isFixed { knownKeys.withLock { $0 = (catalog.version, keys) } }
     return keys
+  }
+
+  /// Whether the plan is right for the snapshot of an execution.
+  func findsNearRows(for executor: Executor) async throws(SQLError) -> Bool {
+    for lookup in nearLookups where try await !lookup.findsAll(by: executor) { return false }
+    return true
   }
 
   /// Whether an execution of the query begins on the session's loop.

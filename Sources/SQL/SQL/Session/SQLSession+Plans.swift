@@ -53,6 +53,9 @@ extension SQLSession {
   {
     let start = clock.monotonicNanoseconds()
     let made = NewPlan(of: bound, evaluation, in: context, isGeneric: bound.explainsGenericPlan)
-    return (made, PlannedStatement(made.statement, in: context, nanoseconds: clock.monotonicNanoseconds() &- start))
+    return (
+      made,
+      PlannedStatement(made.statement, near: made.near, in: context, nanoseconds: clock.monotonicNanoseconds() &- start)
+    )
   }
 }

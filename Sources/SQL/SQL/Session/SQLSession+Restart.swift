@@ -30,19 +30,21 @@ extension SQLSession {
     var restarts = 0
     var planned = try await optimize(&execution)
     try await keepOpenRows(from: execution.plan)
-    if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(execution) {
+    if runsAlone, transaction?.data == nil, planned.near == nil, let rows = try await rowsAtLeader(execution) {
       return .rows(ListedRows(rows), columns: execution.plan.columns, .select, count: nil)
     }
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
-      let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes, query: query)
+      let access = planned.near == nil ? execution.plan.rowAccess : .several
+      let data = try dataTransaction(for: access, writes: execution.plan.writes, query: query)
       if let data, data.options.isolation > .readCommitted, !data.hasSnapshot {
         try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: self)
       }
       // Also by a statement that finds no reason to look at a row.
       try await data?.fixSnapshot()
       let mark = data?.mark()
-      if let data, !hasSnapshot || restarts > 0 { try await chooseSnapshot(for: execution, planned, in: data) }
+      let choosesSnapshot = !hasSnapshot || restarts > 0
+      if let data, choosesSnapshot { try await chooseSnapshot(for: execution, planned.near ?? planned, in: data) }
       execution.executor.transaction = data
       if execution.plan.writes { execution.executor.beginning = mark }
       let catalogVersion = catalog.version
@@ -50,6 +52,14 @@ extension SQLSession {
       // What was read before is of an older snapshot.
       execution.executor.commonRows = CommonRows()
       do throws(SQLError) {
+        if let data, let near = planned.near {
+          if try await near.findsNearRows(for: execution.executor) {
+            execution.plan = near.plan
+            execution.planned = near
+          } else if choosesSnapshot {
+            try await chooseSnapshot(for: execution, planned, in: data)
+          }
+        }
         try await execution.executor.notePartitions(readBy: execution.plan)
         let result = try await carryOut(execution, sink: sink).withFirstRows()
         if data != nil || execution.plan.changesRows && transaction?.data != nil { try await finishStep(result) }

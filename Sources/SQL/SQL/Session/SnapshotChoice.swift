@@ -31,12 +31,13 @@ enum SnapshotChoice {
       case .repeatableRead: plan.writes
       case .serializable: !data.options.isReadOnly || !session.settings.currentCharacteristics.isDeferrable
       }
-    if session.routines.isInRegionalAttempt { return { .beginning(planned.keys(in: catalog, context)) } }
+    let likely = planned.near ?? planned
+    if session.routines.isInRegionalAttempt { return { .beginning(likely.keys(in: catalog, context)) } }
     guard isolation > .readCommitted else { return nil }
-    if session.runsAlone, case .select = plan.body, !plan.writes, !plan.runsRoutines {
+    if session.runsAlone, case .select = plan.body, !plan.writes, !plan.runsRoutines, planned.near == nil || !mayMiss {
       return { .only(planned.keys(in: catalog, context)) }
     }
-    if mayMiss { return { .beginning(planned.keys(in: catalog, context)) } }
+    if mayMiss { return { .beginning(likely.keys(in: catalog, context)) } }
     guard session.facts.databaseObject(in: catalog).tablespace != TablespaceDescriptor.clusterID else { return nil }
     // The catalog of such a database has no tables of other ones.
     return {

@@ -1,4 +1,5 @@
 import Node
+import Operations
 import Runtime
 import SQL
 import Schema
@@ -11,8 +12,8 @@ extension NodeCore {
   /// Runs a statement as a client does, in a session of its own.
   /// - Parameter timeout: the session's `statement_timeout`.
   /// - Returns: its rows.
-  package func run(_ sql: String, timeout: String) async throws(SQLError) -> [Row] {
-    let session = try await openSession(timeout: timeout)
+  package func run(_ sql: String, timeout: String, connection: Int32? = nil) async throws(SQLError) -> [Row] {
+    let session = try await openSession(timeout: timeout, connection: connection)
     do throws(SQLError) {
       return try await session.run(sql)
     } catch {
@@ -22,11 +23,15 @@ extension NodeCore {
     }
   }
 
-  package func openSession(timeout: String, database: String = "apus", tracer: Tracer? = nil) async throws(SQLError)
+  /// - Parameter connection: a number that no other session has. With it the session knows its node, and so its region.
+  package func openSession(timeout: String, database: String = "apus", tracer: Tracer? = nil, connection: Int32? = nil)
+    async throws(SQLError)
     -> any Session
   {
     // One of its own: to the search for deadlocks, all transactions of a session are one.
-    let processID = Int32(truncatingIfNeeded: clock.now().rawValue & 0x7fff_ffff)
+    let processID =
+      connection.map { Int32(identity.node.rawValue) << ProcessID.connectionBits | $0 }
+      ?? Int32(truncatingIfNeeded: clock.now().rawValue & 0x7fff_ffff)
     var limits = Self.sessionLimits
     limits.tracer = tracer
     return try await SQLSessionFactory(dataPlane: gateway, runtime: runtime, scheduler: scheduler, limits: limits)

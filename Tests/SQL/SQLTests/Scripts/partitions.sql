@@ -616,11 +616,13 @@ CREATE TABLE t (a int PRIMARY KEY, b int) PARTITION BY LIST (b);
 ----
 ERROR: 0A000: unique constraint on partitioned table must include all partitioning columns
 DETAIL: PRIMARY KEY constraint lacks column "b" which is part of the partition key.
+HINT: UNIQUE (…) WITH (global) holds over all partitions. Each new value then asks all of them.
 
 CREATE TABLE t (a int, b int UNIQUE) PARTITION BY LIST (a);
 ----
 ERROR: 0A000: unique constraint on partitioned table must include all partitioning columns
 DETAIL: UNIQUE constraint lacks column "a" which is part of the partition key.
+HINT: UNIQUE (…) WITH (global) holds over all partitions. Each new value then asks all of them.
 
 CREATE TABLE t (a interval) PARTITION BY HASH (a);
 ----
@@ -688,6 +690,7 @@ CREATE TABLE p (r text, id int, v int UNIQUE, PRIMARY KEY (r, id)) PARTITION BY 
 ----
 ERROR: 0A000: unique constraint on partitioned table must include all partitioning columns
 DETAIL: UNIQUE constraint lacks column "r" which is part of the partition key.
+HINT: UNIQUE (…) WITH (global) holds over all partitions. Each new value then asks all of them.
 
 CREATE TABLE p (r text, id int, v int, PRIMARY KEY (id, r), UNIQUE (r, v)) PARTITION BY LIST (r);
 ----
@@ -904,6 +907,7 @@ CREATE TABLE world_ap PARTITION OF world FOR VALUES IN ('ap') PARTITION BY LIST 
 ----
 ERROR: 0A000: unique constraint on partitioned table must include all partitioning columns
 DETAIL: PRIMARY KEY constraint lacks column "v" which is part of the partition key.
+HINT: UNIQUE (…) WITH (global) holds over all partitions. Each new value then asks all of them.
 
 CREATE TABLE t PARTITION OF world_eu_1 FOR VALUES IN (1);
 ----

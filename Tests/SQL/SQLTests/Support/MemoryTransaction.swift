@@ -291,6 +291,15 @@ final class MemoryTransaction: Transaction {
     return try await newest.view.read(read, deadline: deadline)
   }
 
+  func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
+    var found = [[Row]](repeating: [], count: reads.count)
+    for (place, read) in reads.enumerated() {
+      let batches = try await readNewest(read, locking: probe.locking, deadline: deadline)
+      while let rows = try await batches.next() { found[place] += rows }
+    }
+    return found
+  }
+
   func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
   {
     try await readNewest(read, locking: ReferencedKeys.locking, deadline: deadline)

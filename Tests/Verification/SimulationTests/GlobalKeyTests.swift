@@ -1,0 +1,105 @@
+import Simulation
+import Testing
+import Values
+
+/// Three regions of one node each, so every wait for another node is one for another region.
+@Suite("A key that is unique over all regions")
+struct GlobalKeyTests {
+  private let cluster = SimulatedCluster(seed: 1, size: 3)
+  private let eu: OpenSession
+  private let us: OpenSession
+  private let asia: OpenSession
+
+  init() throws {
+    let regions = ["eu", "us", "asia"]
+    for (node, region) in zip(cluster.members, regions) { cluster.regions[node] = region }
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    eu = try OpenSession(on: 1, of: cluster, connection: 1)
+    us = try OpenSession(on: 2, of: cluster, connection: 1)
+    asia = try OpenSession(on: 3, of: cluster, connection: 1)
+    try eu.run(
+      """
+      CREATE TABLE accounts (id int8 UNIQUE WITH (global), region text, email text, n int8 DEFAULT 0, PRIMARY KEY (id, region))
+        PARTITION BY LIST (region);
+      CREATE UNIQUE INDEX ON accounts (lower(email)) WITH (global)
+      """)
+    for region in regions {
+      let block = #"{"cloud": "sim", "region": "\#(region)", "zone": "*", "min_num_replicas": 1}"#
+      try eu.run(
+        #"CREATE TABLESPACE \#(region) WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#
+      )
+      try eu.run(
+        "CREATE TABLE accounts_\(region) PARTITION OF accounts FOR VALUES IN ('\(region)') TABLESPACE \(region)")
+    }
+    try eu.run("INSERT INTO accounts VALUES (1, 'eu', 'Ann'), (2, 'us', 'Bob'), (3, 'asia', 'Cho')")
+    cluster.advance(seconds: 1)
+  }
+
+  @Test("serves local rows while another region is lost")
+  func staysLocal() throws {
+    cluster.world.network.partition([[1, 2], [3]])
+    cluster.advance(seconds: 5)
+    for sql in [
+      "SELECT id + n FROM accounts WHERE lower(email) = 'ann'", "SELECT id FROM accounts WHERE id = 1 FOR UPDATE",
+      "SELECT count(*) FROM accounts a JOIN accounts b ON b.region = a.region AND b.n = a.n WHERE a.id = 1",
+      "UPDATE accounts SET n = 1 WHERE id = 1 RETURNING n",
+      "UPDATE accounts SET email = 'ANN' WHERE lower(email) = 'ann' RETURNING id",
+      "INSERT INTO accounts VALUES (9, 'eu', 'ann') ON CONFLICT (lower(email)) DO UPDATE SET n = 2 RETURNING id",
+    ] {
+      #expect(try eu.remoteTrips(of: sql) == 0, "\(sql)")
+      #expect(try eu.run(sql) == "1", "\(sql)")
+    }
+    #expect(try eu.run("UPDATE accounts SET region = 'us' WHERE id = 1 RETURNING id") == "1")
+    #expect(try us.run("DELETE FROM accounts WHERE lower(email) = 'ann' RETURNING id") == "1")
+  }
+
+  @Test("takes at most two round trips for a claim or a move")
+  func roundTrips() throws {
+    for (sql, count) in [
+      ("INSERT INTO accounts VALUES (4, 'eu', 'Dan')", 1), ("UPDATE accounts SET email = 'Eve' WHERE id = 4", 1),
+      ("INSERT INTO accounts VALUES (5, 'eu', 'Fay') ON CONFLICT DO NOTHING", 1),
+      ("INSERT INTO accounts VALUES (6, 'eu', 'Gus'), (7, 'eu', 'Bob') ON CONFLICT DO NOTHING", 2),
+      ("UPDATE accounts SET region = 'us' WHERE id = 4", 2), ("INSERT INTO accounts VALUES (8, 'us', 'Hal')", 2),
+    ] {
+      #expect(try eu.remoteTrips(of: sql) == count, "\(sql)")
+    }
+  }
+
+  @Test("makes a second writer wait for the first, which can take the value again")
+  func openWriter() throws {
+    for (id, end) in [(4, "COMMIT"), (5, "ROLLBACK")] {
+      try eu.run("BEGIN; INSERT INTO accounts VALUES (\(id), 'eu')")
+      let second = try us.start("INSERT INTO accounts VALUES (\(id), 'us') ON CONFLICT DO NOTHING RETURNING id")
+      cluster.advance(seconds: 1)
+      try eu.run("DELETE FROM accounts WHERE id = \(id); INSERT INTO accounts VALUES (\(id), 'asia'); \(end)")
+      #expect(try second() == (end == "COMMIT" ? "" : "\(id)"))
+    }
+  }
+
+  @Test("goes to one of three writers that meet each other")
+  func simultaneous() throws {
+    for from in cluster.members {
+      for to in cluster.members where to != from { delay(from: from, to: to, milliseconds: 20) }
+    }
+    let writers = try zip([eu, us, asia], ["eu", "us", "asia"]).map {
+      try $0.start(
+        "INSERT INTO accounts VALUES (4, '\($1)') ON CONFLICT (id) DO UPDATE SET n = accounts.n + 1 RETURNING n")
+    }
+    #expect(try writers.map { try $0() }.sorted() == ["0", "1", "2"])
+  }
+
+  @Test("is found in a row that moves to a region which has answered already")
+  func movingRow() throws {
+    delay(from: 1, to: 2, milliseconds: 300)
+    let writer = try eu.start("INSERT INTO accounts VALUES (2, 'eu')")
+    cluster.world.advance(nanoseconds: 100_000_000)
+    try us.run("UPDATE accounts SET region = 'asia' WHERE id = 2")
+    let error = #expect(throws: SQLError.self) { try writer() }
+    #expect(error?.state == .uniqueViolation)
+  }
+
+  private func delay(from: Int, to: Int, milliseconds: UInt64) {
+    cluster.world.network.setLatency(from: from, to: to, milliseconds * 1_000_000...milliseconds * 1_000_000)
+  }
+}
