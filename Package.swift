@@ -27,9 +27,10 @@ func lessOptimized(_ flags: String...) -> [SwiftSetting] {
 let cold = lessOptimized(
   "-Onone", "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission")
 
-/// For modules that loop over rows or plan queries, and that a statement with a kept plan does not run. They inline less. Turning
-/// the specializer off would gain more, but Swift 6.3.1 then crashes on some asynchronous functions.
-let compact = lessOptimized("-Osize")
+/// For modules that loop over rows or plan queries, and that a statement with a kept plan does not run. They inline less, emit
+/// their helper functions once, and select instructions the quick way. Turning the specializer off would gain more, but Swift 6.3.1
+/// then crashes on some asynchronous functions.
+let compact = lessOptimized("-Osize", "-Xfrontend", "-enable-single-module-llvm-emission", "-Xllvm", "-fast-isel")
 
 /// For modules that must not use what their dependencies depend on: a file sees only the members of the modules that it imports.
 let sealed = strict + [.enableUpcomingFeature("MemberImportVisibility")]
