@@ -58,6 +58,13 @@ struct GrowthTests {
       try Program.run(
         SharedCluster.binary.path, ["placement", "audit", "--http", "127.0.0.1:\(cluster.sqlPort + 3000)"])
     }
+    func awaitAudit(_ what: String) throws {
+      do { try Wait.until(what, seconds: 180) { try audit().status == 0 } } catch {
+        let findings = try audit().text
+        Issue.record("\(findings)")
+        throw error
+      }
+    }
     try connection.execute("CREATE TABLESPACE narrow WITH \(rule("b"))")
     try connection.execute("CREATE TABLE large (n int PRIMARY KEY, body text)")
     try connection.execute("INSERT INTO large \(Self.rows(16_000))")
@@ -67,7 +74,7 @@ struct GrowthTests {
     for table in ["large", "workload_set", "workload_counter"] {
       try connection.execute("ALTER TABLE \(table) SET TABLESPACE narrow")
     }
-    try Wait.until("the tables are in zone b", seconds: 180) { try audit().status == 0 }
+    try awaitAudit("the tables are in zone b")
 
     // The browser may be too slow for one move.
     var (page, zone) = ("", "b")
@@ -82,7 +89,7 @@ struct GrowthTests {
     for part in ["3 nodes", "local · local", "node 3", "narrow", "✓ zone", "public.large", "copying"] {
       #expect(page.contains(part), "\(page)")
     }
-    try Wait.until("the tables have arrived", seconds: 180) { try audit().status == 0 }
+    try awaitAudit("the tables have arrived")
     let places = try connection.execute("SELECT places FROM sys.tablets WHERE table_name = 'workload_set'")
     #expect(places.rows == [["local.local.\(zone)"]])
     let report = run.finish(at: cluster.targets)
