@@ -176,6 +176,10 @@ extension Gateway {
   func blocker(ofWritesTo table: TableID, by transaction: GatewayTransaction?) -> TransactionID? {
     let catalog = catalog
     if let holder = catalog.holder(of: table, besides: transaction?.id) { return holder }
+    if freshMoves.contains(table, in: catalog, at: self) {
+      // It stands for the move's transaction, which is over.
+      return TransactionID(start: catalog.lastRetired, client: 0, gateway: router.node)
+    }
     let claimant = claims.claimant(of: table, before: transaction?.id, in: catalog, now: router.now)
     // The claimant waits for those who have something there already.
     guard let claimant, !(transaction?.uses(table) ?? false) else { return nil }

@@ -28,6 +28,7 @@ package final class Gateway: DataPlane, Sendable {
   let turns = NotificationTurns()
   let regionalSnapshots = RegionalSnapshots()
   let claims = TableClaims()
+  let freshMoves = FreshMoves()
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()
   let parts = PartService()

@@ -354,17 +354,23 @@ extension GatewayTransaction {
     return later
   }
 
-  /// For such a read of an index that was dropped after the statement's snapshot: its relation. It had all entries until then.
-  func droppedIndex(of read: TableRead) -> TableDescriptor? {
+  /// For such a read of a relation that has lost its storage after the statement's snapshot: its former state, which had all rows
+  /// until then. That is an index that was dropped, or at `READ COMMITTED` any relation of a distributed table that has moved.
+  func formerRelation(of read: TableRead) -> TableDescriptor? {
     let newest = gateway.catalog
-    guard newest.tables[read.table] == nil, !changesSchema, catalog.tables[read.table] == nil,
-      let snapshot = state.withLock({ $0.snapshot })
-    else { return nil }
+    let now = newest.tables[read.table]
+    guard now?.version != read.schemaVersion, !changesSchema, let snapshot = state.withLock({ $0.snapshot }) else {
+      return nil
+    }
+    if let now {
+      guard !hasFixedSnapshot, newest.tables[now.indexedTable ?? now.id]?.storage.group != nil else { return nil }
+    } else if catalog.tables[read.table] != nil {
+      return nil
+    }
     return newest.retired.values.first { former in
-      let index = former.relation
-      return index.id == read.table && index.isIndex && snapshot < former.until
-        && (index.version == read.schemaVersion
-          || newest.letsRead(index, plannedAt: read.schemaVersion, asOf: snapshot))
+      let old = former.relation
+      return old.id == read.table && (old.isIndex || now != nil) && snapshot < former.until
+        && (old.version == read.schemaVersion || newest.letsRead(old, plannedAt: read.schemaVersion, asOf: snapshot))
     }?.relation
   }
 

@@ -205,7 +205,7 @@ package final class GatewayTransaction: Transaction {
     try requireActive()
     if locking != nil { try await gateway.awaitWritable(read.table, for: self, deadline: deadline) }
     var read = locking == nil ? continued(read) : read
-    let table = if locking == nil, let index = droppedIndex(of: read) { index } else { try table(of: read) }
+    let table = if locking == nil, let old = formerRelation(of: read) { old } else { try table(of: read) }
     read.schemaVersion = table.version
     guard !read.needsCatalog else { throw .catalogAtTablet }
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)

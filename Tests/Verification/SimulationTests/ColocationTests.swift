@@ -180,15 +180,42 @@ struct ColocationTests {
       """)
     let writer = try OpenSession(on: 2, of: scene.cluster)
     try writer.run("BEGIN; DELETE FROM a WHERE id = 1")
+    let reader = try OpenSession(on: 1, of: scene.cluster)
+    try reader.run(
+      """
+      BEGIN; DECLARE c CURSOR FOR SELECT 0 FROM generate_series(1, 5000) UNION ALL SELECT sum(v) FROM a WHERE tenant = 1;
+      MOVE 1 IN c
+      """)
     let core = try #require(scene.cluster.registry.core(of: 3))
     core.runtime.loops[0].spawn { _ = try? await core.run(sql, timeout: "60s") }
     scene.cluster.world.advance(nanoseconds: 3_000_000_000)
     try scene.run("SET lock_timeout = 1; UPDATE a SET id = -id WHERE id IN (2, 4); INSERT INTO a VALUES (1, 99, NULL)")
     try writer.run("COMMIT")
     try scene.wait { scene.ranges.count == 6 }
+    #expect(try reader.run("MOVE 4999 IN c; FETCH c") == "11")
     #expect(try scene.numbers("SELECT count(*), sum(id), sum(v) FROM a WHERE own = 'a'::regclass") == "20 296 204")
     #expect(try scene.numbers("SELECT cardinality(apus_check('a'))::int8") == "0")
     #expect(scene.cluster.world.faults.probeCounts.contains { $0.name == "a table's copy catches up with writers" })
+  }
+
+  @Test("A moved table takes no write while a node may still read its former rows")
+  func laggingNode() throws {
+    let block = #"{"cloud": "sim", "region": "r", "zone": "z1", "min_num_replicas": 1}"#
+    let scene = try Scene(
+      size: 3, Self.tenants,
+      #"CREATE TABLESPACE z WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#)
+    let late = try scene.cluster.servingNodes()[.catalog] == 3 ? 2 : 3
+    func hasMoved(at node: Int) -> Bool {
+      let catalog = scene.cluster.registry.core(of: node)?.catalog.current
+      return catalog?.table(schema: "public", name: "a")?.tablespace != TablespaceDescriptor.clusterID
+    }
+    for node in [1, 5 - late] { scene.cluster.world.network.setLatency(from: node, to: late, 150_000_000...150_000_000) }
+    let core = try #require(scene.cluster.registry.core(of: 1))
+    core.runtime.loops[0].spawn { _ = try? await core.run("ALTER TABLE a SET TABLESPACE z", timeout: "60s") }
+    scene.cluster.world.run(until: { hasMoved(at: 1) }, limitNanoseconds: 60_000_000_000)
+    try #require(!hasMoved(at: late))
+    try scene.run("DELETE FROM a WHERE tenant = 1 AND id = 1")
+    #expect(hasMoved(at: late))
   }
 
   @Test("A tenant's statement waits for no node of other tenants, also for its snapshot")
