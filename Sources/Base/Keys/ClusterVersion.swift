@@ -87,6 +87,8 @@ package enum ClusterVersion {
   package static let lastingBacklogs: UInt32 = 13
   /// From here on a leader's messages carry its closed time.
   package static let closedTimes: UInt32 = 13
+  /// From here on the replicas of `pg_reference` hold read leases, and foreign keys may take proxy locks.
+  package static let globalTables: UInt32 = 13
   /// From here on one request locks a key without a row, and keeps the lock (`RowLocking.keptKey`).
   package static let keptKeys: UInt32 = 13
   /// From here on a unique index may hold over all partitions (`GlobalKey`), and leaders answer a `KeyProbe`.

@@ -54,6 +54,18 @@
     case columnsServeOnlyLaterReads
     /// A read of rows that may be committed before its time waits for the decision.
     case readsAwaitDecisions
+    /// A leader proposes a write only when all holders of read leases know its keys (I-NOTICE).
+    case writesAwaitHolders
+    /// A holder of a read lease reads a written key only when its replica has applied the write.
+    case holdersAwaitTheLog
+    /// A new leader tells the holders of its predecessors' read leases of its writes.
+    case leadersAdoptHolders
+    /// A leader goes on without a silent holder only when the catalog has ended that node's read leases.
+    case revocationsAskTheCatalog
+    /// A transaction that takes a key of a global table away waits for those that refer to it (I-PROXY).
+    case removalsTakeProxyLocks
+    /// Both tablets of a split have its proxy locks (I-PROXY).
+    case splitsCopyProxyLocks
     /// A query over several tablets of a node reads at a time that is after the last write of each.
     case queriesAtNodeHaveOneTime
     /// A snapshot is no earlier than any commit that a client was told of (I-SNAPSHOT).

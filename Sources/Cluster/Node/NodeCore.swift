@@ -452,6 +452,7 @@ package final class NodeCore: Sendable {
     while !stopped.withLock({ $0 }) {
       own.formerIncarnations = catalog.current.nodes[own.id]?.formerIncarnations ?? []
       own.isLeaving = catalog.current.nodes[own.id]?.isLeaving ?? false
+      own.readLeaseEpoch = catalog.current.nodes[own.id]?.readLeaseEpoch ?? 0
       if catalog.current.nodes[own.id] == own { return }
       do {
         try await gateway.register(own)

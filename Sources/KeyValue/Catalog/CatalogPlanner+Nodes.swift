@@ -16,6 +16,13 @@ extension CatalogPlanner {
     return plan
   }
 
+  /// A node that has left holds no lease.
+  func endReadLeases(of id: NodeID, epoch: UInt64) -> Plan {
+    guard var node = catalog.nodes[id], node.readLeaseEpoch <= epoch else { return Plan() }
+    node.readLeaseEpoch = epoch &+ 1
+    return Plan(puts: [.node(node)])
+  }
+
   private func node(_ id: NodeID) throws(SQLError) -> NodeDescriptor {
     if let node = catalog.nodes[id] { return node }
     if catalog.drawn.nodes[id]?.state == .gone { throw .decommissioned(id) }

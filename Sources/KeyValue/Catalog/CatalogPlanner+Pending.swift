@@ -104,7 +104,7 @@ extension CatalogPlanner {
         besides: owner)
     case .truncate, .freeze, .replaceStorage, .moveStorage, .alterTable, .dropObjects, .restartSequence, .tablespace,
       .node, .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance,
-      .upgrade, .spendToken, .adopt, .openLinked, .note, .slot, .inheritIDs, .transferStorage:
+      .upgrade, .spendToken, .endReadLeases, .adopt, .openLinked, .note, .slot, .inheritIDs, .transferStorage:
       nil
     }
   }

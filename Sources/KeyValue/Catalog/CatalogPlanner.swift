@@ -84,6 +84,7 @@ package struct CatalogPlanner: Sendable {
     case .alterTable(let id, let alteration): plan = try alter(id, alteration)
     case .tablespace(let name, let change): plan = try self.change(tablespace: name, change, counters: &counters)
     case .node(let node, let isLeaving): plan = try self.change(node, isLeaving: isLeaving)
+    case .endReadLeases(let node, let epoch): plan = endReadLeases(of: node, epoch: epoch)
     case .joinNode(let node, let address): plan = try join(node, at: address)
     case .spendToken(let id, let request): plan = try spend(token: id, by: request)
     case .removeNode(let node): plan = try remove(node)

@@ -98,7 +98,19 @@ package actor CatalogService {
     if case .commit = request.action { return answer }
     // A node that misses a time in its timeline catches up, so a slow node need not delay standbys and streams.
     if case .change(.note(.timeline, _), _) = request.action { return answer }
+    // `settle` would wait for commits, and these may wait for this answer.
+    if case .change(.endReadLeases(let node, _), _) = request.action {
+      return await outwaitLease(of: node) ? answer : .outcomeUnknown
+    }
     return await settled(outcome)
+  }
+
+  /// Waits until every catalog lease is over that a node has got so far. False where the task was cancelled.
+  private func outwaitLease(of node: NodeID) async -> Bool {
+    let now = clock.monotonicNanoseconds()
+    let leadingSince = await host.leadingSince(.catalog)
+    let end = leases.end(of: node, leadingSince: leadingSince, committed: now)
+    return end <= now ? true : await loop.sleep(nanoseconds: end - now)
   }
 
   /// A cancel or a timeout ends the wait early, while a node may still serve the older catalog. Then the gateway has to ask again.
@@ -245,6 +257,7 @@ package actor CatalogService {
     if let known = catalog.nodes[node.id] {
       node.formerIncarnations = known.formerIncarnations
       node.isLeaving = known.isLeaving
+      node.readLeaseEpoch = known.readLeaseEpoch
       if known == node { return .done(catalog.version) }
       guard !known.formerIncarnations.contains(node.incarnation) else {
         return .failed(

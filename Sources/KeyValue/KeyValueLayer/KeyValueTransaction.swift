@@ -106,6 +106,23 @@ package struct KeyValueTransaction: Sendable {
     return try Self.keys(of: rows, in: relation)
   }
 
+  /// The same for keys of a global table, which it reads without a lock at their leader.
+  /// - Returns: nil where the caller has to `pin` the keys.
+  package func pin(_ keys: [[UInt8]], in relation: TableDescriptor, by locks: ProxyLocks) async throws(SQLError)
+    -> Set<[UInt8]>?
+  {
+    guard try await take(locks) else { return nil }
+    let read = read(.points(keys.sortedOnce), of: relation, columns: relation.keyPositions)
+    return try Self.keys(of: try await base.readNewest(read, at: nil, deadline: deadline).all(), in: relation)
+  }
+
+  /// - Returns: false where no tablet has taken them.
+  package func take(_ given: ProxyLocks) async throws(SQLError) -> Bool {
+    var locks = given
+    locks.held.schemaVersion = version(locks.held.table, locks.held.schemaVersion)
+    return try await base.take(locks, deadline: deadline)
+  }
+
   /// As `Transaction.probe`.
   package func probe(_ reads: [TableRead], _ probe: KeyProbe) async throws(SQLError) -> [[Row]] {
     try await base.probe(reads.map(current), probe, deadline: deadline)

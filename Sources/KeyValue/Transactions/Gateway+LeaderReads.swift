@@ -38,11 +38,18 @@ extension Gateway {
     let (read, catalog) = (request.read, catalog)
     guard let members = catalog.tablets[read.tablet]?.members else { return .declined }
     let maySend = catalog.clusterVersion >= ClusterVersion.leaderReads
-    let answer: TabletAnswer<LeaderAnswer> = try await router.ask(read.tablet, members: members, deadline: deadline) {
-      node, timeout in
-      if node == router.node { return .answer(await router.tablets.run(request)) }
-      guard maySend, let plan = read.plan.encoded else { return .answer(.moved) }
-      return await send(request, plan, to: node, timeout: timeout)
+    let answer: TabletAnswer<LeaderAnswer>
+    if request.transaction == nil, catalog.isGlobal(read.tablet) {
+      // This node has a read lease, and the leader may be far away.
+      answer = await router.tablets.run(request)
+      guard case .done = answer else { return .declined }
+    } else {
+      answer = try await router.ask(read.tablet, members: members, deadline: deadline) {
+        node, timeout in
+        if node == router.node { return .answer(await router.tablets.run(request)) }
+        guard maySend, let plan = read.plan.encoded else { return .answer(.moved) }
+        return await send(request, plan, to: node, timeout: timeout)
+      }
     }
     if case .done(let done) = answer, let time = done.time {
       for use in read.plan.relations {

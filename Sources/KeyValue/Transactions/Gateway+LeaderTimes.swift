@@ -15,6 +15,13 @@ extension Gateway {
     for range in scope {
       for part in catalog.map.parts(of: range) { ranges[part.tablet, default: []].append(part.range) }
     }
+    var leased: HybridTime?
+    for id in ranges.keys.filter(catalog.isGlobal).sorted() {
+      guard let time = await router.tablets.host(of: id).leasedTime(of: ranges[id] ?? [], in: id) else { continue }
+      leased = time
+      ranges[id] = nil
+    }
+    if let leased, ranges.isEmpty { return leased }
     // In a small cluster of one region a round of clocks is cheaper than several leaders, or than waiting for a decision.
     let isWide =
       catalog.nodes.count > Self.smallClusterMax
@@ -26,7 +33,7 @@ extension Gateway {
     }
     let shares = shares(of: requests, in: catalog)
     guard isWide || shares.count <= 1 else { return try await snapshotTime() }
-    if let time = await latestTime(answering: shares, in: catalog) { return time }
+    if let time = await latestTime(answering: shares, in: catalog) { return max(time, leased ?? .zero) }
     router.runtime.faults.probe("a leader has no time for a snapshot")
     return try await snapshotTime()
   }

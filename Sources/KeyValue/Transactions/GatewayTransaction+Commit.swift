@@ -289,6 +289,11 @@ extension GatewayTransaction {
     var requests: [AddressedStep] = []
     for (id, read) in readSet.selections.sorted(by: { $0.key < $1.key }) {
       guard let tablet = catalog.tablets[id] else { throw .transactionLost }
+      if catalog.isGlobal(id),
+        await router.tablets.host(of: id).isUnchanged(read, in: id, after: snapshot, through: time)
+      {
+        continue
+      }
       let step = TransactionStep.validate(read, after: snapshot, through: time)
       requests.append(Participant(tablet: tablet).addressed(step, of: self.id))
     }

@@ -12,8 +12,16 @@ extension GatewayTransaction {
   var homeKeys: [KeyRange] {
     let catalog = gateway.catalog
     return catalog.map.parts(of: .everything).filter { part in
-      catalog.tablets[part.tablet].map { $0.id != .catalog && foreignVoter(of: $0, in: catalog) == nil } ?? false
+      catalog.isGlobal(part.tablet)
+        || catalog.tablets[part.tablet].map { $0.id != .catalog && foreignVoter(of: $0, in: catalog) == nil } ?? false
     }.map(\.range).merged
+  }
+
+  /// The same as `requireAtHome` for a read without locks, which may also be of a global table.
+  func requireReadableAtHome(_ tablets: some Sequence<TabletDescriptor>, of relation: TableDescriptor) throws(SQLError)
+  {
+    guard isHomeRegionOnly else { return }
+    try requireAtHome(tablets.filter { !gateway.catalog.isGlobal($0.id) }, of: relation)
   }
 
   /// - Throws: 55000 for a tablet with a voter in another region.

@@ -46,7 +46,12 @@ extension GatewayTransaction {
     do throws(SQLError) {
       var result = MutationResult.none
       switch payload {
-      case .documents, .hold, .run: return .success(.moved)
+      case .documents, .run: return .success(.moved)
+      case .hold(let held):
+        guard let table = found(held.table, held.schemaVersion),
+          case let parts = held.proxyParts(of: table, in: catalog),
+          !parts.isEmpty, try await results(of: parts, table) != nil
+        else { return .success(.moved) }
       case .rows(let mutation):
         guard let table = found(mutation.table, mutation.schemaVersion) else { return .success(.moved) }
         let shares = TabletShares(of: table, in: catalog)

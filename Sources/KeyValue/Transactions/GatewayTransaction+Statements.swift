@@ -24,7 +24,7 @@ extension GatewayTransaction {
     let isolation = isNewest ? .readCommitted : options.isolation
     var readTime: HybridTime?
     if isNewest {
-      if parts.count > 1 {
+      if parts.count > 1, parts[0].payload.proxyLocks == nil {
         readTime = try await gateway.snapshotTime(of: selections(of: parts, in: table).compactMap(\.hull))
       }
     } else if searches || isolation > .readCommitted {

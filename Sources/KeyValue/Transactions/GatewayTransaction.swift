@@ -210,7 +210,7 @@ package final class GatewayTransaction: Transaction {
     guard !read.needsCatalog else { throw .catalogAtTablet }
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
-    try requireAtHome(shares.lazy.map(\.tablet), of: table)
+    try requireReadableAtHome(shares.lazy.map(\.tablet), of: table)
     // A read beyond the snapshot serves a definition, and tells the client nothing that a newer row could outdate.
     if time == nil { note(reading: shares, of: table) }
     return TableReader(
@@ -277,7 +277,7 @@ package final class GatewayTransaction: Transaction {
     // The snapshot's catalog may have a relation that was emptied or dropped since, and its tablets would still serve a read.
     guard gateway.catalog.table(table.id, version: table.version) != nil else { throw await gateway.changed(table) }
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
-    try requireAtHome(shares.lazy.map(\.tablet), of: table)
+    try requireReadableAtHome(shares.lazy.map(\.tablet), of: table)
     note(reading: shares, of: table)
     return TableReader(
       gateway: gateway, table: table, read: read, shares: shares, deadline: deadline, transaction: self, time: time,

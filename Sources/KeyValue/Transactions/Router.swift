@@ -421,7 +421,10 @@ package final class Router: Sendable {
   func read(
     _ tablet: TabletDescriptor, _ request: ReadRequest, deadline: Deadline?
   ) async throws(SQLError) -> TabletAnswer<ReadAnswer> {
-    try await ask(
+    if catalog.current.isGlobal(tablet.id), let answer = await tablets.host(of: tablet.id).readLeased(request) {
+      return answer
+    }
+    return try await ask(
       tablet.id, members: tablet.members, deadline: deadline,
       isLong: request.read.selection.isRange || !request.read.isCheap
     ) { node, timeout in

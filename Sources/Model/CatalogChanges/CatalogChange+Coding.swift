@@ -140,6 +140,10 @@ extension ByteWriter {
     case .slot(let old, let new):
       write(UInt8(203))
       for slot in [old, new] { writeOptional(slot) { $0.write($1) } }
+    case .endReadLeases(let node, let epoch):
+      write(UInt8(90))
+      writeVarint(UInt64(node.rawValue))
+      writeVarint(epoch)
     case .spendToken(let id, let request):
       write(UInt8(42))
       writeFixed(id)
@@ -279,6 +283,7 @@ extension ByteReader {
     case 203:
       return .slot(
         from: try readBool() ? try readReplicationSlot() : nil, to: try readBool() ? try readReplicationSlot() : nil)
+    case 90: return .endReadLeases(of: NodeID(try readNarrow()), epoch: try readVarint())
     case 42: return .spendToken(try readFixed(), by: try readBytes())
     case 41: return .upgrade(to: try readFixed())
     case 26: return .balance(isOn: try readBool())

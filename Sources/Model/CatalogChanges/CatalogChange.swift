@@ -31,6 +31,8 @@ package indirect enum CatalogChange: Sendable {
   case tablespace(String, TablespaceChange)
   /// Whether a node is to give up its replicas.
   case node(NodeID, isLeaving: Bool)
+  /// Raises a node's `readLeaseEpoch` above this one. Answered when the node surely reads under no lease of that epoch.
+  case endReadLeases(of: NodeID, epoch: UInt64)
   /// Gives a number to a node that wants to join, and lets it in. Nil: the next that no node ever had, or the one of the node
   /// that was at the same address and is not heard any more.
   case joinNode(NodeID?, rpcAddress: String)
@@ -87,7 +89,8 @@ package indirect enum CatalogChange: Sendable {
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .standby: nil
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
-      .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .openLinked,
+      .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .endReadLeases, .adopt,
+      .openLinked,
       .note, .slot, .inheritIDs, .transferStorage:
       nil
     }

@@ -42,6 +42,8 @@ package struct HeldKeys: Sendable {
   package var keys: [[UInt8]]
   /// Its policy is one that waits.
   package var locking: RowLocking
+  /// For `ProxyLocks`, whose keys are no rows: the keys of the table that the tablet must have. Otherwise empty.
+  package var proxyRanges: [KeyRange] = []
 
   package init(table: TableID, schemaVersion: UInt32, keys: [[UInt8]], locking: RowLocking) {
     (self.table, self.schemaVersion, self.keys, self.locking) = (table, schemaVersion, keys, locking)

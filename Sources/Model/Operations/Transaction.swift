@@ -159,6 +159,10 @@ package protocol Transaction: AnyObject, Sendable {
   /// - Parameter time: from `newestTime`, where several reads have to agree.
   func readNewest(_ read: TableRead, at time: HybridTime?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
 
+  /// Waits for the locks, and holds them until the transaction ends.
+  /// - Returns: false where no tablet has taken them.
+  func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool
+
   /// The rows of each of some reads of single keys, from all their tablets at the same time. The relations belong to one table.
   /// - Throws: 40001 where a brief probe of a serializable transaction finds a row, and its reads of that table are out of date.
   func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]]
@@ -192,6 +196,7 @@ package protocol Transaction: AnyObject, Sendable {
 
 extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
+  package func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool { false }
   package func suspendStatement() -> @Sendable () -> Void { {} }
   package func holdSnapshot() -> (any AnyObject & Sendable)? { nil }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }

@@ -11,6 +11,8 @@ package struct KeyLayout: Hashable, Sendable {
   package var declaredKey: [Int] = []
   /// How keys and indexes are to be sharded that a dump adds later: SQL that is read, and never executed.
   package var dumpedSharding = ""
+  /// Whether foreign keys that refer to the table lock its keys in their own tables' tablets (`ProxyLocks`).
+  package var hasProxyLocks = false
 
   package init() {}
 }
@@ -26,7 +28,8 @@ extension TableDescriptor {
 extension ByteWriter {
   mutating func writeLayout(of table: TableDescriptor) {
     writeArray(table.partitionParts) { $0.write($1) }
-    writeOptional(table.keyLayout.distributionColumn) { $0.writeCount($1) }
+    write(UInt8(table.keyLayout.distributionColumn == nil ? 0 : 1) | (table.keyLayout.hasProxyLocks ? 2 : 0))
+    if let column = table.keyLayout.distributionColumn { writeCount(column) }
     writeArray(table.keyLayout.declaredKey) { $0.writeCount($1) }
     write(table.keyLayout.dumpedSharding)
   }
@@ -36,7 +39,10 @@ extension ByteReader {
   mutating func readLayout(of table: inout TableDescriptor) throws(CodingError) {
     table.partitionParts = try readArray { reader throws(CodingError) in try reader.readPartitionPart() }
     var layout = KeyLayout()
-    layout.distributionColumn = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
+    let flags = try readByte()
+    guard flags < 4 else { throw .malformed(what: "flags of a key's layout") }
+    if flags & 1 != 0 { layout.distributionColumn = try readNarrow() as Int }
+    layout.hasProxyLocks = flags & 2 != 0
     layout.declaredKey = try readArray { reader throws(CodingError) in try reader.readNarrow() }
     layout.dumpedSharding = try readString()
     let positions = layout.declaredKey + (layout.distributionColumn.map { [$0] } ?? [])

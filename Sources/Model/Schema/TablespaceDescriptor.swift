@@ -46,6 +46,18 @@ package struct TablespaceDescriptor: Sendable, Hashable {
   package static let clusterName = "pg_default"
   /// The tablespace of `create_reference_table`, which makes it. Its name keeps it out of dumps.
   package static let referenceName = "pg_reference"
+
+  /// Options for `pg_reference`: every node without a voter has a read replica.
+  /// - Parameter given: those of another tablespace. Without any, there are up to three voters.
+  package static func referenceOptions(votersLike given: [TablespaceOption], nodeCount: Int) -> [TablespaceOption] {
+    let readers = "read_replica_placement"
+    var options = given.filter { $0.name != readers }
+    if options.isEmpty {
+      let count = PlacementRule.anywhere(replicationFactor: 3, nodeCount: nodeCount).replicaCount
+      options = [TablespaceOption(name: "replica_placement", value: "{\"num_replicas\": \(count)}")]
+    }
+    return options + [TablespaceOption(name: readers, value: "{\"num_replicas\": \"all\"}")]
+  }
 }
 
 /// `name = 'value'` of `CREATE TABLESPACE … WITH`.

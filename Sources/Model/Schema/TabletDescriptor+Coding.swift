@@ -34,7 +34,8 @@ extension ByteWriter {
     write(node.httpAddress)
     writeFixed(node.incarnation)
     writeArray(node.formerIncarnations) { $0.writeFixed($1) }
-    write(node.isLeaving)
+    write(UInt8(node.isLeaving ? 1 : 0) | (node.readLeaseEpoch > 0 ? 2 : 0))
+    if node.readLeaseEpoch > 0 { writeVarint(node.readLeaseEpoch) }
   }
 
   /// The whole catalog, its parts by id, so that equal catalogs are equal bytes.
@@ -80,7 +81,10 @@ extension ByteReader {
       rpcAddress: try readString(), sqlAddress: try readString(), httpAddress: try readString(),
       incarnation: try readFixed(),
       formerIncarnations: try readArray(minimumSize: 8) { reader throws(CodingError) in try reader.readFixed() })
-    node.isLeaving = try readBool()
+    let flags = try readByte()
+    guard flags < 4 else { throw .malformed(what: "flags of a node") }
+    node.isLeaving = flags & 1 != 0
+    if flags & 2 != 0 { node.readLeaseEpoch = try readVarint() }
     return node
   }
 

@@ -112,6 +112,8 @@ package struct NodeDescriptor: Sendable, Hashable {
   package var formerIncarnations: [UInt64]
   /// An operator wants it empty: its replicas go elsewhere, and it gets no new ones.
   package var isLeaving = false
+  /// The node's read leases hold while this stays as it was when the node asked for them.
+  package var readLeaseEpoch: UInt64 = 0
 
   package init(
     id: NodeID, cloud: String, region: String, zone: String, rpcAddress: String, sqlAddress: String,

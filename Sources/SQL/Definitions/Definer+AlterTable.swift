@@ -63,6 +63,11 @@ extension Definer {
     if case .addConstraint? = alterations.first, table.partition != nil || table.hasScopedParts { return false }
     if case .skipForeignKeys? = alterations.first, table.partition != nil { return false }
     if case .enableTrigger? = alterations.first, table.partition != nil { return false }
+    if case .setTablespace(let name)? = alterations.first,
+      name == TablespaceDescriptor.referenceName || table.keyLayout.hasProxyLocks
+    {
+      return false
+    }
     // A domain brings a default and rules for the rows that are there.
     if case .addColumn(let column, _)? = alterations.first, bindingContext().domain(column.type) != nil { return false }
     return alterations.count == 1 && alterations[0].isOneStep
@@ -198,7 +203,9 @@ extension Definer {
     case .changeOwner(let role): try await store(try await owned(table, by: role), by: "ALTER TABLE", in: changes)
     case .tune(let column):
       if let column, table.syntaxType == .table { _ = try catalog.shape(of: table).requirePosition(of: column) }
-    case .setTablespace(let name): try await setTablespace(of: table, to: try tablespace(named: name), changes)
+    case .setTablespace(let name):
+      try await setTablespace(of: table, to: try tablespace(named: name), changes)
+      try await changes.adjustProxyLocks(of: table.id)
     case .attachPartition(let relation, let bound):
       do throws(SQLError) {
         try await attach(relation, bound, to: table, isOnly: isOnly)

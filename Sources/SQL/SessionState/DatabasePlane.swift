@@ -330,6 +330,10 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.readNewest(read, locking: locking, deadline: deadline)
   }
 
+  func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool {
+    try await cluster.take(locks, deadline: deadline)
+  }
+
   func probe(_ reads: [TableRead], _ probe: KeyProbe, deadline: Deadline?) async throws(SQLError) -> [[Row]] {
     try await cluster.probe(reads, probe, deadline: deadline)
   }

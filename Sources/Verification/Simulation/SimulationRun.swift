@@ -82,10 +82,11 @@ package struct SimulationRun {
     }
     if settings.families == nil { drawn.families += [.secondProcess, .neighbour].filter { _ in chance.oneIn(4) } }
     if settings.families == nil, chance.oneIn(6) { drawn.families.append(.overload) }
+    if settings.families == nil, settings.workload == .regions { drawn.families += [.clockRate, .clockJump] }
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
-    cluster.spread(overRegions: settings.regions)
+    cluster.spread(overRegions: max(settings.regions, settings.workload == .regions ? 2 : 1))
     cluster.repeatsOneIn = settings.repeatsOneIn
     // A flood overflows the queues, so the workload's clients are refused, too.
     if (settings.faults ?? drawn).families.contains(.overload) { cluster.queueLengthMax = 20 }

@@ -44,6 +44,9 @@ struct MutantTests {
     case .splitsEndBinding: .test("CommitCoordinatorTests/splitOfBinding")
     case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")
     case .readsAwaitDecisions: .simulation("bank")
+    case .writesAwaitHolders, .holdersAwaitTheLog, .leadersAdoptHolders, .revocationsAskTheCatalog:
+      .test("GlobalTableTests/isFresh")
+    case .removalsTakeProxyLocks, .splitsCopyProxyLocks: .test("GlobalTableTests/keepsReferences")
     case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")
     case .snapshotsAskOthers: .test("SnapshotTests")
     case .validatesReads: .simulation("g2")

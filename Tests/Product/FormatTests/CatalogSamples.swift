@@ -24,7 +24,7 @@ extension Sample {
     return records + expressions
   }
 
-  private static var table: TableDescriptor {
+  static var table: TableDescriptor {
     var table = Example.table([.int4, .int4, .int8, .uuid, .int4, .text])
     let defaults: [DefaultValue] = [
       .nextValue(of: TableID(31)), .expression(Example.one, sql: "1"), .identity(always: true, sequence: TableID(32)),

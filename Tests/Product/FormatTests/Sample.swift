@@ -45,10 +45,11 @@ struct Sample {
     case .key: try keys()
     case .row: try rows()
     case .vectorModel: try vectorModels()
-    case .descriptor: try catalogRecords()
+    case .descriptor: try catalogRecords() + globalRecords()
     case .operation: try mutationResults()
     case .backup: try backupFiles()
-    case .nodeProtocol: try frames() + tabletMessages() + catalogMessages() + monitoringMessages() + homeMessages()
+    case .nodeProtocol:
+      try frames() + tabletMessages() + catalogMessages() + monitoringMessages() + homeMessages() + globalMessages()
     case .raftFrame: try raftFrames()
     case .pipeline: try pipelines()
     case .aggregateState: try aggregateStates()

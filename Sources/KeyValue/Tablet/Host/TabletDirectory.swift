@@ -37,6 +37,7 @@ package struct TabletDirectory: Sendable {
   /// Answers other nodes' requests for tablets.
   package func serve(on transport: Transport, logger: Logger) {
     let loop = hosts[0].loop
+    serveReadLeases(on: transport)
     transport.onPeerChange { node, change in
       for host in hosts {
         host.loop.execute {

@@ -313,6 +313,10 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case readPast = 26
   /// A time up to which a tablet's past does not change any more, from its leader.
   case closedTime = 27
+  /// A replica of a global table asks its leader for a read lease.
+  case readLease = 90
+  /// A leader tells a holder of a read lease which keys it writes.
+  case writeNotice = 91
   /// Whether a replica has made one of a new tablet.
   case hasForked = 28
   /// Whether a gateway still has a transaction whose locks are kept.

@@ -56,6 +56,8 @@ package actor TabletHost {
   /// Logs in memory, and lock tables.
   var heldBytes = ReplicaBytes()
   private(set) var ticks: UInt64 = 0
+  /// When the host was made, in monotonic nanoseconds.
+  let startTime: UInt64
   var isStopped = false
   /// The node is about to stop, and leads nothing any more.
   var isLeaving = false
@@ -85,6 +87,7 @@ package actor TabletHost {
 
   package init(environment: TabletEnvironment, name: String) {
     self.environment = environment
+    startTime = environment.runtime.clock.monotonicNanoseconds()
     loop = environment.loop
     rota = Rota(loopCount: environment.runtime.loops.count)
     memoryShare = MemoryShare(of: environment.runtime.memory)
@@ -171,6 +174,7 @@ package actor TabletHost {
       tendBacklogs(among: isDiskFull ? replicas.keys.sorted() : tended)
       compactWhatIsDue(among: tended)
       eraseWhatIsDue(among: tended)
+      acquireReadLeases(among: tended)
       dropRelationsFromNextStore(among: tended)
     }
     ticksToDrop -= 1
@@ -259,6 +263,9 @@ package actor TabletHost {
       case .ingest(let replica): ingestRuns(of: replica)
       case .prepare(let replica): prepareEntry(of: replica)
       case .evaluate(let costly): evaluate(costly)
+      case .notify(let node, let notice): loop.spawn { await self.notify(node, of: notice) }
+      case .revoke(let node, let epoch, let tablet):
+        loop.spawn { await self.revokeReadLeases(of: node, epoch: epoch, for: tablet) }
       }
     }
   }

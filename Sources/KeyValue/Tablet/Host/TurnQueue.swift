@@ -31,6 +31,10 @@ package enum ReplicaEffect {
   case prepare(TabletReplica)
   /// A write has expressions that may take long.
   case evaluate(CostlyEvaluation)
+  /// A holder of a read lease has to confirm a notice.
+  case notify(NodeID, WriteNotice)
+  /// A holder of a read lease is silent.
+  case revoke(NodeID, epoch: UInt64, in: TabletID)
 }
 
 /// The replicas that have something to do at the end of this turn of the loop, and their effects. Used on its loop only.

@@ -184,7 +184,7 @@ extension OpenTransaction {
   func part(givenBy cut: TabletCut) -> OpenTransaction {
     let part = OpenTransaction(id: id, owner: owner, epoch: epoch, state: .open, now: lastHeard)
     (part.overlay, part.ends) = (overlay.part(in: cut.given), ends)
-    part.onlyLocked = onlyLocked.filter { cut.given.contains($0) }
+    part.onlyLocked = onlyLocked.filter { cut.gives(lockOn: $0) }
     (part.refusedThrough, part.newestStatement, part.floor) = (refusedThrough, newestStatement, floor)
     (part.hasSpilled, part.spilledBytes, part.spilledThrough) = (hasSpilled, spilledBytes, spilledThrough)
     (part.dropped, part.written, part.splits) = (dropped, written, [cut.child])
@@ -194,7 +194,7 @@ extension OpenTransaction {
   /// Drops what the new tablet has got.
   func divide(by cut: TabletCut) {
     overlay = overlay.part(in: cut.kept)
-    onlyLocked = onlyLocked.filter { cut.kept.contains($0) }
+    onlyLocked = onlyLocked.filter { cut.keeps(lockOn: $0) }
     splits.append(cut.child)
   }
 }

@@ -102,7 +102,7 @@ extension TabletLeader {
     return true
   }
 
-  /// Comes with every turn, when all that was queued is proposed.
+  /// Comes with every turn, after the proposals.
   func continueHandOver() {
     guard let current = handOver else { return }
     switch current.phase {
@@ -129,7 +129,7 @@ extension TabletLeader {
 
   /// Whether every transaction is between two requests, so that writes, locks and answers say all about it.
   private var isDrained: Bool {
-    tablet.servingLeader != nil && tablet.raft.membershipIsSettled
+    tablet.servingLeader != nil && queue.isEmpty && tablet.raft.membershipIsSettled
       && transactions.values.allSatisfy(isAtRest) && fitsHandOver
   }
 

@@ -57,7 +57,7 @@ extension TabletLeader {
     case .write(let write): return write.owner
     case .step(let step):
       switch step.kind {
-      case .spill, .stage, .forget, .settle, .split, .merge: return nil
+      case .spill, .stage, .forget, .settle, .split, .merge, .roll: return nil
       case .commit: return tablet.ledger.staged[step.transaction] == nil ? transactions[step.transaction]?.owner : nil
       case .resolve:
         guard let staged = tablet.ledger.staged[step.transaction], staged.spill == nil,

@@ -7,15 +7,16 @@ extension TabletLeader {
   /// Proposes what was evaluated in this turn; writes that waited together share an entry.
   func proposeQueued() {
     if !queue.isEmpty { queuePostponed() }
-    while !queue.isEmpty {
+    while case let ready = leaseHolders?.advance() ?? queue.count, ready > 0 {
       var bytes = 0
       var count = 0
-      while count < queue.count, count == 0 || bytes < environment.settings.commandBytesMax {
+      while count < ready, count == 0 || bytes < environment.settings.commandBytesMax {
         bytes += queue[count].byteCount
         count += 1
       }
       let batch = Array(queue.prefix(count))
       queue.removeFirst(count)
+      leaseHolders?.release(batch)
       let command = LogCommand(writes: batch.map(\.record))
       tablet.refreshHorizon()
       switch isSealed ? .transferring : tablet.raft.propose([command.encoded()], effects: &tablet.effects) {
@@ -77,6 +78,8 @@ extension TabletLeader {
       }
     }
     answerLate(through: index.raw)
-    if handOver != nil { turns.mark(tablet) }
+    // The holders of read leases wait for the entries, and for the next notice.
+    if leaseHolders != nil { tablet.raft.announceCommit(effects: &tablet.effects) }
+    if handOver != nil || leaseHolders != nil { turns.mark(tablet) }
   }
 }

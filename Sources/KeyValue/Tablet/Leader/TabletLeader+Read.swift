@@ -75,7 +75,8 @@ extension TabletLeader {
 
   func unwrittenTime(wanted: HybridTime?) -> HybridTime? {
     let granted = grantedHorizon
-    let pending = inFlight.first?.firstTime ?? queue.first?.time
+    // With holders of read leases, the operations of the queue have yet to get their times.
+    let pending = inFlight.first?.firstTime ?? (leaseHolders == nil ? queue.first?.time : nil)
     if let wanted {
       guard wanted <= granted, pending.map({ wanted < $0 }) ?? true else { return nil }
       environment.clock.raise(to: wanted)

@@ -1,7 +1,17 @@
 import Keys
 import MVCC
 import Mutants
+import Operations
 import Schema
+
+/// A proxy lock is for all rows of its table, so both tablets have it after a split.
+extension TabletCut {
+  func keeps(lockOn key: [UInt8]) -> Bool { ProxyLocks.isProxy(key) || kept.contains(key) }
+
+  func gives(lockOn key: [UInt8]) -> Bool {
+    ProxyLocks.isProxy(key) ? Rule.splitsCopyProxyLocks.holds : given.contains(key)
+  }
+}
 
 /// The leader's part of splits and merges.
 extension TabletLeader {
@@ -78,7 +88,7 @@ extension TabletLeader {
   private func parts(givenBy cut: TabletCut) -> [HandedTransaction] {
     let spilled = tablet.ledger.part(givenBy: cut).staged
     return transactions.values.sorted { $0.id < $1.id }.compactMap { transaction in
-      let grants = locks.grants(of: transaction.owner).filter { cut.given.contains($0.key) }
+      let grants = locks.grants(of: transaction.owner).filter { cut.gives(lockOn: $0.key) }
       let part = transaction.part(givenBy: cut)
       let isEmpty = grants.isEmpty && part.overlay.isEmpty && spilled[transaction.id] == nil
       return isEmpty ? nil : HandedTransaction(transaction: part, grants: grants)
@@ -92,7 +102,7 @@ extension TabletLeader {
     for transaction in finished.divided.compactMap({ transactions[$0] }) {
       probe("a split divides a transaction")
       if transaction.hasSpilled { probe("a split divides a transaction that has spilled") }
-      let kept = locks.grants(of: transaction.owner).filter { finished.cut.kept.contains($0.key) }
+      let kept = locks.grants(of: transaction.owner).filter { finished.cut.keeps(lockOn: $0.key) }
       let granted = locks.release(transaction.owner)
       precondition(granted.isEmpty, "a request waited for a lock while \(id) was split")
       locks.restore(kept, of: transaction.owner)

@@ -355,7 +355,7 @@ extension TabletLeader {
       step.handOver(to: next)
       resolving[step.transaction] = next
       queue(next)
-    case .forget, .merge: answer(step, .done(.done))
+    case .forget, .merge, .roll: answer(step, .done(.done))
     case .split: finishSplit()
     case .settle:
       settling[step.id] = nil
@@ -372,7 +372,7 @@ extension TabletLeader {
       transactions[step.transaction]?.state = tablet.ledger.staged[step.transaction] == nil ? .open : .prepared
     case .resolve: resolving[step.transaction] = nil
     case .settle: settling[step.id] = nil
-    case .forget, .merge: break
+    case .forget, .merge, .roll: break
     case .split: splitting = nil
     }
   }

@@ -174,7 +174,9 @@ extension TabletLeader {
           }
           return .success(LockTable.Wish(keys: keys, strength: strength))
         }
-      case .hold(let held): return .success(LockTable.Wish(keys: held.keys, strength: held.locking.strength))
+      case .hold(let held):
+        if let refusal = refusal(ofProxyLocks: operation) { return .failure(Refused(answer: refusal)) }
+        return .success(LockTable.Wish(keys: held.keys, strength: held.locking.strength))
       // The host takes them apart.
       case .entries: return .failure(Refused(answer: .notReady))
       case .run: return .failure(Refused(answer: .notReady))
@@ -184,6 +186,24 @@ extension TabletLeader {
       }
     } catch {
       return .failure(Refused(answer: tablet.answer(for: error)))
+    }
+  }
+
+  /// Proxy locks count only in the tablet that has the rows which they are for, under the table's newest version.
+  private func refusal(ofProxyLocks operation: WriteOperation) -> TabletAnswer<MutateAnswer>? {
+    guard let held = operation.request.payload.proxyLocks, let context = operation.request.transaction else {
+      return nil
+    }
+    let rows = KeySelection.ranges(held.proxyRanges)
+    switch target(of: held.table, version: held.schemaVersion, in: context) {
+    case .failure(let refused): return refused.answer
+    case .success(let target):
+      if tablet.hasGivenAway(rows) { return tablet.answerToGivenAway() }
+      guard rows.isWithin(target.bounds) else { return .moved }
+      // The fence of a later version ends the transaction.
+      operation.transaction?.note(
+        writing: held.table, version: held.schemaVersion, in: target.codec.table.storage, statement: context.statement)
+      return nil
     }
   }
 

@@ -55,8 +55,9 @@ final class TabletLeader {
 
   /// Statements of many rows, which are evaluated in slices.
   var slicing: [(WriteOperation, WriteTarget)] = []
-  /// Evaluated, to be proposed at the end of the turn.
+  /// Evaluated, to be proposed at the end of the turn, or when `leaseHolders` allows it.
   var queue: [LoggedOperation] = []
+  var leaseHolders: LeaseHolders?
   var inFlight: Deque<InFlightEntry> = []
   /// Rows whose locks were handed on with an entry that is in flight.
   var unapplied = UnappliedWrites()

@@ -162,10 +162,10 @@ final class WriteOperation {
   /// The same request came again while this one runs: both get the one answer.
   func join(_ token: RequestToken) { tokens.append(token) }
 
+  var effect: LoggedEffect { run.map { .ingest($0) } ?? .write(documents) }
+
   var record: LoggedWrite {
-    LoggedWrite(
-      id: request.id, floor: request.floor, time: time, result: encodedResult,
-      effect: run.map { .ingest($0) } ?? .write(documents))
+    LoggedWrite(id: request.id, floor: request.floor, time: time, result: encodedResult, effect: effect)
   }
 }
 
@@ -186,12 +186,14 @@ final class StepOperation {
     case split
     /// It takes others over, or goes on where it was to be taken over.
     case merge
+    /// The holders of read leases change.
+    case roll
   }
   let transaction: TransactionID
-  let kind: Kind
+  private(set) var kind: Kind
   let id: RequestID
   let floor: UInt64
-  let effect: LoggedEffect
+  private(set) var effect: LoggedEffect
   /// Drawn when it is queued.
   var time: HybridTime
   /// That of a `CommitStep`.
@@ -213,6 +215,18 @@ final class StepOperation {
 
   func join(_ token: RequestToken) { tokens.append(token) }
 
+  /// A commit whose time this leader has drawn commits at the new time.
+  fileprivate func move(to later: HybridTime) {
+    if case .commit(time) = kind {
+      kind = .commit(later)
+      if case .decide(var decision, let documents) = effect {
+        decision.commitTime = later
+        effect = .decide(decision, documents)
+      }
+    }
+    time = later
+  }
+
   /// Hands its tokens over to the step that goes on where this one ended.
   func handOver(to next: StepOperation) {
     next.tokens.append(contentsOf: tokens)
@@ -228,7 +242,7 @@ final class StepOperation {
     case .commit(let time): CommitResult.encoded(time: time, answer: answer)
     case .settle: RetryTable.refusal
     case .stage where id != LoggedWrite.nobody: CommitResult.encoded(time: time)
-    case .stage, .spill, .resolve, .forget, .split, .merge: CommitResult.encoded(time: nil)
+    case .stage, .spill, .resolve, .forget, .split, .merge, .roll: CommitResult.encoded(time: nil)
     }
   }
 }
@@ -242,6 +256,21 @@ enum LoggedOperation {
     switch self {
     case .write(let write): write.time
     case .step(let step): step.time
+    }
+  }
+
+  /// Gives it another time, before it is proposed.
+  func move(to later: HybridTime) {
+    switch self {
+    case .write(let write): write.time = later
+    case .step(let step): step.move(to: later)
+    }
+  }
+
+  var effect: LoggedEffect {
+    switch self {
+    case .write(let write): write.effect
+    case .step(let step): step.effect
     }
   }
 

@@ -105,6 +105,7 @@ extension TabletHost {
       switch payload {
       case .rows(let mutation): KeyRange.sampled(mutation.keys(in: catalog.current))
       case .lock(let read, _): KeyRange.sampled(read.selection)
+      case .hold where payload.proxyLocks != nil: nil
       case .hold(let held): KeyRange.sampled(KeySelection.points(held.keys))
       case .documents, .entries, .run: nil
       }

@@ -33,6 +33,8 @@ final class NodeRows: LeaderRows {
     /// Its latest read.
     var request: ReadRequest
     var hasTime = false
+    /// Whether its time comes from a read lease.
+    var isLeased = false
 
     init(_ store: Store, _ request: ReadRequest) { (self.store, self.request) = (store, request) }
   }
@@ -178,7 +180,7 @@ final class NodeRows: LeaderRows {
     let reader = try reader(of: .points([key]), in: part)
     let isFree =
       switch part.tablet.store {
-      case .replica(let replica): replica.ledger.staged.isEmpty
+      case .replica(let replica): replica.ledger.staged.isEmpty && !part.tablet.isLeased
       case .offer(let view, _): view.offer.prepared.isEmpty
       }
     if isFree { part.points = reader }
@@ -228,12 +230,17 @@ final class NodeRows: LeaderRows {
   private func admit(_ selection: KeySelection, in replica: TabletReplica, of tablet: Tablet) throws(SQLError) {
     let own = tablet.request.transaction?.id
     guard tablet.hasTime else {
+      if own == nil, let leased = replica.leasedTime(request.time, of: selection) {
+        tablet.isLeased = true
+        return try narrow(to: replica.appliedTime, leased, of: tablet)
+      }
       guard let safe = replica.leader?.readTimeAtOnce(request.time, of: selection, for: own) else {
         throw wait(for: selection, in: replica.id)
       }
       // The log may not have the commit time of intents yet.
       return try narrow(to: replica.hasIntents ? safe : replica.appliedTime, safe, of: tablet)
     }
+    if tablet.isLeased, replica.leasedTime(request.time, of: selection) == nil { throw refuse(.moved) }
     let later = request.time ?? .max
     if replica.blocker(of: selection, at: time, exceptThrough: time, exceptAfter: later, except: own) != nil {
       throw wait(for: selection, in: replica.id)
@@ -290,13 +297,16 @@ final class NodeRows: LeaderRows {
     let (host, transaction) = (directory.host(of: id), transaction(in: id))
     let store: Tablet.Store
     if host.loop.isCurrent {
-      guard let replica = replicas[id], replica.leader != nil else { throw Self.stopped }
+      guard let replica = replicas[id], replica.leader != nil || replica.holdsReadLease else { throw Self.stopped }
       store = .replica(replica)
     } else if transaction != nil {
       // Only its own loop sees what a transaction has written.
       throw refuse(id == request.read.tablet ? .notReady : .moved)
     } else {
-      guard let view = host.view(of: id, at: request.time, from: origin) else { throw wait(for: .points([]), in: id) }
+      guard let view = host.view(of: id, at: request.time, from: origin) else {
+        // Its leader would need a round across regions for an offer. The gateway has a read lease.
+        throw id != request.read.tablet && catalog.isGlobal(id) ? Self.stopped : wait(for: .points([]), in: id)
+      }
       store = .offer(view, of: host)
     }
     let read = TableRead(counting: .points([]), of: TableID(0), version: 0)

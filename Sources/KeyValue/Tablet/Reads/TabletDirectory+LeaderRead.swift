@@ -54,7 +54,8 @@ extension TabletHost {
   {
     if directory.host(of: request.read.tablet) === self {
       guard let replica = replicas[request.read.tablet] else { return (absent(request.read.tablet), nil) }
-      if let refusal = replica.refusal(LeaderAnswer.self) { return (refusal, nil) }
+      let isLeased = origin == nil && request.transaction == nil && replica.holdsReadLease
+      if !isLeased, let refusal = replica.refusal(LeaderAnswer.self) { return (refusal, nil) }
     }
     let rows = NodeRows(request, in: directory, replicas: replicas, from: origin)
     let outcome = rows.run()

@@ -13,6 +13,7 @@ extension TabletHost {
   /// Serves one batch of a read as of a past time, whether this node's replica leads or not. Whoever asks goes to the leader
   /// where this replica has not heard enough.
   package func readPast(_ request: ReadRequest) async -> TabletAnswer<ReadAnswer> {
+    if let answer = await readLeased(request) { return answer }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     guard !replica.leads, let time = request.time else { return await read(request) }
     let span = beginSpan("read", in: request.tablet, table: request.read.table)
@@ -62,7 +63,8 @@ extension TabletHost {
     guard catalog.tablespaces.values.contains(where: { $0.rule.readers != nil }) else { return }
     let region = catalog.nodes[environment.node]?.place.wholeRegion
     let readers = replicas.values.filter { replica in
-      guard !replica.closedTimes.isAsking, let leader = replica.leaderNode, let tablet = catalog.tablets[replica.id]
+      guard !replica.closedTimes.isAsking, !replica.holdsReadLease, let leader = replica.leaderNode,
+        let tablet = catalog.tablets[replica.id]
       else { return false }
       return tablet.lower != tablet.upper && catalog.nodes[leader]?.place.wholeRegion != region
         && tablet.replicas.contains { $0.node == environment.node && $0.isReader }

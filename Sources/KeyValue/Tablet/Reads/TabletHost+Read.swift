@@ -111,8 +111,12 @@ extension TabletHost {
   /// Serves a read if that needs no waiting and is soon over; nil if not, or if there is anything to say but rows: then `read`
   /// says it.
   package func readAtOnce(_ request: ReadRequest, from origin: NodeID? = nil) -> ReadAnswer? {
-    guard let replica = replicas[request.tablet],
-      let time = replica.leader?.readTimeAtOnce(request.time, of: request.read.selection, for: request.transaction?.id),
+    guard let replica = replicas[request.tablet] else { return nil }
+    let selection = request.read.selection
+    // Another node would take the one that answers for the leader.
+    let leased = origin == nil && request.transaction == nil ? replica.leasedTime(request.time, of: selection) : nil
+    guard
+      let time = leased ?? replica.leader?.readTimeAtOnce(request.time, of: selection, for: request.transaction?.id),
       let known = environment.catalog.current.readableRelation(request.read.table, version: request.read.schemaVersion),
       let held = replica.held(known.relation),
       case .success(let reader) = Self.reader(for: request, of: known, held, at: time, by: replica),

@@ -52,9 +52,9 @@ extension TabletHost {
 }
 
 extension TabletLeader {
-  /// Logs an empty record, unless the log has one since the last change of a definition. The queue must be empty.
+  /// Logs an empty record, unless the log has one since the last change of a definition.
   func markDefinitions() {
-    guard tablet.definedAt > max(tablet.appliedTime, lastMark), splitting == nil, handOver == nil,
+    guard tablet.definedAt > max(tablet.appliedTime, lastMark), queue.isEmpty, splitting == nil, handOver == nil,
       !tablet.refusesWrites, let descriptor = environment.catalog.current.tablets[id], descriptor.successor == nil,
       !descriptor.isMerged, tablet.servingLeader != nil
     else { return }

@@ -8,7 +8,7 @@ extension TabletReplica {
     let settings = environment.settings
     guard let leader, id != .catalog, ticksUnused >= rule.idleTicks(settings), ticksAwake > settings.raft.electionTicks,
       leader.isQuiet, leader.splitting == nil, leader.handOver == nil, ledger.isEmpty, raft.membershipIsSettled,
-      obstacle(Void.self) == nil
+      obstacle(Void.self) == nil, leader.leaseHolders?.isSettled ?? true
     else { return false }
     return raft.progress().allSatisfy { rule.canSpare($0, logEnd: raft.appliedIndex) }
   }

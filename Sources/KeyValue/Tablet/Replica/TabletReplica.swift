@@ -77,6 +77,7 @@ package final class TabletReplica {
   var origins = RequestOrigins()
   /// Up to when it may serve reads while another replica leads.
   var closedTimes = ClosedTimes()
+  var readLease = ReadLease()
   /// Those who wait to have caught up: first for the leader's word, then until this index is applied here.
   var catchUps: CatchUps
 
@@ -190,7 +191,10 @@ package final class TabletReplica {
       else { return .notReady }
       environment.clock.raise(to: inherited)
     }
-    if !leader.hasAdoptedStaged { leader.adoptStaged() }
+    if !leader.hasAdoptedStaged {
+      guard leader.adoptLeaseHolders() else { return .notReady }
+      leader.adoptStaged()
+    }
     return nil
   }
 

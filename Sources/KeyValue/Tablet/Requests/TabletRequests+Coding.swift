@@ -30,11 +30,12 @@ extension MutateRequest {
       writer.write(read)
       writer.write(locking)
     case .hold(let held):
-      writer.write(UInt8(6))
+      writer.write(UInt8(held.proxyRanges.isEmpty ? 6 : 7))
       writer.writeVarint(UInt64(held.table.rawValue))
       writer.writeVarint(UInt64(held.schemaVersion))
       writer.writeArray(held.keys) { $0.write($1) }
       writer.write(held.locking)
+      if !held.proxyRanges.isEmpty { writer.write(KeySelection.ranges(held.proxyRanges)) }
     case .run(let ingestion):
       writer.write(UInt8(9))
       ingestion.write(to: &writer)
@@ -70,12 +71,13 @@ extension MutateRequest {
           return EntryChange(
             id: RequestID(client: client, sequence: try reader.readVarint()), mutation: try reader.readTableMutation())
         })
-    case 6 where whole != nil:
-      payload = .hold(
-        HeldKeys(
-          table: try reader.readTableID(), schemaVersion: try reader.readNarrow(),
-          keys: try reader.readArray { reader throws(CodingError) in try reader.readBytes() },
-          locking: try reader.readRowLocking()))
+    case 6 where whole != nil, 7 where transaction != nil:
+      var held = HeldKeys(
+        table: try reader.readTableID(), schemaVersion: try reader.readNarrow(),
+        keys: try reader.readArray { reader throws(CodingError) in try reader.readBytes() },
+        locking: try reader.readRowLocking())
+      if kind == 7 { held.proxyRanges = try reader.readKeySelection().asRanges }
+      payload = .hold(held)
     case 9 where transaction == nil: payload = .run(try Ingestion(from: &reader))
     default: throw .malformed(what: "mutation payload")
     }

@@ -72,6 +72,9 @@ package struct MutateRequest: Sendable {
 }
 
 extension MutateRequest.Payload {
+  /// Nil unless it takes `ProxyLocks`.
+  package var proxyLocks: HeldKeys? { if case .hold(let held) = self, !held.proxyRanges.isEmpty { held } else { nil } }
+
   /// The same of other rows.
   package func restricted(to selection: KeySelection) -> Self {
     if case .lock(var read, let locking) = self {

@@ -49,7 +49,7 @@ package struct PlacementFile: Sendable {
       tablespaces.append(try reader.tablespace(cluster, named: TablespaceDescriptor.clusterName))
     }
     for (key, name, value) in try reader.entries(top["tablespaces"]) {
-      guard !name.hasPrefix("pg_") else {
+      guard !name.hasPrefix("pg_") || name == TablespaceDescriptor.referenceName else {
         let hint = name == TablespaceDescriptor.clusterName ? "; its rule stands under cluster" : ""
         throw reader.error(key, "names that begin with pg_ are the system's\(hint)")
       }
@@ -59,7 +59,7 @@ package struct PlacementFile: Sendable {
     for (key, name, value) in try reader.entries(top["tables"]) {
       let tablespace = value.scalar?.string ?? ""
       guard
-        tablespace == TablespaceDescriptor.clusterName
+        [TablespaceDescriptor.clusterName, TablespaceDescriptor.referenceName].contains(tablespace)
           || tablespaces.contains(where: { $0.name.isSame(as: tablespace) })
       else { throw reader.error(value, "there is no tablespace \"\(tablespace)\" in this file") }
       tables.append(Table(name: name, tablespace: tablespace, position: reader.place(of: key)))
@@ -117,6 +117,10 @@ extension YAMLReader {
       let value = try json(node)
       rule = try placement(node, of: name) { path throws(PlacementFault) in try PlacementRule(value, at: path) }
       option = [TablespaceOption(name: "replica_placement", value: "\(value)")]
+    }
+    if name == TablespaceDescriptor.referenceName, rule.readers == nil {
+      option = TablespaceDescriptor.referenceOptions(votersLike: option, nodeCount: rule.replicaCount)
+      rule.readers = .everywhere
     }
     return PlacementFile.Tablespace(name: name, options: option, rule: rule, position: place(of: node))
   }

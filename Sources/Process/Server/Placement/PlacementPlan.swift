@@ -110,7 +110,7 @@ package struct PlacementPlan: Sendable {
     // The catalog counts on nodes that are away for a moment, as on those that an operator empties.
     var nodes = after.nodes
     for position in nodes.indices { nodes[position].state = .live }
-    for wanted in file.tablespaces {
+    for wanted in file.tablespaces + (try file.impliedTablespaces(beside: known, nodeCount: nodes.count)) {
       if let obstacle = VoterChoice(rule: wanted.rule, nodes: nodes).impossibility {
         let name = wanted.name == TablespaceDescriptor.clusterName ? "the cluster" : "tablespace \"\(wanted.name)\""
         throw ConfigurationError("\(wanted.position): the rule of \(name) cannot be kept: \(obstacle)")
@@ -130,6 +130,25 @@ package struct PlacementPlan: Sendable {
   package var isDone: Bool { changes.isEmpty && moves.isEmpty && separations.isEmpty }
 
   package var bytesToCopy: UInt64 { moves.reduce(0) { $0 + $1.bytesToCopy } }
+}
+
+extension PlacementFile {
+  /// `pg_reference` as `create_reference_table` makes it, if a table needs it and neither the file nor the cluster has it.
+  fileprivate func impliedTablespaces(beside known: [Tablespace], nodeCount: Int) throws(ConfigurationError)
+    -> [Tablespace]
+  {
+    let name = TablespaceDescriptor.referenceName
+    let all = tablespaces + known
+    guard let table = tables.first(where: { $0.tablespace == name }), !all.contains(where: { $0.name == name }) else {
+      return []
+    }
+    let options = TablespaceDescriptor.referenceOptions(
+      votersLike: all.first { $0.name == TablespaceDescriptor.clusterName }?.options ?? [], nodeCount: nodeCount)
+    guard let rule = try? TablespaceDescriptor(id: TableID(0), name: name, options: options).rule else {
+      throw ConfigurationError("\(table.position): \(name) needs a rule of its own under tablespaces")
+    }
+    return [Tablespace(name: name, options: options, rule: rule, position: table.position)]
+  }
 }
 
 extension ClusterPlacement {

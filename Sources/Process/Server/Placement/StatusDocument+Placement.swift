@@ -39,12 +39,11 @@ extension StatusDocument {
     return placement
   }
 
-  /// The placement file that describes the cluster as it is, but for reference tables: SQL places these.
+  /// The placement file that describes the cluster as it is.
   package var file: PlacementFile {
-    let unlisted = [TablespaceDescriptor.clusterName, TablespaceDescriptor.referenceName]
-    return PlacementFile(
-      tablespaces: ruledTablespaces.filter { $0.name != TablespaceDescriptor.referenceName },
-      tables: tables.filter { $0.indexOf == nil && !unlisted.contains($0.tablespace) }.map {
+    PlacementFile(
+      tablespaces: ruledTablespaces,
+      tables: tables.filter { $0.indexOf == nil && $0.tablespace != TablespaceDescriptor.clusterName }.map {
         PlacementFile.Table(name: $0.qualifiedName, tablespace: $0.tablespace)
       }.sorted { $0.name < $1.name })
   }

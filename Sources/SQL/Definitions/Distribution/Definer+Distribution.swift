@@ -1,7 +1,6 @@
 import Binder
 import CatalogChanges
 import Keys
-import PlacementRules
 import Plan
 import Schema
 import Syntax
@@ -17,6 +16,10 @@ extension Definer {
     if case .colocation(let colocation) = distribution { return try await colocate(found, colocation, changes) }
     let table = try await changes.lock(found.id)
     let isReference = catalog.tablespaces[table.tablespace]?.name == TablespaceDescriptor.referenceName
+    // It was created there, or before cluster version 13.
+    if case .reference = distribution, catalog.wantsProxyLocks(table), !table.keyLayout.hasProxyLocks {
+      return try await changes.adjustProxyLocks(of: table.id)
+    }
     guard table.keyLayout.distributionColumn == nil, !isReference else {
       throw SQLError(.invalidTableDefinition, "table \"\(table.name)\" is already distributed")
     }
@@ -26,7 +29,7 @@ extension Definer {
       for object in [table] + catalog.partitions(of: table) {
         try await setTablespace(of: object, to: tablespace, changes)
       }
-      return
+      return try await changes.adjustProxyLocks(of: table.id)
     }
     let position = try table.requirePosition(of: column)
     try KeyEncoder.requireOrder(of: table.columns[position].type)
@@ -74,14 +77,10 @@ extension Definer {
 
   /// Its voters are like those of the cluster's own tablespace. All other nodes have read replicas.
   private func referenceTablespace() async throws(SQLError) -> TableID {
-    let (name, readers) = (TablespaceDescriptor.referenceName, "read_replica_placement")
+    let name = TablespaceDescriptor.referenceName
     if let known = catalog.tablespace(named: name) { return known.id }
-    var options = catalog.tablespaces[TablespaceDescriptor.clusterID]?.options.filter { $0.name != readers } ?? []
-    if options.isEmpty {
-      let count = PlacementRule.anywhere(replicationFactor: 3, nodeCount: catalog.nodes.count).replicaCount
-      options = [TablespaceOption(name: "replica_placement", value: "{\"num_replicas\": \(count)}")]
-    }
-    options.append(TablespaceOption(name: readers, value: "{\"num_replicas\": \"all\"}"))
+    let options = TablespaceDescriptor.referenceOptions(
+      votersLike: catalog.tablespaces[TablespaceDescriptor.clusterID]?.options ?? [], nodeCount: catalog.nodes.count)
     do throws(SQLError) {
       _ = try await dataPlane.change(.tablespace(name, .create(options)), deadline: executor.deadline)
     } catch  where error.state == .duplicateObject {

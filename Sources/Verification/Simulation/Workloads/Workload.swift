@@ -65,6 +65,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case convert
   case report
   case constraints
+  case regions
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -72,7 +73,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     switch self {
     case .vector: false
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
-      .alter, .keyValue:
+      .alter, .keyValue, .regions:
       true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant,
       .convert, .report, .constraints:
@@ -109,6 +110,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .keyValue: KeyValueWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
     case .tenant, .convert: TenantWorkload(scale: scale)
+    case .regions: RegionWorkload(scale: scale)
     case .report: ReportWorkload(scale: scale)
     case .constraints: ConstraintWorkload(scale: scale, seed: seed)
     }

@@ -184,6 +184,7 @@ final class EventRunner {
       let all = GoneKeys(changes, of: key, from: table, in: child)
       let gone = isOnDelete ? all.deleted : all.updated
       if gone.isEmpty { return }
+      try await ForeignKeyChecks(key, of: child, keyValues).excludeReferences(to: gone)
       if kind.changesRows { try await actions.execute(kind, of: key, in: child, for: gone, causedBy: group.reaction) }
       // A row whose default is the very key that went away still has it.
       guard kind != .cascade, kind != .setNull else { return }

@@ -1,5 +1,6 @@
 import KeyValueLayer
 import Keys
+import Mutants
 import Operations
 import Schema
 import Values
@@ -27,12 +28,17 @@ struct ForeignKeyChecks {
 
   private var catalog: CatalogSnapshot { keyValues.base.catalog }
 
+  private var hasProxyLocks: Bool {
+    guard let parent = catalog.tables[key.referencedTable] else { return false }
+    return parent.keyLayout.hasProxyLocks && parent.partitioning == nil && parent.id != child.id
+  }
+
   // MARK: The referring side
 
   /// Locks the keys that rows refer to. Above `READ COMMITTED` a key has to be in the snapshot too.
   /// - Returns: the places of the rows whose keys are not there, with an error where no such key can be.
   func missing(_ rows: [Row]) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
-    try await missing(rows, asksSnapshot: snapshotCounts)
+    try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks)
   }
 
   /// False also where the snapshot is older than the table or the index, and so has none of its keys. PostgreSQL does not ask the
@@ -50,14 +56,30 @@ struct ForeignKeyChecks {
     return parent.indexes.allSatisfy { $0.relation != target || $0.readableFrom <= start }
   }
 
-  private func missing(_ rows: [Row], asksSnapshot: Bool) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
+  private func missing(_ rows: [Row], asksSnapshot: Bool, byProxy: Bool = false) async throws(SQLError) -> [(
+    index: Int, error: SQLError?
+  )] {
     if rows.isEmpty { return [] }
     let keys = try ReferencedKeys(of: key, on: child, in: catalog)
     let references = References(of: rows, by: keys)
     let wanted = asksSnapshot ? try await keyValues.present(references.keys, in: keys.target) : references.keys
-    let (found, hasWaited) = try await lock(wanted, of: keys)
+    let pinned = byProxy ? try await pin(wanted, of: keys, beside: rows[0]) : nil
+    let (found, hasWaited) = if let pinned { (pinned, false) } else { try await lock(wanted, of: keys) }
     return references.missing(
       from: found, goneSinceSnapshot: asksSnapshot || hasWaited ? Set(wanted).subtracting(found) : [])
+  }
+
+  /// Takes proxy locks in the tablet of a referring row.
+  /// - Returns: the keys that are there; nil where they have to be locked themselves.
+  private func pin(_ wanted: [[UInt8]], of keys: ReferencedKeys, beside row: Row) async throws(SQLError)
+    -> Set<[UInt8]>?
+  {
+    // Other transactions may know other tablets of the table, or not know the foreign key.
+    guard !wanted.isEmpty, !keyValues.base.changesSchema, let document = try? child.documentKey(for: row),
+      let range = KeyRange(prefix: document)
+    else { return nil }
+    let locks = ProxyLocks(for: wanted, of: key, in: child, ranges: [range], strength: .keyShare)
+    return try await keyValues.pin(wanted, in: keys.target, by: locks)
   }
 
   /// Whether a key that goes during the check's wait is a conflict. PostgreSQL takes a new snapshot of a partitioned table.
@@ -110,6 +132,18 @@ struct ForeignKeyChecks {
   }
 
   // MARK: The referenced side
+
+  /// Waits for the transactions that refer to these keys under proxy locks, and keeps further ones from it.
+  func excludeReferences(to gone: [GoneKeys.Key]) async throws(SQLError) {
+    guard hasProxyLocks, Rule.removalsTakeProxyLocks.holds else { return }
+    var unlimited = key
+    unlimited.scope = nil
+    let references = References(
+      of: gone.map { child.row(of: $0.old, at: key.columns) },
+      by: try ReferencedKeys(of: unlimited, on: child, in: catalog))
+    _ = try await keyValues.take(
+      ProxyLocks(for: references.keys, of: key, in: child, ranges: child.allKeys.asRanges, strength: .update))
+  }
 
   /// Those of some keys that went away which no row has now.
   func stillMissing(_ keys: [GoneKeys.Key]) async throws(SQLError) -> [GoneKeys.Key] {

@@ -1,0 +1,153 @@
+import CatalogChanges
+import Coding
+import Keys
+import MVCC
+import Mutants
+import Operations
+import Raft
+import Runtime
+import Schema
+import Traces
+import Transport
+
+/// The messages of read leases, and the reads that they allow.
+extension TabletHost {
+  private static var callNanoseconds: UInt64 { 2_000_000_000 }
+
+  // MARK: Reads
+
+  /// Serves one batch of a read under this node's read lease; nil where the leader has to.
+  package func readLeased(_ request: ReadRequest) async -> TabletAnswer<ReadAnswer>? {
+    guard request.transaction == nil, let replica = replicas[request.tablet],
+      let time = replica.leasedTime(request.time, of: request.read.selection),
+      let known = environment.catalog.current.readableRelation(request.read.table, version: request.read.schemaVersion),
+      let held = replica.held(known.relation)
+    else { return nil }
+    let span = beginSpan("read", in: request.tablet, table: request.read.table)
+    defer { span?.end() }
+    let answer = await serve(request, of: known, held, at: time, by: replica)
+    return if case .done = answer { answer } else { nil }
+  }
+
+  /// A time at or after every acknowledged commit of these keys; nil where only the leader knows one.
+  package func leasedTime(of ranges: [KeyRange], in tablet: TabletID) -> HybridTime? {
+    replicas[tablet]?.leasedTime(nil, of: .ranges(ranges))
+  }
+
+  /// Whether this node's read lease shows that no transaction writes these keys between two times.
+  package func isUnchanged(_ selections: [KeySelection], in tablet: TabletID, after: HybridTime, through: HybridTime)
+    -> Bool
+  {
+    guard let replica = replicas[tablet], let store = replica.store, after >= replica.historyCutoff else {
+      return false
+    }
+    let catalog = environment.catalog.current
+    return selections.allSatisfy { selection in
+      if let key = selection.firstKey, catalog.isLeft(key) || catalog.hasLostPartition(around: key, since: after) {
+        return false
+      }
+      return replica.leasedTime(through, of: selection) != nil
+        && (try? ChangeSearch(store: store).hasChange(in: selection, after: after, through: through)) == false
+    }
+  }
+
+  // MARK: At a holder
+
+  /// Asks for the leases that the replicas of global tables lack.
+  func acquireReadLeases(among tablets: [TabletID]) {
+    let catalog = environment.catalog.current
+    guard catalog.globalTablespace != nil else { return }
+    for id in tablets where catalog.isGlobal(id) {
+      guard let replica = replicas[id], !replica.readLease.isAsking, !replica.holdsReadLease else { continue }
+      loop.spawn { await self.acquireReadLease(of: id) }
+    }
+  }
+
+  private func acquireReadLease(of id: TabletID) async {
+    guard let replica = replicas[id], !replica.readLease.isAsking, let epoch = replica.readLeaseEpoch,
+      let leader = replica.leaderNode
+    else { return }
+    replica.readLease.isAsking = true
+    defer { replica.readLease.isAsking = false }
+    let answer: TabletAnswer<WriteNotice>?
+    if leader == environment.node {
+      answer = await grantReadLease(of: id, to: leader, epoch: epoch)
+    } else {
+      var writer = ByteWriter()
+      writer.writeVarint(id.rawValue)
+      writer.writeVarint(epoch)
+      let bytes = try? await environment.call(leader, .readLease, writer.bytes, Self.callNanoseconds)
+      answer = bytes.flatMap { try? TabletAnswer(decoding: $0, WriteNotice.init(from:)) }
+    }
+    // A replica that has taken this one's place meanwhile has missed notices, and asks for itself.
+    guard case .done(let notice)? = answer else { return }
+    replica.readLease.granted(with: notice, epoch: epoch, applied: replica.raft.appliedIndex)
+  }
+
+  /// - Returns: whether the node confirms the notice. Its clock is then past all reads that it has served without it.
+  fileprivate func hear(_ notice: WriteNotice) async -> Bool {
+    if let replica = replicas[notice.tablet] { replica.readLease.heard(notice, applied: replica.raft.appliedIndex) }
+    // Before a restart it may have read at times from a clock that is ahead.
+    let end = startTime + environment.clock.maxSkewMicroseconds * 1_000
+    let now = environment.runtime.clock.monotonicNanoseconds()
+    return end <= now ? true : await loop.sleep(nanoseconds: end - now)
+  }
+
+  // MARK: At the leader
+
+  fileprivate func grantReadLease(of id: TabletID, to node: NodeID, epoch: UInt64) async -> TabletAnswer<WriteNotice> {
+    guard let replica = replicas[id], let leader = replica.servingLeader, leader.mayLease(to: node),
+      leader.mayChangeRoll
+    else { return .notReady }
+    let holders = leader.leaseHolders ?? LeaseHolders(LeaseRoll(epochs: [:]), of: leader)
+    leader.leaseHolders = holders
+    // The entry also proves that no later leader has written before the request.
+    guard case .done = await stepAnswer({ holders.enroll(node, epoch: epoch, token: $0) }), replica.leader === leader,
+      let notice = holders.grant(to: node, epoch: epoch)
+    else { return .notReady }
+    return .done(notice)
+  }
+
+  func notify(_ node: NodeID, of notice: WriteNotice) async {
+    if node == environment.node {
+      guard await hear(notice) else { return }
+    } else {
+      var writer = ByteWriter()
+      notice.write(to: &writer)
+      // The answer's frame carries the holder's clock.
+      guard (try? await environment.call(node, .writeNotice, writer.bytes, Self.callNanoseconds)) == [1] else { return }
+    }
+    replicas[notice.tablet]?.leader?.leaseHolders?.confirmed(notice.stamp, by: node)
+  }
+
+  /// Ends all read leases of a silent node through the catalog.
+  func revokeReadLeases(of node: NodeID, epoch: UInt64, for tablet: TabletID) async {
+    environment.runtime.faults.probe("a leader revokes the read lease of a silent node")
+    var isDone = true
+    if Rule.revocationsAskTheCatalog.holds {
+      isDone = await environment.peers.services?.change(.endReadLeases(of: node, epoch: epoch)) ?? false
+    }
+    // No answer has brought its clock.
+    let latest = environment.clock.latest().adding(microseconds: environment.clock.maxSkewMicroseconds)
+    while isDone, environment.clock.latest() < latest {
+      isDone = await loop.sleep(nanoseconds: 20_000_000) && !isStopped
+    }
+    replicas[tablet]?.leader?.leaseHolders?.revoked(node, epoch: epoch, isDone: isDone)
+  }
+}
+
+extension TabletDirectory {
+  func serveReadLeases(on transport: Transport) {
+    transport.handle(NodeService.readLease.rawValue, on: hosts[0].loop) { origin, bytes, _ in
+      var reader = ByteReader(bytes)
+      let tablet = TabletID(try reader.readVarint())
+      let answer = await self.host(of: tablet).grantReadLease(of: tablet, to: origin, epoch: try reader.readVarint())
+      return answer.encoded { $1.write(to: &$0) }
+    }
+    transport.handle(NodeService.writeNotice.rawValue, on: hosts[0].loop) { _, bytes, _ in
+      var reader = ByteReader(bytes)
+      let notice = try WriteNotice(from: &reader)
+      return [await self.host(of: notice.tablet).hear(notice) ? 1 : 0]
+    }
+  }
+}

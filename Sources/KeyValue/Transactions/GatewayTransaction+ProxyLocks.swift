@@ -1,0 +1,40 @@
+import Keys
+import Operations
+import Runtime
+import Schema
+import Synchronization
+import Tablet
+import Values
+
+extension GatewayTransaction {
+  package func take(_ locks: ProxyLocks, deadline: Deadline?) async throws(SQLError) -> Bool {
+    try requireActive()
+    try await gateway.awaitWritable(locks.referenced, for: self, deadline: deadline)
+    try await gateway.awaitWritable(locks.held.table, for: self, deadline: deadline)
+    let child = try table(locks.held.table, version: locks.held.schemaVersion)
+    let parts = locks.held.proxyParts(of: child, in: catalog)
+    state.withLock { state in
+      // A new version of the referring table may have other tablets, which lack the locks.
+      if locks.held.locking.strength == .update { state.note(writing: child) }
+      // A change of the referenced table waits for the transaction, as if that had locked its rows.
+      state.note(using: locks.referenced, writes: false, by: state.statement + 1)
+      for (tablet, _) in parts.prefix(1) {
+        state.participants[tablet.id, default: Participant(tablet: tablet)].touch(locks.referenced, writes: false)
+      }
+    }
+    _ = try await statement(on: parts, searches: false, isNewest: true, table: child, deadline: deadline)
+    return !parts.isEmpty
+  }
+}
+
+extension HeldKeys {
+  /// One request for each tablet that has some of `proxyRanges`.
+  func proxyParts(of table: TableDescriptor, in catalog: CatalogSnapshot) -> [GatewayTransaction.Part] {
+    let shares = TabletShares(of: table, in: catalog).shares(of: .ranges(proxyRanges))
+    return Dictionary(grouping: shares, by: \.tablet.id).sorted { $0.key < $1.key }.map { _, shares in
+      var part = self
+      part.proxyRanges = shares.flatMap(\.selection.asRanges)
+      return (shares[0].tablet, .hold(part))
+    }
+  }
+}
