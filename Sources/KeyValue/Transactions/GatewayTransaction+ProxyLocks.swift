@@ -23,6 +23,8 @@ extension GatewayTransaction {
       }
     }
     _ = try await statement(on: parts, searches: false, isNewest: true, table: child, deadline: deadline)
+    // No fence stops the read that follows. With an old catalog it could find a key in rows that a rewrite has left behind.
+    try await gateway.requireCurrentCatalog(deadline: deadline)
     return !parts.isEmpty
   }
 }

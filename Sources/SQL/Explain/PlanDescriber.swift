@@ -51,7 +51,8 @@ package struct PlanDescriber {
     switch place {
     case .leader(nil): return root
     case .leader(let tablet?):
-      root.details.append(.init(name: "Runs At", value: .text("leader of tablet \(tablet.rawValue)\(others)")))
+      let replica = executor.catalog.isGlobal(tablet) ? "this node's replica" : "leader"
+      root.details.append(.init(name: "Runs At", value: .text("\(replica) of tablet \(tablet.rawValue)\(others)")))
       roundTrips = regions.isRemote(tablet) ? 1 : 0
     case .anyLeader:
       guard

@@ -15,7 +15,9 @@ struct Regions {
 
   var areSeveral: Bool { catalog.nodes.keys.contains(where: isRemote) }
 
-  func isRemote(_ tablet: TabletID) -> Bool { catalog.tablets[tablet]?.members.first.map(isRemote) ?? false }
+  func isRemote(_ tablet: TabletID) -> Bool {
+    !catalog.isGlobal(tablet) && catalog.tablets[tablet]?.members.first.map(isRemote) ?? false
+  }
 
   private func isRemote(_ node: NodeID) -> Bool {
     guard let own = catalog.nodes[ProcessID.node(of: executor.facts.processID)], let other = catalog.nodes[node] else {
@@ -61,7 +63,10 @@ struct Regions {
       case .select, .explain, .utility, .routine: break
       }
     }
-    let leaders = reach.read.compactMap { regionsOfVoters(of: $0).first }
+    // Every node reads a global table itself, and has to hear of its writes.
+    if reach.written.contains(where: catalog.isGlobal) { return Set(catalog.nodes.values.map(\.regionName)).sorted() }
+    let own = catalog.nodes[ProcessID.node(of: executor.facts.processID)]?.regionName
+    let leaders = reach.read.compactMap { catalog.isGlobal($0) ? own : regionsOfVoters(of: $0).first }
     // Which of the other regions completes a majority first is not known.
     let majorities = reach.written.map(regionsOfVoters).flatMap { all in
       2 * all.count { $0 == all.first } > all.count ? [all[0]] : all
@@ -118,7 +123,8 @@ struct Regions {
     }
     for link in ForeignKeyLink.all(of: target, in: catalog) {
       if link.isToReferenced {
-        if write.sets(link.key.columns) { reach.written.formUnion(tablets(of: link.other)) }
+        let isByProxy = catalog.tables[link.key.referencedTable]?.keyLayout.hasProxyLocks == true
+        if write.sets(link.key.columns), !isByProxy { reach.written.formUnion(tablets(of: link.other)) }
       } else if write.removes(link.key.referencedColumns) {
         reach.read.formUnion(tablets(of: link.other))
         let action: Write = write == .delete && link.key.onDelete == .cascade ? .delete : .update(link.key.columns)

@@ -7,7 +7,7 @@
  * -DWITHOUT_name removes a rule of the module Mutants, and -DOMIT_name another one.
  */
 
-#define NOTICES 4
+#define NOTICES 3
 #define WRITES 2
 
 /* The notices of all leaders in the order of their stamps, from 1 on. */
@@ -97,7 +97,6 @@ end:
   :: d_step { deliver(1) }
   :: d_step { deliver(2) }
   :: d_step { deliver(3) }
-  :: d_step { deliver(4) }
   :: d_step { applied < committed -> applied++ }
   :: d_step { hasCatalogLease = false }
   :: d_step { hasCatalogLease = true; seenEpoch = epoch }

@@ -180,7 +180,7 @@ package final class RegionWorkload: Workload {
       ["ALTER TABLE \(table) SPLIT AT VALUES ((2))"],
       ["ALTER TABLE orders SPLIT AT VALUES ((\(1 + client.random(below: 22))))"],
       ["SELECT apus_merge_tablets('\(client.oneIn(2) ? table : "orders")'::regclass)"],
-      ["REINDEX TABLE items"],
+      ["ALTER TABLE \(client.oneIn(2) ? table : "orders") SPLIT INTO 1 TABLETS"],
     ]
     for sql in choices[Int(client.random(below: UInt64(choices.count)))] { await run(sql, client) }
   }
