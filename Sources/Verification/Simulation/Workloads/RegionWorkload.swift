@@ -9,8 +9,10 @@ import Values
 /// No read is older than an acknowledged write or an earlier read, a snapshot stays the same, and no row refers to a key that is gone.
 package final class RegionWorkload: Workload {
   package let tables: [NewTable] = []
-  package var setup: [String] { Self.schema }
-  package let clientCount = 5
+  package var setup: [String] { Self.schema + RegionAccounts.schema }
+  package let clientCount = 5 + RegionAccounts.clientCount
+  /// What the last clients do.
+  private let accounts: RegionAccounts
   private let operationsPerClient: Int
 
   private struct State {
@@ -53,9 +55,13 @@ package final class RegionWorkload: Workload {
     """,
   ]
 
-  package init(scale: Int) { operationsPerClient = 12 * scale }
+  package init(scale: Int) {
+    operationsPerClient = 12 * scale
+    accounts = RegionAccounts(scale: scale)
+  }
 
   package func run(_ client: SimulatedClient) async {
+    if client.number >= clientCount - RegionAccounts.clientCount { return await accounts.run(client) }
     for step in 0..<operationsPerClient {
       await client.think(maxNanoseconds: 400_000_000)
       let id = Int64((client.number + 1) * 1_000_000 + step)
@@ -191,6 +197,7 @@ package final class RegionWorkload: Workload {
     func numbers(_ sql: String, on node: Int) throws -> [Int64] {
       try cluster.run(on: node) { try await $0.run(sql, timeout: "20s") }.joined().compactMap(PairTable.integer)
     }
+    try accounts.readAtEnd(of: cluster)
     let orphans = try numbers(
       "SELECT item FROM orders UNION SELECT -code FROM notes EXCEPT SELECT id FROM items", on: cluster.members[0])
     if !orphans.isEmpty { note("rows refer to the items \(orphans), which are gone") }
@@ -201,7 +208,9 @@ package final class RegionWorkload: Workload {
     }
   }
 
-  package func verdict(read: (String) throws -> [Row]?) throws -> String? { state.withLock { $0.problem } }
+  package func verdict(read: (String) throws -> [Row]?) throws -> String? {
+    state.withLock { $0.problem } ?? accounts.problem
+  }
 
   package var tally: (operations: Int, unknown: Int) { state.withLock { ($0.operations, $0.unknown) } }
 }
