@@ -32,7 +32,7 @@ final class RoutineState {
 
   deinit { evictAll() }
 
-  /// Whether the client's statement runs again after `SQLError.snapshotMiss`. No function may handle that error then.
+  /// Whether a statement runs again after `SQLError.snapshotMiss`. None of its functions may handle that error then.
   var isInRegionalAttempt: Bool { regionalAttempt == .begun || regionalAttempt == .hasSnapshot }
 
   /// Whether the running statement belongs to a function whose statements all read one snapshot.

@@ -6,8 +6,8 @@ import Schema
 import SessionState
 import Values
 
-/// The first attempt of a client's statement that calls functions. No plan tells which tables these will read, so they get a
-/// snapshot of this region. If that misses a commit elsewhere, the statement runs again before its client has seen a row.
+/// The first attempt of a statement that calls functions. No plan tells which tables these will read, so they get a
+/// snapshot of this region. If that misses a commit elsewhere, the statement runs again before its caller has seen a row.
 enum RegionalAttempt {
   case begun
   case hasSnapshot
@@ -19,7 +19,7 @@ enum RegionalAttempt {
 
   static func suits(_ execution: Execution, in session: isolated SQLSession) -> Bool {
     let plan = execution.plan
-    guard plan.runsRoutines || !plan.slots.isEmpty, session.routines.frames.isEmpty,
+    guard plan.runsRoutines || !plan.slots.isEmpty, !session.routines.keepsSnapshot,
       session.routines.regionalAttempt == nil, !session.dataPlane.catalog.tablespaces.isEmpty, !session.place.isPart,
       execution.statement.reader != .cursor, plan.runsRoutines || plan.beginsWithStableCalls,
       !plan.slots.contains(where: \.isVolatile), session.transaction?.data?.changesSchema != true,
@@ -38,7 +38,8 @@ enum RegionalAttempt {
   {
     // Other portals must not compute their rows within the attempt.
     try await session.keepOpenRows(from: execution.plan)
-    let mark = session.transaction?.data?.mark()
+    let mark = session.transaction?.data?.mark() ?? SavepointMark(sequence: 0)
+    let statementCount = session.transaction?.statementCount ?? 0
     let effects = StatementEffects(in: session, runsRoutines: true)
     let portals = Array(session.portals.values)
     func isNew(_ portal: Portal) -> Bool { !portals.contains { $0 === portal } }
@@ -56,12 +57,12 @@ enum RegionalAttempt {
       return whole
     } catch  where error.isSnapshotMiss {}
     for (name, portal) in session.portals where isNew(portal) { session.portals[name] = nil }
-    if let mark {
-      try await session.transaction?.data?.rollback(to: mark)
+    if let data = session.transaction?.data, data.options.isolation == .readCommitted {
+      try await data.rollback(to: mark)
     } else {
       await session.transaction?.data.take()?.rollback()
-      session.transaction?.statementCount = 0
     }
+    session.transaction?.statementCount = statementCount
     effects.undo(in: session)
     session.registry.countRestart()
     session.routines.regionalAttempt = .failed
