@@ -209,7 +209,9 @@ struct ColocationTests {
       let catalog = scene.cluster.registry.core(of: node)?.catalog.current
       return catalog?.table(schema: "public", name: "a")?.tablespace != TablespaceDescriptor.clusterID
     }
-    for node in [1, 5 - late] { scene.cluster.world.network.setLatency(from: node, to: late, 150_000_000...150_000_000) }
+    for node in [1, 5 - late] {
+      scene.cluster.world.network.setLatency(from: node, to: late, 150_000_000...150_000_000)
+    }
     let core = try #require(scene.cluster.registry.core(of: 1))
     core.runtime.loops[0].spawn { _ = try? await core.run("ALTER TABLE a SET TABLESPACE z", timeout: "60s") }
     scene.cluster.world.run(until: { hasMoved(at: 1) }, limitNanoseconds: 60_000_000_000)
