@@ -42,6 +42,15 @@ struct OutageTests {
     for name in ["a", "mars", ""] { #expect(throws: ConfigurationError.self) { try status.nodes(at: name) } }
   }
 
+  @Test("A global key needs all its partitions")
+  func globalKey() throws {
+    var status = try status()
+    let key = status.tables[3].id
+    for place in [0, 4] { status.tables[place].globalKeys = [key] }
+    let effects = Outage(of: try status.nodes(at: "us"), in: status).effects
+    #expect(effects.filter { $0.extent == .claims }.map(\.table) == ["public.sites"])
+  }
+
   @Test("An outage has one alarm")
   func alarm() throws {
     #expect(

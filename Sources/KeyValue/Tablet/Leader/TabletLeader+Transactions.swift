@@ -124,6 +124,8 @@ extension TabletLeader {
       run(locks.release(transaction.owner, untouched, takenBy: statement))
       locked.removeAll { untouched.contains($0) }
     }
+    // A hand-over logs this list, and the keys of a probe may be values that no replica here is allowed to store.
+    if case .lock(_, let locking) = operation.request.payload, locking.probe != nil { locked = [] }
     transaction.note(locked: locked, written: operation.documents)
     transaction.add(operation.documents, statement: statement, tellsDeletes: tellsDeletes)
     transaction.changeCount += 1
