@@ -1,5 +1,4 @@
 import Keys
-import Schema
 
 extension TableName {
   /// The table whose keys are the advisory locks of the databases in a tablespace.
