@@ -104,7 +104,8 @@ extension TabletHost {
     load.samples[tablet, default: KeySample()].add(context?.id, isFirst: context?.epoch == nil, tick: ticks) {
       switch payload {
       case .rows(let mutation): KeyRange.sampled(mutation.keys(in: catalog.current))
-      case .lock(let read, _): KeyRange.sampled(read.selection)
+      // The keys of a probe are values of other partitions, and must not become bounds.
+      case .lock(let read, let locking): locking.probe == nil ? KeyRange.sampled(read.selection) : nil
       case .hold where payload.proxyLocks != nil: nil
       case .hold(let held): KeyRange.sampled(KeySelection.points(held.keys))
       case .documents, .entries, .run: nil
