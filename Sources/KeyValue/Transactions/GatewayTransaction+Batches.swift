@@ -19,7 +19,7 @@ extension GatewayTransaction {
     while let next = left.first {
       let placed = left.count > 1 && !isLedOnThisLoop(next) ? try placedPrefix(of: left) : []
       if placed.count > 1 {
-        try await write(placed, deadline: deadline)
+        if try await !writeTogether(placed, deadline: deadline) { try await write(placed, deadline: deadline) }
         left.removeFirst(placed.count)
       } else {
         _ = try await mutateAlone(left.removeFirst(), deadline: deadline)
@@ -55,6 +55,32 @@ extension GatewayTransaction {
       placed.append(Placed(mutation: mutation, relation: relation, tablet: tablet))
     }
     return placed
+  }
+
+  /// A partition and each of its indexes have their own tablets. In another region these get their writes at the same time. None of them
+  /// waits for a lock, as locks that are taken in no order could deadlock.
+  /// - Returns: false, with nothing written, where the order matters or costs little.
+  private func writeTogether(_ placed: [Placed], deadline: Deadline?) async throws(SQLError) -> Bool {
+    guard placed[0].relation.hasPartitionStorages, state.withLock({ $0.running.isEmpty }) else { return false }
+    let catalog = gateway.catalog
+    let distant = placed.map(\.tablet).filter { tablet in
+      gateway.likelyLeader(of: tablet).map { !catalog.isInRegion(of: router.node, $0) } ?? false
+    }
+    guard Set(distant.map(\.id)).count > 1 else { return false }
+    for one in placed { try await gateway.awaitWritable(one.relation.id, for: self, deadline: deadline) }
+    let start = mark()
+    let timeout = state.withLock { exchange(&$0.lockTimeoutMilliseconds, with: 1) }
+    defer { setLockTimeout(milliseconds: timeout) }
+    let byTablet = Dictionary(grouping: placed, by: \.tablet.id).sorted { $0.key < $1.key }
+    do throws(SQLError) {
+      try await write(byTablet.flatMap(\.value), deadline: deadline)
+      return true
+    } catch {
+      // The first mutation that fails decides the error.
+      guard error.state == .lockNotAvailable || error.state == .uniqueViolation else { throw error }
+    }
+    try await rollback(to: start)
+    return false
   }
 
   private func write(_ placed: [Placed], deadline: Deadline?) async throws(SQLError) {

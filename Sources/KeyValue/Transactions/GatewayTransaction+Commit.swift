@@ -95,9 +95,6 @@ extension GatewayTransaction {
     else {
       return nil
     }
-    if state.withLock({ $0.participants.count > 1 }) {
-      await release(participants.filter { $0.tablet.id != loan.tablet })
-    }
     return time
   }
 
@@ -381,7 +378,9 @@ extension GatewayTransaction {
   private func release(_ participants: [Participant]) async {
     if participants.isEmpty { return }
     let isHolding = participants.contains(where: \.mayHoldRows)
-    let release = attempt { _ = await self.sendEverywhere(.abort, to: participants) }
+    let release = RoundTripMeter.$current.withValue(isHolding ? RoundTripMeter.current : nil) {
+      attempt { _ = await self.sendEverywhere(.abort, to: participants) }
+    }
     if isHolding { await release.value }
   }
 

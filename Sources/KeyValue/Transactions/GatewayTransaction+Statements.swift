@@ -152,7 +152,10 @@ extension GatewayTransaction {
     of parts: [(tablet: TabletDescriptor, payload: MutateRequest.Payload)], statement: UInt32, readTime: HybridTime?,
     isolation: IsolationLevel, early: EarlyChanges? = nil, deadline: Deadline?
   ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
-    if parts[0].payload.isBatch {
+    // Parts for different tablets that wait for no lock need no order.
+    if parts[0].payload.isBatch,
+      state.withLock({ $0.lockTimeoutMilliseconds != 1 }) || Set(parts.map(\.tablet.id)).count < parts.count
+    {
       return await answers(inOrder: parts, statement: statement, readTime: readTime, deadline: deadline)
     }
     let trip = RoundTripMeter.begun()

@@ -115,20 +115,11 @@ extension InsertPlan {
         output = projection.map { $0.guessing(query.subqueries.map(\.guess)) }
       }
     }
-    func value(at position: Int) -> Expression? {
-      // From another region, a claim of a global key and its commit would take three round trips.
-      if position == table.partitionPosition, table.indexes.contains(where: \.isGlobal),
-        case .generated(let number, _)? = table.columns[position].defaultValue
-      {
-        return number.replacing { if case .column(let place, _) = $0 { value(at: place) } else { nil } }
-      }
-      guard position < sources.count, case .value(let given) = sources[position] else { return nil }
-      return given.replacing { if case .column(let place, _) = $0 { output.dropFirst(place).first } else { nil } }
-    }
     var values: [Expression] = []
     for position in table.keyPositions {
-      guard let known = value(at: position) else { break }
-      values.append(known)
+      guard position < sources.count, case .value(let value) = sources[position] else { break }
+      values.append(
+        value.replacing { if case .column(let place, _) = $0 { output.dropFirst(place).first } else { nil } })
     }
     return values
   }

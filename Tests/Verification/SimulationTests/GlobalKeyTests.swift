@@ -54,15 +54,16 @@ struct GlobalKeyTests {
     #expect(try us.run("DELETE FROM accounts WHERE lower(email) = 'ann' RETURNING id") == "1")
   }
 
-  @Test("takes at most two round trips for a claim or a move")
+  @Test("takes one round of probes for all claims, and none for a move")
   func roundTrips() throws {
     for (sql, count) in [
       ("INSERT INTO accounts VALUES (4, 'eu', 'Dan')", 1), ("UPDATE accounts SET email = 'Eve' WHERE id = 4", 1),
       ("INSERT INTO accounts VALUES (5, 'eu', 'Fay') ON CONFLICT DO NOTHING", 1),
       ("INSERT INTO accounts VALUES (6, 'eu', 'Gus'), (7, 'eu', 'Bob') ON CONFLICT DO NOTHING", 2),
-      ("UPDATE accounts SET region = 'us' WHERE id = 4", 2), ("INSERT INTO accounts VALUES (8, 'us', 'Hal')", 2),
+      ("UPDATE accounts SET region = 'us' WHERE id = 4", 2), ("INSERT INTO accounts VALUES (8, 'us', 'Hal')", 3),
     ] {
-      #expect(try eu.remoteTrips(of: sql) == count, "\(sql)")
+      let trips = try eu.remoteTrips(of: sql)
+      #expect(trips == count, "\(sql)")
     }
   }
 

@@ -119,7 +119,7 @@ extension GatewayTransaction: BorrowedTransaction {
     guard isAlone, let tablet = borrowing?.loan.tablet else { return false }
     let bytesMax = router.settings.inlineCommitBytesMax
     return state.withLock { state in
-      state.participants.allSatisfy { $0.key == tablet ? $0.value.pendingBytes <= bytesMax : !$0.value.mayHoldRows }
+      state.participants.allSatisfy { $0.key == tablet && $0.value.pendingBytes <= bytesMax }
         && state.readSet.keys.allSatisfy { $0 == tablet }
     }
   }

@@ -9,7 +9,7 @@ import Values
 /// `assumesNearRows`. Such a plan serves only the executions in which each `NearLookup` finds its entries.
 ///
 /// ```
-/// email = $1     ─▶  email = $1 AND apus_partition IN (1) AND region = 'eu'
+/// email = $1     ─▶  email = $1 AND apus_partition = 1 AND region = 'eu'
 /// ```
 struct NearPartitions: RewriteRule {
   static let name = PlanSettings.Rule.nearPartitions
@@ -39,7 +39,8 @@ struct NearPartitions: RewriteRule {
     guard let lookup = lookups.first else { return nil }
     planning.add(lookup)
     guard planning.assumesNearRows else { return nil }
-    let added = [scope.condition(on: table)] + equalities(of: near)
+    let listed = scope.condition(on: table)
+    let added = [Self.equality(for: listed) ?? listed] + equalities(of: near)
     scan.conditions += added.map { [firstID = scan.firstID] in $0.mapColumns { $0 + firstID } }
     return Relation(.scan(scan))
   }
@@ -86,10 +87,13 @@ struct NearPartitions: RewriteRule {
     let tops = near.map { leaf in
       sequence(first: leaf) { $0.partition?.parent.flatMap { catalog.tables[$0] } }.reduce(leaf) { $1 }
     }
-    guard tops.allSatisfy({ $0.id == tops[0].id }), case .inList(let key, let values)? = tops[0].partition?.condition,
-      case .column = key, values.count == 1,
-      let equality = try? FunctionCatalog.bindOperator("=", left: key, right: values[0])
-    else { return [] }
-    return [equality]
+    guard tops.allSatisfy({ $0.id == tops[0].id }) else { return [] }
+    return tops[0].partition?.condition.flatMap(Self.equality).map { [$0] } ?? []
+  }
+
+  /// `a = 1` for `a IN (1)`.
+  private static func equality(for list: Expression) -> Expression? {
+    guard case .inList(let key, let values) = list, case .column = key, values.count == 1 else { return nil }
+    return try? FunctionCatalog.bindOperator("=", left: key, right: values[0])
   }
 }
