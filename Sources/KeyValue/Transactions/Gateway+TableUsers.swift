@@ -107,12 +107,7 @@ extension Gateway {
   }
 
   func ownUsers(_ request: TableUsersRequest) -> [TransactionID] {
-    if request.isClaim {
-      let catalog = catalog
-      for table in request.tables.compactMap({ catalog.tables[$0] }) {
-        claims.claim(table, for: request.claimant, now: router.now)
-      }
-    }
+    if request.isClaim { claims.claim(request.tables, for: request.claimant, in: catalog, now: router.now) }
     return transactions.all.filter { transaction in
       transaction.id != request.claimant
         && request.tables.contains { transaction.uses($0, writing: request.isOfWriters) }

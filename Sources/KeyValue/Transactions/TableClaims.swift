@@ -12,15 +12,33 @@ final class TableClaims: Sendable {
     var version: UInt32
     /// Monotonic nanoseconds. A claimant says again and again that it waits.
     var until: UInt64
+    /// The copy into which the claimant moves the table. The claim ends with it.
+    var copy: TableID?
+
+    func holds(_ table: TableID, in catalog: CatalogSnapshot, now: UInt64) -> Bool {
+      until > now && catalog.tables[table]?.version == version && copy.map { catalog.pending[$0] != nil } ?? true
+    }
   }
   private let claims = Mutex<[TableID: Claim]>([:])
 
   static let lifetime: UInt64 = 300_000_000
+  /// A writer that slips in between a claim and its change fails. A move may be the cluster's own, so it must not cause that on a
+  /// slow node either. It releases its claim where it gives way.
+  private static let lifetimeOfMove: UInt64 = 5_000_000_000
 
-  func claim(_ table: TableDescriptor, for claimant: TransactionID, now: UInt64) {
-    claims.withLock { claims in
-      if let other = claims[table.id], other.claimant != claimant, other.until > now { return }
-      claims[table.id] = Claim(claimant: claimant, version: table.version, until: now + Self.lifetime)
+  /// - Parameter tables: none to release the claimant's claims.
+  func claim(_ tables: [TableID], for claimant: TransactionID, in catalog: CatalogSnapshot, now: UInt64) {
+    if tables.isEmpty { claims.withLock { $0 = $0.filter { $0.value.claimant != claimant } } }
+    for table in tables.compactMap({ catalog.tables[$0] }) {
+      let name = CopyName.move.of(table.id)
+      let copy = catalog.pending.first { $0.value.owner == claimant && $0.value.newest?.name == name }?.key
+      let until = now + (copy == nil ? Self.lifetime : Self.lifetimeOfMove)
+      claims.withLock { claims in
+        if let other = claims[table.id], other.claimant != claimant, other.holds(table.id, in: catalog, now: now) {
+          return
+        }
+        claims[table.id] = Claim(claimant: claimant, version: table.version, until: until, copy: copy)
+      }
     }
   }
 
@@ -31,7 +49,7 @@ final class TableClaims: Sendable {
     claims.withLock { claims in
       guard !claims.isEmpty, let claim = claims[table] else { return nil }
       if let writer, writer == claim.claimant || writer == catalog.holder(of: table) { return nil }
-      if claim.until > now(), catalog.tables[table]?.version == claim.version { return claim.claimant }
+      if claim.holds(table, in: catalog, now: now()) { return claim.claimant }
       claims[table] = nil
       return nil
     }

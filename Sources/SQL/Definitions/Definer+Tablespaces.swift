@@ -95,15 +95,18 @@ extension TableDescriptor {
     _ name: CopyName = .rewrite, with relations: [TableID]? = nil, in tablespace: TableID,
     _ sharding: NewTable.Sharding, _ catalog: CatalogSnapshot
   ) -> NewTable {
+    var moved = self
+    moved.tablespace = tablespace
     let indexes = self.indexes.compactMap { index -> NewIndex? in
       guard let relation = catalog.tables[index.relation] else { return nil }
       let isBeside = relation.tablespace == self.tablespace
       guard relations?.contains(relation.id) ?? isBeside else { return nil }
+      let isMember = (isBeside ? self : moved).isColocated(with: relation)
       var copy = NewIndex(
         name: name.of(index.relation), isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         keys: index.keys, includes: index.includes, predicate: index.predicate,
         hashColumnCount: relation.primaryKey.hashColumnCount,
-        sharding: isColocated(with: relation) ? sharding : catalog.sharding(like: relation) ?? .range(splits: []))
+        sharding: isMember ? sharding : catalog.sharding(like: relation) ?? .range(splits: []))
       copy.method = index.method
       if !isBeside { copy.tablespace = relation.tablespace }
       return copy

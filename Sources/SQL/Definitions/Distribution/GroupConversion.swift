@@ -58,7 +58,8 @@ package struct GroupConversion: Sendable {
   private func isDue(_ table: TableDescriptor) async -> Bool {
     let catalog = cluster.catalog
     let copyName = CopyName.move.of(table.id)
-    guard !Task.isCancelled, cluster.hasSpareDisk, catalog.tables[table.id]?.version == table.version,
+    guard !Task.isCancelled, !catalog.isStandby, cluster.hasSpareDisk,
+      catalog.tables[table.id]?.version == table.version,
       catalog.pending[table.id] == nil, table.indexes.allSatisfy({ $0.state == .ready }),
       !catalog.pending.values.contains(where: { $0.newest?.name == copyName }),
       let first = catalog.map.tablet(of: table.storage.keyPrefix)

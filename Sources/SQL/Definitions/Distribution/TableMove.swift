@@ -101,7 +101,9 @@ struct TableMove: Sendable {
 
   private func check(_ target: TableID) throws(SQLError) {
     if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
-    guard changes.dataPlane.catalog.pending[target] != nil else { throw .rewriteLost(table.name) }
+    let newest = changes.dataPlane.catalog
+    // A planned switch to a standby waits for this transaction.
+    guard newest.pending[target] != nil, !newest.isStandby else { throw .rewriteLost(table.name) }
     if isAutomatic, !plane.hasSpareDisk { throw SQLError(.diskFull, "a node has too little disk space for a copy") }
     _ = try unchangedTable(in: changes.catalog)
   }
@@ -127,7 +129,9 @@ struct TableMove: Sendable {
       try await converge(copy, &position)
       if await claim(within: timeout) { return }
       if !isAutomatic, timeout == Self.claimNanoseconds.upperBound { return }
-      await changes.loop.sleep(nanoseconds: (isAutomatic ? 20 : 2) * timeout)
+      // Releases the claim.
+      _ = await ingester.claim([])
+      await changes.loop.sleep(nanoseconds: (isAutomatic ? 8 : 2) * timeout)
       timeout = min(2 * timeout, Self.claimNanoseconds.upperBound)
     }
   }
