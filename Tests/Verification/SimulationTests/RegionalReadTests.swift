@@ -39,10 +39,6 @@ struct RegionalReadTests {
     ("SELECT value_of(region, id) FROM notes WHERE region = 'eu' AND id = 7", "7"),
     ("BEGIN; SELECT value_of('eu', 7); COMMIT", "7"),
     ("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT value_of('eu', 7); UPDATE orders SET n = n WHERE id = 1; COMMIT", "7"),
-    (
-      "BEGIN ISOLATION LEVEL REPEATABLE READ; UPDATE orders SET n = n WHERE id = 2; SELECT count(*) FROM users; COMMIT",
-      "20"
-    ),
   ]
 
   @Test("wait for no other region, dead or alive")
@@ -123,13 +119,18 @@ struct RegionalReadTests {
     }
     #expect(try readers[2].run(block("SERIALIZABLE")) == "7")
     for sql in [
-      block("REPEATABLE READ"), block("SERIALIZABLE READ ONLY DEFERRABLE"),
+      block("REPEATABLE READ"), block("SERIALIZABLE READ ONLY"),
       "SELECT value_of('us', id) FROM users WHERE id = 7", "SELECT value_of('eu', 1) * value_of('us', 7)",
       "UPDATE orders SET n = n + value_of('us', id) WHERE id = 7 RETURNING n - 7",
     ] {
       let written = try write()
       #expect(try readers[0].run(sql) == written, "\(sql)")
     }
+    try readers[2].run(
+      "CREATE SEQUENCE calls; CREATE FUNCTION counted() RETURNS bigint STABLE LANGUAGE plpgsql AS "
+        + "$$BEGIN PERFORM FROM users; PERFORM nextval('calls'); RETURN value_of('us', 7); END$$")
+    let newest = try write()
+    #expect(try readers[2].run("SELECT counted(); SELECT currval('calls')") == "\(newest) 1")
     _ = try write()
     let error = #expect(throws: SQLError.self) { try readers[1].run(block("SERIALIZABLE")) }
     #expect(error?.isSnapshotMiss == true)

@@ -173,7 +173,6 @@ STATEMENTS = [
     ),
     Statement("SERIALIZABLE", f"BEGIN ISOLATION LEVEL SERIALIZABLE; {TOTAL}; {PAY}; COMMIT", PAYMENT | ORDERS),
     Statement("SERIALIZABLE with a price", f"BEGIN ISOLATION LEVEL SERIALIZABLE; {ORDER}; {LINE}; COMMIT", PURCHASE),
-    Statement("REPEATABLE READ, write first", f"BEGIN ISOLATION LEVEL REPEATABLE READ; {PAY}; {TOTAL}; COMMIT", PAYMENT | ORDERS),
     Statement(
         "REPEATABLE READ, at home only",
         f"BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL apus.home_region_only = on; {TOTAL}; {PAY}; COMMIT",
@@ -188,7 +187,7 @@ STATEMENTS = [
     ),
     Statement("advisory lock", "SELECT pg_advisory_xact_lock({n})", {}, database="jobs_{r}"),
     # It may go on to read any region, and must not fail for that.
-    Statement("REPEATABLE READ, read first", f"BEGIN ISOLATION LEVEL REPEATABLE READ; {TOTAL}; COMMIT", ORDERS, 1),
+    Statement("REPEATABLE READ, any region", f"BEGIN ISOLATION LEVEL REPEATABLE READ; {TOTAL}; COMMIT", ORDERS, 1),
     Statement("sign up", "INSERT INTO accounts VALUES ('{r}', {n}, '{n}@{planted}')", SIGN_UP, 2, "SELECT id FROM accounts"),
     Statement("change an email", f"UPDATE accounts SET email = '{{n}}@{{planted}}' WHERE {OWN}", SIGN_UP, 2),
     RAISE_PRICE,

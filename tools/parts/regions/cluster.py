@@ -59,13 +59,17 @@ class Cluster:
     def stop(self) -> None:
         subprocess.run([SCRIPTS / "stop", "--dir", self.directory / "data"], capture_output=True)
 
-    def load(self) -> None:
+    def load(self, price_voters: str | None = None) -> None:
+        """With `price_voters`, the price list has all its voters in that region."""
         first = Database(self.port)
-        first.run("ALTER TABLESPACE pg_default SET (survive = 'region')")
+        if not price_voters:
+            first.run("ALTER TABLESPACE pg_default SET (survive = 'region')")
         for region in REGIONS:
             block = {"cloud": "sky", "region": region, "zone": "*", "min_num_replicas": self.zones}
             rule = json.dumps({"num_replicas": self.zones, "placement_blocks": [block]})
             first.run(f"CREATE TABLESPACE {region} WITH (replica_placement = '{rule}')")
+            if region == price_voters:
+                first.run(f"ALTER TABLESPACE pg_default SET (replica_placement = '{rule}')")
         first.run(*application.schema())
         for region in REGIONS:
             Database(self.ports(region)[0]).run(*application.rows(region))

@@ -35,7 +35,6 @@ final class StandIn {
   ) async -> HomeReply? {
     defer {
       session.transaction = nil
-      session.routines.regionalAttempt = nil
       session.giveBackMemory()
     }
     guard let execution = try? begin(sent, in: data, session),
@@ -46,8 +45,6 @@ final class StandIn {
     isAlone = borrowed.isAlone
     let settingBytes = session.settings.bytes
     var report = StatementReport()
-    // After a miss the gateway runs the statement itself.
-    if data.options.isolation == .readCommitted { session.routines.regionalAttempt = .begun }
     do throws(SQLError) {
       try await carryOut(
         execution, in: data, hasSnapshot: borrowed.cameWithSnapshot, session, sink: sink, into: &report)
@@ -56,7 +53,6 @@ final class StandIn {
     } catch {
       // The gateway may have the memory, or the connections, that this node lacks. And a report cannot say that an error was raised.
       if error.state.code.hasPrefix("53") || error.hasFatalState { return nil }
-      if error.isSnapshotMiss { return nil }
       report = StatementReport(failure: error)
     }
     guard !need.isNoted, session.portals.isEmpty, let notices = sink.notices else { return nil }

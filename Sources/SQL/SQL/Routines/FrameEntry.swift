@@ -25,6 +25,7 @@ extension SQLSession {
   /// Makes a call the session's innermost one: its statements get its snapshot, its role and its settings.
   /// The caller has to `leave` it also where this throws.
   func enter(_ frame: RoutineFrame) throws(SQLError) {
+    if frame.routine.function.volatility == .volatile { try routines.endRegionalAttempt() }
     let (site, entry, outer) = (frame.site, FrameEntry(self), routines.frames.last)
     if frame.routine.function.volatility != .volatile,
       let caller = site.isOfFormula ? outer.map(formulaAsStatement) : site.statement

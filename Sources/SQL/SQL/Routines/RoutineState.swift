@@ -35,6 +35,13 @@ final class RoutineState {
   /// Whether a statement runs again after `SQLError.snapshotMiss`. None of its functions may handle that error then.
   var isInRegionalAttempt: Bool { regionalAttempt == .begun || regionalAttempt == .hasSnapshot }
 
+  /// Comes before each step that must not happen twice.
+  /// - Throws: `SQLError.snapshotMiss` where the attempt could still miss, so that the statement begins anew before that step.
+  func endRegionalAttempt() throws(SQLError) {
+    if regionalAttempt == .hasSnapshot { throw .snapshotMiss }
+    if regionalAttempt == .begun { regionalAttempt = nil }
+  }
+
   /// Whether the running statement belongs to a function whose statements all read one snapshot.
   var keepsSnapshot: Bool { frames.last.map { $0.snapshot != .forEachStatement } ?? false }
 

@@ -29,6 +29,8 @@ final class CachedStatement {
   private var statistics: OwnStatistics?
   /// Whether the rows of one of its plans come of several reads.
   private(set) var readsInSteps = false
+  /// Whether it has had too many rows for a `RegionalAttempt`.
+  var needsAllRegions = false
   /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
   var stored: [ViewDefinition.Dependency]?
   /// Set where it fills the table of `CREATE TABLE AS`.

@@ -8,6 +8,7 @@ import Values
 
 /// The first attempt of a statement that calls functions. No plan tells which tables these will read, so they get a
 /// snapshot of this region. If that misses a commit elsewhere, the statement runs again before its caller has seen a row.
+/// No client may notice that, so the attempt ends before anything with an effect (`RoutineState.endRegionalAttempt`).
 enum RegionalAttempt {
   case begun
   case hasSnapshot
@@ -18,17 +19,24 @@ enum RegionalAttempt {
   private static let heldRowsMax = 1_000
 
   static func suits(_ execution: Execution, in session: isolated SQLSession) -> Bool {
-    let plan = execution.plan
-    guard plan.runsRoutines || !plan.slots.isEmpty, !session.routines.keepsSnapshot,
-      session.routines.regionalAttempt == nil, !session.dataPlane.catalog.tablespaces.isEmpty, !session.place.isPart,
-      execution.statement.reader != .cursor, plan.runsRoutines || plan.beginsWithStableCalls,
-      !plan.slots.contains(where: \.isVolatile), session.transaction?.data?.changesSchema != true,
-      session.settings.currentCharacteristics.level.isolation == .readCommitted
-        || session.runsAlone && session.transaction?.data == nil
+    guard callsOnlyReaders(execution.plan), !session.dataPlane.catalog.tablespaces.isEmpty,
+      !session.routines.keepsSnapshot, session.routines.regionalAttempt == nil, !session.place.isPart,
+      execution.statement.reader != .cursor, !execution.statement.needsAllRegions,
+      session.transaction?.data?.changesSchema != true
     else { return false }
+    if session.settings.currentCharacteristics.level.isolation == .readCommitted { return true }
+    return session.runsAlone && session.transaction?.data == nil
+  }
+
+  /// As far as the plan tells. The statements of triggers and of `VOLATILE` functions have attempts of their own.
+  private static func callsOnlyReaders(_ plan: StatementPlan) -> Bool {
+    if case .routine(let routine) = plan.body { return routine.call.function.volatility == .stable }
+    guard plan.runsRoutines || plan.beginsWithStableCalls, !plan.slots.contains(where: \.isVolatile) else {
+      return false
+    }
     switch plan.body {
     case .select(let query): return !query.callsVolatile && !plan.writes
-    case .insert, .change: return true
+    case .insert, .change: return plan.changes.isEmpty && plan.body.changedTable?.triggers.isEmpty == true
     case .explain, .routine, .utility: return false
     }
   }
@@ -40,23 +48,17 @@ enum RegionalAttempt {
     try await session.keepOpenRows(from: execution.plan)
     let mark = session.transaction?.data?.mark() ?? SavepointMark(sequence: 0)
     let statementCount = session.transaction?.statementCount ?? 0
-    let effects = StatementEffects(in: session, runsRoutines: true)
-    let portals = Array(session.portals.values)
-    func isNew(_ portal: Portal) -> Bool { !portals.contains { $0 === portal } }
+    let effects = StatementEffects(in: session, runsRoutines: false)
     session.routines.regionalAttempt = .begun
     defer { session.routines.regionalAttempt = nil }
     do throws(SQLError) {
       let result = try await session.start(execution, sink: sink)
-      guard session.routines.regionalAttempt == .hasSnapshot else { return result }
-      let whole = try await completed(result)
-      // A function's cursor outlives the statement.
-      for portal in session.portals.values.filter(isNew).sorted(by: { $0.number < $1.number })
-      where session.transaction?.data != nil {
-        try await portal.rows?.keepAll()
-      }
-      return whole
-    } catch  where error.isSnapshotMiss {}
-    for (name, portal) in session.portals where isNew(portal) { session.portals[name] = nil }
+      guard session.routines.regionalAttempt == .hasSnapshot, case .select = execution.plan.body else { return result }
+      if let whole = try await completed(result) { return whole }
+      execution.statement.needsAllRegions = true
+    } catch {
+      guard error.isSnapshotMiss, session.routines.regionalAttempt == .hasSnapshot else { throw error }
+    }
     if let data = session.transaction?.data, data.options.isolation == .readCommitted {
       try await data.rollback(to: mark)
     } else {
@@ -69,13 +71,14 @@ enum RegionalAttempt {
     return try await session.start(execution, sink: sink)
   }
 
-  private static func completed(_ result: StatementResult) async throws(SQLError) -> StatementResult {
-    guard case .rows(let cursor, let columns, .select, let count) = result else { return result }
+  /// The result with all its rows; nil where they are too many.
+  private static func completed(_ result: StatementResult) async throws(SQLError) -> StatementResult? {
+    guard case .rows(let cursor, let columns, let tag, let count) = result else { return result }
     var rows: [Row] = []
     while let more = try await cursor.nextRows() {
       rows += more
-      guard rows.count <= heldRowsMax else { throw .snapshotMiss }
+      guard rows.count <= heldRowsMax else { return nil }
     }
-    return .rows(ListedRows(rows), columns: columns, .select, count: count)
+    return .rows(ListedRows(rows), columns: columns, tag, count: count)
   }
 }

@@ -68,6 +68,7 @@ extension SQLSession {
     of slot: SlotSource, _ context: EvaluationContext, in function: FunctionContext = FunctionContext(),
     from caller: CallingStatement, sink: any ResultSink
   ) async throws(SQLError) -> Datum {
+    if routines.isInRegionalAttempt, slot.isVolatile { try routines.endRegionalAttempt() }
     func text(_ expression: Expression) async throws(SQLError) -> String? {
       guard case .text(let text) = try await evaluate(expression, context) else { return nil }
       return text

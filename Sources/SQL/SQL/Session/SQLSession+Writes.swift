@@ -84,7 +84,7 @@ extension SQLSession {
   {
     if let data = transaction?.data { return data }
     let data = try beginData()
-    if data.options.isolation > .readCommitted, !place.isPart, routines.regionalAttempt == nil {
+    if data.options.isolation > .readCommitted, runsAlone, !place.isPart, routines.regionalAttempt == nil {
       _ = try await data.takeRegionalSnapshot { .beginning(scope()) }
     }
     try await data.fixSnapshot()

@@ -28,8 +28,9 @@ enum SnapshotChoice {
     let mayMiss =
       switch isolation {
       case .readCommitted: false
-      case .repeatableRead: plan.writes
-      case .serializable: !data.options.isReadOnly || !session.settings.currentCharacteristics.isDeferrable
+      // The session repeats such a statement.
+      case .repeatableRead: plan.changesRows && !plan.runsRoutines && session.runsAlone
+      case .serializable: !data.options.isReadOnly
       }
     let likely = planned.near ?? planned
     if session.routines.isInRegionalAttempt { return { .beginning(likely.keys(in: catalog, context)) } }

@@ -17,6 +17,7 @@ extension Interpreter {
     _ session: isolated SQLSession
   ) async throws(SQLError) -> String {
     let given = try frame.cursorName(of: variable)
+    try session.routines.endRegionalAttempt()
     if let given, session.portals[given] != nil {
       throw SQLError(.duplicateCursor, "cursor \"\(given)\" already in use")
     }
@@ -141,6 +142,7 @@ extension Interpreter {
     guard let name = try frame.cursorName(of: variable) else {
       throw SQLError("22004", "cursor variable \"\(frame.program.variables[variable].name)\" is null")
     }
+    try session.routines.endRegionalAttempt()
     guard session.portals[name] != nil else { throw SQLError(.invalidCursorName, "cursor \"\(name)\" does not exist") }
     return name
   }
