@@ -45,6 +45,15 @@ struct PlacementPlanTests {
     #expect(copy.nodes == [[NodeID(4), NodeID(5), NodeID(6)]])
   }
 
+  @Test("A global table gets its tablespace", arguments: ["", "tablespaces: {pg_reference: {survive: zone}}\n"])
+  func declaresGlobalTables(rule: String) throws {
+    let status = try SampleStatus.document(SampleStatus.euAndUS, tables: [("notes", "pg_default", [])])
+    let statements = try Self.plan(rule + "tables: {notes: pg_reference}", status).changes.flatMap(\.statements)
+    try #require(statements.count == 2)
+    #expect(statements[0].hasSuffix(#"read_replica_placement = '{"num_replicas": "all"}')"#))
+    #expect(statements[1] == #"ALTER TABLE "public"."notes" SET TABLESPACE "pg_reference""#)
+  }
+
   @Test("Applied, a file changes nothing")
   func isIdempotent() throws {
     let status = try SampleStatus.document(

@@ -44,7 +44,8 @@ struct MutantTests {
     case .splitsEndBinding: .test("CommitCoordinatorTests/splitOfBinding")
     case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")
     case .readsAwaitDecisions: .simulation("bank")
-    case .writesAwaitHolders, .holdersAwaitTheLog, .leadersAdoptHolders, .revocationsAskTheCatalog:
+    case .holdersAwaitTheLog: .test("ReadLeaseTests")
+    case .writesAwaitHolders, .leadersAdoptHolders, .revocationsAskTheCatalog:
       .test("GlobalTableTests/isFresh")
     case .removalsTakeProxyLocks, .splitsCopyProxyLocks: .test("GlobalTableTests/keepsReferences")
     case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")

@@ -90,23 +90,26 @@ struct GlobalTableTests {
     #expect(scene.messageCount - before < 30)
   }
 
-  @Test("is fresh on a node that its leader cannot reach, and under the next leader")
+  @Test("is not stale on a node that the next leader cannot reach")
   func isFresh() throws {
     let scene = try Scene()
-    let reader = try scene.session(on: scene.near)
-    let writer = try scene.session(on: scene.third)
-    func raise() throws -> String { try writer.run("UPDATE prices SET v = v + 1 WHERE id = 1 RETURNING v") }
-    #expect(try raise() == reader.run(Self.price))
-    scene.cluster.advance(seconds: 1)
+    func raise(on node: Int) throws -> String {
+      try scene.session(on: node).run("UPDATE prices SET v = v + 1 WHERE id = 1 RETURNING v")
+    }
+    scene.cluster.crash(scene.leader)
+    #expect(try raise(on: scene.third) == scene.session(on: scene.near).run(Self.price))
+    let next = try scene.cluster.leaderOfTable("prices")
+    let holder = next == scene.near ? scene.third : scene.near
+    try scene.cluster.start(scene.leader)
+    scene.cluster.advance(seconds: 2)
+    let reader = try scene.session(on: holder)
     try reader.run("SET statement_timeout = '1s'")
-    scene.cluster.world.network.partition([[scene.near], [scene.leader, scene.third]])
-    try #require(try raise() == "12")
+    scene.cluster.world.network.partition([[holder], [scene.leader, next]])
+    try #require(try raise(on: next) == "12")
     #expect(try state { try reader.run(Self.price) }.hasPrefix("57"))
     scene.cluster.world.network.heal()
     scene.cluster.advance(seconds: 6)
-    #expect(try reader.run(Self.price) == "12" && scene.trips(of: Self.price, on: scene.near) == 0)
-    scene.cluster.crash(scene.leader)
-    #expect(try raise() == reader.run(Self.price))
+    #expect(try reader.run(Self.price) == "12" && scene.trips(of: Self.price, on: holder) == 0)
   }
 
   @Test("loses no row that an open transaction refers to, also across a split")

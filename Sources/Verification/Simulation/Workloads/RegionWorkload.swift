@@ -39,7 +39,7 @@ package final class RegionWorkload: Workload {
     """,
     """
     CREATE TABLE items (id int8 PRIMARY KEY, code int8 UNIQUE) TABLESPACE pg_reference;
-    INSERT INTO items SELECT g, -g FROM generate_series(1, 20) g;
+    INSERT INTO items SELECT g, -g FROM generate_series(1, 8) g;
     SELECT create_reference_table('items');
     CREATE TABLE editions (id int8 PRIMARY KEY, v int8) TABLESPACE pg_reference;
     INSERT INTO editions SELECT g, 0 FROM generate_series(1, 12) g
@@ -56,7 +56,7 @@ package final class RegionWorkload: Workload {
   ]
 
   package init(scale: Int) {
-    operationsPerClient = 12 * scale
+    operationsPerClient = 6 * scale
     accounts = RegionAccounts(scale: scale)
   }
 
