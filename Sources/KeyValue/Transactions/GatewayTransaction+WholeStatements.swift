@@ -70,6 +70,10 @@ extension GatewayTransaction {
       route.uses.allSatisfy({ gateway.blocker(ofWritesTo: $0.relation.id, by: self) == nil }),
       state.withLock({ $0.mayTake(route) }), !needsProof(for: route.table, in: route.tablet)
     else { return nil }
+    // `LockedReferences` has more to lock.
+    if case .lock(_, let locking) = write.step, locking.strength == .update, route.table.keyLayout.hasProxyLocks {
+      return nil
+    }
     if options.isolation == .readCommitted { return route }
     if let source = write.keySource {
       // Rows that fail its condition are not locked, so a serializable transaction has to know their keys.

@@ -209,6 +209,10 @@ package final class GatewayTransaction: Transaction {
     read.schemaVersion = table.version
     guard !read.needsCatalog else { throw .catalogAtTablet }
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
+    if let locking, let references = LockedReferences(of: read, locking, in: table, by: self) {
+      let rows = try await lock(references.read, locking, table, shares, deadline: deadline).next() ?? []
+      return ListedBatches(try await references.exclude(rows, deadline: deadline))
+    }
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
     try requireReadableAtHome(shares.lazy.map(\.tablet), of: table)
     // A read beyond the snapshot serves a definition, and tells the client nothing that a newer row could outdate.

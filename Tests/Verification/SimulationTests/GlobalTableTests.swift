@@ -118,17 +118,18 @@ struct GlobalTableTests {
     let child = try scene.session(on: scene.near)
     let parent = try scene.session(on: scene.third)
     try child.run("BEGIN; INSERT INTO orders VALUES (1, 1)")
+    #expect(try state { try parent.run(Self.price + " FOR UPDATE NOWAIT") } == "55P03")
     let delete = try parent.start("DELETE FROM prices WHERE id = 1")
     scene.cluster.advance(seconds: 1)
     try child.run("COMMIT")
     #expect(try state(delete) == "23503")
 
-    try parent.run("BEGIN; DELETE FROM prices WHERE id = 2")
+    #expect(try parent.run("BEGIN; SELECT v FROM prices WHERE id = 2 FOR UPDATE") == "20")
     try child.run("ALTER TABLE orders SPLIT AT VALUES ((5))")
     try child.run("INSERT INTO orders VALUES (6, 1)")
     let insert = try child.start("INSERT INTO orders VALUES (7, 2)")
     scene.cluster.advance(seconds: 1)
-    try parent.run("COMMIT")
+    try parent.run("DELETE FROM prices WHERE id = 2; COMMIT")
     #expect(try state(insert) == "23503")
   }
 

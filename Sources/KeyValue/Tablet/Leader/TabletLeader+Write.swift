@@ -90,7 +90,7 @@ extension TabletLeader {
     defer { giveUp(adopted) }
     if !operation.mayWait, wouldWait(wish, for: operation) { return decline(operation) }
     if let refusal = refusal(ofInsert: operation, before: wish) { return completeInOrder(operation, refusal) }
-    var policy = LockWaitPolicy.wait
+    var policy = operation.request.payload.proxyLocks?.locking.policy ?? .wait
     if case .lock(let read, let locking) = operation.request.payload {
       policy = locking.policy
       // Such a lock does not wait for the writer of a row, and the evaluation reads no intents.
