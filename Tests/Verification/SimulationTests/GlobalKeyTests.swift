@@ -1,3 +1,4 @@
+import Runtime
 import Simulation
 import Testing
 import Values
@@ -5,12 +6,17 @@ import Values
 /// Three regions of one node each, so every wait for another node is one for another region.
 @Suite("A key that is unique over all regions")
 struct GlobalKeyTests {
-  private let cluster = SimulatedCluster(seed: 1, size: 3)
+  private let cluster: SimulatedCluster
   private let eu: OpenSession
   private let us: OpenSession
   private let asia: OpenSession
 
+  private static let oneWayMilliseconds: UInt64 = 50
+
   init() throws {
+    var world = SimulatedWorld.Settings()
+    world.network.slowOneIn = 0
+    cluster = SimulatedCluster(seed: 1, size: 3, world: world)
     let regions = ["eu", "us", "asia"]
     for (node, region) in zip(cluster.members, regions) { cluster.regions[node] = region }
     try cluster.startAll()
@@ -32,6 +38,9 @@ struct GlobalKeyTests {
       try eu.run(
         "CREATE TABLE accounts_\(region) PARTITION OF accounts FOR VALUES IN ('\(region)') TABLESPACE \(region)")
     }
+    for from in cluster.members {
+      for to in cluster.members where to != from { delay(from: from, to: to, milliseconds: Self.oneWayMilliseconds) }
+    }
     try eu.run("INSERT INTO accounts VALUES (1, 'eu', 'Ann'), (2, 'us', 'Bob'), (3, 'asia', 'Cho')")
     cluster.advance(seconds: 1)
   }
@@ -47,7 +56,7 @@ struct GlobalKeyTests {
       "UPDATE accounts SET email = 'ANN' WHERE lower(email) = 'ann' RETURNING id",
       "INSERT INTO accounts VALUES (9, 'eu', 'ann') ON CONFLICT (lower(email)) DO UPDATE SET n = 2 RETURNING id",
     ] {
-      #expect(try eu.remoteTrips(of: sql) == 0, "\(sql)")
+      #expect(try self.trips(of: sql) == 0, "\(sql)")
       #expect(try eu.run(sql) == "1", "\(sql)")
     }
     #expect(try eu.run("UPDATE accounts SET region = 'us' WHERE id = 1 RETURNING id") == "1")
@@ -62,7 +71,7 @@ struct GlobalKeyTests {
       ("INSERT INTO accounts VALUES (6, 'eu', 'Gus'), (7, 'eu', 'Bob') ON CONFLICT DO NOTHING", 2),
       ("UPDATE accounts SET region = 'us' WHERE id = 4", 2), ("INSERT INTO accounts VALUES (8, 'us', 'Hal')", 3),
     ] {
-      let trips = try eu.remoteTrips(of: sql)
+      let trips = try self.trips(of: sql)
       #expect(trips == count, "\(sql)")
     }
   }
@@ -80,9 +89,6 @@ struct GlobalKeyTests {
 
   @Test("goes to one of three writers that meet each other")
   func simultaneous() throws {
-    for from in cluster.members {
-      for to in cluster.members where to != from { delay(from: from, to: to, milliseconds: 20) }
-    }
     let writers = try zip([eu, us, asia], ["eu", "us", "asia"]).map {
       try $0.start(
         "INSERT INTO accounts VALUES (4, '\($1)') ON CONFLICT (id) DO UPDATE SET n = accounts.n + 1 RETURNING n")
@@ -92,12 +98,19 @@ struct GlobalKeyTests {
 
   @Test("is found in a row that moves to a region which has answered already")
   func movingRow() throws {
-    delay(from: 1, to: 2, milliseconds: 300)
+    delay(from: 1, to: 2, milliseconds: 600)
     let writer = try eu.start("INSERT INTO accounts VALUES (2, 'eu')")
     cluster.world.advance(nanoseconds: 100_000_000)
     try us.run("UPDATE accounts SET region = 'asia' WHERE id = 2")
     let error = #expect(throws: SQLError.self) { try writer() }
     #expect(error?.state == .uniqueViolation)
+  }
+
+  /// Runs a statement in Europe, and counts the round trips that fit into its time.
+  private func trips(of sql: String) throws -> Int {
+    let start = cluster.world.nowNanoseconds
+    try eu.run(sql)
+    return Int((cluster.world.nowNanoseconds - start) / (2_000_000 * Self.oneWayMilliseconds))
   }
 
   private func delay(from: Int, to: Int, milliseconds: UInt64) {
