@@ -359,12 +359,15 @@ extension GatewayTransaction {
   func formerRelation(of read: TableRead) -> TableDescriptor? {
     let newest = gateway.catalog
     let now = newest.tables[read.table]
-    guard now?.version != read.schemaVersion, !changesSchema, let snapshot = state.withLock({ $0.snapshot }) else {
+    guard now?.version != read.schemaVersion, let snapshot = state.withLock({ $0.snapshot }) else {
       return nil
     }
     if let now {
-      guard !hasFixedSnapshot, newest.tables[now.indexedTable ?? now.id]?.storage.group != nil else { return nil }
-    } else if catalog.tables[read.table] != nil {
+      let table = now.indexedTable ?? now.id
+      guard !hasFixedSnapshot, newest.tables[table]?.storage.group != nil, newest.pending[table]?.owner != id else {
+        return nil
+      }
+    } else if changesSchema || catalog.tables[read.table] != nil {
       return nil
     }
     return newest.retired.values.first { former in

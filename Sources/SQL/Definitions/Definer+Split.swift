@@ -27,7 +27,7 @@ extension Definer {
       return try await splits.cut(table, at: evenCuts(of: table, in: parts, tabletCount: count, changes))
     }
     let alone = try await leavingGroup(table, changes)
-    // Only small tablets can be merged. The rows are copied into new ones, while others read them and wait with writing.
+    // Only small tablets can be merged. The rows are copied into new ones.
     let keys = try await evenCuts(of: table, in: [table.wholeRange], tabletCount: count, changes)
     let bounds = keys.map { Array($0.dropFirst(table.storage.keyPrefix.count)) }
     try await move(

@@ -183,7 +183,8 @@ struct ColocationTests {
     let reader = try OpenSession(on: 1, of: scene.cluster)
     try reader.run(
       """
-      BEGIN; DECLARE c CURSOR FOR SELECT 0 FROM generate_series(1, 5000) UNION ALL SELECT sum(v) FROM a WHERE tenant = 1;
+      BEGIN; CREATE TABLE unrelated (n int);
+      DECLARE c CURSOR FOR SELECT 0 FROM generate_series(1, 5000) UNION ALL SELECT sum(v) FROM a WHERE tenant = 1;
       MOVE 1 IN c
       """)
     let core = try #require(scene.cluster.registry.core(of: 3))

@@ -33,9 +33,12 @@ struct TableMove: Sendable {
   private static let claimNanoseconds: ClosedRange<UInt64> = 250_000_000...2_000_000_000
   private static let pollNanoseconds: UInt64 = 10_000_000
 
-  /// Nil where the transaction sees other rows than the committed ones: it has changed the table, or runs above `READ COMMITTED`.
+  /// Nil where the table is not distributed, below cluster version 13, or where the transaction sees other rows than the
+  /// committed ones: it has changed the table, or runs above `READ COMMITTED`.
   init?(of table: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges) {
-    guard let transaction = changes.transaction, let ingester = changes.ingester,
+    guard table.keyLayout.distributionColumn != nil, table.partitioning == nil,
+      changes.catalog.clusterVersion >= ClusterVersion.groupTablets,
+      let transaction = changes.transaction, let ingester = changes.ingester,
       let plane = changes.dataPlane.cluster as? any CopyingPlane,
       changes.dataPlane.catalog.pending[table.id]?.owner != transaction.id, !ingester.hasRows(in: table.id),
       !transaction.hasWritten(to: table.id, since: SavepointMark(sequence: 0))

@@ -38,7 +38,18 @@ struct ForeignKeyChecks {
   /// Locks the keys that rows refer to. Above `READ COMMITTED` a key has to be in the snapshot too.
   /// - Returns: the places of the rows whose keys are not there, with an error where no such key can be.
   func missing(_ rows: [Row]) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
-    try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks)
+    while true {
+      let before = catalog.tables[key.referencedTable]
+      do throws(SQLError) {
+        return try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks)
+      } catch {
+        // The referenced table has moved to other tablets during the check's wait, and COPY cannot run again as a whole.
+        guard error.state == .serializationFailure, keyValues.base.options.isolation == .readCommitted, let before,
+          let after = catalog.tables[key.referencedTable], before.storage.group != after.storage.group,
+          before.keyPositions == after.keyPositions, before.columns.map(\.type) == after.columns.map(\.type)
+        else { throw error }
+      }
+    }
   }
 
   /// False also where the snapshot is older than the table or the index, and so has none of its keys. PostgreSQL does not ask the
