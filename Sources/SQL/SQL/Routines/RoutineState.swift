@@ -32,7 +32,7 @@ final class RoutineState {
 
   deinit { evictAll() }
 
-  /// Whether a statement runs again after `SQLError.snapshotMiss`. None of its functions may handle that error then.
+  /// Whether a statement runs again after `SQLError.snapshotMiss`.
   var isInRegionalAttempt: Bool { regionalAttempt == .begun || regionalAttempt == .hasSnapshot }
 
   /// Comes before each step that must not happen twice.

@@ -98,7 +98,8 @@ extension RoutineMachine {
         case .handler(let around): frame.handled = around
         case .protection(let block, let savepoint):
           defer { if let savepoint { session.release(savepoint: savepoint) } }
-          if failure.isSnapshotMiss, session.routines.isInRegionalAttempt { continue }
+          // PostgreSQL has no such error, so no handler expects it.
+          if failure.isSnapshotMiss { continue }
           let (protection, state) = (frame.routine.code.protections[block], failure.state)
           guard let handler = protection.handlers.first(where: { $0.states.contains(where: state.belongs) }) else {
             continue
