@@ -208,7 +208,7 @@ STATEMENTS = [
         "move a user",
         "UPDATE accounts SET region = CASE region WHEN '{r}' THEN '{other}' ELSE '{r}' END "
         "WHERE region IN ('{r}', '{other}') AND id = -{place}",
-        SIGN_UP | {"accounts_{other}": Use.INSERT},
+        PAYMENT | {"accounts_{other}": Use.UPDATE},
         None,
     ),
     Statement(
