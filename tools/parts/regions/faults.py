@@ -28,14 +28,14 @@ RECOVERY_SECONDS_MAX = 90
 
 
 @contextmanager
-def load(cluster: Cluster) -> Iterator[list[Client]]:
+def load(cluster: Cluster, think_seconds: float) -> Iterator[list[Client]]:
     """Each statement has a client in each region, so that one that stops holds up no other."""
     clients = [Client(statement, r, random.choice(cluster.ports(r))) for statement in STATEMENTS for r in REGIONS]
     is_over = threading.Event()
 
     def repeat(client: Client) -> None:
         with closing(client):
-            while not is_over.wait(random.uniform(0.5, 1.5) * (1 if client.statement.waits_max == 0 else 2)):
+            while not is_over.wait(random.uniform(0.5, 1.5) * think_seconds * (1 if client.statement.waits_max == 0 else 2)):
                 client.attempt()
 
     threads = [threading.Thread(target=repeat, args=(client,), daemon=True) for client in clients]
@@ -83,8 +83,8 @@ def lose(kind: str, region: str, seconds: int, cluster: Cluster, links: Links, c
     yield from verdicts.misplaced_values(cluster)
 
 
-def problems(cluster: Cluster, links: Links, rounds: int, seconds: int) -> Iterator[str]:
-    with load(cluster) as clients:
+def problems(cluster: Cluster, links: Links, rounds: int, seconds: int, think_seconds: float) -> Iterator[str]:
+    with load(cluster, think_seconds) as clients:
         await_all(clients)
         for kind, region in itertools.islice(itertools.cycle(FAULTS), rounds):
             yield from lose(kind, region, seconds, cluster, links, clients)
@@ -100,6 +100,7 @@ def main() -> None:
     parser.add_argument("--sql-port", type=int, default=27_000, help="of node 1 (default 27000)")
     parser.add_argument("--rounds", type=int, default=len(FAULTS), help=f"how many outages (default {len(FAULTS)})")
     parser.add_argument("--outage-seconds", type=int, default=20, help="(default 20; a region of one node needs 40)")
+    parser.add_argument("--think-seconds", type=float, default=1, help="between the statements of a client (default 1)")
     options = parser.parse_args()
     if options.rounds < 1 or options.outage_seconds <= verdicts.PAUSE_SECONDS_MAX:
         parser.error(f"--rounds must be positive, and --outage-seconds above {verdicts.PAUSE_SECONDS_MAX}")
@@ -111,7 +112,7 @@ def main() -> None:
     try:
         cluster.start(builds=False)
         cluster.load()
-        for problem in problems(cluster, links, options.rounds, options.outage_seconds):
+        for problem in problems(cluster, links, options.rounds, options.outage_seconds, options.think_seconds):
             print(f"  PROBLEM: {problem}", flush=True)
             count += 1
     finally:
