@@ -62,7 +62,7 @@ package struct GlobalKey: Sendable {
     return stride(from: 0, to: entries.count, by: count).map { entries[$0...].prefix(count) }
   }
 
-  private static let rivalsPerRequest = 20_000
+  private static let rivalsPerRequest = 4_000
 
   /// An entry ends with its tie (`IndexLayout`).
   private static func canHaveRivals(_ entry: Row) -> Bool {
