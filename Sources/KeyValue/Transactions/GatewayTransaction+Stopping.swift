@@ -63,7 +63,13 @@ extension GatewayTransaction {
         state.participants[tablet]?.lastKept = min(participant.lastKept, mark.sequence)
       }
     }
-    guard await takeBack(mark.sequence, through: statement, tablets) else { throw .transactionLost }
+    guard await takeBack(mark.sequence, through: statement, tablets) else {
+      // A client would retry 40001 for as long as the region is away.
+      let lost = router.lostRegions(askedSince: started)
+      let waited = router.now - started
+      let known = tablets.compactMap { gateway.catalog.tablets[$0.tablet.id] }
+      throw known.compactMap { lost.error(for: $0, waited: waited) }.first ?? SQLError.transactionLost
+    }
     // A statement that runs again under a newer version must not leave the older one behind.
     state.withLock { state in
       while let last = state.firstWrites.last, last.statement > mark.sequence {
