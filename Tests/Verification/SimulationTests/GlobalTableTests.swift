@@ -82,7 +82,10 @@ struct GlobalTableTests {
     #expect(try scene.trips(of: Self.order, on: scene.third) == 1)
     let session = try scene.session(on: scene.near)
     try session.run("SET apus.home_region_only = on")
-    let block = "BEGIN ISOLATION LEVEL SERIALIZABLE; \(Self.price); INSERT INTO orders VALUES (1, 1); COMMIT"
+    let block = """
+      BEGIN ISOLATION LEVEL SERIALIZABLE; \(Self.price); INSERT INTO orders VALUES (1, 1); DELETE FROM orders WHERE id = 1; COMMIT
+      """
+    for _ in 0..<2 { try session.run(block) }
     #expect(try session.remoteTrips(of: block) == 0)
     let before = scene.messageCount
     scene.cluster.advance(seconds: 1)

@@ -26,7 +26,7 @@ struct OpenSession {
   @discardableResult
   func run(_ sql: String) throws -> String { try start(sql)() }
 
-  /// Runs a statement.
+  /// Runs a statement that has run before: the session counts a first call with a meter of its own.
   /// - Returns: how often it has waited for another node.
   func remoteTrips(of sql: String) throws -> Int {
     let meter = RoundTripMeter()
