@@ -27,10 +27,10 @@ func lessOptimized(_ flags: String...) -> [SwiftSetting] {
 let cold = lessOptimized(
   "-Onone", "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission")
 
-/// For modules that loop over rows or plan queries, and that a statement with a kept plan does not run. They inline less, emit
-/// their helper functions once, and select instructions the quick way. Turning the specializer off would gain more, but Swift 6.3.1
-/// then crashes on some asynchronous functions.
-let compact = lessOptimized("-Osize", "-Xfrontend", "-enable-single-module-llvm-emission", "-Xllvm", "-fast-isel")
+/// For modules that loop over rows or plan queries, and that a statement with a kept plan does not run. They inline less. Turning
+/// the specializer off would gain more, but Swift 6.3.1 then crashes on some asynchronous functions. With LLVM's quick instruction
+/// selection it makes code that crashes.
+let compact = lessOptimized("-Osize")
 
 /// For modules that must not use what their dependencies depend on: a file sees only the members of the modules that it imports.
 let sealed = strict + [.enableUpcomingFeature("MemberImportVisibility")]
@@ -178,8 +178,8 @@ let modules: [Target] = [
   module(
     "KeyValue/Transactions",
     [
-      "Batches", "Catalog", "CatalogChanges", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Mutants",
-      "Operations", "Runtime", "Scheduling", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
+      "Batches", "Catalog", "CatalogChanges", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Operations",
+      "Runtime", "Scheduling", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
     ], settings: sealed),
   module(
     "KeyValue/Pushdown",
