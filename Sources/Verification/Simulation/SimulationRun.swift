@@ -169,6 +169,7 @@ package struct SimulationRun {
     // A node leaves only when no slot holds its dropped tablets.
     try cluster.awaitChanges()
     changes?.stop()
+    if settings.workload == .convert { try awaitConversions(cluster, watch) }
     try check(cluster, watch, workload)
     // A late change of a definition may end this look. Its findings count at the last one.
     try? changes?.check(cluster)
@@ -202,6 +203,13 @@ package struct SimulationRun {
         throw cluster.failed("the setup failed with \(error): \(script)")
       }
     }
+  }
+
+  /// A table's conversion is one long transaction, which begins again after each fault. So it has to end only when these do.
+  private static func awaitConversions(_ cluster: SimulatedCluster, _ watch: ClusterWatch) throws {
+    cluster.world.faults.isPaused = true
+    defer { cluster.world.faults.isPaused = false }
+    try watch.settle()
   }
 
   /// Restarts all nodes with this release, and raises the cluster version.

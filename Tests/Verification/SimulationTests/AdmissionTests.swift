@@ -135,7 +135,9 @@ struct AdmissionTests {
     scene.cluster.world.starve(scene.leader, jobNanoseconds: 500_000)
     let flood = scene.flood("SELECT v FROM t WHERE k = 1", clients: 300, at: gateway)
     scene.cluster.advance(seconds: 3)
-    #expect(scene.waiting(.peers(DatabaseTag(of: "apus"))) > 50)
+    // The requests come in waves.
+    let isQueued = { scene.waiting(.peers(DatabaseTag(of: "apus"))) > 50 }
+    #expect(scene.cluster.world.run(until: isQueued, limitNanoseconds: 1_000_000_000))
     #expect(try scene.milliseconds(of: "SELECT v FROM t WHERE k = 1", in: other) < 300)
     #expect(try scene.terms() == terms)
     #expect(scene.end(flood).answered > 300)
