@@ -178,8 +178,8 @@ let modules: [Target] = [
   module(
     "KeyValue/Transactions",
     [
-      "Batches", "Catalog", "CatalogChanges", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Mutants",
-      "Operations", "Runtime", "Scheduling", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
+      "Batches", "Catalog", "CatalogChanges", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Operations",
+      "Runtime", "Scheduling", "Schema", "Tablet", "Traces", "Transport", "Values", nio, deque, logging,
     ], settings: sealed),
   module(
     "KeyValue/Pushdown",

@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import Mutants
 import Operations
@@ -8,7 +7,7 @@ import Values
 /// `FOR UPDATE` keeps other transactions from referring to its rows. In a global table that takes the `ProxyLocks` of their keys.
 struct LockedReferences {
   /// The locking read, which also yields the referenced columns.
-  private(set) var read: TableRead
+  let read: TableRead
   /// The positions of these columns in the table, and their places in a row of `read`.
   private let positions: [Int]
   private let places: Range<Int>
@@ -26,12 +25,9 @@ struct LockedReferences {
       child.foreignKeys.filter { $0.referencedTable == table.id }.map { (child, $0) }
     }
     positions = Set(keys.flatMap(\.key.referencedColumns)).sorted()
-    guard !positions.isEmpty, case .rows(let projection, let limit) = given.pipeline.output else { return nil }
-    read = given
-    read.pipeline = RowPipeline(
-      filter: given.pipeline.filter,
-      output: .rows(projection: projection + positions.map { .column($0, table.columns[$0].type) }, limit: limit))
-    places = projection.count..<projection.count + positions.count
+    guard !positions.isEmpty, let wider = given.alsoYielding(positions, of: table) else { return nil }
+    read = wider.read
+    places = wider.places
     policy = locking.policy == .noWait ? .noWait : .wait
     self.table = table
     self.transaction = transaction

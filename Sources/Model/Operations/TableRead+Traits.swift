@@ -14,6 +14,16 @@ extension TableRead {
   /// Positions in the table, ascending.
   package var columnsUsed: [Int] { pipeline.columnsUsed }
 
+  /// The same read with further columns of its table, and their places in its rows; nil where it yields no plain rows.
+  package func alsoYielding(_ positions: [Int], of table: TableDescriptor) -> (read: TableRead, places: Range<Int>)? {
+    guard case .rows(let projection, let limit) = pipeline.output else { return nil }
+    var wider = self
+    wider.pipeline = RowPipeline(
+      filter: pipeline.filter,
+      output: .rows(projection: projection + positions.map { .column($0, table.columns[$0].type) }, limit: limit))
+    return (wider, projection.count..<projection.count + positions.count)
+  }
+
   /// The types of the rows that it yields one by one; nil for first rows, groups and a sample.
   package var rowTypes: [TypeKind]? {
     if case .rows(let projection, _) = pipeline.output { projection.map(\.type.kind) } else { nil }

@@ -32,6 +32,6 @@ SELECT '01/02/2020'::date
 RESET datestyle
 RESET timezone
 -- A raised error ends no session, whatever its state.
-DO $$BEGIN RAISE 'not really' USING errcode = '57P01'; END$$
+DO $$BEGIN RAISE 'not really' USING errcode = '57P01'; END$$ -- fails
 EXECUTE dated
 DEALLOCATE dated
