@@ -1,4 +1,5 @@
 import Expressions
+import Schema
 import Values
 
 /// What routers and tablets need to know of a read, whose expressions they cannot look into.
