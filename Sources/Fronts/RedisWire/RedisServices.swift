@@ -26,7 +26,7 @@ final class RedisServices: Sendable {
     circumstances = Circumstances(clock: node.clock, random: runtime.random)
     databases = Databases(plane, runtime: runtime, define: define)
     peers = Peers(node.transport, plane: plane, loop: runtime.loops[0])
-    (channels, scripts) = (Channels(peers), ScriptCache(peers))
+    (channels, scripts) = (Channels(peers), ScriptCache(peers, runtime))
     blocked = BlockedClients(peers, counters)
     scriptThreads = ScriptThreads(runtime)
   }

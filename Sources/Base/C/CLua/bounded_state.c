@@ -13,8 +13,9 @@ enum { steps_per_hook = 100 };
 typedef struct {
   size_t bytes;
   size_t bytes_max;
+  size_t ending_bytes;
   long steps_left;
-  long last_second;
+  long last_millisecond;
   bool is_enforced;
   void *context;
 } bounds;
@@ -33,6 +34,7 @@ static void *allocate(void *owner, void *block, size_t old_size, size_t new_size
     own->bytes -= old_size;
     return NULL;
   }
+  if (own->bytes - old_size + new_size > own->ending_bytes) own->steps_left = 0;
   if (own->is_enforced && new_size > old_size &&
       (new_size > own->bytes_max || own->bytes - old_size + new_size > own->bytes_max)) {
     return NULL;
@@ -42,10 +44,10 @@ static void *allocate(void *owner, void *block, size_t old_size, size_t new_size
   return moved;
 }
 
-static long seconds_now(void) {
+static long milliseconds_now(void) {
   struct timespec now;
   clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-  return now.tv_sec;
+  return (now.tv_sec * 1000) + (now.tv_nsec / 1000000);
 }
 
 static void count_steps(lua_State *state, lua_Debug *place) {
@@ -56,7 +58,7 @@ static void count_steps(lua_State *state, lua_Debug *place) {
 void apus_lua_spend(lua_State *state, long steps) {
   bounds *own = bounds_of(state);
   // One instruction may copy many megabytes.
-  own->steps_left = seconds_now() > own->last_second ? 0 : own->steps_left - steps;
+  own->steps_left = milliseconds_now() > own->last_millisecond ? 0 : own->steps_left - steps;
   if (own->steps_left > 0) return;
   // From here on every instruction fails, so a script that catches the error cannot go on.
   lua_sethook(state, count_steps, LUA_MASKCOUNT, 1);
@@ -82,7 +84,8 @@ lua_State *apus_lua_open(apus_lua_limits limits, void *context) {
   bounds *own = malloc(sizeof(bounds));
   if (own == NULL) return NULL;
   *own = (bounds){.bytes_max = limits.bytes, .steps_left = limits.steps, .context = context};
-  own->last_second = seconds_now() + limits.seconds;
+  own->ending_bytes = limits.ending_bytes;
+  own->last_millisecond = milliseconds_now() + limits.milliseconds;
   lua_State *state = lua_newstate(allocate, own);
   if (state == NULL) {
     free(own);
@@ -115,6 +118,8 @@ void apus_lua_close(lua_State *state) {
 void *apus_lua_context(lua_State *state) { return bounds_of(state)->context; }
 
 void apus_lua_enforce(lua_State *state, bool is_enforced) { bounds_of(state)->is_enforced = is_enforced; }
+
+void apus_lua_stop(lua_State *state) { bounds_of(state)->steps_left = 0; }
 
 bool apus_lua_is_out_of_steps(lua_State *state) { return bounds_of(state)->steps_left <= 0; }
 

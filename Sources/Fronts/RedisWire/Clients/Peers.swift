@@ -97,7 +97,7 @@ extension RedisServices {
     switch question {
     case .publish(let channel, let payload): return Bytes(decimal: channels.deliver(payload, on: channel))
     case .subscriptions: return channels.ownCensus.encoded
-    case .script(let digest): return scripts.own(digest).map { [1] + $0 } ?? []
+    case .script(let digest): return scripts.own(digest).map { [1] + $0.source } ?? []
     case .forgetScripts: scripts.forgetOwn()
     case .ready(let keys): peers.loop.spawn { await self.blocked.serve(keys) }
     }

@@ -78,13 +78,10 @@ struct ServerCommands {
     let word = try args.next()
     switch (word.keyword, args.remainingCount) {
     case ("load", 1):
-      let script = try Script(try args.next())
-      try await script.requireValid(services)
-      services.scripts.add(script)
-      return .text(script.digest)
+      return .text(try await services.scripts.load(try args.next()).digest)
     case ("exists", 1...):
       var flags: [Reply] = []
-      for digest in args.rest() { flags.append(.flag(try await services.scripts.source(of: digest.keyword) != nil)) }
+      for digest in args.rest() { flags.append(.flag(try await services.scripts.find(digest.keyword) != nil)) }
       return .array(flags)
     case ("flush", _):
       guard (try? Self.readFlushMode(&args)) != nil else {

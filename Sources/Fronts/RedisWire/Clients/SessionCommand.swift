@@ -37,6 +37,8 @@ enum SessionCommand: String, CaseIterable, Sendable {
   /// Within a `MULTI` all others are queued.
   var runsInMulti: Bool { [.multi, .exec, .discard, .watch, .quit, .reset].contains(self) }
 
+  var runsInScript: Bool { [.select, .publish, .ping, .echo, .time].contains(self) }
+
   /// The others could not be part of the transaction.
   var mayBeQueued: Bool { !changesSubscriptions && ![.auth, .hello, .flushdb, .flushall].contains(self) }
 

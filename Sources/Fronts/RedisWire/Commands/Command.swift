@@ -82,7 +82,7 @@ enum CommandTable {
   static let all: [Command] = [
     StringCommands.all, BitCommands.all, KeyCommands.all, ExpiryCommands.all, KeyScans.all, HashCommands.all,
     ListCommands.all, ListEdits.all, SetCommands.all, SortedSetCommands.all, SortedSetRanges.all, SetAlgebra.all,
-    StreamCommands.all, StreamReads.all, ScriptRun.commands, SessionCommand.commands,
+    StreamCommands.all, StreamReads.all, ScriptCall.commands, SessionCommand.commands,
   ].flatMap { $0 }
 
   private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })

@@ -25,6 +25,18 @@ package struct Call: Sendable {
   var keys: ArraySlice<Bytes> { command.keys(in: arguments) }
   var byteCount: Int { arguments.reduce(0) { $0 + $1.count + RedisLimits.overheadBytes } }
   var isScript: Bool { if case .script = command.action { true } else { false } }
+  var scriptDigest: String? { command.name.hasPrefix("evalsha") ? arguments[1].keyword : nil }
+  var publishes: Bool { if case .session(let own) = command.action { own == .publish } else { false } }
+
+  var mayBlock: Bool {
+    guard command.awaited == .stream else { return command.awaited != nil }
+    var args = Arguments(arguments)
+    while !args.isAtEnd, !args.take("streams") {
+      if args.take("block") { return true }
+      _ = try? args.next(args.take("group", before: 2) ? 2 : 1)
+    }
+    return false
+  }
 
   /// A script's calls are checked one by one.
   var privileges: Privileges { command.access == .writes && !isScript ? Databases.writePrivileges : .select }

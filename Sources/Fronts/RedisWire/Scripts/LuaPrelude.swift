@@ -76,6 +76,7 @@ enum LuaPrelude {
       end,
       decode = function(text)
         local need = type(text) == "string" and #text * 32 or 0
+        spend(need / 32)
         if need + collectgarbage("count") * 1024 > bytes_max then collectgarbage() end
         if need + collectgarbage("count") * 1024 > bytes_max then error("the text is too long for cjson.decode", 2) end
         return decode(text)

@@ -3,15 +3,32 @@ import Values
 
 /// A Lua interpreter for one run of one script, so no run leaves anything for another. One thread uses it.
 final class LuaState {
-  private let host: ([Bytes]) -> Reply
-  private var state: OpaquePointer?
+  typealias Host = ([Bytes]) throws -> Reply
 
-  /// - Parameter host: runs the script's commands.
-  init(host: @escaping ([Bytes]) -> Reply) throws {
+  enum Limits {
+    case full
+    /// For a run on an event loop.
+    case brief(milliseconds: Int)
+
+    fileprivate var figures: apus_lua_limits {
+      if case .brief(let milliseconds) = self {
+        return apus_lua_limits(bytes: 12 << 20, ending_bytes: 4 << 20, steps: 200_000, milliseconds: milliseconds)
+      }
+      return apus_lua_limits(
+        bytes: RedisLimits.scriptBytesMax, ending_bytes: .max, steps: RedisLimits.scriptStepsMax,
+        milliseconds: RedisLimits.scriptSecondsMax * 1000)
+    }
+  }
+
+  private let host: Host
+  private var state: OpaquePointer?
+  /// Why the host has ended the script.
+  private var failure: (any Error)?
+
+  /// - Parameter host: runs the script's commands. A `CommandError` is the command's reply, and any other error ends the script.
+  init(limits: Limits = .full, host: @escaping Host) throws {
     self.host = host
-    let limits = apus_lua_limits(
-      bytes: RedisLimits.scriptBytesMax, steps: RedisLimits.scriptStepsMax, seconds: RedisLimits.scriptSecondsMax)
-    state = apus_lua_open(limits, Unmanaged.passUnretained(self).toOpaque())
+    state = apus_lua_open(limits.figures, Unmanaged.passUnretained(self).toOpaque())
     if state == nil { throw Self.outOfMemory }
   }
 
@@ -23,22 +40,23 @@ final class LuaState {
 
   private static var outOfMemory: SQLError { limit("\(RedisLimits.scriptBytesMax >> 20) MiB of memory") }
 
-  /// Leaves the script on the stack as a function. Lua does not check compiled code, so only text is accepted.
-  func compile(_ script: Script) throws {
-    guard script.body.first != 27 else { throw CommandError("Error compiling script (new function): it is not text") }
+  /// The bytecode of a script. Lua does not check compiled code, so only text is accepted.
+  func compile(_ body: Bytes) throws -> Bytes {
+    guard body.first != 27 else { throw CommandError("Error compiling script (new function): it is not text") }
     apus_lua_enforce(state, true)
-    let status = load(script.body, as: "@user_script")
+    let status = load(body, as: "@user_script")
     apus_lua_enforce(state, false)
     if status == LUA_ERRMEM { throw Self.outOfMemory }
     guard status == 0 else {
       throw CommandError("Error compiling script (new function): \(LuaStack(state).bytes(at: -1).text)")
     }
+    return dumped()
   }
 
   func run(_ script: Script, keys: [Bytes], arguments: [Bytes], seed: UInt64) throws -> Reply {
     let stack = LuaStack(state)
     guard load(try Self.prelude.get(), as: "@redis") == 0 else { throw Self.outOfMemory }
-    try compile(script)
+    guard load(script.code, as: "@user_script") == 0 else { throw Self.outOfMemory }
     for function in [Self.command, Self.raising, Self.digest] { lua_pushcclosure(state, function, 0) }
     for reply in [.bulks(keys), .bulks(arguments), .text(script.digest), Reply.integer(Int(seed >> 34))] {
       stack.push(reply, isRESP3: false)
@@ -46,6 +64,7 @@ final class LuaState {
     apus_lua_enforce(state, true)
     let status = lua_pcall(state, 8, 1, 0)
     apus_lua_enforce(state, false)
+    if let failure { throw failure }
     if apus_lua_is_out_of_steps(state) { throw Self.limit("\(RedisLimits.scriptStepsMax) steps") }
     var room = RedisLimits.scriptBytesMax
     guard status == 0, let reply = stack.popReply(room: &room) else { throw Self.outOfMemory }
@@ -60,6 +79,10 @@ final class LuaState {
 
   private func compiled(_ source: Bytes) throws -> Bytes {
     guard load(source, as: "@redis") == 0 else { throw SQLError(.internalError, LuaStack(state).bytes(at: -1).text) }
+    return dumped()
+  }
+
+  private func dumped() -> Bytes {
     let append: lua_Writer = { _, start, count, code in
       code?.assumingMemoryBound(to: Bytes.self).pointee += UnsafeRawBufferPointer(start: start, count: count)
       return 0
@@ -84,11 +107,16 @@ final class LuaState {
     let stack = LuaStack(state)
     var reply: Reply
     do {
-      reply = own.host(try stack.arguments(from: 2))
+      if let failure = own.failure { throw failure }
+      reply = try own.host(try stack.arguments(from: 2))
       let bytesLeft = RedisLimits.scriptBytesMax - Int(lua_gc(state, LUA_GCCOUNT, 0)) << 10
       if reply.byteCount > bytesLeft { throw CommandError("the reply is too large for a script's memory") }
+    } catch let error as CommandError {
+      reply = error.reply
     } catch {
-      reply = ((error as? CommandError) ?? .syntax).reply
+      own.failure = error
+      apus_lua_stop(state)
+      reply = CommandError("the script was given up").reply
     }
     stack.push(reply, isRESP3: lua_tonumber(state, 1) == 3)
     return 1

@@ -23,6 +23,9 @@ final class Keyspace {
   var database = 0
   var mode = Request.Mode.single
   var readyKeys: [ReadyKey] = []
+  var tally = KeyTally()
+  /// The running command's keyspace events that no change of a head shows.
+  var events: [KeyEvent] = []
   /// The keys with an expiry that commands have found alive under their locks, by document key.
   private var expiring: [Bytes: (key: Bytes, table: KeyTable, expiry: Int)] = [:]
   private var seed: UInt64
@@ -78,6 +81,8 @@ final class Keyspace {
     return max(1, Int((mixed ^ (mixed >> 31)) >> 1))
   }
 
+  func notify(_ name: String, _ head: Head) { events.append(KeyEvent(name, head)) }
+
   func table() throws -> KeyTable { try source.table(of: database) }
 
   // MARK: Heads
@@ -92,6 +97,7 @@ final class Keyspace {
       }
     let head = Head(key, at: documentKey, in: table, row: row, now: now)
     if head.isExpired, let row, row.isKey { try source.met(expired: row, in: table) }
+    tally.count(lookUp: head)
     if head.exists, let end = head.expiry, source.locks { expiring[documentKey] = (key, table, end) }
     return head
   }
@@ -133,6 +139,7 @@ final class Keyspace {
   /// Stores the head with a new version. An empty collection is removed, unless it is a stream.
   func save(_ head: Head) {
     if head.size == 0, head.kind != .string, head.kind != .stream { return remove(head) }
+    tally.count(replacing: head)
     var head = head
     head.version = head.version == 0 ? head.versionAfterExpiry ?? random() : head.version &+ 1
     buffer.set(head.row, at: head.documentKey, in: head.table)
@@ -142,7 +149,10 @@ final class Keyspace {
   }
 
   /// The members stay until the sweeper finds them.
-  func remove(_ head: Head) { buffer.set(nil, at: head.documentKey, in: head.table) }
+  func remove(_ head: Head) {
+    tally.count(replacing: head)
+    buffer.set(nil, at: head.documentKey, in: head.table)
+  }
 
   // MARK: Members
 

@@ -6,7 +6,7 @@ import Schema
 import Storage
 import Values
 
-/// One run of a request's program at a leader. It collects the program's locks and writes, and changes nothing before `keep`.
+/// One run of a request's program at a leader. It collects the program's locks and writes, and takes none before `keep`.
 final class ProgramRun: LocalTransaction {
   let catalog: CatalogSnapshot
   private let leader: TabletLeader
@@ -55,9 +55,20 @@ final class ProgramRun: LocalTransaction {
 
   func read(_ read: TableRead) throws(SQLError) -> [Row] {
     let ranges = read.selection.asRanges
-    try require(operation.answeredAfter <= leader.tablet.raft.appliedIndex.raw)
     try require(!(operation.documents + writes).contains { ranges.contains($0.documentKey) })
-    guard let rows = leader.fewRows(of: read, at: .max, in: context) else { throw .needsSteps }
+    let unapplied = ranges.flatMap(leader.unapplied.keys)
+    if unapplied.isEmpty {
+      guard let rows = leader.fewRows(of: read, at: .max, in: context) else { throw .needsSteps }
+      return rows
+    }
+    let target = try target(of: read.table, version: read.schemaVersion)
+    try require(operation.mayWait && operation.transaction?.overlay.isEmpty != false)
+    try require(read.selection.isWithin(target.bounds) && !leader.tablet.hasGivenAway(read.selection))
+    operation.answeredAfter = max(operation.answeredAfter, leader.unapplied.lastIndex(of: unapplied))
+    var overlay = TransactionOverlay()
+    overlay.put(Array(leader.unapplied.documents(among: unapplied).values), statement: 0)
+    let reader = RowReader(store: store, codec: target.codec, historyCutoff: .zero, overlay: overlay.view(of: ranges))
+    guard let rows = target.fewRows(of: read, reading: reader, at: .max) else { throw .needsSteps }
     return rows
   }
 
@@ -166,7 +177,11 @@ final class ProgramRun: LocalTransaction {
   private func claim(_ keys: [[UInt8]], _ strength: RowLockStrength) throws(SQLError) {
     let wish = LockTable.Wish(keys: keys, strength: strength)
     leader.locks.dissolveRanges(meeting: wish)
-    try require(leader.locks.isFree(wish, for: operation.owner) && !leader.tablet.hasGivenAway(.points(keys)))
+    while let held = leader.locks.holders(against: wish, for: operation.owner) {
+      // Only locks for which no operation waits: that one would run in the middle of this program.
+      try require(operation.mayWait && leader.handOn(from: held.owners.filter { !leader.locks.isAwaited($0) }))
+    }
+    try require(!leader.tablet.hasGivenAway(.points(keys)))
     operation.answeredAfter = max(operation.answeredAfter, leader.unapplied.lastIndex(of: keys))
     try require(operation.mayWait || operation.answeredAfter == 0)
   }

@@ -36,7 +36,7 @@ extension TabletLeader {
   }
 
   /// Whether one of the owners had something to hand on.
-  private func handOn(from owners: [LockTable.Owner]) -> Bool {
+  func handOn(from owners: [LockTable.Owner]) -> Bool {
     for entry in inFlight {
       for operation in entry.operations {
         guard let owner = lastOwner(of: operation), owners.contains(owner), locks.heldCount(of: owner) > 0 else {

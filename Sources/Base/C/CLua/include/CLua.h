@@ -8,8 +8,10 @@
 
 typedef struct {
   size_t bytes;
+  // Beyond so many bytes the state is out of steps. A script cannot catch that, as it can a refused allocation.
+  size_t ending_bytes;
   long steps;
-  long seconds;
+  long milliseconds;
 } apus_lua_limits;
 
 // Opens the libraries that need no file, and `debug`, with `debug.spend(steps)`. Returns NULL where the system has no memory.
@@ -23,6 +25,9 @@ void apus_lua_enforce(lua_State *state, bool is_enforced);
 // A function for Lua: it calls its upvalue, and raises the result if that is a table with `err`. A function in Lua would do the
 // same, but a script's tail call to it would leave no line for the error's message.
 int apus_lua_call_or_raise(lua_State *state);
+
+// Takes the state's remaining steps away.
+void apus_lua_stop(lua_State *state);
 
 // Also once its time is over.
 bool apus_lua_is_out_of_steps(lua_State *state);

@@ -1,0 +1,42 @@
+import Keys
+import Schema
+
+/// The parameter `notify-keyspace-events`: which events are published. The catalog has it, as a setting of the cluster's database.
+struct KeyEvents {
+  static var settingName: String { "redis.notify_keyspace_events" }
+  private static var classes: String { "g$lshzxetd" }
+
+  private var letters = ""
+
+  init(of catalog: CatalogSnapshot) {
+    let settings = catalog.databaseObject(named: DatabaseDescriptor.ownName).database?.settings ?? []
+    guard catalog.hasRedisVersion13,
+      let text = settings.first(where: { $0.role == .everyone && $0.name == Self.settingName })?.value
+    else { return }
+    self = KeyEvents(text) ?? self
+  }
+
+  /// Nil where a letter has no meaning.
+  init?(_ text: String) {
+    let given = text.replacing("A", with: Self.classes)
+    letters = (Self.classes + "nKEm").filter { given.contains($0) }
+    if given.contains(where: { !letters.contains($0) }) { return nil }
+  }
+
+  var text: String { letters.replacing(Self.classes, with: "A") }
+  var isOn: Bool { letters.contains("K") || letters.contains("E") }
+  var tellsExpiry: Bool { isOn && letters.contains("x") }
+
+  func messages(for event: KeyEvent) -> [Publication] {
+    guard letters.contains(event.letter) else { return [] }
+    let name = Bytes(text: event.name)
+    return [("K", "space", event.key, name), ("E", "event", name, event.key)].filter { letters.contains($0.0) }.map {
+      Publication(channel: Bytes(text: "__key\($1)@\(event.database)__:") + $2, payload: $3)
+    }
+  }
+}
+
+extension CatalogSnapshot {
+  /// Whether all nodes know the commands, batches and questions that came with cluster version 13.
+  var hasRedisVersion13: Bool { clusterVersion >= 13 }
+}
