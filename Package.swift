@@ -291,7 +291,7 @@ let modules: [Target] = [
   module(
     "Fronts/RedisWire",
     [
-      "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "Node", "Operations",
+      "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
       "Passwords", "Runtime", "Scheduling", "Schema", "Security", "Tablet", "Transactions", "Transport", "Values", nio,
       nioPosix,
       deque,

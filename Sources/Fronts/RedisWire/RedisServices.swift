@@ -14,6 +14,7 @@ final class RedisServices: Sendable {
   let circumstances: Circumstances
   let counters = RedisCounters()
   let databases: Databases
+  let censuses: Censuses
   let peers: Peers
   let channels: Channels
   let blocked: BlockedClients
@@ -25,6 +26,7 @@ final class RedisServices: Sendable {
     scheduler = node.scheduler
     circumstances = Circumstances(clock: node.clock, random: runtime.random)
     databases = Databases(plane, runtime: runtime, define: define)
+    censuses = Censuses(node.gateway)
     peers = Peers(node.transport, plane: plane, loop: runtime.loops[0])
     (channels, scripts) = (Channels(peers), ScriptCache(peers, runtime))
     blocked = BlockedClients(peers, counters)

@@ -24,6 +24,7 @@ enum CommandDescriptions {
     if command.awaited != nil { flags.append("blocking") }
     var places = [0, 0, 0]
     switch command.keys {
+    case .trailing(let first): places = [first, -1, 1]
     case .none: break
     case .leading(let last, let step): places = [1, last, step]
     case .counted, .streams: flags.append("movablekeys")

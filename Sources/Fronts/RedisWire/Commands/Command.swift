@@ -17,6 +17,8 @@ final class Command: Sendable {
     case none
     /// From the first argument through `last`, where -1 is the command's last argument.
     case leading(last: Int, step: Int = 1)
+    /// All arguments from this place on.
+    case trailing(from: Int)
     /// A count at this place says how many follow. With `hasTarget` the first argument is one, too.
     case counted(at: Int, hasTarget: Bool = false)
     /// The first half of what follows `STREAMS`.
@@ -64,6 +66,7 @@ final class Command: Sendable {
     case .leading(let last, let step):
       let all = arguments[1..<max(1, last < 0 ? arguments.count + last + 1 : last + 1)]
       return step == 1 ? all : stride(from: 1, to: all.endIndex, by: step).map { all[$0] }[...]
+    case .trailing(let first): return arguments[first...]
     case .counted(let place, let hasTarget):
       guard let count = Numbers.integer(arguments[place]), count >= 0, count < arguments.count - place else {
         return []

@@ -6,13 +6,15 @@ enum InternalCommands {
   static let watch = Command.write("*watch", -2, keys: .all, versions)
   /// `key version`: whether the key still has that version.
   static let unchanged = Command.read("*unchanged", 3, hasVersion)
-  /// `key`: deletes its head if that has expired. Both commands of the sweeper reply how many rows went.
+  /// `key`: deletes its head if that has expired. The commands of the sweeper reply how many rows went.
   static let expire = Command.write("*expire", 2, deleteExpired)
   /// `key generation member`: deletes some rows of a dead generation, from a member on. It replies where to go on, if anywhere.
   static let purge = Command.write("*purge", 4, deleteDead)
+  /// `key`: extends the unfinished `RankIndex` of a sorted set. It replies the key, too, if more is left to do.
+  static let index = Command.write("*index", 2, extendIndex)
 
   static func command(named name: Bytes) -> Command? {
-    [watch, unchanged, expire, purge].first { $0.name.utf8.elementsEqual(name) }
+    [watch, unchanged, expire, purge, index].first { $0.name.utf8.elementsEqual(name) }
   }
 
   /// How long a key that does not exist can be watched, at least.
@@ -42,6 +44,12 @@ enum InternalCommands {
     let head = try space.head(try args.next())
     if head.isExpired { space.remove(head) }
     return .array([.flag(head.isExpired)])
+  }
+
+  private static func extendIndex(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+    var set = SortedSet(try space.head(try args.next(), of: .sortedSet), in: space)
+    if RankIndex.isUnfinished(set.head) { try set.extendIndex() }
+    return .array([.integer(0)] + (RankIndex.isUnfinished(set.head) ? [.bulk(set.head.key)] : []))
   }
 
   private static func deleteDead(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {

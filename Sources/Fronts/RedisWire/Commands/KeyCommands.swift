@@ -71,8 +71,8 @@ enum KeyCommands {
     var target = space.replacing(old, by: source.kind)
     (target.expiry, target.size, target.position) = (source.expiry, source.size, source.position)
     target.value = source.value
-    if source.kind != .string {
-      try space.walk(Member.named.lowerBound..<Member.ordered.upperBound, of: source, ()) { _, member in
+    if source.kind != .string || source.hasChunks {
+      try space.walk(Member.all, of: source, ()) { _, member in
         try space.put(member, in: target)
         return true
       }

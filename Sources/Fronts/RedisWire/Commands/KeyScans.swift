@@ -35,16 +35,19 @@ struct ScanOptions {
   struct Progress {
     var items: [Reply] = []
     private var seenCount = 0
+    private var deadCount = 0
     private var lastBucket = 0
     private var nextCursor = 0
 
+    /// - Parameter isDead: the entry only waits for the sweeper. A page passes ten times as many of those.
     /// - Returns: false where the entry belongs to the next page.
-    mutating func admits(bucket: Int, count: Int) -> Bool {
-      if seenCount >= count, bucket != lastBucket {
+    mutating func admits(bucket: Int, count: Int, isDead: Bool = false) -> Bool {
+      if seenCount >= count && !isDead || deadCount / 10 >= count, bucket != lastBucket {
         nextCursor = bucket
         return false
       }
-      (seenCount, lastBucket) = (seenCount + 1, bucket)
+      if isDead { deadCount += 1 } else { seenCount += 1 }
+      lastBucket = bucket
       return true
     }
 
@@ -55,34 +58,44 @@ struct ScanOptions {
 /// Commands that walk over all keys of a database. In a request that writes, they hold the whole table.
 enum KeyScans {
   static let all: [Command] = [
-    .read("scan", -2, keys: .none, scan), .read("keys", 2, keys: .none, keys), .read("dbsize", 1, keys: .none, count),
+    .read("scan", -2, keys: .none, scan), .read("keys", 2, keys: .none, keys), size,
     .read("randomkey", 1, keys: .none, randomKey),
   ]
 
-  /// For `INFO`: a database's figures, or null where it has no key.
-  static let census = Command.read("*census", 1, keys: .none) { _, space in
-    let all = try walk(in: space, (keys: 0, expiring: 0, left: 0.0)) { all, head, _ in
-      all.keys += 1
-      if let end = head.expiry { (all.expiring, all.left) = (all.expiring + 1, all.left + Double(end - space.now)) }
-      return true
-    }
-    let mean = Int(min(all.left / Double(max(1, all.expiring)), 9e18))
-    return all.keys == 0 ? .null : .text("keys=\(all.keys),expires=\(all.expiring),avg_ttl=\(mean)")
+  private static let size = Command.read("dbsize", 1, keys: .none) { _, space in .integer(try count(in: space).keyCount)
   }
 
-  /// Hands the keys that exist to `take`, with their rows.
+  /// For `INFO`: a database's figures, or null where it has no key.
+  static let census = Command.read("*census", 1, keys: .none) { _, space in
+    let all = try count(in: space)
+    let mean = Int(min(max(0, all.expirySum / Double(max(1, all.expiringCount)) - Double(space.now)), 9e18))
+    return all.keyCount == 0 ? .null : .text("keys=\(all.keyCount),expires=\(all.expiringCount),avg_ttl=\(mean)")
+  }
+
+  /// Whether a command uses `Keyspace.census`.
+  static func counts(_ command: Command) -> Bool { command === size || command === census }
+
+  private static func count(in space: Keyspace) throws -> Census.Tally {
+    var census = space.census ?? Census()
+    try census.count(in: space)
+    if space.census != nil { space.census = census }
+    return census.total
+  }
+
+  /// Hands each key that has rows to `take`, with the first of them. The key need not exist.
   private static func walk<State>(
     from bucket: UInt16 = 0, expecting: Int = .max, in space: Keyspace, _ initial: State,
     _ take: (inout State, Head, Row) throws -> Bool
   ) throws -> State {
     let table = try space.table()
     let query = PageQuery(table: table, range: table.range(fromBucket: bucket), withValues: false, limit: expecting)
-    return try space.steps.walk(query, skipsMembers: true, initial) { state, row in
-      guard row.isHead else { return true }
-      let head = Head(row.bytes(.key), at: [], in: table, row: row, now: space.now)
+    return try space.steps.walk(query, skipsMembers: true, (own: initial, key: Bytes?.none)) { state, row in
+      let key = row.bytes(.key)
+      guard exchange(&state.key, with: key) != key else { return true }
+      let head = Head(key, at: [], in: table, row: row, now: space.now)
       if head.isExpired, row.isKey { try space.source.met(expired: row, in: table) }
-      return try !head.exists || take(&state, head, row)
-    }
+      return try take(&state.own, head, row)
+    }.own
   }
 
   private static func scan(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
@@ -91,8 +104,12 @@ enum KeyScans {
     let start = ScanOptions.Progress()
     guard let cursor = options.cursor else { return start.reply }
     return try walk(from: cursor, expecting: min(options.count, 1 << 20) + 32, in: space, start) { page, head, row in
-      guard page.admits(bucket: try head.table.bucket(of: row), count: options.count) else { return false }
-      guard options.matches(head.key), options.type ?? head.kind.name == head.kind.name else { return true }
+      guard page.admits(bucket: try head.table.bucket(of: row), count: options.count, isDead: !head.exists) else {
+        return false
+      }
+      guard head.exists, options.matches(head.key), options.type ?? head.kind.name == head.kind.name else {
+        return true
+      }
       try space.source.hold(bytes: row.storedBytes)
       page.items.append(.bulk(head.key))
       return true
@@ -102,20 +119,12 @@ enum KeyScans {
   private static func keys(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let pattern = try Glob(try args.next())
     let found = try walk(in: space, [Reply]()) { found, head, row in
-      guard pattern.matches(head.key) else { return true }
+      guard head.exists, pattern.matches(head.key) else { return true }
       try space.source.hold(bytes: row.storedBytes)
       found.append(.bulk(head.key))
       return true
     }
     return .array(found)
-  }
-
-  private static func count(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    let count = try walk(in: space, 0) { count, _, _ in
-      count += 1
-      return true
-    }
-    return .integer(count)
   }
 
   /// One of the keys behind a random hash. Taking the first would favour those behind wide gaps.
@@ -124,7 +133,7 @@ enum KeyScans {
     var keys: Set<Bytes> = []
     for start in [UInt16(truncatingIfNeeded: space.random()), 0] where keys.count < windowCount {
       keys = try walk(from: start, expecting: 2 * windowCount, in: space, keys) { keys, head, _ in
-        keys.insert(head.key)
+        if head.exists { keys.insert(head.key) }
         return keys.count < windowCount
       }
     }

@@ -72,23 +72,9 @@ struct NamedMembers {
     guard head.exists, count != 0 else { return [] }
     if count >= head.size { return try all() }
     try space.source.hold(bytes: count < 0 ? min(-count, 1 << 40) * 2 * RedisLimits.overheadBytes : 0)
-    var window = try window(of: min(abs(count), head.size) * 2 + Self.smallCount / 2 + head.size >> 15)
-    if window.isEmpty { return [] }
-    if count < 0 {
-      let picked = (0..<(-count)).map { _ in window[space.random() % window.count] }
-      try space.source.hold(bytes: picked.reduce(0) { $0 + $1.byteCount })
-      return picked
-    }
-    for place in window.indices.prefix(count) { window.swapAt(place, place + space.random() % (window.count - place)) }
-    return Array(window.prefix(count))
-  }
-
-  /// The members behind a random hash.
-  private func window(of count: Int) throws -> [Member] {
-    if head.size <= count { return try space.collect(Member.named, of: head) }
-    let later = Self.named(from: UInt16(truncatingIfNeeded: space.random()))
-    let found = try space.collect(later, of: head, limit: count)
-    return try found + space.collect(Member.named.lowerBound..<later.lowerBound, of: head, limit: count - found.count)
+    let drawn = try RandomDraw(from: head, in: space).members(abs(count), areDistinct: count > 0)
+    if count < 0 { try space.source.hold(bytes: drawn.reduce(0) { $0 + $1.byteCount }) }
+    return drawn
   }
 
   /// `HRANDFIELD` or `ZRANDMEMBER`.

@@ -50,7 +50,7 @@ enum SortedSetCommands {
     }
   }
 
-  private static func add(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
+  static func add(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let key = try args.next()
     let options = try AddOptions(&args)
     var pairs: [(score: Double, name: Bytes)] = []
@@ -67,17 +67,19 @@ enum SortedSetCommands {
       if pairs.count > 1 { written[pair.name] = new }
       changedCount += 1
     }
-    if changedCount > 0 { space.save(set.head) }
+    try set.save()
     if options.increments { return last.map(Reply.double) ?? .null }
     return .integer(options.ch ? changedCount : set.head.size - oldSize)
   }
 
   private static func remove(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    var head = try space.head(try args.next(), of: .sortedSet)
-    let members = try space.delete(named: args.rest(), from: &head)
-    for member in members { try space.delete(SortedSet.id(member.name, member.score ?? 0), from: head) }
-    if !members.isEmpty { space.save(head) }
-    return .integer(members.count)
+    var set = SortedSet(try space.head(try args.next(), of: .sortedSet), in: space)
+    let oldSize = set.head.size
+    var seen: Set<Bytes> = []
+    let names = args.rest().filter { seen.insert($0).inserted }
+    for (name, score) in zip(names, try set.scores(of: names)) { try set.set(name, to: nil, from: score) }
+    try set.save()
+    return .integer(oldSize - set.head.size)
   }
 
   private static func scores(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
@@ -86,7 +88,6 @@ enum SortedSetCommands {
     return args.all[0].isKeyword("zscore") ? scores[0] : .array(scores)
   }
 
-  /// Counts the members before it: no row stores a rank.
   private static func rank(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let set = SortedSet(try space.head(try args.next(), of: .sortedSet), in: space)
     let name = try args.next()

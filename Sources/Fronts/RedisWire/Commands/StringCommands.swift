@@ -10,7 +10,9 @@ enum StringCommands {
     .write("incrby", 3, increment), .write("decrby", 3, increment), .write("incrbyfloat", 3, incrementByFloat),
   ]
 
-  private static func value(of head: Head) -> Reply { head.kind == .string ? .bulk(head.value) : .null }
+  private static func value(of head: Head, in space: Keyspace) throws -> Reply {
+    head.kind == .string ? .bulk(try space.string(of: head)) : .null
+  }
 
   private static func store(_ value: Bytes, at head: Head, expiry: Int?, in space: Keyspace) {
     var head = head
@@ -21,28 +23,26 @@ enum StringCommands {
   // MARK: Reading
 
   private static func get(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    value(of: try space.head(try args.next(), of: .string))
+    try value(of: try space.head(try args.next(), of: .string), in: space)
   }
 
   private static func getMany(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let heads = try space.heads(args.rest())
-    // A key may be named many times, and the reply repeats its value.
-    try space.source.hold(bytes: heads.reduce(0) { $0 + $1.value.count })
-    return .array(heads.map(value))
+    return .array(zip(heads, try space.strings(of: heads)).map { $0.kind == .string ? .bulk($1) : .null })
   }
 
   private static func length(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    .integer(try space.head(try args.next(), of: .string).value.count)
+    .integer(try space.head(try args.next(), of: .string).length)
   }
 
   private static func getRange(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let (key, start, stop) = (try args.next(), try args.integer(), try args.integer())
-    let value = try space.head(key, of: .string).value
-    return .bulk(Bytes(value[positions(from: start, through: stop, among: value.count)]))
+    let head = try space.head(key, of: .string)
+    return .bulk(try space.string(of: head, in: positions(from: start, through: stop, among: head.length)))
   }
 
   /// Unlike in a list, an end before the start of a string stands for its first byte.
-  static func positions(from start: Int, through stop: Int, among count: Int) -> Range<Int> {
+  private static func positions(from start: Int, through stop: Int, among count: Int) -> Range<Int> {
     if start < 0, stop < 0, start > stop { return 0..<0 }
     return Numbers.positions(from: start, through: stop < 0 ? max(0, count + stop) : stop, among: count)
   }
@@ -65,9 +65,10 @@ enum StringCommands {
     }
     let end = try expiry.time(now: space.now, command: "set")
     let head = returnsOld ? try space.head(key, of: .string) : try space.head(key)
-    if let mustExist, mustExist != head.exists { return returnsOld ? value(of: head) : .null }
+    let old = returnsOld ? try value(of: head, in: space) : nil
+    if let mustExist, mustExist != head.exists { return old ?? .null }
     store(new, at: head, expiry: expiry.isPlain && head.exists ? head.expiry : end, in: space)
-    return returnsOld ? value(of: head) : .ok
+    return old ?? .ok
   }
 
   private static func setIfAbsent(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
@@ -86,29 +87,33 @@ enum StringCommands {
 
   private static func exchange(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let head = try space.head(try args.next(), of: .string)
+    let old = try value(of: head, in: space)
     store(try args.next(), at: head, expiry: nil, in: space)
-    return value(of: head)
+    return old
   }
 
   private static func getAndDelete(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let head = try space.head(try args.next(), of: .string)
+    let old = try value(of: head, in: space)
     if head.exists { space.remove(head) }
-    return value(of: head)
+    return old
   }
 
   private static func getAndExpire(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let key = try args.next()
     var expiry = ExpiryOption()
     while !args.isAtEnd { try expiry.read(&args, plainWord: "persist") }
-    let head = try space.head(key, of: .string)
+    var head = try space.head(key, of: .string)
     guard head.exists else { return .null }
     let end = try expiry.time(now: space.now, command: "getex")
+    let value = try value(of: head, in: space)
     if let end, end <= space.now {
       space.remove(head)
     } else if end != nil || expiry.isPlain && head.expiry != nil {
-      store(head.value, at: head, expiry: end, in: space)
+      head.expiry = end
+      space.save(head)
     }
-    return value(of: head)
+    return value
   }
 
   private static func setMany(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
@@ -117,32 +122,34 @@ enum StringCommands {
     let heads = try space.heads(stride(from: 1, to: all.count, by: 2).map { all[$0] })
     let isConditional = all[0].isKeyword("msetnx")
     if isConditional, heads.contains(where: \.exists) { return .integer(0) }
-    for (place, head) in heads.enumerated() { store(all[2 * place + 2], at: head, expiry: nil, in: space) }
+    // Of a key that is named twice, the earlier value would leave chunks behind.
+    var seen: Set<Bytes> = []
+    for (place, head) in heads.enumerated().reversed() where seen.insert(head.key).inserted {
+      store(all[2 * place + 2], at: head, expiry: nil, in: space)
+    }
     return isConditional ? .integer(1) : .ok
   }
 
   // MARK: Changing
 
   private static func append(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
-    var head = try space.head(try args.next(), of: .string)
-    let suffix = try args.next()
-    guard head.value.count + suffix.count <= RedisLimits.valueBytesMax else { throw CommandError.valueTooLong }
-    head.update(head.value + suffix)
-    space.save(head)
-    return .integer(head.value.count)
+    let head = try space.head(try args.next(), of: .string)
+    return try write(try args.next(), at: head.length, of: head, in: space)
   }
 
   private static func setRange(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let (key, offset, part) = (try args.next(), try args.integer(), try args.next())
     guard offset >= 0 else { throw CommandError("offset is out of range") }
-    var head = try space.head(key, of: .string)
-    if part.isEmpty { return .integer(head.value.count) }
+    let head = try space.head(key, of: .string)
+    return part.isEmpty ? .integer(head.length) : try write(part, at: offset, of: head, in: space)
+  }
+
+  private static func write(_ part: Bytes, at offset: Int, of head: Head, in space: Keyspace) throws -> Reply {
     guard offset <= RedisLimits.valueBytesMax - part.count else { throw CommandError.valueTooLong }
-    var value = head.value + Bytes(repeating: 0, count: max(0, offset + part.count - head.value.count))
-    value.replaceSubrange(offset..<offset + part.count, with: part)
-    head.update(value)
-    space.save(head)
-    return .integer(value.count)
+    var string = try StoredString(head, parts: [offset..<offset + part.count], in: space)
+    string.write(part, at: offset)
+    try string.save()
+    return .integer(string.head.length)
   }
 
   private static func increment(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
@@ -153,7 +160,7 @@ enum StringCommands {
       amount.negate()
     }
     var head = try space.head(key, of: .string)
-    guard let old = head.exists ? Numbers.integer(head.value) : 0 else { throw CommandError.notInteger }
+    guard let old = head.exists ? Numbers.integer(try space.string(of: head)) : 0 else { throw CommandError.notInteger }
     let sum = try Numbers.sum(old, amount)
     head.update(Bytes(decimal: sum))
     space.save(head)
@@ -162,7 +169,7 @@ enum StringCommands {
 
   private static func incrementByFloat(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     var head = try space.head(try args.next(), of: .string)
-    let (old, amount) = (head.exists ? head.value : Bytes(text: "0"), try args.next())
+    let (old, amount) = (head.exists ? try space.string(of: head) : Bytes(text: "0"), try args.next())
     guard Numbers.isLongDouble(old), Numbers.isLongDouble(amount) else { throw CommandError.notFloat }
     head.update(try Numbers.sum(old, amount))
     space.save(head)

@@ -64,6 +64,8 @@ final class Dispatcher: Sendable {
           let table = try await services.databases.table(first.calls[0].database, for: role, needing: first.privileges)
           round = try self.round(of: requests, as: role, checked: (table, first.privileges)) ?? Round(count: 1)
         }
+        // Waiting for a key takes its lock, which a standby refuses.
+        if stop == .busy, services.plane.catalog.isStandby { stop = .needsTransaction }
         if stop == .needsTransaction { (round.count, round.place) = (1, nil) }
         count = round.count
         let outcome = try await run(requests.prefix(count), round, as: role, waits: stop == .busy, rank: rank)

@@ -16,6 +16,8 @@ struct ExpiryCheck {
 
   /// Waits for the writers of the heads. Later writers find them expired, too.
   mutating func confirm(_ expired: [Row], in table: KeyTable) async throws {
+    // A standby can take no lock, and the key's writers are on the primary.
+    if plane.catalog.isStandby { return }
     let heads = expired.filter { !settled.contains(Self.hash(of: $0, in: table)) }
     for start in stride(from: 0, to: heads.count, by: Lanes.keysMax) {
       let part = heads[start...].prefix(Lanes.keysMax)

@@ -30,6 +30,9 @@ final class RowFetcher {
 
   func begin() async throws { if !locks { try await layer.base.fixSnapshot() } }
 
+  /// Nil for a transaction that locks.
+  func snapshotTime() async throws -> HybridTime? { locks ? nil : try await layer.base.exportSnapshot() }
+
   /// Keeps all others from writing to a database.
   /// - Returns: the table's new version.
   func hold(_ table: KeyTable) async throws -> KeyTable {
@@ -115,7 +118,7 @@ final class RowFetcher {
 
   func fetch(_ query: PageQuery) async throws {
     let limit = min(query.limit, Self.rowsMax)
-    var read = query.table.read(.ranges([query.range]), withValues: query.withValues, limit: limit)
+    var read = query.table.read(.ranges(query.ranges), withValues: query.withValues, limit: limit)
     read.isBackward = query.isBackward
     let batches = try await open(read)
     var (page, byteCount) = (Page(rows: [], isLast: false), 0)

@@ -7,6 +7,7 @@ import Values
 /// Deletes the heads that have expired and the members of dead generations, in the tablets that this node leads.
 ///
 /// No command sees such rows, so the sweeper only frees space. It deletes through the log like any client, under the key's lock.
+/// On its way it upgrades what cluster version 12 has left: a database's schema, and large sorted sets without a `RankIndex`.
 struct Sweeper: Sendable {
   let services: RedisServices
   let dispatcher: Dispatcher
@@ -17,6 +18,9 @@ struct Sweeper: Sendable {
   private static var graceMilliseconds: Int { 10_000 }
   private static var second: UInt64 { 1_000_000_000 }
 
+  /// Subscribers hear of an expiry when its head is deleted, so the sweeper then does not wait.
+  private var tellsExpiry: Bool { KeyEvents(of: services.plane.catalog).tellsExpiry }
+
   /// Until the task is cancelled. Passes that find nothing come less and less often.
   func run() async {
     var pause = Self.second
@@ -26,7 +30,7 @@ struct Sweeper: Sendable {
         // A pass that fails is repeated by the next one.
         count += (try? await sweep(database)) ?? 0
       }
-      pause = count > 0 ? Self.second : min(2 * pause, 32 * Self.second)
+      pause = count > 0 || tellsExpiry ? Self.second : min(2 * pause, 32 * Self.second)
     }
   }
 
@@ -38,6 +42,8 @@ struct Sweeper: Sendable {
     }
     var count = 0
     for part in catalog.parts(of: table.relation) where await tablets.host(of: part.tablet.id).leads(part.tablet.id) {
+      // One node tries it in each pass. Until it succeeds, long strings stay in their heads.
+      if part.range.contains(table.range(fromBucket: 0).lower) { try? await services.databases.upgrade(table) }
       count += try await sweep(part.range, of: table)
     }
     return count
@@ -51,7 +57,7 @@ struct Sweeper: Sendable {
       let read = table.read(.ranges([rest]), withValues: false, limit: Self.pageRows)
       let rows = try await services.plane.read(read, deadline: nil).next() ?? []
       guard let last = rows.last else { break }
-      let deleted = try await delete(garbage(among: rows, behind: &head, in: table))
+      let deleted = try await run(work(among: rows, behind: &head, in: table))
       count += deleted
       rest.lower = try table.range(of: last.bytes(.key), generation: last.integer(.generation) ?? 0).upper
       if rows.count == Self.pageRows || deleted > 0 { try await rests(since: began, hasDeleted: deleted > 0) }
@@ -68,8 +74,8 @@ struct Sweeper: Sendable {
   }
 
   /// - Parameter head: the last one before the rows.
-  private func garbage(among rows: [Row], behind head: inout Head?, in table: KeyTable) -> [Call] {
-    let now = services.circumstances.milliseconds - Self.graceMilliseconds
+  private func work(among rows: [Row], behind head: inout Head?, in table: KeyTable) -> [Call] {
+    let now = services.circumstances.milliseconds - (tellsExpiry ? 0 : Self.graceMilliseconds)
     var calls: [Call] = []
     var lastGeneration = 0
     for row in rows {
@@ -78,6 +84,9 @@ struct Sweeper: Sendable {
       if row.isHead {
         head = Head(key, at: [], in: table, row: row, now: now)
         if head?.isExpired == true { calls.append(Call(internal: InternalCommands.expire, [key], in: table.database)) }
+        if let head, head.kind == .sortedSet, table.hasVersion13, RankIndex.isUnfinished(head) {
+          calls.append(Call(internal: InternalCommands.index, [key], in: table.database))
+        }
       } else if generation != lastGeneration, head?.key != key || head?.generation != generation {
         let arguments = [key, Bytes(decimal: generation), row.bytes(.member)]
         calls.append(Call(internal: InternalCommands.purge, arguments, in: table.database))
@@ -86,7 +95,8 @@ struct Sweeper: Sendable {
     return calls
   }
 
-  private func delete(_ calls: [Call]) async throws -> Int {
+  /// - Returns: how many rows the calls have deleted.
+  private func run(_ calls: [Call]) async throws -> Int {
     var (rest, count, stop) = (calls.map { Request([$0]) }[...], 0, Outcome.Stop.none)
     while !rest.isEmpty {
       let began = services.runtime.clock.monotonicNanoseconds()

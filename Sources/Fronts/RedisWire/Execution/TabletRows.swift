@@ -69,13 +69,13 @@ final class TabletRows: RowSource {
     case .reads(let tablet):
       var (row, bytes) = (table.padded(KeyTable.nulls), 0)
       let use = query.withValues ? table.whole : table.withoutValue
-      _ = try tablet.scan(use, [query.range], isBackward: query.isBackward, versionsMax: 8_000, into: &row) { row in
+      _ = try tablet.scan(use, query.ranges, isBackward: query.isBackward, versionsMax: 8_000, into: &row) { row in
         rows.append(row)
         bytes += row.storedBytes
         return rows.count < limit && bytes <= Self.bytesMax
       }
     case .writes(let tablet):
-      var read = table.read(.ranges([query.range]), withValues: query.withValues, limit: limit)
+      var read = table.read(.ranges(query.ranges), withValues: query.withValues, limit: limit)
       read.isBackward = query.isBackward
       // It fails while earlier writes of the batch's keys are not applied.
       guard let found = try? tablet.base.read(read) else { throw Declined(stop: .busy) }

@@ -1,3 +1,4 @@
+import Keys
 import Runtime
 import Schema
 import Values
@@ -133,8 +134,20 @@ final class TransactionRun: @unchecked Sendable {
     messages.append(message)
   }
 
-  /// Starts a command again and again, until it has all its rows.
   func reply(to call: Call, mode: Request.Mode) async throws -> Reply {
+    guard KeyScans.counts(call.command), let table = tables[call.database], let time = try await fetcher.snapshotTime()
+    else { return try await complete(call, mode: mode) }
+    space.census = await services.censuses.census(of: table, at: time)
+    defer { space.census = nil }
+    let reply = try await complete(call, mode: mode)
+    if let census = space.census, census.changed == [], !expiries.isStale {
+      services.censuses.keep(census, of: table, at: time)
+    }
+    return reply
+  }
+
+  /// Starts a command again and again, until it has all its rows.
+  private func complete(_ call: Call, mode: Request.Mode) async throws -> Reply {
     // The cluster may have been promoted since this run began without locks.
     guard fetcher.locks || call.command.access == .reads else { return CommandError.readOnly.reply }
     if space.buffer.byteCount > FetchedRows.changedBytesMax {

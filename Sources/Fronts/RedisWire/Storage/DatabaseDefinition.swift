@@ -15,15 +15,67 @@ struct DatabaseDefinition {
   func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor]) -> Bool {
     // Ids ascend, so an object that a user has created, also in the place of a dropped one, comes last.
     let objects = objects.sorted { $0.id < $1.id }
+    let bodies = objects.dropFirst(1 + views.count).map(\.function?.body)
     guard let table = objects.first, table.name == KeyTable.name,
-      objects.dropFirst(1 + views.count).map(\.function?.body) == functions.map(\.body)
+      bodies.map({ $0 == getter(of: Self.headValue) ? getter(of: string) : $0 }) == functions.map(\.body)
     else { return false }
+    let changed = ([schema] + objects.dropFirst()).filter { $0.version != 1 }
+    let isUpgraded = changed.map(\.id) == chunkReaders(among: objects).map(\.id) && changed.map(\.version) == [2, 2]
     // The table's version tells nothing: `FLUSHDB` and table locks raise it.
     return ([schema] + objects).allSatisfy { $0.access == .standard && $0.comments.isEmpty }
-      && ([schema] + objects.dropFirst()).allSatisfy { $0.version == 1 }
+      && (changed.isEmpty || isUpgraded)
       && table.traits.policies.isEmpty && table.columns.allSatisfy { $0.defaultValue == nil }
       && table.tablespace == schema.tablespace
   }
+
+  // MARK: Chunks of strings
+
+  func readsChunks(in catalog: CatalogSnapshot) -> Bool {
+    Set(chunkReaders(among: catalog.objects(in: schema)).map { $0.view == nil }).count == 2
+  }
+
+  private func chunkReaders(among objects: [TableDescriptor]) -> [TableDescriptor] {
+    let body = getter(of: string)
+    return objects.filter {
+      $0.function?.body == body || $0.name == "strings" && $0.view?.sql.contains("string_agg") == true
+    }
+  }
+
+  /// The SQL that makes a schema of cluster version 12 read chunks; nil for any other schema. It edits the view and the function as
+  /// they are, so they keep the options and conditions that a user has added.
+  func upgrade(in catalog: CatalogSnapshot) -> String? {
+    let objects = catalog.objects(in: schema)
+    let old = getter(of: Self.headValue)
+    guard objects.contains(where: { $0.function?.body == old }), objects.contains(where: { $0.name == "strings" })
+    else { return nil }
+    return """
+      DO $do$ BEGIN
+        EXECUTE replace(pg_get_functiondef('\(schema).get(bytea)'::regprocedure), $$\(old)$$, $$\(getter(of: string))$$);
+        EXECUTE (
+          SELECT 'CREATE OR REPLACE VIEW \(schema).strings' || coalesce(' WITH (' || array_to_string(reloptions, ',') || ')', '')
+            || ' AS' || regexp_replace(pg_get_viewdef(oid), '  (h[.])?value,', $$ \(string) AS value,$$)
+          FROM pg_class WHERE oid = '\(schema).strings'::regclass);
+      END $do$
+      """
+  }
+
+  private static let headValue = "h.value"
+
+  private var string: String {
+    """
+    coalesce(h.value, (SELECT string_agg(m.value, ''::bytea ORDER BY m.member) FROM \(schema).data m
+      WHERE m.key = h.key AND m.generation = h.members))
+    """
+  }
+
+  private func getter(of value: String) -> String {
+    """
+    SELECT \(value) FROM \(schema).data h
+    WHERE h.key = $1 AND \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
+    """
+  }
+
+  // MARK: Objects
 
   private func text(of function: Function) -> String {
     "CREATE FUNCTION \(schema).\(function.signature) AS $$\(function.body)$$"
@@ -58,7 +110,7 @@ struct DatabaseDefinition {
       FROM \(schema).data h WHERE \(Self.isHead) AND h.type > 0 AND \(Self.isLive)
       """,
       """
-      CREATE VIEW \(schema).strings AS SELECT h.key, h.value, \(expiry)
+      CREATE VIEW \(schema).strings AS SELECT h.key, \(string) AS value, \(expiry)
       FROM \(schema).data h WHERE \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
       """,
       view("hashes", of: .hash, "\(name) AS field, m.value"),
@@ -76,16 +128,10 @@ struct DatabaseDefinition {
     """
   }
 
-  /// They write only heads. The members of a collection that they replace are left to the sweeper.
+  /// They write only heads. The members and chunks of a key that they replace are left to the sweeper.
   private var functions: [Function] {
     [
-      (
-        "get(key bytea) RETURNS bytea LANGUAGE sql STABLE",
-        """
-        SELECT h.value FROM \(schema).data h
-        WHERE h.key = $1 AND \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
-        """
-      ),
+      ("get(key bytea) RETURNS bytea LANGUAGE sql STABLE", getter(of: string)),
       (
         "set(key bytea, value bytea, ttl interval DEFAULT NULL) RETURNS void LANGUAGE plpgsql",
         """

@@ -31,10 +31,11 @@ package struct Head {
   var expiry: Int?
   /// Of a collection's rows. It is random and never used again, so a collection is deleted with its head.
   var generation = 0
+  /// The members of a collection; the bytes in the chunks of a string.
   var size = 0
-  /// A list's first position; a hash's next field number; a bound below the first entry of a stream.
+  /// A list's first position; a hash's next field number; a bound below the first entry of a stream; the form of a `RankIndex`.
   var position = 0
-  /// A string; a stream's counters; a bound below the first member of a sorted set.
+  /// A string without chunks; a stream's counters; the top of a `RankIndex`. Commands read a string by `Keyspace.string`.
   var value: Bytes = []
   /// Whether the key has a row that has expired.
   private(set) var isExpired = false
@@ -42,8 +43,16 @@ package struct Head {
   private(set) var versionAfterExpiry: Int?
   /// Whether this command has created the collection.
   var isNew = false
+  /// The chunks that the key had when the command read it.
+  private(set) var storedChunks: (generation: Int, length: Int)?
 
   var exists: Bool { kind != .none }
+  var hasChunks: Bool { kind == .string && size > 0 }
+  /// Of a string.
+  var length: Int { hasChunks ? size : value.count }
+  var damage: CommandError {
+    CommandError("the rows of key '\(key.quoted)' do not fit together; was its table changed by SQL?")
+  }
 
   init(_ key: Bytes, at documentKey: Bytes, in table: KeyTable, row: Row?, now: Int) {
     (self.table, self.key, self.documentKey) = (table, key, documentKey)
@@ -56,18 +65,28 @@ package struct Head {
     (kind, version, expiry) = (stored, row.integer(.version) ?? 0, row.integer(.expiresAt))
     (generation, size, position) = (row.integer(.members) ?? 0, row.integer(.size) ?? 0, row.integer(.position) ?? 0)
     value = row.bytes(.value)
+    guard hasChunks else { return }
+    // SQL can write any size.
+    size = min(size, RedisLimits.valueBytesMax)
+    storedChunks = (generation, size)
   }
 
   /// Makes it a string, whatever it was.
-  mutating func set(_ string: Bytes, expiry: Int?) { (kind, value, self.expiry) = (.string, string, expiry) }
+  mutating func set(_ string: Bytes, expiry: Int?) {
+    kind = .string
+    value = string
+    size = 0
+    self.expiry = expiry
+  }
 
   /// Replaces a string, and keeps its expiry.
   mutating func update(_ string: Bytes) { set(string, expiry: exists ? expiry : nil) }
 
   var row: Row {
     var row = Self.row(of: key, kind: kind, version: version, expiry: expiry)
-    if kind == .string || kind != .none && !value.isEmpty { row[.value] = .bytes(value) }
-    if kind != .none, kind != .string {
+    let isWhole = kind == .string && !hasChunks
+    if isWhole || kind != .none && !value.isEmpty { row[.value] = .bytes(value) }
+    if kind != .none, !isWhole {
       (row[.members], row[.size]) = (.int8(Int64(generation)), .int8(Int64(size)))
       row[.position] = .int8(Int64(position))
     }

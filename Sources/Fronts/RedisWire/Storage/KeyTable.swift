@@ -32,6 +32,10 @@ final class KeyTable: Sendable {
   let tablets: TabletMap
   /// Nil where it has several.
   let soleTablet: TabletID?
+  /// Whether commands may store the forms of cluster version 13.
+  let hasVersion13: Bool
+  /// Whether long strings get chunks. The schema's view and function have to read them.
+  let splitsStrings: Bool
   /// The columns that a leader reads.
   let whole: RelationUse
   let withoutKey: RelationUse
@@ -66,6 +70,8 @@ final class KeyTable: Sendable {
     (self.relation, self.database, tablets) = (relation, database, catalog.map)
     let parts = catalog.map.parts(of: relation.wholeRange)
     soleTablet = parts.count == 1 ? parts[0].tablet : nil
+    hasVersion13 = catalog.clusterVersion >= 13
+    splitsStrings = hasVersion13 && DatabaseDefinition(of: database).readsChunks(in: catalog)
     let all = Column.allCases.map(\.rawValue)
     whole = RelationUse(relation, columns: all, of: relation)
     withoutKey = RelationUse(relation, columns: Array(all.dropFirst(3)), of: relation)
@@ -97,9 +103,15 @@ final class KeyTable: Sendable {
     return KeyRange(lower: relation.storage.keyPrefix + start, upper: relation.wholeRange.upper)
   }
 
-  func bucket(of row: Row) throws -> Int {
-    Int(try documentKey(for: row).bigEndian(at: PrimaryKey.storageIDSize) >> 48)
+  func range(ofBucket bucket: Int) -> KeyRange {
+    var own = range(fromBucket: UInt16(bucket))
+    if let next = UInt16(exactly: bucket + 1) { own.upper = range(fromBucket: next).lower }
+    return own
   }
+
+  func bucket(of row: Row) throws -> Int { Self.bucket(at: try documentKey(for: row)) }
+
+  static func bucket(at documentKey: Bytes) -> Int { Int(documentKey.bigEndian(at: PrimaryKey.storageIDSize) >> 48) }
 
   // MARK: Reads
 

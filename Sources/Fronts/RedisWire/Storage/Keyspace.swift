@@ -23,6 +23,8 @@ final class Keyspace {
   var database = 0
   var mode = Request.Mode.single
   var readyKeys: [ReadyKey] = []
+  /// An earlier count of the keys, which a command that counts them brings up to date.
+  var census: Census?
   var tally = KeyTally()
   /// The running command's keyspace events that no change of a head shows.
   var events: [KeyEvent] = []
@@ -142,6 +144,8 @@ final class Keyspace {
     tally.count(replacing: head)
     var head = head
     head.version = head.version == 0 ? head.versionAfterExpiry ?? random() : head.version &+ 1
+    if head.kind == .string { StoredString.split(&head, in: self) }
+    StoredString.trim(head, isRemoved: false, in: self)
     buffer.set(head.row, at: head.documentKey, in: head.table)
     if head.kind == .stream || head.isNew && (head.kind == .list || head.kind == .sortedSet) {
       readyKeys.append(ReadyKey(database: head.table.database, kind: head.kind, key: head.key))
@@ -151,16 +155,33 @@ final class Keyspace {
   /// The members stay until the sweeper finds them.
   func remove(_ head: Head) {
     tally.count(replacing: head)
+    StoredString.trim(head, isRemoved: true, in: self)
     buffer.set(nil, at: head.documentKey, in: head.table)
+  }
+
+  // MARK: Strings
+
+  /// A string, or what it has of a part. A command reads it before it saves or removes the head.
+  func string(of head: Head, in part: Range<Int>? = nil) throws -> Bytes {
+    if part == nil, !head.hasChunks { return head.value }
+    return try StoredString.read([(head, (part ?? 0..<Int.max).clamped(to: 0..<head.length))], in: self)[0]
+  }
+
+  /// Of keys in one database; empty for a key that is no string.
+  func strings(of heads: [Head]) throws -> [Bytes] {
+    try StoredString.read(heads.map { ($0, 0..<($0.kind == .string ? $0.length : 0)) }, in: self)
   }
 
   // MARK: Members
 
   func members(_ ids: [Bytes], of head: Head) throws -> [Member?] {
     if !head.exists || head.isNew { return ids.map { _ in nil } }
-    let keys = try ids.map { try documentKey(of: $0, in: head) }
+    return try members(at: try ids.map { try documentKey(of: $0, in: head) }, in: head.table)
+  }
+
+  func members(at keys: [Bytes], in table: KeyTable) throws -> [Member?] {
     let rows = try buffer.rows(at: keys) { places in
-      try source.members(at: places.map { keys[$0] }, in: head.table)
+      try source.members(at: places.map { keys[$0] }, in: table)
     }
     return rows.map { $0.map(Member.init) }
   }
@@ -194,10 +215,18 @@ final class Keyspace {
     _ take: (inout State, Member) throws -> Bool
   ) throws -> State {
     guard head.exists else { return initial }
-    let range = KeyRange(
-      lower: try documentKey(of: ids.lowerBound.bytes, in: head),
-      upper: try documentKey(of: ids.upperBound.bytes, in: head))
+    let range = try range(of: ids, in: head)
     let query = PageQuery(table: head.table, range: range, isBackward: isBackward, limit: max(1, expecting))
+    return try steps.walk(query, initial) { state, row in try take(&state, Member(row)) }
+  }
+
+  /// Walks forward over sorted, disjoint ranges, which it computes once.
+  func walk<State>(
+    parts: @autoclosure () -> [Range<Member.ID>], of head: Head, _ initial: State,
+    _ take: (inout State, Member) throws -> Bool
+  ) throws -> State {
+    let ranges = try steps.once { try parts().filter { !$0.isEmpty }.map { try range(of: $0, in: head) } }
+    let query = PageQuery(table: head.table, range: try range(of: Member.all, in: head), parts: ranges)
     return try steps.walk(query, initial) { state, row in try take(&state, Member(row)) }
   }
 
@@ -218,7 +247,13 @@ final class Keyspace {
     }.members
   }
 
-  private func documentKey(of id: Bytes, in head: Head) throws -> Bytes {
+  private func range(of ids: Range<Member.ID>, in head: Head) throws -> KeyRange {
+    KeyRange(
+      lower: try documentKey(of: ids.lowerBound.bytes, in: head),
+      upper: try documentKey(of: ids.upperBound.bytes, in: head))
+  }
+
+  func documentKey(of id: Bytes, in head: Head) throws -> Bytes {
     try head.table.documentKey(of: head.key, generation: head.generation, member: id)
   }
 }

@@ -4,17 +4,19 @@ import Values
 /// A row of a collection.
 ///
 /// Its id is of one of two forms. A *named* one is 0, the name's hash (2 bytes) and the name: the hash gives `HSCAN` a number for
-/// a cursor. An *ordered* one is 1, a number (8 bytes) and a suffix: a list's position, a score with a name, or a stream's id.
+/// a cursor. An *ordered* one is 1, a number (8 bytes) and a suffix: a list's position, a score with a name, a stream's id,
+/// or the number of a string's chunk. Other ids are of rows that a type keeps beside its members.
 struct Member {
   var id: Bytes
   var value: Bytes?
   var score: Double?
-  /// Of a list's element; of a hash's field, its place in the order of insertion.
+  /// Of a list's element; of a hash's field, its place in the order of insertion; of a chunk, its offset.
   var position: Int?
 
   static var namedHeaderBytes: Int { 3 }
   static var named: Range<ID> { ID([0])..<ID([1]) }
   static var ordered: Range<ID> { ID([1])..<ID([2]) }
+  static var all: Range<ID> { ID([0])..<ID([0xff]) }
 
   /// An id as a bound of a range.
   struct ID: Comparable {

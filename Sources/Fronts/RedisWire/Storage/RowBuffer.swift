@@ -91,7 +91,7 @@ final class RowBuffer {
       (covered, rest) = query.isBackward ? (above, below) : (below, above)
     }
     var merged: [(key: Bytes, row: Row?)] = changes.compactMap {
-      covered.contains($0.key) ? ($0.key, $0.value.row) : nil
+      covered.contains($0.key) && query.parts?.contains($0.key) != false ? ($0.key, $0.value.row) : nil
     }
     if merged.isEmpty { return (page.rows, rest) }
     for row in page.rows {

@@ -35,6 +35,21 @@ struct PageQuery {
   var withValues = true
   /// A source may yield fewer.
   var limit = Int.max
+  /// Restricts a forward query to these ranges, which are sorted and disjoint.
+  var parts: [KeyRange]?
+
+  /// What a source reads.
+  var ranges: [KeyRange] { parts?.intersection(range) ?? [range] }
+
+  /// The query for as many first parts as one request should have; nil where nothing is left to read.
+  var front: PageQuery? {
+    if range.isEmpty { return nil }
+    guard let parts else { return self }
+    guard let last = parts[parts.count(endingBy: range.lower)...].prefix(256).last else { return nil }
+    var front = self
+    front.range.upper = last.upper
+    return front
+  }
 }
 
 struct Page {

@@ -78,12 +78,15 @@ final class Steps {
     _ query: PageQuery, skipsMembers: Bool = false, _ initial: State, _ take: (inout State, Row) throws -> Bool
   ) throws -> State {
     try loop(Walk(state: initial, query: query)) { walk in
-      if walk.query.range.isEmpty { return false }
-      let page = try source.page(walk.query)
-      let (rows, rest) = try buffer.merging(page, of: walk.query)
+      guard let front = walk.query.front else { return false }
+      let page = try source.page(front)
+      let (rows, rest) = try buffer.merging(page, of: front)
       for row in rows where try !take(&walk.state, row) { return false }
-      guard let rest else { return false }
-      walk.query.range = rest
+      guard let rest else {
+        walk.query.range.lower = front.range.upper
+        return front.parts != nil
+      }
+      if front.isBackward { walk.query.range.upper = rest.upper } else { walk.query.range.lower = rest.lower }
       walk.query.limit = min(walk.query.limit, 1 << 20) * 4
       if skipsMembers, let last = page.rows.last, let generation = last.integer(.generation), generation != 0 {
         walk.query.range.lower = try query.table.range(of: last.bytes(.key), generation: generation).upper
