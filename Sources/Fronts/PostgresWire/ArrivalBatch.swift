@@ -19,7 +19,9 @@ actor ArrivalBatch {
   func add(_ bytes: ByteBuffer, for connection: ClientConnection) {
     if arrivals.isEmpty {
       // A client that sends twice in a row is probably alone.
-      if lastSender == ObjectIdentifier(connection) { return connection.assumeIsolated { $0.receivedAlone(bytes) } }
+      if lastSender == ObjectIdentifier(connection) {
+        return connection.onOwnLoop(with: bytes) { $0.receivedAlone($1) }
+      }
       loop.execute { self.assumeIsolated { $0.serve() } }
     }
     lastSender = ObjectIdentifier(connection)
@@ -28,7 +30,7 @@ actor ArrivalBatch {
 
   private func serve() {
     let batch = exchange(&arrivals, with: [])
-    for (connection, bytes) in batch { connection.assumeIsolated { $0.serve(bytes) } }
-    for (connection, _) in batch { connection.assumeIsolated { $0.sendAnswers() } }
+    for (connection, bytes) in batch { connection.onOwnLoop(with: bytes) { $0.serve($1) } }
+    for (connection, _) in batch { connection.onOwnLoop(with: ()) { connection, _ in connection.sendAnswers() } }
   }
 }

@@ -15,7 +15,7 @@ final class ConnectionHandler: ChannelInboundHandler, Sendable {
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let bytes = unwrapInboundIn(data)
-    batch.assumeIsolated { $0.add(bytes, for: connection) }
+    batch.onOwnLoop(with: (bytes, connection)) { $0.add($1.0, for: $1.1) }
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {

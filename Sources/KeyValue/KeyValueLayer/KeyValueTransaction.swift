@@ -135,7 +135,9 @@ package struct KeyValueTransaction: Sendable {
     if batch.isEmpty { return }
     var mutations = batch.mutations
     for place in mutations.indices {
-      mutations[place].schemaVersion = version(mutations[place].table, mutations[place].schemaVersion)
+      let own = version(mutations[place].table, mutations[place].schemaVersion)
+      // An assignment copies the list.
+      if own != mutations[place].schemaVersion { mutations[place].schemaVersion = own }
     }
     try await base.mutateAlone(inOrder: mutations, deadline: deadline)
   }

@@ -69,7 +69,10 @@ package struct TransactionOverlay: Sendable {
     let statement = max(statement, entries.last?.statement ?? leftThrough)
     if writes.isEmpty { return }
     sorted = nil
-    if entries.isEmpty { bounds = [:] }
+    if entries.isEmpty {
+      bounds = Dictionary(minimumCapacity: 3)
+      entries.reserveCapacity(8)
+    }
     let areNew = widenBounds(to: writes)
     if areNew { unhashedCount += writes.count } else { hashAll() }
     for var write in writes {

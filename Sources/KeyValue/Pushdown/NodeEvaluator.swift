@@ -9,6 +9,8 @@ import Values
 package struct NodeEvaluator: Evaluator {
   private let random: @Sendable () -> UInt64
   private let clock: @Sendable () -> Int64
+  /// For the requests that nothing can cancel.
+  private let sources: EvaluationContext.Sources
 
   /// From the Unix epoch to 2000-01-01 00:00 UTC.
   private static let epochMicroseconds: Int64 = 946_684_800_000_000
@@ -16,6 +18,7 @@ package struct NodeEvaluator: Evaluator {
   package init(random: @escaping @Sendable () -> UInt64, wallMicroseconds: @escaping @Sendable () -> UInt64) {
     self.random = random
     clock = { Int64(clamping: wallMicroseconds()) - Self.epochMicroseconds }
+    sources = EvaluationContext.Sources(random: random, clock: clock, isCanceled: nil)
   }
 
   package func prepare(_ relation: TableDescriptor) -> any RelationEvaluator { PreparedRelation(relation, on: self) }
@@ -29,7 +32,9 @@ package struct NodeEvaluator: Evaluator {
   /// For a request that begins now.
   func context(until isCanceled: (@Sendable () -> Bool)?) -> EvaluationContext {
     let time = clock()
+    let session = SessionContext(statementTime: time, transactionTime: time, settings: .standard)
+    guard let isCanceled else { return EvaluationContext(session, parameters: [], sources: sources) }
     return EvaluationContext(
-      statementTime: time, transactionTime: time, random: random, clock: clock, isCanceled: isCanceled)
+      session, parameters: [], sources: .init(random: random, clock: clock, isCanceled: isCanceled))
   }
 }

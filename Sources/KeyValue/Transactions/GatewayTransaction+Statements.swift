@@ -58,7 +58,7 @@ extension GatewayTransaction {
 
   func isLedOnThisLoop(_ tablet: TabletID) -> Bool {
     let host = router.tablets.host(of: tablet)
-    return host.loop.isCurrent && host.assumeIsolated { $0.leads(tablet) }
+    return host.loop.isCurrent && host.onOwnLoop(with: tablet) { $0.leads($1) }
   }
 
   /// - Parameter note: records what the new statement may write or lock.
@@ -87,7 +87,7 @@ extension GatewayTransaction {
     defer { ids.finished(ticket.id) }
     let request = MutateRequest(
       tablet: tablet, id: ticket.id, floor: ticket.floor, payload: payload, whole: whole, transaction: context)
-    guard let answer = router.tablets.host(of: tablet).assumeIsolated({ $0.attempt(request) }) else { return nil }
+    guard let answer = router.tablets.host(of: tablet).onOwnLoop(with: request, { $0.attempt($1) }) else { return nil }
     precondition(answer.rest == nil, "an attempt has left rows")
     state.withLock { state in
       // Through the key, the change would allocate two coroutines.

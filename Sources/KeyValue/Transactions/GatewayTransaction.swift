@@ -125,8 +125,18 @@ package final class GatewayTransaction: Transaction {
     /// Set while another node runs a statement of it.
     var lending: Lending.Mark?
 
+    /// Most transactions write no more relations, and each growth of a dictionary hashes its keys again.
+    private static let firstRoom = 6
+
     /// - Parameter statement: nil for one that has no number yet.
     mutating func note(writing table: TableDescriptor, by statement: UInt32? = nil) {
+      if written.isEmpty {
+        written.reserveCapacity(Self.firstRoom)
+        storages.reserveCapacity(Self.firstRoom)
+        lastWrites.reserveCapacity(Self.firstRoom)
+        firstWrites.reserveCapacity(Self.firstRoom)
+        firstUses.reserveCapacity(Self.firstRoom)
+      }
       if written[table.id] == nil { firstWrites.append((statement ?? self.statement + 1, table.id)) }
       written[table.id] = min(written[table.id] ?? .max, table.version)
       storages[table.id] = table.storage

@@ -16,13 +16,14 @@ package struct InsertShares {
   package let shares: [Share]
 
   package init(_ rows: [Row], of table: TableDescriptor, shares tablets: TabletShares) throws(SQLError) {
-    if rows.count == 1, let tablet = tablets.tablet(of: try table.documentKey(for: rows[0])) {
+    let onlyKey = rows.count == 1 ? try table.documentKey(for: rows[0]) : nil
+    if let tablet = onlyKey.flatMap(tablets.tablet(of:)) {
       shares = [Share(tablet: tablet, positions: [0])]
       return
     }
     var keys: [[UInt8]] = []
     keys.reserveCapacity(rows.count)
-    for row in rows { keys.append(try table.documentKey(for: row)) }
+    if let onlyKey { keys = [onlyKey] } else { for row in rows { keys.append(try table.documentKey(for: row)) } }
     let inKeyOrder = KeyOrder.places(of: keys, sharedCount: table.sharedKeyByteCount)
     let parts = tablets.parts(
       around: inKeyOrder.last.map { KeyRange(lower: keys[inKeyOrder[0]], upper: keys[$0] + [0]) })

@@ -7,34 +7,75 @@ package struct TabletDescriptor: Sendable, Hashable {
   /// The relation that it was made for, and goes away with; nil for one that relations share.
   package var table: TableID?
   /// The first position of its `TabletSpan`. A newer tablet may have some of its keys (`TabletMap`).
-  package var lower: [UInt8]
+  package var lower: [UInt8] {
+    get { box.parts.lower }
+    set { ownBox().parts.lower = newValue }
+  }
   /// The first position behind it.
-  package var upper: [UInt8]
+  package var upper: [UInt8] {
+    get { box.parts.upper }
+    set { ownBox().parts.upper = newValue }
+  }
   /// One per replica, leader-preferred first, those that never vote last.
-  package var replicas: [ReplicaDescriptor]
+  package var replicas: [ReplicaDescriptor] {
+    get { box.parts.replicas }
+    set { ownBox().parts.replicas = newValue }
+  }
   /// The replicas, by number, that voted when its log began. They stay what they were when others take their places: who
   /// votes now stands in the log alone.
-  package var founders: [UInt64]
+  package var founders: [UInt64] {
+    get { box.parts.founders }
+    set { ownBox().parts.founders = newValue }
+  }
   /// The tablet that this one was cut out of, whose replicas have made this one's; nil for one that began empty.
-  package var parent: TabletID?
+  package var parent: TabletID? {
+    get { box.parts.parent }
+    set { ownBox().parts.parent = newValue }
+  }
   /// Where its leader is to cut it in two. At its end for one that is to be merged: see `successor`.
-  package var split: PlannedSplit?
+  package var split: PlannedSplit? {
+    get { box.parts.split }
+    set { ownBox().parts.split = newValue }
+  }
   /// Whether the cluster has chosen where it begins, and may merge it with the tablet before it. A user's split stays.
   package var hasAutomaticStart = false
   /// Its replicas are being linked to the files of another tablet, for a branch. No node opens one until that is done.
   package var awaitsLink = false
+  /// Each request copies a descriptor several times, so its lists lie behind one reference.
+  private var box: Box
+
+  private struct Parts: Hashable {
+    var lower: [UInt8]
+    var upper: [UInt8]
+    var replicas: [ReplicaDescriptor]
+    var founders: [UInt64]
+    var parent: TabletID?
+    var split: PlannedSplit?
+  }
+
+  private final class Box: Hashable, @unchecked Sendable {
+    // `@unchecked`: a descriptor changes only a box that no other one has.
+    var parts: Parts
+
+    init(_ parts: Parts) { self.parts = parts }
+
+    static func == (a: Box, b: Box) -> Bool { a === b || a.parts == b.parts }
+    func hash(into hasher: inout Hasher) { hasher.combine(parts) }
+  }
+
+  private mutating func ownBox() -> Box {
+    if !isKnownUniquelyReferenced(&box) { box = Box(box.parts) }
+    return box
+  }
 
   /// - Parameter founders: nil for a new tablet, whose replicas found it.
   package init(
     id: TabletID, table: TableID?, lower: [UInt8], upper: [UInt8], replicas: [ReplicaDescriptor],
     founders: [UInt64]? = nil
   ) {
-    self.founders = founders ?? replicas.map(\.replica)
     self.id = id
     self.table = table
-    self.lower = lower
-    self.upper = upper
-    self.replicas = replicas
+    box = Box(Parts(lower: lower, upper: upper, replicas: replicas, founders: founders ?? replicas.map(\.replica)))
   }
 
   /// Whether its first replicas were made of another tablet's files, by a split or for a branch. They name the first voters.

@@ -119,8 +119,10 @@ final class RocksDBStore: PlainStore {
       .rocksDB(try RocksDBIterator(openDatabase(), .later(than: time.rawValue), range: range, spares: spares)))
   }
 
+  private static let allRows = KeyRange(.regular, lower: [], upper: nil, pointPrefix: nil)
+
   func documentCursor(_ family: ColumnFamily) throws(StorageError) -> Cursor {
-    let range = KeyRange(family, lower: [], upper: nil, pointPrefix: nil)
+    let range = family == .regular ? Self.allRows : KeyRange(family, lower: [], upper: nil, pointPrefix: nil)
     return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), .documents, range: range, spares: spares)))
   }
 

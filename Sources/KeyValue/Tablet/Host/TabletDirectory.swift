@@ -54,7 +54,7 @@ package struct TabletDirectory: Sendable {
       do {
         let envelopes = try RaftFrame.decode(frame)
         if let host = hosts.first, hosts.count == 1 {
-          host.assumeIsolated { $0.receive(envelopes) }
+          host.onOwnLoop(with: envelopes) { $0.receive($1) }
         } else {
           for host in hosts {
             let share = envelopes.filter { self.host(of: $0.tablet) === host }

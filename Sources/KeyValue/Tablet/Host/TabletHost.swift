@@ -97,7 +97,7 @@ package actor TabletHost {
     let relay = HostRelay()
     let delay = environment.settings.delayNanoseconds
     turns = TurnQueue {
-      loop.execute { relay.host?.assumeIsolated { $0.endTurn() } }
+      loop.execute { relay.host?.onOwnLoop(with: ()) { host, _ in host.endTurn() } }
     } later: {
       loop.schedule(after: delay) { relay.host?.assumeIsolated { $0.turns.endDelay() } }
     }
@@ -239,7 +239,7 @@ package actor TabletHost {
     if !output.records.isEmpty, !isStopped {
       let persisted = output.persisted
       environment.log.append(output.records, on: loop) { [weak self] in
-        self?.assumeIsolated { host in
+        self?.onOwnLoop(with: persisted) { host, persisted in
           for report in persisted { host.replicas[report.tablet]?.persisted(report) }
         }
       }

@@ -17,6 +17,7 @@ extension LockTable {
     // Taken out of the dictionary, so that it changes in place.
     var all = taken.removeValue(forKey: owner) ?? []
     defer { taken[owner] = all }
+    if all.isEmpty { all.reserveCapacity(8) }
     // Parts of a load overlap, but hardly ever more than a few.
     var place = all.endIndex
     while place > 0, all[place - 1].statement > statement { place -= 1 }

@@ -13,7 +13,7 @@ extension TabletDirectory {
     let span = hosts[0].beginSpan("query", in: request.read.tablet)
     let answer =
       if let host = hosts.first(where: \.loop.isCurrent) {
-        host.assumeIsolated { $0.attempt(request, in: self, from: origin) }.answer
+        host.onOwnLoop(with: (request, self, origin)) { $0.attempt($1.0, in: $1.1, from: $1.2) }.answer
       } else {
         NodeRows(request, in: self, replicas: [:], from: origin).run().answer
       }

@@ -83,6 +83,7 @@ extension TabletReplica {
   private func digest(_ entries: [Entry], into store: any Store) throws -> AppliedEntries? {
     var batch = WriteBatch()
     var all: [AppliedWrite] = []
+    all.reserveCapacity(entries.count)
     var ended: [TransactionID] = []
     var last: LogPosition?
     /// Transactions whose intents the batch changes.

@@ -69,6 +69,8 @@ final class NestedLoopOperator: Operator {
   private var known: KnownRuns
   private var made: [Row] = []
   private var madeBytes = 0
+  /// The latest outer row whose turn is over. The next row that the loop makes takes its memory.
+  private var spare: Row = []
   /// What comes behind the rows of the latest step.
   private var held: Result<Step, SQLError>?
 
@@ -130,6 +132,7 @@ final class NestedLoopOperator: Operator {
         turns.append(try turn(of: row))
       }
       if try advance(&turns[firstTurn]) {
+        if Projection.mayReuse(turns[firstTurn].row, for: loop.output.count) { spare = turns[firstTurn].row }
         let partners = exchange(&turns[firstTurn], with: Turn(row: [])).partners
         firstTurn += 1
         if let partners { try known.note(partners, taken: partners.droppedCount) }
@@ -263,7 +266,9 @@ final class NestedLoopOperator: Operator {
   }
 
   private func append(_ row: Row, _ partner: Row) throws(SQLError) {
-    let pair = loop.output.map { $0 < row.count ? row[$0] : partner[$0 - row.count] }
+    var pair = exchange(&spare, with: [])
+    if pair.isEmpty { pair.reserveCapacity(loop.output.count) } else { pair.removeAll(keepingCapacity: true) }
+    for place in loop.output { pair.append(place < row.count ? row[place] : partner[place - row.count]) }
     madeBytes += try run.charge(for: pair)
     made.append(pair)
   }

@@ -41,9 +41,12 @@ final class Projection: Sendable {
     try filter?.isTrue(row, context) ?? true
   }
 
+  /// Whether the memory of a row suits one of this width.
+  static func mayReuse(_ row: Row, for width: Int) -> Bool { (width...width + unusedSlotsMax).contains(row.count) }
+
   /// The output in the memory of its row, where it is the row's first columns.
   func output(inPlaceOf row: consuming Row, _ context: EvaluationContext) throws(SQLError) -> Row {
-    guard isPrefix, (widthMin...widthMin + Self.unusedSlotsMax).contains(row.count) else {
+    guard isPrefix, Self.mayReuse(row, for: widthMin) else {
       return try output(of: row, context)
     }
     row.removeLast(row.count - widthMin)

@@ -17,6 +17,8 @@ final class Run {
   var hashedRows: [ObjectIdentifier: HashedRows] = [:]
   /// The document keys that a `nearest` operator proposes to the scan below it.
   var proposedKeys: [[UInt8]] = []
+  /// The slots into which a scan at a leader unpacks stored rows. The next scan uses them again.
+  var storedRow: Row = []
   /// In rows: what is left of a leader's budget, or at the gateway until the next pause.
   private(set) var workLeft: Int
   /// At a leader: the rows of the last step of each recursion.

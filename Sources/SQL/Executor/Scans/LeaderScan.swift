@@ -205,7 +205,10 @@ final class LeaderScan: Operator {
     _ selection: KeySelection, of search: Search?, _ take: (Row, Search?) throws(SQLError) -> Bool
   ) throws(SQLError) -> KeySelection? {
     let use = search?.use ?? scan.use
-    var found = Row(repeating: .null, count: search?.relation.columns.count ?? scan.relation.columns.count)
+    var found = exchange(&run.storedRow, with: [])
+    defer { run.storedRow = found }
+    found.removeAll(keepingCapacity: true)
+    found += repeatElement(.null, count: search?.relation.columns.count ?? scan.relation.columns.count)
     switch selection {
     case .points(let keys):
       for number in keys.indices {

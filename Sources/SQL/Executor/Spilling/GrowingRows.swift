@@ -56,7 +56,7 @@ package final class GrowingRows {
   }
 
   /// All of them, in order.
-  var pieces: [KeptRows] { files.map { .file($0.file) } + [.memory(newest)] }
+  var pieces: [KeptRows] { files.map { .file($0.file) } + CollectionOfOne(.memory(newest)) }
 
   /// Nil for a row in a file that `rows(from:)` has not read lately.
   subscript(position: Int) -> Row? {

@@ -41,11 +41,13 @@ package struct RowMaker: Sendable {
       let plain = own.map { waits($0) ? .value(.constant(.null, .unknown)) : $0 }
       rows.append(try Self.values(plain, over: [], rowIDs, executor.evaluation))
     }
-    var columns = Array(table.columns.indices)
+    var order: [Int]?
     if areOfList, let first = sources.first {
-      columns = columns.filter { first[$0].readsSubquery } + columns.filter { !first[$0].readsSubquery }
+      let all = table.columns.indices
+      order = all.filter { first[$0].readsSubquery } + all.filter { !first[$0].readsSubquery }
     }
-    for column in columns {
+    for place in table.columns.indices {
+      let column = order?[place] ?? place
       var numbered: [Int] = []
       for (index, own) in sources.enumerated() where waits(own[column]) {
         if case .sequence = own[column] {

@@ -48,12 +48,12 @@ extension SQLSession {
     if options.format == .binary, plan.columns.contains(where: { $0.surrogate == .address }) { throw .addressAsTID }
     try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)
-    var query = execution
-    query.plan = StatementPlan(
-      body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false)
+    let query = execution.anew(
+      with: StatementPlan(
+        body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false))
     if !slots.isEmpty { query.executor.beginning = writtenSoFar }
     query.executor = try await filled(query, sink: sink)
-    try await optimize(&query)
+    try await optimize(query)
     guard case .select(let planned) = query.plan.body else { throw SQLError(.internalError, "COPY without a query") }
     var executor = query.executor
     // Slots may hold the arguments of functions that the session runs.

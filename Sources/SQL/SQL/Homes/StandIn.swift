@@ -41,6 +41,7 @@ final class StandIn {
       execution.statement.catalogVersion == borrowed.lendersCatalogVersion,
       let transaction = session.transaction
     else { return nil }
+    let boundPlan = execution.plan
     let sink = RowSink(noticeBytesMax: Self.reportBytesMax)
     isAlone = borrowed.isAlone
     let settingBytes = session.settings.bytes
@@ -67,7 +68,7 @@ final class StandIn {
     let bytes = report.encoded()
     let commits =
       borrowed.mayCommitHere && bytes.count <= Self.loggedBytesMax
-      && mayLog(report, of: execution.plan, in: data.catalog)
+      && mayLog(report, of: boundPlan, in: data.catalog)
     // EXPLAIN ANALYZE has to show the cost of a commit over several tablets.
     if case .explain = execution.plan.body, borrowed.isAlone, !borrowed.mayCommitHere { return nil }
     return HomeReply(bytes, commits: commits)
@@ -118,11 +119,10 @@ final class StandIn {
   }
 
   private func carryOut(
-    _ begun: Execution, in data: any Transaction, hasSnapshot: Bool, _ session: isolated SQLSession, sink: RowSink,
+    _ execution: Execution, in data: any Transaction, hasSnapshot: Bool, _ session: isolated SQLSession, sink: RowSink,
     into report: inout StatementReport
   ) async throws(SQLError) {
-    var execution = begun
-    let planned = try await session.optimize(&execution)
+    let planned = try await session.optimize(execution)
     if !hasSnapshot { try await session.chooseSnapshot(for: execution, planned, in: data) }
     execution.executor.transaction = data
     execution.executor.beginning = data.mark()

@@ -52,7 +52,7 @@ enum RegionalAttempt {
     session.routines.regionalAttempt = .begun
     defer { session.routines.regionalAttempt = nil }
     do throws(SQLError) {
-      let result = try await session.start(execution, sink: sink)
+      let result = try await session.start(execution.anew(with: execution.plan), sink: sink)
       guard session.routines.regionalAttempt == .hasSnapshot, case .select = execution.plan.body else { return result }
       if let whole = try await completed(result) { return whole }
       execution.statement.needsAllRegions = true

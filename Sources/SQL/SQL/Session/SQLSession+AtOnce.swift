@@ -25,7 +25,7 @@ extension SQLSession {
   }
 
   package nonisolated func describeAtOnce(portal name: String) -> [ResultColumn]?? {
-    assumeIsolated { session in
+    onOwnLoop(with: name) { session, name in
       guard let portal = session.portals[name], session.transaction?.phase != .failed else { return nil }
       return .some(portal.columns)
     }
@@ -46,7 +46,7 @@ extension SQLSession {
   }
 
   package nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult? {
-    assumeIsolated { session in
+    onOwnLoop(with: sql) { session, sql in
       guard sql.utf8.count <= Self.shortTextBytesMax, !session.settings.clientEncoding.converts,
         session.settings.hasStandardStrings,
         session.transaction == nil || session.transaction?.phase == .block
@@ -74,7 +74,7 @@ extension SQLSession {
   }
 
   package nonisolated func syncAtOnce() -> Bool {
-    assumeIsolated { session in
+    onOwnLoop(with: ()) { session, _ in
       switch session.transaction?.phase {
       case nil:
         session.dropPortals()
@@ -86,7 +86,7 @@ extension SQLSession {
     }
   }
 
-  package nonisolated func readyAtOnce() -> SessionReadiness? { assumeIsolated { $0.ready() } }
+  package nonisolated func readyAtOnce() -> SessionReadiness? { onOwnLoop(with: ()) { session, _ in session.ready() } }
 
   package nonisolated func roundAtOnce(
     statement name: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],

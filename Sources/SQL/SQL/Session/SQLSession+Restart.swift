@@ -28,7 +28,7 @@ extension SQLSession {
   {
     var execution = begun
     var restarts = 0
-    var planned = try await optimize(&execution)
+    var planned = try await optimize(execution)
     try await keepOpenRows(from: execution.plan)
     if runsAlone, transaction?.data == nil, planned.near == nil, let rows = try await rowsAtLeader(execution) {
       return .rows(ListedRows(rows), columns: execution.plan.columns, .select, count: nil)
@@ -87,7 +87,7 @@ extension SQLSession {
       let wasLifted = execution.statement.lifted != nil && runningPortal?.sentText != nil
       execution = try replanned(execution, of: runningPortal)
       if wasLifted, !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
-      planned = try await optimize(&execution)
+      planned = try await optimize(execution)
     }
   }
 

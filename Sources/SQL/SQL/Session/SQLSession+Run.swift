@@ -10,15 +10,6 @@ import SystemCatalog
 import Traces
 import Values
 
-/// One run of a statement: its plan, and what is fixed for it.
-struct Execution {
-  var plan: StatementPlan
-  var statement: CachedStatement
-  var executor: Executor
-  /// Set once the optimizer has run. `plan` is its plan then.
-  var planned: PlannedStatement?
-}
-
 /// What a statement gives when it has begun.
 enum StatementResult {
   case command(tag: String)
@@ -163,7 +154,7 @@ extension SQLSession {
     guard parameters.count >= plan.userParameterCount || plan.explainsGenericPlan else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
-    var execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
+    let execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
     if let frame = routines.frames.last {
       renewSnapshot(of: frame, for: execution)
       execution.executor.beginning = frame.beginning
@@ -215,12 +206,13 @@ extension SQLSession {
   }
 
   /// Carries a statement out up to its first rows.
-  func start(_ begun: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
-    var execution = begun
+  func start(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     if let standIn, case .utility(let syntax) = execution.plan.body {
       guard case .notify = syntax else { throw standIn.decline() }
     }
-    if RegionalAttempt.suits(begun, in: self) { return try await RegionalAttempt.run(begun, in: self, sink: sink) }
+    if RegionalAttempt.suits(execution, in: self) {
+      return try await RegionalAttempt.run(execution, in: self, sink: sink)
+    }
     passOnLockTimeout()
     var hasSnapshot = false
     if !execution.plan.slots.isEmpty, !execution.plan.explainsGenericPlan {
@@ -245,7 +237,7 @@ extension SQLSession {
       return result
     }
     transaction?.hasQueried = true
-    if case .routine(let plan) = execution.plan.body, !plan.arguments.isRowOfValues { try await optimize(&execution) }
+    if case .routine(let plan) = execution.plan.body, !plan.arguments.isRowOfValues { try await optimize(execution) }
     if case .routine(let plan) = execution.plan.body {
       let isAlone = isAlone
       let result = try await run(plan, execution, sink: sink)
@@ -257,7 +249,7 @@ extension SQLSession {
 
   /// Gives an execution the plan for its values.
   @discardableResult
-  func optimize(_ execution: inout Execution) async throws(SQLError) -> PlannedStatement {
+  func optimize(_ execution: Execution) async throws(SQLError) -> PlannedStatement {
     let planned = try await planned(execution.plan, of: execution.statement, execution.executor.evaluation)
     execution.plan = planned.plan
     execution.planned = planned
@@ -267,7 +259,6 @@ extension SQLSession {
   /// What has a plan, once.
   func carryOut(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     if execution.plan.changesRows { return try await write(execution, sink: sink) }
-    var execution = execution
     if execution.plan.runsRoutines { attachValues(to: &execution.executor, sink: sink) }
     switch execution.plan.body {
     case .select(let plan):

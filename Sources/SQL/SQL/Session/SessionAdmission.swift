@@ -64,7 +64,7 @@ extension SQLSession {
   }
 
   package nonisolated func admitAtOnce() -> Bool {
-    assumeIsolated { session in session.admission?.queue.admitsAtOnce(session.rank) ?? true }
+    onOwnLoop(with: ()) { session, _ in session.admission?.queue.admitsAtOnce(session.rank) ?? true }
   }
 
   package func admit(_ subject: QueuedStatement) async throws(SQLError) {

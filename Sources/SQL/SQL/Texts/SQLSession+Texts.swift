@@ -245,9 +245,7 @@ extension SQLSession {
     guard execution.statement.lifted != nil, let sql = portal?.sentText,
       let written = try SQLParser.parse(sql).statements.first
     else {
-      var execution = execution
-      execution.plan = try plan(of: execution.statement)
-      return execution
+      return execution.anew(with: try plan(of: execution.statement))
     }
     let statement = CachedStatement(written, text: sql)
     let plan = try plan(of: statement)

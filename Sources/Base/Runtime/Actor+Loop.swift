@@ -1,0 +1,12 @@
+extension Actor {
+  /// As `assumeIsolated`, which allocates twice for each call. This allocates nothing where `work` captures nothing, so the caller
+  /// passes what the work needs as `argument`.
+  @inlinable @inline(__always)
+  package nonisolated func onOwnLoop<Argument, Result>(
+    with argument: Argument, _ work: @escaping (isolated Self, Argument) -> Result
+  ) -> Result {
+    preconditionIsolated()
+    // Isolation is no part of a function's representation.
+    return unsafeBitCast(work, to: ((Self, Argument) -> Result).self)(self, argument)
+  }
+}
