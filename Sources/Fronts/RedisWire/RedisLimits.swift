@@ -3,6 +3,8 @@ package enum RedisLimits {
   package static var databaseCount: Int { 16 }
   /// A key, a hash's field, a member of a set or sorted set, a channel.
   package static var nameBytesMax: Int { 64 << 10 }
+  /// A consumer group, a consumer.
+  package static var groupNameBytesMax: Int { 16 << 10 }
   /// A string, and any other argument.
   package static var valueBytesMax: Int { 16 << 20 }
   package static var patternBytesMax: Int { 1 << 10 }

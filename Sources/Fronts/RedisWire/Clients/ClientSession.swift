@@ -91,7 +91,7 @@ final class ClientSession: @unchecked Sendable {
 
   private nonisolated(nonsending) func run(_ call: Call) async throws {
     guard case .session(let command) = call.command.action else {
-      guard call.command.awaited != nil else { return pipeline.add(Request([call])) }
+      guard call.mayBlock else { return pipeline.add(Request([call])) }
       await drain()
       guard socket.isOpen,
         let reply = await services.blocked.run(call, as: identity.role, for: socket, dispatcher, services)

@@ -27,6 +27,10 @@ enum CommandDescriptions {
     case .trailing(let first): places = [first, -1, 1]
     case .none: break
     case .leading(let last, let step): places = [1, last, step]
+    case .afterSubcommand: places = [2, 2, 1]
+    case .withStore:
+      places = [1, 1, 1]
+      flags.append("movablekeys")
     case .counted, .streams: flags.append("movablekeys")
     }
     let start: [Reply] = [.text(command.name), .integer(command.arity), .aggregate(.set, flags.map(Reply.status))]

@@ -17,6 +17,11 @@ struct Blocking {
 
   /// Of a blocking pop; nil where its argument is malformed.
   init?(ofPop call: Call) {
+    if case .streams = call.command.keys {
+      guard let given = StreamReadOptions(of: call.arguments)?.blocking else { return nil }
+      self = given
+      return
+    }
     let place = if case .counted = call.command.keys { 1 } else { call.arguments.count - 1 }
     try? self.init(seconds: call.arguments[place], now: 0)
   }
@@ -37,6 +42,11 @@ struct Blocking {
     }
     return nil
   }
+}
+
+extension Call {
+  /// A read of streams blocks only with its option `BLOCK`.
+  var mayBlock: Bool { command.awaited == .stream ? Blocking(ofPop: self) != nil : command.awaited != nil }
 }
 
 /// The arguments of `LMPOP` and `ZMPOP`, and of their blocking forms.

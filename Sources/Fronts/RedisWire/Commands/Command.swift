@@ -23,6 +23,10 @@ final class Command: Sendable {
     case counted(at: Int, hasTarget: Bool = false)
     /// The first half of what follows `STREAMS`.
     case streams
+    /// The second argument. The first one names a subcommand, which has an arity of its own.
+    case afterSubcommand(arities: [String: Int])
+    /// The first argument, and the one behind the last `STORE` or `STOREDIST` among the options, which begin at this place.
+    case withStore(optionsAt: Int)
 
     static var one: Keys { .leading(last: 1) }
     static var two: Keys { .leading(last: 2) }
@@ -57,7 +61,9 @@ final class Command: Sendable {
   /// Whether it reads all keys of a database.
   var walksKeys: Bool { if case .data = action, case .none = keys { true } else { false } }
 
-  func accepts(count: Int) -> Bool { arity < 0 ? count >= -arity : count == arity }
+  func accepts(count: Int) -> Bool { Self.accepts(count: count, arity: arity) }
+
+  static func accepts(count: Int, arity: Int) -> Bool { arity < 0 ? count >= -arity : count == arity }
 
   /// None where the arguments are malformed: the command says what is wrong with them.
   func keys(in arguments: [Bytes]) -> ArraySlice<Bytes> {
@@ -73,9 +79,16 @@ final class Command: Sendable {
       }
       let counted = arguments[(place + 1)...].prefix(count)
       return hasTarget ? [arguments[1]] + counted : counted
-    case .streams:
-      let rest = arguments.drop { !$0.isKeyword("streams") }.dropFirst()
-      return rest.prefix(rest.count / 2)
+    case .streams: return StreamReadOptions(of: arguments)?.keys[...] ?? []
+    case .afterSubcommand: return arguments.dropFirst(2).prefix(1)
+    case .withStore(let place):
+      var options = arguments[place...]
+      var target: Bytes?
+      while let word = options.popFirst()?.keyword {
+        if word == "store" || word == "storedist" { target = options.popFirst() }
+        if word == "by" || word == "get" { options = options.dropFirst() }
+      }
+      return target.map { [arguments[1], $0] } ?? [arguments[1]]
     }
   }
 }
@@ -86,6 +99,7 @@ enum CommandTable {
     StringCommands.all, BitCommands.all, KeyCommands.all, ExpiryCommands.all, KeyScans.all, HashCommands.all,
     ListCommands.all, ListEdits.all, SetCommands.all, SortedSetCommands.all, SortedSetRanges.all, SetAlgebra.all,
     StreamCommands.all, StreamReads.all, ScriptCall.commands, SessionCommand.commands,
+    GroupCommands.all, PendingCommands.all,
   ].flatMap { $0 }
 
   private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
@@ -102,6 +116,11 @@ enum CommandTable {
       throw CommandError("unknown command '\(arguments[0].quoted)', with args beginning with: \(shown)")
     }
     guard command.accepts(count: arguments.count) else { throw CommandError.arity(command.name) }
+    if case .afterSubcommand(let arities) = command.keys {
+      let word = arguments[1].keyword
+      guard let arity = arities[word] else { throw CommandError.subcommand(arguments[1], of: command.name) }
+      if !Command.accepts(count: arguments.count, arity: arity) { throw CommandError.arity("\(command.name)|\(word)") }
+    }
     return command
   }
 }

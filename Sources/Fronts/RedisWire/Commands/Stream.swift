@@ -3,29 +3,99 @@ import Coding
 /// A stream. An entry's value is its fields and values, each behind its length. `head.position` is at or below the first entry.
 ///
 /// The head's value has five numbers of 8 bytes: the last id, the greatest deleted id, and the count of entries ever added.
+/// A sixth counts the consumer groups, if there are any.
 struct Stream {
   var head: Head
   let space: Keyspace
   var lastID: StreamID
   var greatestDeletedID: StreamID
   var addedCount: Int
+  var groupCount: Int
+
+  /// After so many deletions a command looks for the first row that is left, where later scans then begin.
+  static var passedRowsMax: Int { 128 }
 
   init(_ head: Head, in space: Keyspace) {
     (self.head, self.space) = (head, space)
     (lastID, greatestDeletedID) = (StreamID(stored: head.value, at: 0), StreamID(stored: head.value, at: 16))
     addedCount = Int(clamping: head.value.bigEndian(at: 32))
+    groupCount = Int(clamping: head.value.bigEndian(at: 40))
     if head.isNew { self.head.position = .min }
   }
 
-  func save() {
+  private var currentHead: Head {
     var head = head
-    head.value = []
-    for id in [lastID, greatestDeletedID] {
-      head.value.append(bigEndian: id.time)
-      head.value.append(bigEndian: id.sequence)
-    }
+    head.value = lastID.stored + greatestDeletedID.stored
     head.value.append(bigEndian: UInt64(addedCount))
-    space.save(head)
+    if groupCount > 0 { head.value.append(bigEndian: UInt64(groupCount)) }
+    return head
+  }
+
+  func save() { space.save(currentHead) }
+
+  /// Stores the head after a change of a group. That wakes no reader, and `WATCH` ignores it, as in Redis.
+  func stamp() throws {
+    if head.isNew { return save() }
+    let key = head.documentKey
+    let old = try space.buffer.changes[key]?.row ?? space.source.head(of: head.key, at: key, in: head.table)
+    var row = currentHead.row
+    row[.score] = old?[.score] ?? .null
+    space.buffer.set(Head.stamped(row, of: head.key), at: key, in: head.table)
+  }
+
+  func wakeReaders() { space.readyKeys.append(ReadyKey(database: head.table.database, kind: .stream, key: head.key)) }
+
+  // MARK: Groups
+
+  func requireGroupsAreAllowed() throws {
+    if head.kind == .stream { return }
+    throw CommandError("consumer groups need cluster version 13: run apus upgrade finalize")
+  }
+
+  func group(_ name: Bytes) throws -> ConsumerGroup? {
+    try space.members([try ConsumerGroup.id(named: name)], of: head)[0].map(ConsumerGroup.init)
+  }
+
+  func groups() throws -> [ConsumerGroup] { try rows(ConsumerGroup.ids, limit: groupCount).map(ConsumerGroup.init) }
+
+  func lacks(group name: Bytes) -> CommandError {
+    CommandError("No such consumer group '\(name.quoted)' for key name '\(head.key.quoted)'", code: "NOGROUP")
+  }
+
+  func lacksKey(orGroup name: Bytes) -> CommandError {
+    CommandError("No such key '\(head.key.quoted)' or consumer group '\(name.quoted)'", code: "NOGROUP")
+  }
+
+  /// Rows of groups, which the head's size does not count.
+  func rows(
+    _ ids: Range<Member.ID>, isBackward: Bool = false, limit: Int, where isWanted: (Member) -> Bool = { _ in true }
+  ) throws -> [Member] {
+    guard limit > 0 else { return [] }
+    return try space.walk(ids, of: head, isBackward: isBackward, expecting: limit, [Member]()) { found, row in
+      guard isWanted(row) else { return true }
+      try space.source.hold(bytes: row.byteCount)
+      found.append(row)
+      return found.count < limit
+    }
+  }
+
+  // MARK: Entries
+
+  /// 0-0 where the stream is empty.
+  func firstID() throws -> StreamID { try entries(limit: 1).first.map(StreamID.init(of:)) ?? .zero }
+
+  /// How many entries were ever added through an id. The counters tell that only at the two ends of the stream.
+  func addedCount(through id: StreamID, first: StreamID) -> Int? {
+    if addedCount == 0 || id == lastID || head.size == 0 && id < lastID { return addedCount }
+    guard id <= first, greatestDeletedID < first else { return nil }
+    return addedCount - head.size + (id == first ? 1 : 0)
+  }
+
+  func entries(_ ids: [StreamID]) throws -> [Member?] {
+    let found = try space.members(ids.map(\.memberID), of: head)
+    // An id may be named many times, and the reply repeats its entry.
+    try space.source.hold(bytes: found.reduce(0) { $0 + ($1?.byteCount ?? 0) })
+    return found
   }
 
   private func ids(from first: StreamID, through last: StreamID) -> Range<Member.ID> {

@@ -107,6 +107,10 @@ enum StreamCommands {
     var stream = Stream(try space.head(try args.next(), of: .stream), in: space)
     guard stream.head.exists else { return .integer(0) }
     let ids = try args.rest().map { try StreamID($0).memberID }
+    // A queue deletes its oldest entries one by one.
+    if (stream.addedCount - stream.head.size) % Stream.passedRowsMax + ids.count >= Stream.passedRowsMax {
+      stream.head.position = try stream.firstID().order
+    }
     var deleted: Set<Bytes> = []
     for case let entry? in try space.members(ids, of: stream.head) where deleted.insert(entry.id).inserted {
       try space.delete(entry.id, from: stream.head)

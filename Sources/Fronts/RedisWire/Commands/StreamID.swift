@@ -1,4 +1,4 @@
-struct StreamID: Comparable {
+struct StreamID: Comparable, Hashable {
   var time: UInt64
   var sequence: UInt64
 
@@ -23,11 +23,14 @@ struct StreamID: Comparable {
   /// An integer that sorts as `time` does.
   var order: Int { Int(truncatingIfNeeded: time) ^ .min }
 
-  var memberID: Bytes {
-    var id = Member.id(at: order)
-    id.append(bigEndian: sequence)
-    return id
+  var stored: Bytes {
+    var bytes: Bytes = []
+    bytes.append(bigEndian: time)
+    bytes.append(bigEndian: sequence)
+    return bytes
   }
+
+  var memberID: Bytes { [1] + stored }
 }
 
 extension StreamID {
@@ -37,6 +40,21 @@ extension StreamID {
     let numbers = text.count > 127 ? [] : parts.compactMap { UInt64(Bytes($0).text) }
     guard numbers.count == parts.count else { throw Self.invalid }
     self.init(time: numbers[0], sequence: numbers.count == 2 ? numbers[1] : sequence)
+  }
+
+  /// `-` or `+`.
+  init?(end text: Bytes) {
+    if text.isKeyword("-") { self = .zero } else if text.isKeyword("+") { self = .last } else { return nil }
+  }
+
+  /// The first or the last id of a range.
+  init(bound text: Bytes, isEnd: Bool) throws {
+    let isOpen = text.count > 1 && text[0] == "("
+    let id = try Self(end: text) ?? Self(isOpen ? Bytes(text.dropFirst()) : text, sequence: isEnd ? .max : 0)
+    guard let bound = isOpen ? (isEnd ? id.previous : id.next) : id else {
+      throw CommandError("invalid \(isEnd ? "end" : "start") ID for the interval")
+    }
+    self = bound
   }
 
   init(stored bytes: Bytes, at offset: Int) {

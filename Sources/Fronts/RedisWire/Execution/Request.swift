@@ -28,16 +28,6 @@ package struct Call: Sendable {
   var scriptDigest: String? { command.name.hasPrefix("evalsha") ? arguments[1].keyword : nil }
   var publishes: Bool { if case .session(let own) = command.action { own == .publish } else { false } }
 
-  var mayBlock: Bool {
-    guard command.awaited == .stream else { return command.awaited != nil }
-    var args = Arguments(arguments)
-    while !args.isAtEnd, !args.take("streams") {
-      if args.take("block") { return true }
-      _ = try? args.next(args.take("group", before: 2) ? 2 : 1)
-    }
-    return false
-  }
-
   /// A script's calls are checked one by one.
   var privileges: Privileges { command.access == .writes && !isScript ? Databases.writePrivileges : .select }
 }
@@ -71,7 +61,7 @@ package struct Request: Sendable {
   }
 
   /// Whether it is a blocking command that takes an element.
-  var isPop: Bool { mode != .atomic && calls[0].command.awaited != nil && writes }
+  var isPop: Bool { mode != .atomic && writes && calls[0].mayBlock }
   var privileges: Privileges { calls.reduce(into: Privileges()) { $0.formUnion($1.privileges) } }
   var hasScript: Bool { calls.contains(where: \.isScript) }
 
