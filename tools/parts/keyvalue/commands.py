@@ -33,6 +33,17 @@ ARGUMENTS: dict[str, list[bytes]] = {
             "id": "0 1 3 5 7 0-1 2-0 3-1 5-2 9-0 18446744073709551615",
             "from": "- - 0 2 3-1 (3-0 (2 5",
             "to": "+ + 3 5-1 (5-0 (7 9",
+            "group": "g g g g streams",
+            "consumer": "c c cd block",
+            "entry": "5-0 5-1 5-2 5-3 5-4 5-6 9",
+            "bit": "0 1 7 8 13 100 131071 140000",
+            "field": "u1 u4 u8 i5 i8 i16 u63 i64 u64",
+            # PFCOUNT changes its key in Redis, so no client watches these.
+            "sketch": "p1 p2 p3",
+            "lookup": "# w* w* f*->f f*-> s* none",
+            "geo": "g1 g1 g2",
+            "unit": "m km km km mi ft",
+            "length": "0 1 50 300 1000 3000",
         }.items()
     },
 }
@@ -122,6 +133,50 @@ FAMILIES = {
         XTRIM $x (MAXLEN [=] $count|MINID $id)
         XREAD [COUNT $count] STREAMS ($x $id|$x $x $id $id)
         !XREAD BLOCK 5 STREAMS $x ($id|$)""",
+    "groups": """
+        XGROUP CREATE $x $group (0|0|$|$entry) MKSTREAM [ENTRIESREAD $index]
+        XGROUP CREATE x1 g 0 [MKSTREAM|MKSTREAM]
+        XADD x1 5-* $m $v
+        XADD (x1|$x) 5-* $m $v
+        (XDEL $x $entry|XTRIM $x MAXLEN $count|XSETID $x 5-9 [ENTRIESADDED 100] [MAXDELETEDID $entry])
+        XGROUP (SETID $x $group (0|$|-|$entry) [ENTRIESREAD $index]|(CREATECONSUMER|DELCONSUMER) $x $group $consumer)
+        XREADGROUP GROUP g $consumer [COUNT $count] STREAMS x1 >
+        XREADGROUP GROUP $group $consumer [COUNT $count] [NOACK] STREAMS ($x (>|0|$entry)|$x $x (>|0) (>|0))
+        !(XREADGROUP GROUP $group $consumer BLOCK 5 STREAMS $x >|XGROUP DESTROY $x $group|XINFO GROUPS $x)
+        XACK (x1|$x) $group {$entry}
+        XPENDING (x1|$x) $group [[IDLE (0|900000)] $from $to $count [$consumer]]
+        XCLAIM (x1|$x) $group $consumer (0|0|900000) {$entry} [IDLE 2000000|TIME 1|RETRYCOUNT 7|LASTID $entry] [FORCE] [JUSTID]
+        XAUTOCLAIM (x1|$x) $group $consumer (0|0|900000) ($from|$entry) [COUNT $count] [JUSTID]
+        XINFO (STREAM $x [FULL [COUNT $count]]|GROUPS $x|CONSUMERS $x $group)""",
+    "bits": """
+        (SETBIT $s $bit (0|1|1)|GETBIT $s $bit)
+        BITCOUNT $s [$index ($index|$bit) [BYTE|BIT]]
+        BITPOS $s (0|1) [$index|$index ($index|$bit) [BYTE|BIT]]
+        BITOP ((AND|OR|XOR) $s {$s}|NOT $s $s)
+        BITFIELD $s {[OVERFLOW (WRAP|SAT|FAIL)] (GET $field $bit|(SET|INCRBY) $field ($bit|#0|#2) $int)}
+        BITFIELD_RO $s {GET $field ($bit|#1)}""",
+    "hyperloglog": """
+        !PFADD $sketch [{$v}] [$many]
+        !PFCOUNT {$sketch} [$k]
+        !(PFMERGE $sketch [{$sketch}|$k]|DEL $sketch|GET $sketch)""",
+    "sort": """
+        (RPUSH $l {$float}|SADD $t {$index}|ZADD $z {$score $index}|RPUSH $l $m)
+        (MSET {(w0|w1|w2|w-1|wa) $float}|HSET (f0|f1|f2|f-1) f $float)
+        !(SORT|SORT|SORT_RO) ($l|$t|$z) [BY (w*|f*->f)|ALPHA] [LIMIT $index $index] [{GET $lookup}] [ASC|DESC] [STORE $l]
+        SORT ($l|$t|$z) [LIMIT $index $index] [DESC] [STORE $l]
+        !(RPUSH queue {$index}|SORT queue BY (w* ALPHA|none [LIMIT $index $index]) [DESC] [GET $lookup])
+        !(ZADD $lex {0 $m}|SORT $lex BY none [LIMIT $index $index] [DESC])""",
+    "geo": """
+        !GEOADD $geo {$place $m}
+        !GEOADD $geo [NX|XX|NX XX] [CH] {$place $m} [181 0 a|x]
+        ((GEOPOS|GEOHASH) $geo {$m}|GEODIST $geo $m $m [$unit])
+        !(GEORADIUS|GEORADIUS_RO) $geo $place $length $unit [WITHDIST] [WITHHASH] [WITHCOORD] (ASC|DESC|COUNT $count)
+        !(GEORADIUSBYMEMBER|GEORADIUSBYMEMBER_RO) $geo $m $length $unit [WITHDIST] (ASC|STORE g2|STOREDIST $z)
+        !GEOSEARCH $geo (FROMMEMBER $m|FROMLONLAT $place) (BYRADIUS|BYBOX $length) $length $unit (ASC|DESC) [COUNT $count]
+        !GEOSEARCHSTORE $z $geo FROMLONLAT $place (BYRADIUS|BYBOX $length) $length $unit [COUNT $count] [STOREDIST]""",
+    "subsequences": """
+        !APPEND (u1|u2) $m
+        LCS u1 (u2|u2|$h) [LEN] [IDX] [MINMATCHLEN $count] [WITHMATCHLEN]""",
     "connection": """
         (PING [$v]|ECHO $v)
         SELECT (0|0|1|-1|99)
@@ -151,6 +206,12 @@ SCRIPTS = [
 ]
 
 
+def place(chance: Random) -> str:
+    """Near the origin, on the date line, or in the north. No two are equally far from a third, so their order is fixed."""
+    longitude, latitude = chance.choice(((0, 0), (0, 0), (180, -40), (20, 60)))
+    return f"{(longitude + chance.uniform(-3, 3) + 180) % 360 - 180} {latitude + chance.uniform(-3, 3)}"
+
+
 def expand(pattern: str, chance: Random) -> Command:
     def choose(found: re.Match[str]) -> str:
         return "" if found[0][0] == "[" and chance.random() < 0.55 else chance.choice(found[0][1:-1].split("|"))
@@ -169,6 +230,8 @@ def expand(pattern: str, chance: Random) -> Command:
     pattern = re.sub(r"\{(.*?)\}", lambda found: " ".join([found[1]] * chance.randint(1, 3)), pattern)
     while (chosen := re.sub(r"[(\[][^()\[\]]*[)\]]", choose, pattern)) != pattern:
         pattern = chosen
+    pattern = re.sub(r"\$place", lambda _: place(chance), pattern)
+    pattern = re.sub(r"\$many", lambda _: " ".join(map(str, chance.sample(range(10**9), chance.choice((40, 1000))))), pattern)
     return tuple(map(argument, pattern.split()))
 
 

@@ -16,8 +16,6 @@ namespace eval driver {
   variable seen {} commands 0 failure {} occurrences {}
   # These settings choose how Redis stores its data. Like --ignore-encoding, the driver does not ask a server to have them.
   variable storage {-max-(ziplist|listpack|intset)-|^list-compress-depth$|^stream-node-max-|^save$}
-  # The files send these between tests, and ignore the replies.
-  variable setup {{function flush} {memory usage}}
 }
 
 proc driver::report {name outcome message} {
@@ -68,7 +66,7 @@ rename ::redis::__dispatch__ driver::dispatch
 proc ::redis::__dispatch__ {id method args} {
   set name [string tolower $method]
   lassign [string tolower [lrange $args 0 1]] verb setting
-  set is_optional [expr {$name eq "config" && [regexp -- $driver::storage $setting] || "$name $verb" in $driver::setup}]
+  set is_optional [expr {$name eq "config" && [regexp -- $driver::storage $setting]}]
   # Redis's `test` writes its name to the server's log.
   if {"$name $verb" eq "debug log"} return
   if {$is_optional} {

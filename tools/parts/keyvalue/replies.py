@@ -24,6 +24,18 @@ def in_order(words: Command, reply: Reply) -> Reply:
     return replace(reply, items=tuple(item for group in groups for item in group))
 
 
+def same_figures(theirs: Reply, ours: Reply, label: bytes = b"") -> bool:
+    """For XINFO and XPENDING, whose times depend on the clock, and whose figures of a tree depend on the storage."""
+    if theirs.kind == ours.kind == ":" and label in (b"idle", b"seen-time", b"radix-tree-keys", b"radix-tree-nodes"):
+        return label.startswith(b"radix") or abs(int(theirs.text) - int(ours.text)) <= TOLERANCES[b"PTTL"]
+    labels = [b"", *(item.text for item in theirs.items)]
+    # A pending entry ends with a time and a count.
+    if [item.kind for item in theirs.items[-2:]] == [":", ":"]:
+        labels[-3] = b"idle"
+    is_alike = (theirs.kind, theirs.text, len(theirs.items)) == (ours.kind, ours.text, len(ours.items))
+    return is_alike and all(map(same_figures, theirs.items, ours.items, labels))
+
+
 def agree(words: Command, theirs: Reply, ours: Reply, with_texts: bool) -> bool:
     words = subject(words)
     if theirs.kind != ours.kind or len(theirs.items) != len(ours.items):
@@ -32,4 +44,9 @@ def agree(words: Command, theirs: Reply, ours: Reply, with_texts: bool) -> bool:
         return theirs.text.split()[:1] == ours.text.split()[:1]
     if theirs.kind == ":" and int(theirs.text) > 0 and words[0].upper() in TOLERANCES:
         return abs(int(theirs.text) - int(ours.text)) <= TOLERANCES[words[0].upper()]
+    if words[0].upper() in (b"XINFO", b"XPENDING"):
+        return same_figures(theirs, ours)
+    # Only Redis caches a count in a HyperLogLog.
+    if theirs.text.startswith(b"HYLL"):
+        return theirs.text[:8] + theirs.text[16:] == ours.text[:8] + ours.text[16:]
     return in_order(words, theirs) == in_order(words, ours)

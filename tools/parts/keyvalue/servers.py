@@ -44,7 +44,9 @@ def daemon(home: Path, port: int, *command: str | Path) -> Iterator[int]:
 @contextmanager
 def redis(home: Path, port: int, *settings: str) -> Iterator[int]:
     run(ROOT / "tools/install-dependencies", "redis-server")
-    with daemon(home, port, "redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", "", *settings) as pid:
+    # SORT orders text by the locale.
+    program = ("env", "LC_ALL=C", "redis-server")
+    with daemon(home, port, *program, "--bind", "127.0.0.1", "--port", str(port), "--save", "", *settings) as pid:
         yield pid
 
 

@@ -121,9 +121,13 @@ class Wake:
     wait: Command
     write: Command
 
+    def preparation(self) -> list[Command]:
+        group = [command("XGROUP", "CREATE", self.key, "g", "$", "MKSTREAM")] if self.wait[0] == b"XREADGROUP" else []
+        return [command("SELECT", 0), command("DEL", self.key), *group]
+
     def run(self, clients: Sequence[Client]) -> Exchanges:
         waiter, writer = clients[self.client], clients[(self.client + 1) % CLIENTS]
-        yield from exchange(writer, command("SELECT", 0), command("DEL", self.key))
+        yield from exchange(writer, *self.preparation())
         yield from exchange(waiter, command("SELECT", 0))
         waiter.send(self.wait)
         time.sleep(0.003)
@@ -132,7 +136,7 @@ class Wake:
 
     def lines(self) -> list[str]:
         writer = (self.client + 1) % CLIENTS
-        before = [(writer, command("SELECT", 0)), (writer, command("DEL", self.key)), (self.client, command("SELECT", 0))]
+        before = [*((writer, words) for words in self.preparation()), (self.client, command("SELECT", 0))]
         return [*(line(*each) for each in before), line(self.client, self.wait) + "    # blocks", line(writer, self.write)]
 
 
@@ -202,6 +206,8 @@ class Contents:
             for key in sorted(item.text for item in keys.items):
                 name, *arguments = readers.get(client.ask("TYPE", key).text, ("GET",))
                 yield from exchange(client, command(name, key, *arguments), command("PEXPIRETIME", key))
+                if name == "XRANGE":
+                    yield from exchange(client, command("XINFO", "STREAM", key, "FULL", "COUNT", 0))
 
     def lines(self) -> list[str]:
         return ["# then all keys of databases 0 and 1 are read"]
@@ -213,6 +219,7 @@ WAKES = (
     (b"l1", "BLMOVE l1 moved (LEFT|RIGHT) (LEFT|RIGHT) 0", "RPUSH l1 {$m}"),
     (b"z1", "(BZPOPMIN|BZPOPMAX) z1 0", "ZADD z1 {$score $m}"),
     (b"x1", "XREAD BLOCK 0 STREAMS x1 0", "XADD x1 4-1 $m $v"),
+    (b"x2", "XREADGROUP GROUP g c BLOCK 0 STREAMS x2 >", "(XADD x2 4-1 $m $v|XGROUP DESTROY x2 g)"),
 )
 
 

@@ -7,6 +7,9 @@ enum CommandDescriptions {
     switch (word.keyword, args.remainingCount) {
     case ("count", 0): return .integer(all.count)
     case ("list", 0): return .array(all.map { .text($0.name) })
+    case ("list", 3) where args.take("filterby") && args.take("pattern"):
+      let pattern = try Glob(Bytes(text: try args.next().keyword))
+      return .bulks(all.map { Bytes(text: $0.name) }.filter { pattern.matches($0) })
     case ("info", 0): return .array(all.map(description))
     case ("info", _): return .array(args.rest().map { CommandTable.command(named: $0).map(description) ?? .null })
     case ("getkeys", 1...):

@@ -99,7 +99,8 @@ enum CommandTable {
     StringCommands.all, BitCommands.all, KeyCommands.all, ExpiryCommands.all, KeyScans.all, HashCommands.all,
     ListCommands.all, ListEdits.all, SetCommands.all, SortedSetCommands.all, SortedSetRanges.all, SetAlgebra.all,
     StreamCommands.all, StreamReads.all, ScriptCall.commands, SessionCommand.commands,
-    GroupCommands.all, PendingCommands.all,
+    GroupCommands.all, PendingCommands.all, HyperLogLogCommands.all, Sort.all, GeoCommands.all, GeoSearch.all,
+    CommonSubsequence.all, KeyInspection.all,
   ].flatMap { $0 }
 
   private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })

@@ -48,8 +48,7 @@ struct Stream {
   // MARK: Groups
 
   func requireGroupsAreAllowed() throws {
-    if head.kind == .stream { return }
-    throw CommandError("consumer groups need cluster version 13: run apus upgrade finalize")
+    guard head.table.hasVersion13 else { throw CommandError.needsVersion13 }
   }
 
   func group(_ name: Bytes) throws -> ConsumerGroup? {

@@ -5,11 +5,13 @@ import Values
 final class FetchedRows: RowSource {
   enum Miss: Error {
     case table(Int)
-    case head(Bytes, KeyTable)
+    case heads([Bytes], KeyTable)
     case members([Bytes], KeyTable)
     case page(PageQuery)
     /// The changes so far have to be written.
     case room
+    /// The command has become heavy.
+    case thread
   }
 
   let locks: Bool
@@ -27,13 +29,14 @@ final class FetchedRows: RowSource {
   private var commandBytes = (now: 0, atStep: 0)
 
   static var changedBytesMax: Int { 1 << 20 }
+  private static var lightBytesMax: Int { 1 << 20 }
 
   init(within budget: MemoryBudget, locks: Bool) {
     (memory, self.locks) = (MemoryShare(of: budget, bytesMax: RedisLimits.heldBytesMax), locks)
   }
 
   /// Whether the running command has so much that it should not compute on an event loop.
-  var isHeavy: Bool { commandBytes.now > 1 << 20 }
+  var isHeavy: Bool { commandBytes.now > Self.lightBytesMax }
 
   // MARK: For the transaction
 
@@ -74,8 +77,12 @@ final class FetchedRows: RowSource {
   }
 
   func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row? {
-    guard let row = heads[documentKey] else { throw Miss.head(key, table) }
+    guard let row = heads[documentKey] else { throw Miss.heads([key], table) }
     return row
+  }
+
+  func prefetch(heads keys: [Bytes], in table: KeyTable) throws {
+    if try !keys.allSatisfy({ hasHead(at: try table.documentKey(of: $0)) }) { throw Miss.heads(keys, table) }
   }
 
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
@@ -100,8 +107,12 @@ final class FetchedRows: RowSource {
     throw SQLError(.outOfMemory, "the request needs more memory than \(limit)")
   }
 
+  func reserve(bytes: Int) throws { try hold(bytes: bytes) }
+
   func stepEnded(changedBytes: Int) throws {
+    let wasHeavy = commandBytes.atStep > Self.lightBytesMax
     commandBytes.atStep = commandBytes.now
     if changedBytes > Self.changedBytesMax { throw Miss.room }
+    if isHeavy, !wasHeavy { throw Miss.thread }
   }
 }

@@ -28,6 +28,7 @@ extension Outcome {
   static var malformed: SQLError { SQLError(.statementCompletionUnknown, "a leader's answer cannot be read") }
 
   private static let (statusTag, errorTag): (Int16, Int16) = (-1, -2)
+  private static let coordinateTag: Int16 = -3
 
   private static func append(_ reply: Reply, to row: inout Row) {
     switch reply {
@@ -36,6 +37,7 @@ extension Outcome {
     case .null: row.append(.null)
     case .integer(let number): row.append(.int8(Int64(number)))
     case .double(let number): row.append(.float8(number))
+    case .coordinate(let number): row += [.int2(coordinateTag), .float8(number)]
     case .bulk(let bytes): row.append(.bytes(bytes))
     case .status(let text): row += [.int2(statusTag), .bytes(Bytes(text: text))]
     case .error(let text): row += [.int2(errorTag), .bytes(Bytes(text: text))]
@@ -60,6 +62,9 @@ extension Outcome {
     case .int8(let number)?: return .integer(Int(number))
     case .float8(let number)?: return .double(number)
     case .bytes(let bytes)?: return .bulk(bytes)
+    case .int2(coordinateTag)?:
+      guard case .float8(let number)? = rest.popFirst() else { throw malformed }
+      return .coordinate(number)
     case .int2(let tag)?:
       if let shape = Reply.Shape(rawValue: tag) { return .aggregate(shape, try replies(from: &rest, depth: depth + 1)) }
       guard case .bytes(let bytes)? = rest.popFirst() else { throw malformed }

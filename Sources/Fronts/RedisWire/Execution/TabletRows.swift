@@ -91,6 +91,10 @@ final class TabletRows: RowSource {
 
   func hold(bytes: Int) throws { if bytes > Self.bytesMax { throw Declined(stop: .needsTransaction) } }
 
+  func prefetch(heads keys: [Bytes], in table: KeyTable) {}
+
+  func reserve(bytes: Int) throws { try spend(rows: 0, bytes: bytes) }
+
   func stepEnded(changedBytes: Int) throws {
     if changedBytes - start.changedBytes > Self.changedBytesMax { throw Declined(stop: .needsTransaction) }
   }

@@ -201,8 +201,9 @@ final class TransactionRun: @unchecked Sendable {
       let current = try await services.databases.table(database, for: role, needing: call.privileges)
       let table = tables[database] ?? current
       (tables[database], rows.tables[database]) = (table, table)
-    case .head(let key, let table):
-      try await fetcher.fetch(heads: [key] + (table.database == call.database ? call.keys : []), in: table)
+    case .thread: break
+    case .heads(let keys, let table):
+      try await fetcher.fetch(heads: keys + (table.database == call.database ? call.keys : []), in: table)
     case .members(let keys, let table): try await fetcher.fetch(members: keys, in: table)
     case .page(let query): try await fetcher.fetch(query)
     case .room:

@@ -40,6 +40,21 @@ enum Numbers {
     return letters.prefix(count).map { UInt8(bitPattern: $0) }
   }
 
+  static func text(_ number: Double, decimals: Int32) -> Bytes {
+    var letters = [CChar](repeating: 0, count: 350)
+    let count = withVaList([decimals, number]) { vsnprintf(&letters, 350, "%.*f", $0) }
+    return letters.prefix(Int(count)).map { UInt8(bitPattern: $0) }
+  }
+
+  static func coordinateText(_ number: Double) -> Bytes { withoutTrailingZeros(text(number, decimals: 17)) }
+
+  private static func withoutTrailingZeros(_ decimal: Bytes) -> Bytes {
+    var text = decimal
+    while text[text.count - 1] == "0" { text.removeLast() }
+    if text[text.count - 1] == "." { text.removeLast() }
+    return text == Bytes(text: "-0") ? Bytes(text: "0") : text
+  }
+
   static func isLongDouble(_ text: Bytes) -> Bool {
     text.count < longTextBytes && text.first?.isBlank == false && !text.contains(0)
       && apus_is_long_double(terminated(text))
@@ -50,10 +65,7 @@ enum Numbers {
     var letters = [CChar](repeating: 0, count: longTextBytes)
     let count = Int(apus_add_long_doubles(terminated(first), terminated(second), &letters, longTextBytes))
     guard count > 0 else { throw CommandError("increment would produce NaN or Infinity") }
-    var sum: Bytes = letters.prefix(count).map { UInt8(bitPattern: $0) }
-    while sum[sum.count - 1] == "0" { sum.removeLast() }
-    if sum[sum.count - 1] == "." { sum.removeLast() }
-    return sum == Bytes(text: "-0") ? Bytes(text: "0") : sum
+    return withoutTrailingZeros(letters.prefix(count).map { UInt8(bitPattern: $0) })
   }
 
   static func sum(_ first: Int, _ second: Int) throws -> Int {

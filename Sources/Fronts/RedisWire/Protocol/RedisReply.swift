@@ -22,6 +22,8 @@ package enum RedisReply: Sendable, Equatable {
   case error(String)
   case integer(Int)
   case double(Double)
+  /// A double that is written with up to 17 decimals.
+  case coordinate(Double)
   case bulk([UInt8])
   case aggregate(Shape, [RedisReply])
 
@@ -39,7 +41,7 @@ package enum RedisReply: Sendable, Equatable {
     switch self {
     case .bulk(let bytes): bytes.count + 16
     case .aggregate(_, let items): items.reduce(16) { $0 + $1.byteCount }
-    case .ok, .null, .nullArray, .status, .error, .integer, .double: 16
+    case .ok, .null, .nullArray, .status, .error, .integer, .double, .coordinate: 16
     }
   }
 }
@@ -55,6 +57,9 @@ extension ByteBuffer {
     case .integer(let number): write(number, after: ":")
     case .double(let number):
       if isRESP3 { write(line: Numbers.text(number), after: ",") } else { write(bulk: Numbers.text(number)) }
+    case .coordinate(let number):
+      let text = Numbers.coordinateText(number)
+      if isRESP3 { write(line: text, after: ",") } else { write(bulk: text) }
     case .bulk(let bytes): write(bulk: bytes)
     case .aggregate(let shape, let items): write(items, as: shape, isRESP3: isRESP3)
     }

@@ -42,6 +42,8 @@ struct LuaStack {
     case .integer(let number): lua_pushnumber(state, Double(number))
     case .double(let number):
       if isRESP3 { wrap(in: "double") { lua_pushnumber(state, number) } } else { push(Numbers.text(number)) }
+    case .coordinate(let number):
+      push(isRESP3 ? .double(number) : .bulk(Numbers.coordinateText(number)), isRESP3: isRESP3)
     case .bulk(let bytes): push(bytes)
     case .aggregate(let shape, let items): push(items, as: shape, isRESP3: isRESP3)
     }

@@ -12,6 +12,9 @@ protocol RowSource: AnyObject {
 
   func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row?
 
+  /// The command is about to read these heads, which its arguments do not name.
+  func prefetch(heads keys: [Bytes], in table: KeyTable) throws
+
   /// Rows of a collection whose head the request has.
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?]
 
@@ -22,6 +25,9 @@ protocol RowSource: AnyObject {
 
   /// The command keeps so many more bytes in memory.
   func hold(bytes: Int) throws
+
+  /// The command is about to compute over so many bytes.
+  func reserve(bytes: Int) throws
 
   /// A step of a long command is over, and the request has so many bytes of unwritten changes.
   func stepEnded(changedBytes: Int) throws

@@ -63,6 +63,14 @@ final class Steps {
     }
   }
 
+  /// Comes before a computation over so many bytes. A large one then runs on a thread, and not on an event loop.
+  func reserve(bytes: Int) throws {
+    try loop(()) { _ in
+      try source.reserve(bytes: bytes)
+      return false
+    }
+  }
+
   /// Calls `body` for some numbers, a few thousand in a step. The body only writes.
   func each(of numbers: Range<Int>, _ body: (Int) throws -> Void) throws {
     _ = try loop(numbers) { rest in

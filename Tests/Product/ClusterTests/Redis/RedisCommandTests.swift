@@ -61,7 +61,7 @@ extension ClusterTests {
     SELECT 0 => OK
     MULTI => OK
     DEL s => QUEUED
-    GEOADD g 1 1 a => !ERR
+    XGROUP CREATE x => !ERR
     EXEC => !EXECABORT
     DBSIZE => 8
     FLUSHALL => OK
