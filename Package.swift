@@ -288,15 +288,19 @@ let modules: [Target] = [
       "Encodings", "Mutants", "Operations", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionState",
       "Values", nio, nioPosix, logging,
     ]),
+  module("Fronts/RedisFiles", settings: compact),
   module(
     "Fronts/RedisWire",
     [
       "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
-      "Passwords", "Runtime", "Scheduling", "Schema", "Security", "Tablet", "Transactions", "Transport", "Values", nio,
+      "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "Tablet", "Transactions", "Transport",
+      "Values", nio,
       nioPosix,
       deque,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
+  module(
+    "Fronts/RedisImport", ["Passwords", "RedisClient", "RedisFiles", "RedisWire", "Security", nio], settings: cold),
   module("Fronts/PostgresClient", ["CLibPQ", "Encodings"]),
   module("Fronts/SQLShell", ["CEditLine", "Encodings", "Mutants", "PostgresClient"], settings: compact),
   module(
@@ -339,7 +343,8 @@ let modules: [Target] = [
     name: "apus",
     dependencies: [
       "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations",
-      "PostgresClient", "RedisClient", "S3Client", "SQLShell", "Schema", "Security", "Server", "Simulation", "Standby",
+      "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell", "Schema", "Security", "Server",
+      "Simulation", "Standby",
       "CCommit", logging, argumentParser,
     ],
     swiftSettings: cold,
@@ -401,6 +406,7 @@ let suites: [Target] = [
   suite(
     "Fronts/PostgresWireTests",
     ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
+  suite("Fronts/RedisFilesTests", ["RedisFiles", "TestSupport"], exclude: ["Samples"]),
   suite("Fronts/RedisWireTests", ["RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Fronts/SubscriptionsTests", ["Schema", "Subscriptions", "TestSupport", "Values"]),

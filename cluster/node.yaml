@@ -18,6 +18,8 @@ http_port: 8433
 sql_advertise: ""              # where others reach each of these ports, as host or host:port, if not where the node listens:
 rpc_advertise: ""              # behind a port mapping, under a name, or with 0.0.0.0 or "::" as the host
 http_advertise: ""
+kv_advertise: ""
+kv_master_names: mymaster,apus # what clients of Redis Sentinel may call the cluster
 members: ""                    # all nodes as "1=host:port,2=[::1]:port", the same on every node; empty: this node alone
 join: ""                       # in place of node, cluster and members: host:rpc_port of a node of a cluster to join
 join_token: ""                 # for joining a secure cluster: what apus cert token has printed

@@ -7,12 +7,12 @@ import Server
 /// `apus kv`: strings by their keys, without another program.
 struct KeyValueCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "kv", abstract: "Get, put, delete and list keys over the Redis port.",
+    commandName: "kv", abstract: "Get, put, delete, list and export keys over the Redis port.",
     discussion: """
       It logs in as the other commands do, by libpq's environment and files. Any Redis client can use the same port for all \
       other commands.
       """,
-    subcommands: [Get.self, Put.self, Delete.self, Scan.self])
+    subcommands: [Get.self, Put.self, Delete.self, Scan.self, Export.self])
 
   struct Get: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Print a key's value; the exit status is 1 without one.")
@@ -70,38 +70,75 @@ struct KeyValueCommand: ParsableCommand {
       } while cursor != "0"
     }
   }
+
+  struct Export: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Write one snapshot of all keys and functions, or of the keys of --db, as an RDB file.")
+
+    @OptionGroup var port: RedisPort
+    @Argument(help: "It is replaced once the export is whole. Standard output for a dash.") var file: String
+
+    func run() throws {
+      let connection = try port.connect()
+      if file == "-" { return try write(to: .standardOutput, from: connection) }
+      var facts = stat()
+      guard lstat(file, &facts) != 0 || facts.st_mode & S_IFMT == S_IFREG else {
+        throw CleanExit.failure("error: \(file) is not a regular file\nhint: a dash writes to standard output")
+      }
+      var partial = Array("\(file).partial-XXXXXX".utf8CString)
+      let descriptor = mkstemp(&partial)
+      guard descriptor >= 0 else { throw systemFailure }
+      defer { unlink(partial) }
+      let output = FileHandle(fileDescriptor: descriptor)
+      try write(to: output, from: connection)
+      guard fsync(descriptor) == 0, rename(partial, file) == 0 else { throw systemFailure }
+      say("Wrote \(try output.offset()) bytes to \(file).")
+    }
+
+    private var systemFailure: ExitCode { CleanExit.failure("error: \(file): \(String(cString: strerror(errno)))") }
+
+    private func write(to output: FileHandle, from connection: RedisConnection) throws {
+      do {
+        try connection.export(databases: port.db.map { [$0] }) { try output.write(contentsOf: Data($0)) }
+      } catch {
+        throw CleanExit.failure(
+          "error: the export has failed: \((error as? CocoaError)?.localizedDescription ?? "\(error)")")
+      }
+    }
+  }
 }
 
 /// How `apus kv` reaches a node.
 struct RedisPort: ParsableArguments {
   @Option(name: [.long, .customShort("H")], help: "The host of any node. (default: PGHOST, or 127.0.0.1)")
   var host: String?
-  @Option(name: .shortAndLong, help: "Its kv_port.") var port = 6433
+  @Option(name: .shortAndLong, help: "Its kv_port; also APUS_KV_PORT.")
+  var port = Int(ProcessInfo.processInfo.environment["APUS_KV_PORT"] ?? "") ?? 6433
   @Option(name: [.long, .customShort("U")], help: "The role. (default: PGUSER, or apus)") var user: String?
-  @Option(name: [.long, .customShort("n")], help: "The number of the database.") var db = 0
+  @Option(name: [.long, .customShort("n")], help: "The number of the database. (default: 0)") var db: Int?
 
   func connect() throws -> RedisConnection {
     var options = try ConnectionOptions.parse([])
     (options.host, options.user) = (host, user)
     do {
       let connection = try open(options)
-      _ = try connection.reply(to: ["SELECT", "\(db)"])
+      _ = try connection.reply(to: ["SELECT", "\(db ?? 0)"])
       return connection
     } catch let error as RedisConnection.Failure {
       throw CleanExit.failure("error: \(error)\nhint: start the cluster, or name a node's kv_port with --port")
-    } catch let error as SecurityError {
+    } catch  where error is SecurityError || error is RedisConnection.Refusal {
       throw CleanExit.failure("error: \(error)")
     }
   }
 
   /// A password leaves only over TLS, after the node's certificate was verified.
-  private func open(_ options: ConnectionOptions) throws -> RedisConnection {
+  func open(_ options: ConnectionOptions) throws -> RedisConnection {
     let target = try options.target()
     let host = target.host.isEmpty ? target.resolved.host : target.host
     if try !options.requiresTLS() {
       let plain = try RedisConnection(host: host, port: port)
       if try plain.call("PING").errorCode != "NOAUTH" {
-        _ = try plain.reply(to: ["AUTH", target.resolved.user, ""])
+        try plain.require("AUTH", target.resolved.user, "")
         return plain
       }
     }
@@ -109,7 +146,7 @@ struct RedisPort: ParsableArguments {
     let secure = try RedisConnection(host: host, port: port, tls: try login.session(for: .sql, with: host))
     if login.password == nil, try secure.call("PING").errorCode != "NOAUTH" { return secure }
     if login.password == nil, try options.askForPassword() { login = try options.login() }
-    _ = try secure.reply(to: ["AUTH", login.user, login.password ?? ""])
+    try secure.require("AUTH", login.user, login.password ?? "")
     return secure
   }
 }

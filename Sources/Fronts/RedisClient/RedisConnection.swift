@@ -8,12 +8,22 @@ package final class RedisConnection {
     package let description: String
   }
 
+  /// An error reply to a command that had to succeed.
+  package struct Refusal: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(description: String) { self.description = description }
+  }
+
   /// `cluster/start` and `apus demo` put a node's Redis port so far above its SQL port.
   package static let portOffset = 1_000
 
   private let descriptor: Int32
   private let tls: TLSSession?
-  private var input = ByteBuffer()
+  /// What came with the end of the TLS handshake.
+  private var early: ByteBuffer?
+  /// It must not outlive the connection.
+  package private(set) lazy var replies = ReplyReader { [unowned self] in try early.take() ?? read() }
 
   /// - Parameters:
   ///   - tls: a client's session that has not begun.
@@ -22,7 +32,7 @@ package final class RedisConnection {
     (descriptor, self.tls) = (try Self.connect(to: host, port: port, timeoutSeconds: timeoutSeconds), tls)
     while let tls, !tls.isEstablished {
       try write(tls.takeOutput())
-      try fill()
+      early = try read()
     }
   }
 
@@ -76,22 +86,29 @@ package final class RedisConnection {
     try write(tls == nil ? bytes : tls?.takeOutput())
   }
 
-  package func receive() throws -> RedisValue {
-    while !input.readableBytesView.contains(10) { try fill() }
-    let length = input.readableBytesView.prefix { $0 != 10 }.count
-    let line = input.readString(length: length + 1).map { String($0.dropLast()) } ?? ""
-    let rest = String(line.dropFirst())
-    switch (line.first, Int(rest)) {
-    case ("+", _): return .status(rest)
-    case ("-", _): return .error(rest)
-    case (":", let number?): return .integer(number)
-    case ("$", -1), ("*", -1): return .null
-    case ("*", let count?) where count >= 0: return .array(try (0..<count).map { _ in try receive() })
-    case ("$", let count?) where (0..<1 << 30).contains(count):
-      while input.readableBytes < count + 2 { try fill() }
-      return .bulk(Array((input.readBytes(length: count + 2) ?? []).dropLast(2)))
-    default: throw Failure(description: "what answers does not speak the Redis protocol")
-    }
+  package func receive() throws -> RedisValue { try replies.value() }
+
+  /// Sends a command that must succeed.
+  @discardableResult
+  package func require(_ words: String...) throws -> RedisValue {
+    let reply = try pipeline([words])[0]
+    if case .error(let text) = reply { throw Refusal(description: text) }
+    return reply
+  }
+
+  /// Reads one snapshot of an Apus cluster as an RDB file.
+  /// - Parameter databases: nil for all.
+  package func export(databases: [Int]?, _ take: ([UInt8]) throws -> Void) throws {
+    try require("REPLCONF", "rdb-only", "1")
+    if let databases { try require("REPLCONF", "databases", databases.map(String.init).joined(separator: ",")) }
+    try send([[Array("SYNC".utf8)]])
+    try replies.snapshot(take)
+  }
+
+  /// Whether bytes, or the connection's end, arrive within a time.
+  package func awaitInput(milliseconds: Int32) -> Bool {
+    var event = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    return replies.hasBytes || poll(&event, 1, milliseconds) > 0
   }
 
   // MARK: Bytes
@@ -106,16 +123,16 @@ package final class RedisConnection {
     }
   }
 
-  private func fill() throws {
+  private func read() throws -> ByteBuffer {
     var (bytes, count) = (ByteBuffer(), 0)
     bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: 16 << 10) { room in
       repeat { count = recv(descriptor, room.baseAddress, room.count, 0) } while count < 0 && errno == EINTR
       return max(0, count)
     }
     guard count > 0 else { throw count == 0 ? Failure(description: "the server has closed the connection") : Self.lost }
-    input.discardReadBytes()
-    input.writeImmutableBuffer(try tls?.decrypt(bytes) ?? bytes)
+    let plain = try tls?.decrypt(bytes) ?? bytes
     try write(tls?.takeOutput())
+    return plain
   }
 
   private static var lost: Failure {

@@ -56,7 +56,7 @@ package final class RedisFront: Sendable {
 
   /// The numbered databases whose schemas are as their first use has created them: these objects, and a read that yields any key.
   package static func databases(in catalog: CatalogSnapshot) -> [(objects: [TableID], anyKey: TableRead)] {
-    (0..<RedisLimits.databaseCount).compactMap { database in
+    (0...RedisLimits.functionDatabase).compactMap { database in
       let name = KeyTable.schema(of: database)
       guard let schema = catalog.schema(named: name), let relation = catalog.table(schema: name, name: KeyTable.name),
         let table = try? KeyTable(relation, database: database, in: catalog)

@@ -1,6 +1,8 @@
 /// What one client may ask for. The manual's page on keys and values lists these figures.
 package enum RedisLimits {
   package static var databaseCount: Int { 16 }
+  /// It holds the libraries of functions, and no client can select it.
+  package static var functionDatabase: Int { databaseCount }
   /// A key, a hash's field, a member of a set or sorted set, a channel.
   package static var nameBytesMax: Int { 64 << 10 }
   /// A consumer group, a consumer.
@@ -21,6 +23,8 @@ package enum RedisLimits {
   /// What one request keeps of the data: its reply, or the operands of a union.
   package static var heldBytesMax: Int { 512 << 20 }
   package static var scriptStepsMax: Int { 100_000_000 }
+  /// Of the code that registers a library's functions.
+  package static var libraryStepsMax: Int { 1_000_000 }
   package static var scriptBytesMax: Int { 64 << 20 }
   package static var scriptSecondsMax: Int { 30 }
 

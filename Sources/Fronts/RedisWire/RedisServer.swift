@@ -10,6 +10,9 @@ import Synchronization
 package final class RedisServer: Sendable {
   package struct Settings: Sendable {
     package var address: Address
+    /// Both for Sentinel's clients.
+    package var advertised: Address
+    package var masterNames: [String] = []
     package var connectionsMax = 10_000
     /// Both for `INFO`.
     package var release = ""
@@ -18,7 +21,10 @@ package final class RedisServer: Sendable {
     package var gatekeeper: Gatekeeper?
     package var passwords: PasswordChecker?
 
-    package init(address: Address) { self.address = address }
+    package init(address: Address) {
+      self.address = address
+      advertised = address
+    }
   }
 
   /// Simulated loops have no sockets.
@@ -97,6 +103,7 @@ package final class RedisServer: Sendable {
 
   /// Ends every connection after its running command, and waits a few seconds for those.
   package func stop() async {
+    defer { state.sentinel.stop() }
     for listener in listeners.withLock({ exchange(&$0, with: []) }) { try? await listener.close().get() }
     for socket in state.clients.sockets { socket.loop.execute { socket.stop() } }
     for _ in 0..<500 where !state.clients.sockets.isEmpty {
@@ -112,12 +119,14 @@ final class ServerState: Sendable {
   let settings: RedisServer.Settings
   let clients = ClientList()
   let parameters = Parameters()
+  let sentinel: Sentinel
   /// On the monotonic clock.
   let started: UInt64
   private let node: NodeCore
 
   init(_ front: RedisFront, _ settings: RedisServer.Settings) {
     (services, node, self.settings) = (front.services, front.node, settings)
+    sentinel = Sentinel(services, settings)
     started = services.runtime.clock.monotonicNanoseconds()
   }
 

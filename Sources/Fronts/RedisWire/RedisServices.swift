@@ -3,6 +3,7 @@ import Operations
 import Runtime
 import Scheduling
 import Schema
+import Synchronization
 import Transactions
 import Values
 
@@ -20,6 +21,10 @@ final class RedisServices: Sendable {
   let blocked: BlockedClients
   let scripts: ScriptCache
   let scriptThreads: ScriptThreads
+  /// As this node has last read them.
+  let libraries = Mutex(FunctionStore.Contents())
+  /// Where clients reach this node; empty without a port.
+  let advertised = Mutex("")
 
   init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
     (plane, runtime) = (node.gateway, node.runtime)

@@ -212,6 +212,8 @@ package final class ApusNode: Sendable {
       address: Address(
         host: configuration.kvHost.isEmpty ? configuration.sqlHost : configuration.kvHost, port: configuration.kvPort))
     (redis.connectionsMax, redis.release) = (configuration.connectionsMax, ApusVersion.text)
+    redis.advertised = configuration.advertisedKeyValueAddress(sql: advertised.sql, rpc: advertised.rpc)
+    redis.masterNames = configuration.kvMasterNames
     redis.residentBytes = { ProcessFacts.read().residentBytes }
     (redis.gatekeeper, redis.passwords) = (gatekeeper, passwords)
     let keyValues = try await listening(for: "Redis clients", setting: "kv_port", on: redis.address) {

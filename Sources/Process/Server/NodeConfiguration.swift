@@ -27,6 +27,8 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var kvHost = ""
   /// 0 for none.
   package var kvPort = 0
+  package var kvAdvertise = ""
+  package var kvMasterNames = ["mymaster", "apus"]
   package var rpcHost = "127.0.0.1"
   package var rpcPort = 7433
   package var httpHost = "127.0.0.1"
@@ -134,6 +136,10 @@ extension NodeConfiguration {
     number("sql_port", "The port for SQL clients.", 1...65535) { $0.sqlPort = $1 },
     optional("kv_host", "The address for Redis clients, if not sql_host.") { $0.kvHost = Address.host($1) },
     number("kv_port", "The port for Redis clients; 0 for none.", 0...65535) { $0.kvPort = $1 },
+    optional("kv_advertise", "Where Sentinel's clients reach kv_port, as host or host:port.") { $0.kvAdvertise = $1 },
+    optional("kv_master_names", "The masters that Sentinel's clients may ask for, with commas between them.") {
+      $0.kvMasterNames = $1.split { $0 == "," || $0.isWhitespace }.map(String.init)
+    },
     text("rpc_host", "The address for other nodes.") { $0.rpcHost = Address.host($1) },
     number("rpc_port", "The port for other nodes.", 1...65535) { $0.rpcPort = $1 },
     text("http_host", "The address for /livez, /readyz, /metrics and /status.") { $0.httpHost = Address.host($1) },
@@ -384,7 +390,8 @@ extension NodeConfiguration {
       throw ConfigurationError("previous_encryption_key is set, and encryption_key is not; to decrypt, set it to none")
     }
     _ = try linkDelaysNanoseconds()
-    for (name, text) in [("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise)] where !text.isEmpty {
+    for (name, text) in [("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise), ("kv", kvAdvertise)]
+    where !text.isEmpty {
       guard Self.address(text, port: 1)?.isWildcard == false else {
         throw ConfigurationError(
           "\(name)_advertise is \"\(text)\"; a host or host:port is expected, at which others reach this node")
@@ -410,6 +417,12 @@ extension NodeConfiguration {
       Self.address(rpcAdvertise, port: rpcPort) ?? own,
       Self.address(httpAdvertise, port: httpPort) ?? Address(host: httpHost, port: httpPort)
     )
+  }
+
+  /// What the node tells Sentinel's clients: `kv_advertise`, or else the first of its hosts that is no wildcard.
+  package func advertisedKeyValueAddress(sql: Address, rpc: Address) -> Address {
+    let known = [kvHost, sql.host].map { Address(host: $0, port: kvPort) }.first { !$0.host.isEmpty && !$0.isWildcard }
+    return Self.address(kvAdvertise, port: kvPort) ?? known ?? Address(host: rpc.host, port: kvPort)
   }
 
   package var clusterID: ClusterID? {

@@ -1,16 +1,21 @@
 import ArgumentParser
 import Foundation
 import PostgresClient
+import RedisImport
 
-/// `apus import`: moves a running PostgreSQL database in, by a subscription.
+/// `apus import`: moves a running PostgreSQL database in, by a subscription; or the keys of a Redis, as its replica.
 struct ImportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "import", abstract: "Move a running PostgreSQL database into Apus.",
+    commandName: "import", abstract: "Move a running PostgreSQL database, a Redis or an RDB file into Apus.",
     discussion: """
       The options --host, --port, --user and --database name Apus. Each step can run again after an interruption.
         apus import postgresql://old.example/shop -d shop --check    say what Apus would refuse
         apus import postgresql://old.example/shop -d shop            copy definitions and rows, and follow
         apus import -d shop --finish                                 once the application has stopped writing
+      For keys, --port is a node's kv_port (default: APUS_KV_PORT, or 6433), and each step names the source.
+        apus import redis://old.example             copy, and follow while the command runs
+        apus import redis://old.example --finish    once the application has stopped writing
+        apus import dump.rdb
       """)
 
   enum Step: EnumerableFlag {
@@ -19,26 +24,53 @@ struct ImportCommand: AsyncParsableCommand {
     static func help(for step: Step) -> ArgumentHelp? {
       switch step {
       case .check: "Only say what stands in the way, and change nothing."
-      case .finish: "Wait for the source, set the sequences, compare all tables, and stop following."
+      case .finish: "Wait for the source, set the sequences, compare all tables or keys, and stop following."
       case .abandon: "Stop following, and remove the slot and the publications from the source. The tables stay."
       }
     }
   }
 
-  @Argument(help: "The source: a postgresql:// address or a connection string. The nodes connect to it, too.")
+  @Argument(
+    help:
+      "The source: a postgresql:// address or a connection string, to which the nodes connect, too; a redis:// address; or an RDB file."
+  )
   var source: String?
   @Flag var step: Step?
-  @Flag(help: "Go on without the definitions that Apus refuses, and without the tables that it lacks.")
+  @Flag(help: "Go on without the definitions or keys that Apus refuses, and without the tables that it lacks.")
   var skipRefused = false
   @Flag(help: "Copy no definitions: the tables are there already, and empty.") var rowsOnly = false
   @Option(help: "The program that reads the definitions.") var pgDump = "pg_dump"
   @OptionGroup var connection: ConnectionOptions
 
   func run() async throws {
+    if let source, Self.hasKeys(source) { return try importKeys(from: source) }
     do {
       try runStep(try connection.targetWithPassword())
     } catch let error as PostgresError {
       throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
+    }
+  }
+
+  private static func hasKeys(_ source: String) -> Bool {
+    if source.contains("://") { return RedisSource.isAddress(source) }
+    var isDirectory: ObjCBool = false
+    return FileManager.default.fileExists(atPath: source, isDirectory: &isDirectory) && !isDirectory.boolValue
+      || !source.contains("=") && (source.contains("/") || source.lowercased().hasSuffix(".rdb"))
+  }
+
+  private func importKeys(from source: String) throws {
+    guard !rowsOnly, pgDump == "pg_dump", connection.database == nil else {
+      throw ValidationError(
+        "--rows-only, --pg-dump and --database are for PostgreSQL. Keys keep their databases' numbers.")
+    }
+    var node = try RedisPort.parse([])
+    node.port = connection.port ?? node.port
+    let steps: [Step?: KeyImport.Step] = [.check: .check, .finish: .finish, .abandon: .abandon]
+    do {
+      try KeyImport(from: source, skipsRefused: skipRefused, ImportReport(say: say)) { try node.open(connection) }
+        .run(steps[step] ?? .follow)
+    } catch let error as ImportFailure {
+      throw CleanExit.failure(error.message, detail: nil, hint: error.hint)
     }
   }
 
@@ -50,7 +82,7 @@ struct ImportCommand: AsyncParsableCommand {
         if step == .abandon { try database.dropTrial() }
         throw PostgresError(
           "database \"\(target.database)\" follows no source",
-          hint: "Name the import's database, or run apus import first.")
+          hint: "Name the import's database, or run apus import first. For a Redis, name the source again.")
       }
       guard let source = try running?.source ?? source.map({ try ImportSource($0) }) else {
         throw PostgresError("the source is missing", hint: "Write apus import postgresql://user@host/database.")

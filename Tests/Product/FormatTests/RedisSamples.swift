@@ -21,7 +21,7 @@ extension Sample {
     let questions: [(String, Peers.Question)] = [
       ("publish", .publish(channel: [99], payload: [112])), ("audience", .publish(channel: [99], payload: nil)),
       ("subscriptions", .subscriptions), ("ready keys", .ready(ready)), ("script", .script(digest: "0a")),
-      ("forget scripts", .forgetScripts),
+      ("forget scripts", .forgetScripts), ("address", .address),
     ]
     return [
       try Sample("redis batch target", BatchTarget(Example.table([.int4]), database: 3)) {

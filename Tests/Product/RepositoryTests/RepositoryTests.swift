@@ -92,7 +92,8 @@ struct RepositoryTests {
   /// real half of `Runtime`.
   static func isRim(_ path: String) -> Bool {
     [
-      "apus", "Fronts/PostgresClient", "Fronts/SQLShell", "Verification/LiveWorkloads", "Cluster/S3Client",
+      "apus", "Fronts/PostgresClient", "Fronts/RedisImport", "Fronts/SQLShell", "Verification/LiveWorkloads",
+      "Cluster/S3Client",
       "Base/Runtime/Real",
     ].contains { path.hasPrefix("Sources/\($0)/") }
   }

@@ -97,12 +97,16 @@ lua_State *apus_lua_open(apus_lua_limits limits, void *context) {
   open_library(state, LUA_MATHLIBNAME, luaopen_math);
   open_library(state, LUA_DBLIBNAME, luaopen_debug);
   open_library(state, "bit", luaopen_bit);
-  open_library(state, "cjson", luaopen_cjson);
   lua_getglobal(state, LUA_STRLIBNAME);
   apus_lua_open_patterns(state);
   lua_getglobal(state, LUA_DBLIBNAME);
-  lua_pushcfunction(state, spend);
-  lua_setfield(state, -2, "spend");
+  // The last three open a library. Most scripts need none of them.
+  static const luaL_Reg additions[] = {{"spend", spend},
+                                       {"cjson", luaopen_cjson},
+                                       {"cmsgpack", apus_lua_open_message_pack},
+                                       {"struct", apus_lua_open_struct},
+                                       {NULL, NULL}};
+  luaL_register(state, NULL, additions);
   lua_settop(state, 0);
   lua_sethook(state, count_steps, LUA_MASKCOUNT, steps_per_hook);
   return state;

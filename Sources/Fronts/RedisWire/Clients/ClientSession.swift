@@ -11,6 +11,7 @@ final class ClientSession: @unchecked Sendable {
   private let subscriber: Subscriber
   private var pipeline = Pipeline()
   private var multi = Multi()
+  private var exportOptions = Export.Options()
   private var isLeaving = false
 
   private var services: RedisServices { server.services }
@@ -151,6 +152,11 @@ final class ClientSession: @unchecked Sendable {
     case .client: return try identity.client(&args, connection: connectionFacts)
     case .select: identity.database = try args.database()
     case .quit: isLeaving = true
+    case .replconf: try exportOptions.read(&args)
+    case .sync:
+      isLeaving = true
+      try await Export(to: socket, services).run(exportOptions, as: identity.role)
+      return nil
     case .reset:
       subscriber.leaveAll()
       identity.reset()
@@ -160,6 +166,7 @@ final class ClientSession: @unchecked Sendable {
     case .discard where !multi.isOpen: throw CommandError("DISCARD without MULTI")
     case .discard, .unwatch: multi = Multi()
     case .subscribe, .psubscribe:
+      server.sentinel.startWatching(for: arguments.dropFirst())
       try subscriber.subscribe(to: arguments.dropFirst(), arePatterns: command == .psubscribe)
       return nil
     case .unsubscribe, .punsubscribe:

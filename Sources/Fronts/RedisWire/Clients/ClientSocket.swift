@@ -121,6 +121,8 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
 
   func write(_ reply: Reply) { if isOpen { output.write(reply, isRESP3: isRESP3) } }
 
+  func write(raw bytes: Bytes) { if isOpen { output.writeBytes(bytes) } }
+
   var outputBytes: Int { output.readableBytes + unsentBytes }
 
   var hasRoomForBacklog: Bool { output.readableBytes <= RedisLimits.backlogBytesMax && hasMemory }

@@ -14,6 +14,8 @@ package final class Peers: Sendable {
     case ready([ReadyKey])
     case script(digest: String)
     case forgetScripts
+    /// Where clients reach the node, as `host:port`.
+    case address
   }
 
   /// Its number among the services of a node (`NodeService`).
@@ -31,12 +33,16 @@ package final class Peers: Sendable {
     transport.handle(Self.service, on: loop) { _, bytes, _ in await answer(try Question(decoding: bytes)) }
   }
 
+  /// The other nodes that are heard.
+  var connected: [NodeID] {
+    transport.peerStatus().filter(\.value.isConnected).keys.filter { $0 != transport.identity.node }.sorted()
+  }
+
   /// Asks all other nodes at the same time.
   func ask(_ question: Question) async throws -> [Bytes] {
     try Databases.requireVersion(of: plane.catalog)
     let (bytes, transport) = (question.encoded, transport)
-    let others = transport.peerStatus().filter(\.value.isConnected).keys.filter { $0 != transport.identity.node }
-      .sorted()
+    let others = connected
     return await withTaskGroup(of: Bytes?.self) { group in
       for node in others {
         group.addTask { try? await transport.call(Self.service, bytes, to: node, timeoutNanoseconds: 1_000_000_000) }
@@ -67,6 +73,7 @@ extension Peers.Question {
       writer.write(4 as UInt8)
       writer.write(digest)
     case .forgetScripts: writer.write(5 as UInt8)
+    case .address: writer.write(20 as UInt8)
     }
     return writer.bytes
   }
@@ -87,6 +94,7 @@ extension Peers.Question {
         })
     case 4: self = .script(digest: try reader.readString())
     case 5: self = .forgetScripts
+    case 20: self = .address
     default: throw .malformed(what: "question of a Redis front")
     }
   }
@@ -99,6 +107,7 @@ extension RedisServices {
     case .subscriptions: return channels.ownCensus.encoded
     case .script(let digest): return scripts.own(digest).map { [1] + $0.source } ?? []
     case .forgetScripts: scripts.forgetOwn()
+    case .address: return Bytes(text: advertised.withLock { $0 })
     case .ready(let keys): peers.loop.spawn { await self.blocked.serve(keys) }
     }
     return []

@@ -24,10 +24,9 @@ struct ServerCommands {
     case .flushall: return try await flush(0..<RedisLimits.databaseCount, &args)
     case .script: return try await script(&args)
     case .function:
-      // No function can be loaded, so there is none to list or remove.
-      if args.take("list") { return .array([]) }
-      guard args.take("flush") else { throw CommandError.unsupported("FUNCTION \(try args.next().quoted)") }
-      return .ok
+      return try await FunctionCommands(store: FunctionStore(services: services, loop: dispatcher.loop), client: client)
+        .reply(to: &args)
+    case .sentinel: return try await server.sentinel.reply(to: &args)
     case .info:
       let wanted = Set(args.rest().map(\.keyword))
       return .text(info(wanted, keyspace: wanted.contains("keyspace") ? try await keyspace() : nil))

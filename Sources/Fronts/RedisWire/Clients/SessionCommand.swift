@@ -6,12 +6,15 @@ enum SessionCommand: String, CaseIterable, Sendable {
   case multi, exec, discard, watch, unwatch
   case subscribe, psubscribe, unsubscribe, punsubscribe, publish, pubsub
   case ping, echo, time, info, config, command, wait, role, script, function, flushdb, flushall
+  case sentinel, replconf, sync
 
   static let commands = allCases.map { Command($0.rawValue, $0.arity, .reads, .none, action: .session($0)) }
 
   private var arity: Int {
     switch self {
     case .reset, .multi, .exec, .discard, .unwatch, .time, .role: 1
+    case .sync: 1
+    case .sentinel, .replconf: -2
     case .select, .echo: 2
     case .publish, .wait: 3
     case .hello, .quit, .unsubscribe, .punsubscribe, .ping, .info, .command, .flushdb, .flushall: -1
@@ -40,7 +43,7 @@ enum SessionCommand: String, CaseIterable, Sendable {
   var runsInScript: Bool { [.select, .publish, .ping, .echo, .time].contains(self) }
 
   /// The others could not be part of the transaction.
-  var mayBeQueued: Bool { !changesSubscriptions && ![.auth, .hello, .flushdb, .flushall].contains(self) }
+  var mayBeQueued: Bool { !changesSubscriptions && ![.auth, .hello, .flushdb, .flushall, .sync].contains(self) }
 
   private var changesSubscriptions: Bool { [.subscribe, .psubscribe, .unsubscribe, .punsubscribe].contains(self) }
 

@@ -96,7 +96,8 @@ final class Command: Sendable {
 enum CommandTable {
   /// Those that clients may send.
   static let all: [Command] = [
-    StringCommands.all, BitCommands.all, KeyCommands.all, ExpiryCommands.all, KeyScans.all, HashCommands.all,
+    StringCommands.all, BitCommands.all, KeyCommands.all, DumpCommands.all, ExpiryCommands.all, KeyScans.all,
+    HashCommands.all,
     ListCommands.all, ListEdits.all, SetCommands.all, SortedSetCommands.all, SortedSetRanges.all, SetAlgebra.all,
     StreamCommands.all, StreamReads.all, ScriptCall.commands, SessionCommand.commands,
     GroupCommands.all, PendingCommands.all, HyperLogLogCommands.all, Sort.all, GeoCommands.all, GeoSearch.all,

@@ -108,19 +108,27 @@ struct Stream {
     try space.collect(ids(from: first, through: last), of: head, isBackward: isBackward, limit: limit)
   }
 
-  static func reply(for entry: Member) throws -> Reply {
+  static func fields(of entry: Member) throws -> [Bytes] {
     var reader = ByteReader(entry.value ?? [])
     var fields: [Bytes] = []
     while !reader.isAtEnd { fields.append(try reader.readBytes()) }
-    return .array([.bulk(StreamID(of: entry).text), .bulks(fields)])
+    return fields
+  }
+
+  static func reply(for entry: Member) throws -> Reply {
+    .array([.bulk(StreamID(of: entry).text), .bulks(try fields(of: entry))])
+  }
+
+  static func entry(_ fields: [Bytes], as id: StreamID) throws -> Member {
+    var writer = ByteWriter()
+    for field in fields { writer.write(field) }
+    guard writer.count <= RedisLimits.valueBytesMax else { throw CommandError("Elements are too large to be stored") }
+    return Member(id: id.memberID, value: writer.bytes)
   }
 
   /// It is a step, so a trim may follow.
   mutating func add(_ fields: [Bytes], as id: StreamID) throws {
-    var writer = ByteWriter()
-    for field in fields { writer.write(field) }
-    guard writer.count <= RedisLimits.valueBytesMax else { throw CommandError("Elements are too large to be stored") }
-    try space.steps.each(of: 0..<1) { _ in try space.put(Member(id: id.memberID, value: writer.bytes), in: head) }
+    try space.steps.each(of: 0..<1) { _ in try space.put(try Self.entry(fields, as: id), in: head) }
     (lastID, addedCount, head.size) = (id, min(addedCount, .max - 1) + 1, head.size + 1)
   }
 

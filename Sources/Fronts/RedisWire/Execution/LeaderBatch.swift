@@ -112,7 +112,7 @@ package struct BatchTarget: Sendable {
 
   /// Nil where the catalog has another version of the table.
   func resolved(in catalog: CatalogSnapshot, by tables: KnownTables) -> KeyTable? {
-    guard database < RedisLimits.databaseCount, let found = try? tables.table(of: database, in: catalog) else {
+    guard database <= RedisLimits.functionDatabase, let found = try? tables.table(of: database, in: catalog) else {
       return nil
     }
     return found.relation.id == table && found.relation.version == version ? found : nil

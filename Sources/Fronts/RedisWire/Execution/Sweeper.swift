@@ -26,7 +26,7 @@ struct Sweeper: Sendable {
     var pause = Self.second
     while await dispatcher.loop.sleep(nanoseconds: pause) {
       var count = 0
-      for database in 0..<RedisLimits.databaseCount {
+      for database in 0...RedisLimits.functionDatabase {
         // A pass that fails is repeated by the next one.
         count += (try? await sweep(database)) ?? 0
       }

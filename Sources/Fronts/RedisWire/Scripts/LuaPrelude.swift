@@ -3,7 +3,8 @@ enum LuaPrelude {
   static let source = Bytes(text: [start, guards, library, run].joined(separator: "\n"))
 
   private static let start = """
-    local script, command, raising, digest, keys, arguments, name, seed = ...
+    local script, command, raising, digest, keys, arguments, name, seed, host = ...
+    local open_cjson, openers = debug.cjson, {cmsgpack = debug.cmsgpack, struct = debug.struct}
     local getinfo, error, type, next, select, rawget, tostring, xpcall, pcall =
       debug.getinfo, error, type, next, select, rawget, tostring, xpcall, pcall
     local spend, rawset, setmetatable = debug.spend, rawset, setmetatable
@@ -16,8 +17,7 @@ enum LuaPrelude {
 
   /// Functions in C that neither the step hook nor the allocator bounds, or that overflow on some arguments.
   private static let guards = """
-    local loadstring, unpack, tohex, encode, decode, collectgarbage, byte =
-      loadstring, unpack, bit.tohex, cjson.encode, cjson.decode, collectgarbage, string.byte
+    local loadstring, unpack, tohex, collectgarbage, byte = loadstring, unpack, bit.tohex, collectgarbage, string.byte
     function _G.loadstring(text, chunk)
       if type(text) == "string" and byte(text) == 27 then return nil, "compiled code is not accepted" end
       return loadstring(text, chunk or "user_chunk")
@@ -68,22 +68,24 @@ enum LuaPrelude {
       end
       return sum
     end
-    cjson = {
-      null = cjson.null,
-      encode = function(value)
-        if weight(value) > bytes_max / 4 then error("the value is too large for cjson.encode", 2) end
-        return encode(value)
-      end,
-      decode = function(text)
-        local need = type(text) == "string" and #text * 32 or 0
-        spend(need / 32)
-        if need + collectgarbage("count") * 1024 > bytes_max then collectgarbage() end
-        if need + collectgarbage("count") * 1024 > bytes_max then error("the text is too long for cjson.decode", 2) end
-        return decode(text)
-      end,
-    }
-    refusing(cjson, "cjson")
-    struct = refusing({}, "struct")
+    function openers.cjson()
+      local plain = open_cjson()
+      local encode, decode = plain.encode, plain.decode
+      return refusing({
+        null = plain.null,
+        encode = function(value)
+          if weight(value) > bytes_max / 4 then error("the value is too large for cjson.encode", 2) end
+          return encode(value)
+        end,
+        decode = function(text)
+          local need = type(text) == "string" and #text * 32 or 0
+          spend(need / 32)
+          if need + collectgarbage("count") * 1024 > bytes_max then collectgarbage() end
+          if need + collectgarbage("count") * 1024 > bytes_max then error("the text is too long for cjson.decode", 2) end
+          return decode(text)
+        end,
+      }, "cjson")
+    end
     local floor = math.floor
     function math.randomseed(number) seed = (floor(number) < 0 and -floor(-number) or floor(number)) % 2^32 * 2^16 + 0x330e end
     math.randomseed(seed)
@@ -136,14 +138,17 @@ enum LuaPrelude {
     """
 
   private static let run = """
-    KEYS, ARGV = keys, arguments
-    local function message_pack()
-      return rawset(_G, "cmsgpack", loadstring([==[\(LuaMessagePack.source)]==], "@cmsgpack")()).cmsgpack
+    local chunk = host and "@user_function" or "@user_script"
+    if host then
+      local library = script
+      script = function() return host(library, name, keys, arguments, spend) end
+    else
+      KEYS, ARGV = keys, arguments
     end
     setmetatable(_G, {
       __metatable = false,
       __index = function(_, key)
-        if key == "cmsgpack" then return message_pack() end
+        if openers[key] then return rawset(_G, key, openers[key]())[key] end
         error("Script attempted to access nonexistent global variable '" .. tostring(key) .. "'", 2)
       end,
       __newindex = function() error("Attempt to modify a readonly table", 2) end,
@@ -154,10 +159,11 @@ enum LuaPrelude {
       if type(text) ~= "string" then
         text = "ERR " .. ((type(problem) == "string" or type(problem) == "number") and problem or "unknown error")
       end
+      if not name then return {err = text} end
       for level = 2, 20 do
         local frame = getinfo(level, "Sl")
-        if frame and frame.source == "@user_script" then
-          return {err = text .. " script: " .. name .. ", on @user_script:" .. frame.currentline .. "."}
+        if frame and frame.source == chunk then
+          return {err = text .. " script: " .. name .. ", on " .. chunk .. ":" .. frame.currentline .. "."}
         end
       end
       return {err = text .. " script: " .. name}

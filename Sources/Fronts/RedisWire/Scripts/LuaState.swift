@@ -41,14 +41,15 @@ final class LuaState {
   private static var outOfMemory: SQLError { limit("\(RedisLimits.scriptBytesMax >> 20) MiB of memory") }
 
   /// The bytecode of a script. Lua does not check compiled code, so only text is accepted.
-  func compile(_ body: Bytes) throws -> Bytes {
+  func compile(_ body: Bytes, isLibrary: Bool = false) throws -> Bytes {
     guard body.first != 27 else { throw CommandError("Error compiling script (new function): it is not text") }
     apus_lua_enforce(state, true)
-    let status = load(body, as: "@user_script")
+    let status = load(body, as: isLibrary ? "@user_function" : "@user_script")
     apus_lua_enforce(state, false)
     if status == LUA_ERRMEM { throw Self.outOfMemory }
     guard status == 0 else {
-      throw CommandError("Error compiling script (new function): \(LuaStack(state).bytes(at: -1).text)")
+      let what = isLibrary ? "function" : "script (new function)"
+      throw CommandError("Error compiling \(what): \(LuaStack(state).bytes(at: -1).text)")
     }
     return dumped()
   }
@@ -58,11 +59,13 @@ final class LuaState {
     guard load(try Self.prelude.get(), as: "@redis") == 0 else { throw Self.outOfMemory }
     guard load(script.code, as: "@user_script") == 0 else { throw Self.outOfMemory }
     for function in [Self.command, Self.raising, Self.digest] { lua_pushcclosure(state, function, 0) }
-    for reply in [.bulks(keys), .bulks(arguments), .text(script.digest), Reply.integer(Int(seed >> 34))] {
+    let name = script.isLibrary ? script.function : script.digest
+    for reply in [.bulks(keys), .bulks(arguments), name.map(Reply.text) ?? .null, Reply.integer(Int(seed >> 34))] {
       stack.push(reply, isRESP3: false)
     }
+    if script.isLibrary, load(try Self.libraryHost.get(), as: "@redis") != 0 { throw Self.outOfMemory }
     apus_lua_enforce(state, true)
-    let status = lua_pcall(state, 8, 1, 0)
+    let status = lua_pcall(state, lua_gettop(state) - 1, 1, 0)
     apus_lua_enforce(state, false)
     if let failure { throw failure }
     if apus_lua_is_out_of_steps(state) { throw Self.limit("\(RedisLimits.scriptStepsMax) steps") }
@@ -72,10 +75,8 @@ final class LuaState {
   }
 
   /// Compiled once, which would else take longer than most scripts.
-  private static let prelude = Result<Bytes, any Error> {
-    let compiler = try LuaState { _ in .null }
-    return try compiler.compiled(LuaPrelude.source)
-  }
+  private static let prelude = Result { try LuaState { _ in .null }.compiled(LuaPrelude.source) }
+  private static let libraryHost = Result { try LuaState { _ in .null }.compiled(LuaLibraryHost.source) }
 
   private func compiled(_ source: Bytes) throws -> Bytes {
     guard load(source, as: "@redis") == 0 else { throw SQLError(.internalError, LuaStack(state).bytes(at: -1).text) }

@@ -7,8 +7,11 @@ struct Script: Sendable {
   let digest: String
   let code: Bytes
   let isReadOnly: Bool
+  private(set) var isLibrary = false
+  /// What a run of a library calls. Without it, the run lists the library's functions.
+  private(set) var function: String?
 
-  private static let flags = ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"]
+  static let flags = ["no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"]
 
   init(_ source: Bytes) throws {
     (self.source, digest) = (source, Self.digest(of: source))
@@ -31,6 +34,15 @@ struct Script: Sendable {
     // The end of the first line stays, so that line numbers are right.
     code = try LuaState { _ in .null }.compile(Bytes(source[end...]))
     isReadOnly = given.contains("no-writes")
+  }
+
+  init(library code: Bytes, calling function: String?, isReadOnly: Bool = true) {
+    source = []
+    digest = ""
+    isLibrary = true
+    self.code = code
+    self.function = function
+    self.isReadOnly = isReadOnly
   }
 
   /// SHA-1, in hexadecimal digits.

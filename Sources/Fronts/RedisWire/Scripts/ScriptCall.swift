@@ -1,6 +1,6 @@
 /// A script with its keys and arguments, and the rules for the commands that it calls.
 struct ScriptCall: Sendable {
-  static let commands: [Command] = ["eval", "evalsha"].flatMap { name in
+  static let commands: [Command] = ["eval", "evalsha", "fcall"].flatMap { name in
     [
       Command(name, -3, .writes, .counted(at: 2), action: .script),
       Command("\(name)_ro", -3, .reads, .counted(at: 2), action: .script),

@@ -72,7 +72,8 @@ final class Databases: Sendable {
   }
 
   private static func absent(_ database: Int) -> CommandError {
-    CommandError("permission denied: no superuser has used database \(database) yet", code: "NOPERM")
+    let deed = database == RedisLimits.functionDatabase ? "loaded a library" : "used database \(database)"
+    return CommandError("permission denied: no superuser has \(deed) yet", code: "NOPERM")
   }
 
   /// Gives each database new, empty storage, in one change of the catalog.

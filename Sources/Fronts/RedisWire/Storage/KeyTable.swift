@@ -44,7 +44,9 @@ final class KeyTable: Sendable {
   static let name = "data"
   static let nulls = Row(repeating: .null, count: Column.allCases.count)
 
-  static func schema(of database: Int) -> String { "kv\(database)" }
+  static func schema(of database: Int) -> String {
+    database == RedisLimits.functionDatabase ? "kv_functions" : "kv\(database)"
+  }
 
   /// - Throws: where SQL has given the table something that commands would not maintain or obey.
   init(_ relation: TableDescriptor, database: Int, in catalog: CatalogSnapshot) throws {

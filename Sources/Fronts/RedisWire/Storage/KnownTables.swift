@@ -5,7 +5,7 @@ import Synchronization
 final class KnownTables: Sendable {
   private struct State {
     var catalog = CatalogSnapshot.empty
-    var tables = [KeyTable?](repeating: nil, count: RedisLimits.databaseCount)
+    var tables = [KeyTable?](repeating: nil, count: RedisLimits.functionDatabase + 1)
   }
 
   private let state = Mutex(State())

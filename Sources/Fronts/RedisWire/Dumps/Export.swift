@@ -1,0 +1,139 @@
+import Keys
+import RedisFiles
+import Schema
+import Values
+
+/// Answers `SYNC` with an RDB file of one snapshot. It takes no lock, and holds a page of rows at a time.
+final class Export {
+  /// What `REPLCONF` has asked for.
+  struct Options {
+    fileprivate var wantsOnlyFile = false
+    fileprivate var databases = Array(0...RedisLimits.functionDatabase)
+
+    mutating func read(_ args: inout Arguments) throws {
+      while !args.isAtEnd {
+        let pair = try args.next(2)
+        switch (pair[0].keyword, pair[1].keyword) {
+        case ("capa", _), ("rdb-filter-only", ""): break
+        case ("rdb-only", let flag): wantsOnlyFile = flag == "1"
+        case ("rdb-filter-only", "functions"): databases = [RedisLimits.functionDatabase]
+        case ("databases", _):
+          let numbers = Set(pair[1].text.split(separator: ",").map { Int($0) ?? -1 })
+          guard numbers.isSubset(of: Options().databases) else { throw CommandError.noSuchDatabase }
+          databases = numbers.sorted()
+        default: throw Export.noReplicas
+        }
+      }
+    }
+  }
+
+  private let socket: ClientSocket
+  private let services: RedisServices
+  private let rows: FetchedRows
+  private let fetcher: RowFetcher
+  private let space: Keyspace
+  private let writer = RDBWriter()
+
+  private static var noReplicas: CommandError { .unsupported("a Redis as a replica of Apus") }
+
+  init(to socket: ClientSocket, _ services: RedisServices) {
+    self.socket = socket
+    self.services = services
+    rows = FetchedRows(within: services.runtime.memory, locks: false)
+    fetcher = RowFetcher(services, into: rows)
+    space = Keyspace(over: rows, now: 0, seed: 0)
+  }
+
+  /// The connection has to end afterwards: only that tells the client that a file has broken off.
+  func run(_ options: Options, as role: RoleID) async throws {
+    guard options.wantsOnlyFile else { throw Self.noReplicas }
+    var hasBegun = false
+    do {
+      let tables = try await beginSnapshot(of: options.databases, as: role)
+      hasBegun = true
+      try await write(tables)
+    } catch {
+      // This sets the error's reply off from the file.
+      if hasBegun { socket.write(raw: Bytes(text: "\r\n\r\n")) }
+      await fetcher.rollBack()
+      throw error
+    }
+    await fetcher.rollBack()
+  }
+
+  private func beginSnapshot(of databases: [Int], as role: RoleID) async throws -> [KeyTable] {
+    func tables() async throws -> [KeyTable] {
+      try await services.plane.requireCurrentCatalog(deadline: nil)
+      let catalog = services.plane.catalog
+      let all = try databases.compactMap { try services.databases.known.table(of: $0, in: catalog) }
+      for table in all { try services.databases.require(.select, on: table, of: role, in: catalog) }
+      return all
+    }
+    let before = try await tables()
+    space.now = services.circumstances.milliseconds
+    try await fetcher.begin()
+    guard try await tables().map(\.relation.storage) == before.map(\.relation.storage) else {
+      throw CommandError("a database was just created or flushed", code: "TRYAGAIN")
+    }
+    return before
+  }
+
+  private func write(_ tables: [KeyTable]) async throws {
+    let mark = Script.digest(of: Bytes(decimal: services.runtime.random.next()))
+    socket.write(raw: Bytes(text: "$EOF:\(mark)\r\n"))
+    writer.beginFile()
+    for table in tables {
+      guard table.database == RedisLimits.functionDatabase else {
+        try await writeKeys(of: table)
+        continue
+      }
+      for source in try await perform(in: table, { try FunctionStore.sources(in: space) }) {
+        writer.add(library: source)
+      }
+    }
+    socket.write(raw: writer.endFile() + mark.utf8)
+    await socket.awaitRoom()
+  }
+
+  private func writeKeys(of table: KeyTable) async throws {
+    writer.select(database: table.database)
+    var range = table.relation.wholeRange
+    while true {
+      try await fetcher.fetch(PageQuery(table: table, range: range, limit: 1_000))
+      guard let page = rows.nextPage.take(), let last = page.rows.last else { return }
+      for row in page.rows where row.isHead {
+        let head = Head(row.bytes(.key), at: [], in: table, row: row, now: space.now)
+        if head.exists {
+          try await perform(in: table, KeyDump(head: head, space: space, writer: writer, isForFile: true).write)
+        }
+      }
+      if page.isLast { return }
+      range.lower = try table.range(of: last.bytes(.key), generation: last.integer(.generation) ?? 0).upper
+    }
+  }
+
+  /// Starts work again until it has all its rows, as a transaction does with a command.
+  private func perform<Value>(in table: KeyTable, _ work: () throws -> Value) async throws -> Value {
+    space.database = table.database
+    space.steps.beginCommand()
+    rows.beginCommand()
+    rows.tables[table.database] = table
+    while true {
+      if writer.byteCount > 64 << 10 {
+        socket.write(raw: writer.take())
+        await socket.awaitRoom()
+      }
+      guard socket.isOpen, !socket.isAborted else { throw CancellationError() }
+      do { return try work() } catch let miss as FetchedRows.Miss {
+        space.rewind()
+        rows.rewind()
+        switch miss {
+        case .head(let key, _): try await fetcher.fetch(heads: [key], in: table)
+        case .members(let keys, _): try await fetcher.fetch(members: keys, in: table)
+        case .page(let query): try await fetcher.fetch(query)
+        default: throw SQLError(.internalError, "an export only reads rows of one table")
+        }
+      }
+    }
+  }
+}

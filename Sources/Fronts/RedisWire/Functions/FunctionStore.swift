@@ -1,0 +1,140 @@
+import RedisFiles
+import Runtime
+import Schema
+import Synchronization
+import Values
+
+/// The cluster's libraries. They lie in two strings of a database that no client can select: the payload of `FUNCTION DUMP`, and its SHA-1.
+/// A node keeps them compiled, and reads the digest before each use.
+struct FunctionStore {
+  struct Contents: Sendable {
+    private(set) var libraries: [Library] = []
+    /// By their names in lower case.
+    private(set) var functions: [String: Script] = [:]
+    /// Empty where there is no library.
+    private(set) var digest = Bytes()
+
+    init() {}
+
+    init(_ all: [Library], digest stored: Bytes? = nil) throws {
+      libraries = all.sorted { $0.name < $1.name }
+      for function in all.flatMap(\.functions)
+      where functions.updateValue(function.script, forKey: function.name.lowercased()) != nil {
+        throw CommandError("Function \(function.name) already exists")
+      }
+      digest = stored ?? (all.isEmpty ? [] : Bytes(text: Script.digest(of: payload)))
+    }
+
+    var payload: Bytes {
+      let writer = RDBWriter()
+      for library in libraries { writer.add(library: library.source) }
+      return writer.endPayload()
+    }
+  }
+
+  let services: RedisServices
+  let loop: any Loop
+
+  private static let payloadKey = Bytes(text: "libraries")
+  private static let digestKey = Bytes(text: "digest")
+
+  /// `key digest`: null where the digest is the stored one; else that, and the sources.
+  private static let read = Command.read("*libraries", 3) { args, space in
+    let digest = try space.string(of: try space.head(digestKey))
+    return digest == args.all[2] ? .null : .bulks([digest] + (try sources(in: space)))
+  }
+
+  /// `key key old new payload`: whether the old digest was the stored one, and is replaced.
+  private static let replace = Command.write("*replace-libraries", 6, keys: .two) { args, space in
+    let heads = try space.heads(try args.next(2))
+    guard try space.string(of: heads[0]) == args.next() else { return .flag(false) }
+    for var head in heads {
+      head.set(try args.next(), expiry: nil)
+      if args.all[4].isEmpty { space.remove(head) } else { space.save(head) }
+    }
+    return .flag(true)
+  }
+
+  static func sources(in space: Keyspace) throws -> [Bytes] {
+    let head = try space.head(payloadKey)
+    return head.exists ? try sources(inPayload: try space.string(of: head)) : []
+  }
+
+  static func sources(inPayload bytes: Bytes) throws -> [Bytes] {
+    var room = RedisLimits.valueBytesMax
+    return try DumpCommands.read(bytes, { try $0.libraries() }) { count in
+      room -= count
+      if room < 0 { throw tooLarge }
+    }
+  }
+
+  private static var tooLarge: CommandError {
+    CommandError("all libraries together may have \(RedisLimits.valueBytesMax) bytes")
+  }
+
+  func current() async throws -> Contents {
+    try await services.plane.requireCurrentCatalog(deadline: nil)
+    guard try services.databases.known.table(of: RedisLimits.functionDatabase, in: services.plane.catalog) != nil else {
+      return Contents()
+    }
+    let known = services.libraries.withLock { $0 }
+    guard case .aggregate(_, let items) = try await run(Self.read, [Self.digestKey, known.digest], as: .superuser)
+    else {
+      return known
+    }
+    let strings: [Bytes] = items.compactMap { if case .bulk(let bytes) = $0 { bytes } else { nil } }
+    let contents = try Contents(try await compile(Array(strings.dropFirst())), digest: strings[0])
+    services.libraries.withLock { $0 = contents }
+    return contents
+  }
+
+  /// The function that an `FCALL` names.
+  func script(for call: Call) async throws -> Script {
+    guard let script = try await current().functions[call.arguments[1].text.lowercased()] else {
+      throw CommandError("Function not found")
+    }
+    guard Numbers.integer(call.arguments[2]) != nil else { throw CommandError("Bad number of keys provided") }
+    guard script.isReadOnly || call.command.access == .writes else {
+      throw CommandError("Can not execute a script with write flag using *_ro command.")
+    }
+    return script
+  }
+
+  /// On a thread for queries, since a library's code may run for long.
+  func compile(_ sources: [Bytes]) async throws -> [Library] {
+    let known = services.libraries.withLock { $0.libraries }
+    let work = { @Sendable in try sources.map { source in try known.first { $0.source == source } ?? Library(source) } }
+    guard let thread = services.runtime.queries.last else { return try work() }
+    return try await Task(executorPreference: thread) { try work() }.value
+  }
+
+  /// A function runs with its caller's rights, so a change takes the right to write the functions' own table.
+  func change(as role: RoleID, _ edit: (inout [Library]) throws -> Void) async throws {
+    for _ in 0..<100 {
+      do {
+        let old = try await current()
+        var libraries = old.libraries
+        try edit(&libraries)
+        let new = try Contents(libraries)
+        if new.digest == old.digest { return }
+        guard services.plane.catalog.clusterVersion >= 13 else { throw CommandError.needsVersion13 }
+        let payload = new.payload
+        guard payload.count <= RedisLimits.valueBytesMax else { throw Self.tooLarge }
+        let arguments = [Self.digestKey, Self.payloadKey, old.digest, new.digest, payload]
+        if try await run(Self.replace, arguments, as: role) == .flag(true) {
+          return services.libraries.withLock { $0 = new }
+        }
+      } catch let error as SQLError where error.isTransient {
+        await loop.sleep(nanoseconds: 20_000_000)
+      }
+    }
+    throw CommandError("other clients keep changing the functions; nothing was changed", code: "TRYAGAIN")
+  }
+
+  private func run(_ command: Command, _ arguments: [Bytes], as role: RoleID) async throws -> Reply {
+    let request = Request([Call(internal: command, arguments, in: RedisLimits.functionDatabase)])
+    let reply = try await TransactionRun.run([request], as: role, services, on: loop).replies[0]
+    if case .error(let text) = reply { throw CommandError(text: text) }
+    return reply
+  }
+}
