@@ -95,6 +95,10 @@ package enum ClusterVersion {
   package static let globalKeys: UInt32 = 13
   /// From here on the record of a database may name a tablespace.
   package static let databaseTablespaces: UInt32 = 13
+  /// A node can ask whether all nodes have a version of the catalog, without a wait for their writers.
+  package static let displacedTables: UInt32 = 13
+  /// A text with blanks at its end can refer to a key of type `char(n)`.
+  package static let paddedReferences: UInt32 = 13
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -36,13 +36,13 @@ struct LockedReferences {
   /// Takes the proxy locks for the rows of `read`.
   /// - Returns: the rows as they were asked for.
   func exclude(_ rows: [Row], deadline: Deadline?) async throws(SQLError) -> [Row] {
-    let removals = rows.map { RowChange(old: Self.row(of: table, with: Array($0[places]), at: positions), new: nil) }
+    let removals = rows.map { RowChange(old: table.row(of: Array($0[places]), at: positions), new: nil) }
     for (child, key) in keys {
       var unlimited = key
       unlimited.scope = nil
       let referenced = try ReferencedKeys(of: unlimited, on: child, in: transaction.catalog)
       let documents = GoneKeys(removals, of: key, from: table, in: child).deleted.compactMap {
-        try? referenced.documentKey(referredToBy: Self.row(of: child, with: $0.old, at: key.columns))
+        try? referenced.documentKey(referredToBy: child.row(of: $0.old, at: key.columns))
       }
       if documents.isEmpty { continue }
       var locks = ProxyLocks(for: documents, of: key, in: child, ranges: child.allKeys.asRanges, strength: .update)
@@ -55,11 +55,5 @@ struct LockedReferences {
       }
     }
     return rows.map { Array($0[..<places.lowerBound] + $0[places.upperBound...]) }
-  }
-
-  private static func row(of table: TableDescriptor, with values: [Datum], at positions: [Int]) -> Row {
-    var row = Row(repeating: .null, count: table.columns.count)
-    for (position, value) in zip(positions, values) { row[position] = value }
-    return row
   }
 }

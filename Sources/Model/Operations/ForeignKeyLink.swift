@@ -61,6 +61,8 @@ extension CatalogSnapshot {
       guard case .values(let values)? = level.partition?.bound,
         let partitioning = parent.partitioning ?? parent.partition?.partitioning, partitioning.expressions.isEmpty,
         let place = own.positions(of: partitioning).first.flatMap(ownColumns.firstIndex),
+        // Many texts equal one value of `char(n)`.
+        (own.columns[ownColumns[place]].type.kind == .char) == (table.columns[columns[place]].type.kind == .char),
         let finder = PartitionFinder(of: table, by: [columns[place]], in: self)
       else { continue }
       let keys = values.filter { !$0.isNull }.compactMap {

@@ -81,8 +81,7 @@ package struct ReferencedKeys {
       let value: Datum? =
         switch source {
         case .nothing: .bytes([])
-        case .column(let position):
-          row[position].converted(from: table.columns[position].type, toKeyOf: target.columns[column.column].type)
+        case .column(let position): keyValue(at: position, of: row, as: target.columns[column.column].type)
         case .partition(let number): try partition(number, of: row)
         }
       guard let found = value else { throw missing(for: row) }
@@ -91,12 +90,19 @@ package struct ReferencedKeys {
     return try target.documentKey(keyValues: values)
   }
 
+  private func keyValue(at position: Int, of row: Row, as type: SQLType) -> Datum? {
+    // A node of an earlier release would not find a text with blanks at its end when it deletes the key.
+    let ignoresBlanks = type.kind == .char && catalog.clusterVersion >= ClusterVersion.paddedReferences
+    let own = table.columns[position].type
+    let value = ignoresBlanks && own.kind != .char ? row[position].groupable(as: .char) : row[position]
+    return value.converted(from: own, toKeyOf: type)
+  }
+
   /// In which partition the key is that a row refers to; nil where there is none for it.
   private func partition(_ number: Expression, of row: Row) throws(SQLError) -> Datum? {
     var referencedRow = Row(repeating: .null, count: referenced.columns.count)
     for (position, source) in zip(key.referencedColumns, key.columns) {
-      let (own, other) = (table.columns[source].type, referenced.columns[position].type)
-      guard let value = row[source].converted(from: own, toKeyOf: other) else { return nil }
+      guard let value = keyValue(at: source, of: row, as: referenced.columns[position].type) else { return nil }
       referencedRow[position] = value
     }
     let found = try number.evaluate(row: referencedRow, EvaluationContext(statementTime: 0, transactionTime: 0))
@@ -151,6 +157,13 @@ extension ForeignKey {
 }
 
 extension TableDescriptor {
+  /// A row that has nothing but these values.
+  package func row(of values: [Datum], at positions: [Int]) -> Row {
+    var row = Row(repeating: .null, count: columns.count)
+    for (position, value) in zip(positions, values) { row[position] = value }
+    return row
+  }
+
   /// `Key (a, b)=(1, x)`, as PostgreSQL's details begin.
   package func shownKey(_ positions: [Int], _ values: [Datum], in catalog: CatalogSnapshot) -> String {
     let settings = catalog.labeling()

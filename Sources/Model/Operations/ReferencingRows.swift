@@ -76,17 +76,22 @@ package struct ReferencingRows {
   private let child: TableDescriptor
   private let key: ForeignKey
   private let keys: [GoneKeys.Key]
-  private let exactColumns: [Int]
+  private let comparedTypes: [Int: TypeKind]
   /// For each key, the partitions whose rows can refer to it; nil where the foreign key's columns exclude none.
   private let partitions: [Set<Int16>]?
 
   package init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key], in catalog: CatalogSnapshot) {
-    exactColumns = key.exactColumns(of: child, in: catalog)
+    let compared = key.comparedTypes(of: child, in: catalog)
+    comparedTypes = compared
     self.child = child
     self.key = key
     self.keys = keys
-    partitions = PartitionFinder(of: catalog.tables[child.id] ?? child, by: key.columns, in: catalog).map { finder in
-      keys.map { finder.numbers(for: $0.old).filter { key.scope?.numbers.contains($0) ?? true } }
+    let places = key.columns.indices.filter { compared[key.columns[$0]] != .char }
+    let finder = PartitionFinder(of: catalog.tables[child.id] ?? child, by: places.map { key.columns[$0] }, in: catalog)
+    partitions = finder.map { finder in
+      keys.map { gone in
+        finder.numbers(for: places.map { gone.old[$0] }).filter { key.scope?.numbers.contains($0) ?? true }
+      }
     }
   }
 
@@ -127,17 +132,22 @@ package struct ReferencingRows {
 
   private func column(_ position: Int) -> Expression {
     let column = Expression.column(position, child.columns[position].type)
-    return exactColumns.contains(position) ? .cast(column, to: .text, isExplicit: false) : column
+    guard let kind = comparedTypes[position] else { return column }
+    // The cast from `char` to `text` drops the blanks.
+    return .cast(
+      kind == .char ? .cast(column, to: SQLType(.char), isExplicit: false) : column, to: .text, isExplicit: false)
   }
 
-  private func constant(_ value: Datum, _ position: Int) -> Expression { .constant(value, column(position).type) }
+  private func constant(_ value: Datum, _ position: Int) -> Expression {
+    .constant(comparedTypes[position].map(value.groupable) ?? value, column(position).type)
+  }
 
   package func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
     let own = covered(child.userKeyPositions.map { Optional($0) })
     var best: (index: IndexDescriptor, relation: TableDescriptor, columns: [Int])?
     for index in child.indexes where index.state.isReadable && !index.isInverted && hasAllRows(index) {
       // No condition is tested on the entries.
-      guard exactColumns.isEmpty, let relation = catalog.tables[index.relation] else { continue }
+      guard !comparedTypes.values.contains(.text), let relation = catalog.tables[index.relation] else { continue }
       let columns = covered(index.userKeys(of: child).map(\.column))
       guard columns.count >= max(1, relation.primaryKey.hashColumnCount) else { continue }
       if columns.count > best?.columns.count ?? 0 { best = (index, relation, columns) }
@@ -163,7 +173,7 @@ package struct ReferencingRows {
     let count = relation.primaryKey.hashColumnCount
     let columns = child.index(relation: relation.id)?.keys.map(\.column) ?? child.keyPositions.map { Optional($0) }
     let places = covered(Array(columns.prefix(count)))
-    guard count > 0, places.count == count, child.partitioning == nil, exactColumns.isEmpty,
+    guard count > 0, places.count == count, child.partitioning == nil, !comparedTypes.values.contains(.text),
       let tenants = try? ranges(of: relation, places, in: catalog)
     else { return relation.allKeys.asRanges }
     return tenants
@@ -179,7 +189,7 @@ package struct ReferencingRows {
   private func covered(_ columns: [Int?]) -> [Int] {
     var places: [Int] = []
     for column in columns {
-      guard let place = column.flatMap({ key.columns.firstIndex(of: $0) }) else { break }
+      guard let column, comparedTypes[column] != .char, let place = key.columns.firstIndex(of: column) else { break }
       places.append(place)
     }
     return places
@@ -205,12 +215,17 @@ package struct ReferencingRows {
 }
 
 extension ForeignKey {
-  /// The columns of `citext` that refer to another type of text. The key compares them by their bytes.
-  package func exactColumns(of child: TableDescriptor, in catalog: CatalogSnapshot) -> [Int] {
-    zip(columns, referencedColumns).filter { own, referenced in
-      child.columns[own].type.kind == .citext
-        && catalog.tables[referencedTable].map { $0.columns[referenced].type.kind != .citext } == true
-    }.map(\.0)
+  /// By their positions, the referring columns that the key compares as another type than their own. It compares `citext` with other
+  /// texts by the bytes, and any text with `char(n)` without the blanks at its end.
+  package func comparedTypes(of child: TableDescriptor, in catalog: CatalogSnapshot) -> [Int: TypeKind] {
+    guard let parent = catalog.tables[referencedTable] else { return [:] }
+    var types: [Int: TypeKind] = [:]
+    for (position, referenced) in zip(columns, referencedColumns) {
+      let own = child.columns[position].type.kind
+      let other = parent.columns[referenced].type.kind
+      if own != other, other == .char || own == .citext { types[position] = other == .char ? .char : .text }
+    }
+    return types
   }
 }
 

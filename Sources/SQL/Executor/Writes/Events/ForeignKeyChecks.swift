@@ -158,11 +158,7 @@ struct ForeignKeyChecks {
 
   /// Those of some keys that went away which no row has now.
   func stillMissing(_ keys: [GoneKeys.Key]) async throws(SQLError) -> [GoneKeys.Key] {
-    let rows = keys.map { gone -> Row in
-      var row = Row(repeating: .null, count: child.columns.count)
-      for (position, value) in zip(key.columns, gone.old) { row[position] = value }
-      return row
-    }
+    let rows = keys.map { child.row(of: $0.old, at: key.columns) }
     return try await missing(rows, asksSnapshot: false).map { keys[$0.index] }
   }
 
@@ -173,7 +169,12 @@ struct ForeignKeyChecks {
     // Mostly no row refers to a deleted key, and keys that pass between rows are all there.
     if mayComeBack, keys[0].new == nil, try await firstRow(referringTo: keys) == nil { return }
     guard let row = try await firstRow(referringTo: mayComeBack ? try await absent(keys) : keys) else { return }
-    let shown = table.shownKey(key.referencedColumns, key.values(in: row), in: catalog)
+    let compared = key.comparedTypes(of: child, in: catalog)
+    let values = zip(key.columns, key.referencedColumns).map { own, referenced in
+      let value = compared[own].map(row[own].groupable) ?? row[own]
+      return value.converted(from: child.columns[own].type, toKeyOf: table.columns[referenced].type) ?? value
+    }
+    let shown = table.shownKey(key.referencedColumns, values, in: catalog)
     var error = SQLError(
       .foreignKeyViolation,
       "update or delete on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
@@ -207,9 +208,9 @@ struct ForeignKeyChecks {
 
   /// Values of the referring columns, equal where SQL says so.
   func comparable(_ values: [Datum]) -> GroupKey {
-    let exact = key.exactColumns(of: child, in: catalog)
+    let compared = key.comparedTypes(of: child, in: catalog)
     return GroupKey(
-      zip(values, key.columns).map { exact.contains($1) ? $0 : $0.groupable(as: child.columns[$1].type.kind) })
+      zip(values, key.columns).map { $0.groupable(as: compared[$1] ?? child.columns[$1].type.kind) })
   }
 
   /// Searches for some keys. A row is compared with one key of several columns after the other, so those go in parts.
@@ -236,15 +237,6 @@ struct ForeignKeyChecks {
     let positions = key.columns + child.keyPositions
     let search = ReferenceSearch(rows: rows, child: child, keyValues: keyValues)
     return try await search.lock(columns: positions, limit: limit).map { child.row(of: $0, at: positions) }
-  }
-}
-
-extension TableDescriptor {
-  /// A row that has nothing but these values.
-  fileprivate func row(of values: [Datum], at positions: [Int]) -> Row {
-    var row = Row(repeating: .null, count: columns.count)
-    for (position, value) in zip(positions, values) { row[position] = value }
-    return row
   }
 }
 

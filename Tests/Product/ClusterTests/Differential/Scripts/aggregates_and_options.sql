@@ -70,8 +70,16 @@ CREATE TABLE padded (id char(6) PRIMARY KEY)
 CREATE TABLE plain (id varchar(8) REFERENCES padded ON DELETE CASCADE ON UPDATE CASCADE)
 ALTER TABLE plain SET UNLOGGED
 INSERT INTO padded VALUES ('ab'), ('abcdef')
-INSERT INTO plain VALUES ('ab'), ('abcdef')
+CREATE INDEX ON plain (id)
+INSERT INTO plain VALUES ('ab'), ('ab  '), ('abcdef'), ('abcdef  ')
 INSERT INTO plain VALUES ('abcdefg') -- fails
 UPDATE padded SET id = 'x' WHERE id = 'ab'
 DELETE FROM padded WHERE id = 'abcdef'
 SELECT id || '.' FROM plain
+CREATE TABLE blanks (id text PRIMARY KEY) PARTITION BY LIST (id)
+CREATE TABLE blanks_x PARTITION OF blanks FOR VALUES IN ('x')
+CREATE TABLE blanks_rest PARTITION OF blanks DEFAULT
+INSERT INTO blanks VALUES ('x ')
+ALTER TABLE blanks ADD FOREIGN KEY (id) REFERENCES padded
+INSERT INTO blanks VALUES ('y ') -- fails
+DELETE FROM padded -- fails
