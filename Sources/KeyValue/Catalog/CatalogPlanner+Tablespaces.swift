@@ -51,10 +51,11 @@ extension CatalogPlanner {
     if table.partition != nil { return move(partition: table, to: tablespace) }
     var plan = Plan()
     if table.partitioning != nil {
-      // That of partitions to come, as in PostgreSQL.
-      var moved = table
-      moved.tablespace = tablespace
-      plan.put(moved)
+      // That of partitions to come, as in PostgreSQL. An index that stayed behind would keep the former tablespace in use.
+      for var moved in [table] + table.indexes.compactMap({ catalog.tables[$0.relation] }) {
+        moved.tablespace = tablespace
+        plan.put(moved)
+      }
       return plan
     }
     for var relation in ([id] + table.indexes.map(\.relation)).compactMap({ catalog.tables[$0] })
