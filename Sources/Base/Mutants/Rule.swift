@@ -64,6 +64,8 @@
     case revocationsAskTheCatalog
     /// A transaction that takes a key of a global table away waits for those that refer to it (I-PROXY).
     case removalsTakeProxyLocks
+    /// A table takes no write while a node may still read its rows in their former place.
+    case writersAwaitDisplacedTables
     /// Both tablets of a split have its proxy locks (I-PROXY).
     case splitsCopyProxyLocks
     /// A query over several tablets of a node reads at a time that is after the last write of each.

@@ -69,13 +69,14 @@ final class ClusterServices: Sendable {
       return await self.service.renewLease(of: node, workingOn: unfinished).encoded { $0.writeVarint($1) }
     }
     transport.handle(NodeService.awaitCatalog.rawValue, on: loop) { _, bytes, _ in
-      let version = try AwaitCatalogRequest(decoding: bytes).version
+      let request = try AwaitCatalogRequest(decoding: bytes)
+      let version = request.version
       // Any byte says that it will not come, as the disk does not take it.
       if self.catalog.current.version < version {
         if self.tablets.isDiskStalled { return [1] }
         if await self.tablets.isDiskFull, Rule.schemaChangesPassFullDisks.holds { return [1] }
       }
-      await commits.requireCatalog(version)
+      if request.awaitsWriters { await commits.requireCatalog(version) } else { await self.replica.reached(version) }
       return []
     }
     transport.handle(NodeService.status.rawValue, on: loop) { _, _, _ in
@@ -155,7 +156,7 @@ final class ClusterServices: Sendable {
         }
       },
       settleCatalog: { await self.service.settle($0) }, catalogReached: { await self.replica.reached($0) },
-      clusterStatus: { await self.clusterStatus() }, liveNodes: { self.live.nodes },
+      displaced: replica.displaced, clusterStatus: { await self.clusterStatus() }, liveNodes: { self.live.nodes },
       wasRemoved: { tablet in
         // Ids count up: one that this catalog could know and does not is gone for ever. Others may know already one that is
         // being cut out of another.
@@ -275,22 +276,5 @@ struct OwnStatus: Sendable {
         NodeID(try reader.readFixed())
       }
     }
-  }
-}
-
-struct AwaitCatalogRequest: Sendable {
-  var version: UInt64
-
-  func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(version)
-    return writer.bytes
-  }
-
-  init(version: UInt64) { self.version = version }
-
-  init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    version = try reader.readVarint()
   }
 }

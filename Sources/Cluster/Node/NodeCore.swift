@@ -230,7 +230,8 @@ package final class NodeCore: Sendable {
       directory: tablets, recovery: recovery,
       hasAllGroups: { loop.spawn { await log.hasAllGroups() } }, logger: logger)
     self.assignments = assignments
-    let replica = CatalogReplica(box: catalog, clock: clock, fatal: fatal) { snapshot in
+    let displaced = DisplacedTables(on: loop)
+    let replica = CatalogReplica(box: catalog, displaced: displaced, clock: clock, fatal: fatal) { snapshot in
       guard snapshot.clusterVersion <= configuration.versions.upperBound else {
         return fatal(
           "the cluster is at version \(snapshot.clusterVersion), which this release does not know: start a later one")
@@ -253,13 +254,14 @@ package final class NodeCore: Sendable {
       logger: logger,
       founderCount: configuration.members.count, members: { members.everyone },
       liveNodes: { live.nodes(within: clock.maxSkewMicroseconds) },
-      awaitCatalog: { other, version, timeout in
+      awaitCatalog: { other, request, timeout in
         if other == node {
-          await commits.requireCatalog(version)
+          await replica.reached(request.version)
+          if request.awaitsWriters { await commits.requireCatalog(request.version) }
           return .reached
         }
         let answer = try? await transport.call(
-          NodeService.awaitCatalog.rawValue, AwaitCatalogRequest(version: version).encoded(), to: other,
+          NodeService.awaitCatalog.rawValue, request.encoded(), to: other,
           timeoutNanoseconds: timeout)
         return answer.map { $0.isEmpty ? .reached : .noRoom } ?? .silent
       })

@@ -28,6 +28,8 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var clusterVersion = ClusterVersion.initial
     var revisions = Revisions()
     var views: TransactionViews?
+    /// Since the last snapshot was published; nil after a reload.
+    var changes: [DisplacedTables.Change]? = []
     /// Counts the calls that have changed the state.
     var generation = 0
     var waiters: [(version: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
@@ -43,6 +45,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
   private let state = Mutex(State())
   private let prepared = Mutex<Prepared?>(nil)
   private let box: CatalogBox
+  package let displaced: DisplacedTables
   private let clock: HybridClock
   private let fatal: @Sendable (String) -> Void
   /// Called on the catalog tablet's loop after the snapshot was replaced.
@@ -50,10 +53,11 @@ package final class CatalogReplica: ApplyObserver, Sendable {
 
   /// - Parameter fatal: ends the node, for a catalog that cannot be read.
   package init(
-    box: CatalogBox, clock: HybridClock, fatal: @escaping @Sendable (String) -> Void,
+    box: CatalogBox, displaced: DisplacedTables, clock: HybridClock, fatal: @escaping @Sendable (String) -> Void,
     changed: @escaping @Sendable (CatalogSnapshot) -> Void
   ) {
     self.box = box
+    self.displaced = displaced
     self.clock = clock
     self.fatal = fatal
     self.changed = changed
@@ -102,13 +106,14 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       for (id, old) in replaced.sorted(by: { $0.key < $1.key }) {
         let (revision, new) = (Revisions.Revision(version: state.version, time: clock.latest()), state.tables[id])
         state.revisions.note(revision, of: id, from: old, to: new, committed: batch.time)
+        state.changes?.append((old, new))
       }
     }
   }
 
   package func reloaded(from store: any Store) throws(StorageError) {
     try state.withLock { (state) throws(StorageError) in
-      state = State(generation: state.generation + 1, waiters: state.waiters)
+      state = State(changes: nil, generation: state.generation + 1, waiters: state.waiters)
       var cursor = try store.cursor(
         .regular, lower: CatalogRecord.lower, upper: CatalogRecord.upper, pointPrefix: nil)
       var last: [UInt8] = []
@@ -190,6 +195,8 @@ package final class CatalogReplica: ApplyObserver, Sendable {
           nodes: state.nodeNumbers, tokens: state.spentTokens),
         statistics: state.statistics, isBalancing: state.isBalancing, clusterVersion: state.clusterVersion,
         revisions: state.revisions, views: state.views)
+      displaced.note(state.changes, in: snapshot)
+      state.changes = []
       let version = state.version
       let ready = state.waiters.filter { $0.version <= version }.map(\.continuation)
       state.waiters.removeAll { $0.version <= version }

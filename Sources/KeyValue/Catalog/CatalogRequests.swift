@@ -23,7 +23,7 @@ package struct CatalogChangeRequest: Sendable {
     /// Drops all that a transaction has changed, which can never commit from here on.
     case abort(TransactionID)
     /// Waits until every node has a version (`CatalogService.settle`).
-    case settle(UInt64)
+    case settle(UInt64, awaitsWriters: Bool)
   }
 
   package struct Owner: Hashable, Sendable {
@@ -67,8 +67,8 @@ package struct CatalogChangeRequest: Sendable {
     case .abort(let transaction):
       writer.write(UInt8(4))
       writer.write(transaction)
-    case .settle(let version):
-      writer.write(UInt8(5))
+    case .settle(let version, let awaitsWriters):
+      writer.write(UInt8(awaitsWriters ? 5 : 7))
       writer.writeVarint(version)
     }
     return writer.bytes
@@ -90,7 +90,7 @@ package struct CatalogChangeRequest: Sendable {
     case let tag where tag == 3 || tag == 6:
       action = .rollBack(try reader.readTransactionID(), to: try reader.readNarrow(), releasesTables: tag == 6)
     case 4: action = .abort(try reader.readTransactionID())
-    case 5: action = .settle(try reader.readVarint())
+    case let tag where tag == 5 || tag == 7: action = .settle(try reader.readVarint(), awaitsWriters: tag == 5)
     default: throw .malformed(what: "request to the catalog's leader")
     }
   }
@@ -207,5 +207,43 @@ extension CatalogChangeOutcome {
       Blocker(transaction: try reader.readTransactionID(), table: TableID(try reader.readNarrow()))
     }
     commitTime = HybridTime(rawValue: try reader.readFixed())
+  }
+}
+
+/// Asks a node to answer when it has a version of the catalog.
+package struct AwaitCatalogRequest: Sendable {
+  package var version: UInt64
+  /// Whether the node also waits until it commits nothing under an older version.
+  package var awaitsWriters: Bool
+
+  package init(version: UInt64, awaitsWriters: Bool) {
+    self.version = version
+    self.awaitsWriters = awaitsWriters
+  }
+
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter()
+    writer.writeVarint(version)
+    if !awaitsWriters { writer.write(false) }
+    return writer.bytes
+  }
+
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    version = try reader.readVarint()
+    awaitsWriters = reader.isAtEnd ? true : try reader.readBool()
+  }
+}
+
+extension CatalogChange {
+  /// Whether the catalog's leader answers only when all nodes have it (`CatalogService.settle`).
+  package var isSettledBeforeAnswer: Bool {
+    switch self {
+    // A node that misses a time in its timeline catches up, so a slow node need not delay standbys and streams.
+    case .note(.timeline, _): false
+    // `settle` would wait for commits, and these may wait for this answer.
+    case .endReadLeases: false
+    default: true
+    }
   }
 }

@@ -27,10 +27,10 @@ package actor CatalogService {
   private let members: @Sendable () -> [NodeID]
   /// Nodes that answered lately, this one included.
   private let liveNodes: @Sendable () -> Set<NodeID>
-  /// Asks a node to answer once its catalog has a version and nothing begun under an older one is being committed there.
+  /// Asks a node to answer once its catalog has a version.
   private let awaitCatalog: AwaitCatalog
   package typealias AwaitCatalog =
-    @Sendable (NodeID, _ version: UInt64, _ timeoutNanoseconds: UInt64) async -> CatalogAnswer
+    @Sendable (NodeID, AwaitCatalogRequest, _ timeoutNanoseconds: UInt64) async -> CatalogAnswer
   package enum CatalogAnswer: Sendable {
     case reached
     /// Its disk is full or stalled, so it gets no version: to wait for it would hold up every change of the catalog.
@@ -84,10 +84,11 @@ package actor CatalogService {
   /// Carries out a request if this node leads the catalog. A change is answered when every node has it (`settle`); a commit
   /// when it is decided.
   package func change(_ request: CatalogChangeRequest) async -> TabletAnswer<CatalogChangeOutcome> {
-    if case .settle(let version) = request.action {
+    if case .settle(let version, let awaitsWriters) = request.action {
       let fate = await host.fate(of: LoggedWrite.nobody, in: .catalog)
       if let refusal = fate.refusal(as: CatalogChangeOutcome.self) { return refusal }
-      return await settled(CatalogChangeOutcome(result: .done(skipped: []), version: version))
+      return await settled(
+        CatalogChangeOutcome(result: .done(skipped: []), version: version), awaitsWriters: awaitsWriters)
     }
     await enter()
     await holdSequences()
@@ -96,12 +97,10 @@ package actor CatalogService {
     leave()
     guard case .done(let outcome) = answer else { return answer }
     if case .commit = request.action { return answer }
-    // A node that misses a time in its timeline catches up, so a slow node need not delay standbys and streams.
-    if case .change(.note(.timeline, _), _) = request.action { return answer }
-    // `settle` would wait for commits, and these may wait for this answer.
     if case .change(.endReadLeases(let node, _), _) = request.action {
       return await outwaitLease(of: node) ? answer : .outcomeUnknown
     }
+    if case .change(let change, _) = request.action, !change.isSettledBeforeAnswer { return answer }
     return await settled(outcome)
   }
 
@@ -114,8 +113,10 @@ package actor CatalogService {
   }
 
   /// A cancel or a timeout ends the wait early, while a node may still serve the older catalog. Then the gateway has to ask again.
-  private func settled(_ outcome: CatalogChangeOutcome) async -> TabletAnswer<CatalogChangeOutcome> {
-    await settle(outcome.version)
+  private func settled(_ outcome: CatalogChangeOutcome, awaitsWriters: Bool = true) async -> TabletAnswer<
+    CatalogChangeOutcome
+  > {
+    await settle(outcome.version, awaitsWriters: awaitsWriters)
     return Task.isCancelled ? .outcomeUnknown : .done(outcome)
   }
 
@@ -167,7 +168,7 @@ package actor CatalogService {
       let answer = await host.step(abort)
       guard case .done = answer else { return answer.refusal(as: CatalogChangeOutcome.self) ?? .notReady }
       plan = planner.discard(transaction, after: nil, releasesTables: true)
-    case .settle(let version): return .done(CatalogChangeOutcome(result: .done(skipped: []), version: version))
+    case .settle(let version, _): return .done(CatalogChangeOutcome(result: .done(skipped: []), version: version))
     }
     if plan.isEmpty {
       return .done(CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version))
@@ -484,25 +485,27 @@ package actor CatalogService {
 
   /// Returns when every node has a version of the catalog, and commits nothing under an older one any more, or is not heard
   /// and surely holds no lease from before. Any node can be asked, but the catalog's leader knows most of leases.
-  package func settle(_ version: UInt64) async {
+  /// - Parameter awaitsWriters: false where it is enough that a node has the version.
+  package func settle(_ version: UInt64, awaitsWriters: Bool = true) async {
+    let request = AwaitCatalogRequest(version: version, awaitsWriters: awaitsWriters)
     let committed = clock.monotonicNanoseconds()
     let leadingSince = await host.leadingSince(.catalog)
     await withTaskGroup(of: Void.self) { group in
       for node in members() {
         let leaseEnd = leases.end(of: node, leadingSince: leadingSince, committed: committed)
-        group.addTask { await self.reaches(version, node, leaseEnd: leaseEnd) }
+        group.addTask { await self.reaches(request, node, leaseEnd: leaseEnd) }
       }
     }
   }
 
   /// Asks until the node has the version. One that is not heard any more, or has no room for it, is waited for until it surely
   /// holds no lease from before: from then on it serves no client until it has the catalog as it is then.
-  private func reaches(_ version: UInt64, _ node: NodeID, leaseEnd: UInt64) async {
+  private func reaches(_ request: AwaitCatalogRequest, _ node: NodeID, leaseEnd: UInt64) async {
     while !Task.isCancelled {
       let now = clock.monotonicNanoseconds()
       guard now < leaseEnd || liveNodes().contains(node) else { return }
       let patience = now < leaseEnd ? min(leaseEnd - now, Self.answerMax) : Self.answerMax
-      switch await awaitCatalog(node, version, patience) {
+      switch await awaitCatalog(node, request, patience) {
       case .reached: return
       case .noRoom where clock.monotonicNanoseconds() >= leaseEnd: return
       case .noRoom, .silent: break

@@ -67,10 +67,38 @@ extension Gateway {
   func settleCatalog(_ version: UInt64) async {
     await router.loop.spawn {
       let deadline = Deadline(nanoseconds: self.router.now + Self.catalogPatience)
-      if (try? await self.ask(.settle(version), deadline: deadline)) == nil {
+      if (try? await self.ask(.settle(version, awaitsWriters: true), deadline: deadline)) == nil {
         await self.services.settleCatalog(version)
       }
     }.value
+    services.displaced.noteSpread(of: version)
+  }
+
+  /// Returns when no node reads the table in a place that a write would miss (`DisplacedTables`).
+  func awaitSpread(for table: TableID, deadline: Deadline?) async throws(SQLError) {
+    var pause: UInt64 = 500_000
+    while let version = services.displaced.version(of: table) {
+      if services.displaced.beginAsking(about: version) {
+        router.runtime.faults.probe("a write waits until all nodes know where its table is")
+        // The task must inherit nothing from the statement that happens to ask.
+        router.loop.execute { self.router.loop.spawn { await self.askWhetherSpread(version) } }
+      }
+      guard router.now < deadline?.nanoseconds ?? .max else {
+        throw SQLError(.queryCanceled, "canceling statement due to statement timeout")
+      }
+      guard await router.loop.sleep(nanoseconds: pause) else {
+        throw SQLError(.queryCanceled, "canceling statement due to user request")
+      }
+      pause = min(pause + pause / 2, 20_000_000)
+    }
+  }
+
+  /// Without an answer, writers wait until all earlier leases are over.
+  private func askWhetherSpread(_ version: UInt64) async {
+    let awaitsWriters = catalog.clusterVersion < ClusterVersion.displacedTables
+    let deadline = Deadline(nanoseconds: router.now + CatalogLease.duration)
+    guard (try? await ask(.settle(version, awaitsWriters: awaitsWriters), deadline: deadline)) != nil else { return }
+    services.displaced.noteSpread(of: version)
   }
 
   package func works(on relation: TableID, _ isWorking: Bool) {

@@ -2,6 +2,7 @@ import Catalog
 import CatalogChanges
 import Histograms
 import Keys
+import Mutants
 import Operations
 import Runtime
 import Schema
@@ -49,6 +50,7 @@ extension Gateway {
       let outcome = try await ask(.change(change, owner: owner), deadline: deadline)
       // The leader knows of a change, or of who is in its way, before this node does.
       await services.catalogReached(outcome.version)
+      if change.isSettledBeforeAnswer { services.displaced.noteSpread(of: outcome.version) }
       guard let blocker = outcome.blocker else { return outcome }
       try await awaitEnd(of: blocker, for: transaction, deadline: deadline)
     }
@@ -160,26 +162,31 @@ extension Gateway {
 
   // MARK: Waiting
 
-  /// Returns when no other transaction is changing the table, or has waited for longer to change it.
+  /// Whether no other transaction is changing the table or has waited for longer to change it, and all nodes know where its rows are.
+  func isWritable(_ table: TableID, by transaction: GatewayTransaction?) -> Bool {
+    blocker(ofWritesTo: table, by: transaction) == nil
+      && (services.displaced.version(of: table) == nil || !Rule.writersAwaitDisplacedTables.holds)
+  }
+
+  /// Returns when the table `isWritable`.
   /// - Throws: 55P03, 57014, 40P01 where it does not wait so long.
   func awaitWritable(
     _ table: TableID, for transaction: GatewayTransaction?, lockTimeoutMilliseconds: UInt64 = 0, deadline: Deadline?
   ) async throws(SQLError) {
-    let blocker = { self.blocker(ofWritesTo: table, by: transaction) }
-    if blocker() == nil { return }
-    try await wait(
-      for: transaction, on: table, lockTimeoutMilliseconds: lockTimeoutMilliseconds, deadline: deadline
-    ) { blocker().map { [$0] } ?? [] }
+    while !isWritable(table, by: transaction) {
+      if blocker(ofWritesTo: table, by: transaction) != nil {
+        try await wait(
+          for: transaction, on: table, lockTimeoutMilliseconds: lockTimeoutMilliseconds, deadline: deadline
+        ) { self.blocker(ofWritesTo: table, by: transaction).map { [$0] } ?? [] }
+      }
+      try await awaitSpread(for: table, deadline: deadline)
+    }
   }
 
   /// The transaction that is changing the table, or has waited for longer to change it.
-  func blocker(ofWritesTo table: TableID, by transaction: GatewayTransaction?) -> TransactionID? {
+  private func blocker(ofWritesTo table: TableID, by transaction: GatewayTransaction?) -> TransactionID? {
     let catalog = catalog
     if let holder = catalog.holder(of: table, besides: transaction?.id) { return holder }
-    if freshMoves.contains(table, in: catalog, at: self) {
-      // It stands for the move's transaction, which is over.
-      return TransactionID(start: catalog.lastRetired, client: 0, gateway: router.node)
-    }
     let claimant = claims.claimant(of: table, before: transaction?.id, in: catalog, now: router.now)
     // The claimant waits for those who have something there already.
     guard let claimant, !(transaction?.uses(table) ?? false) else { return nil }

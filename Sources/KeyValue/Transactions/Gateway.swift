@@ -28,7 +28,6 @@ package final class Gateway: DataPlane, Sendable {
   let turns = NotificationTurns()
   let regionalSnapshots = RegionalSnapshots()
   let claims = TableClaims()
-  let freshMoves = FreshMoves()
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()
   let parts = PartService()
@@ -130,12 +129,12 @@ package final class Gateway: DataPlane, Sendable {
     if case .lock = write.step { return nil }
     guard !catalog.isStandby else { throw .writeOnStandby }
     guard let route = WriteRoute(write, in: catalog), let tablet = catalog.tablets[route.tablet],
-      blocker(ofWritesTo: route.table.id, by: nil) == nil
+      isWritable(route.table.id, by: nil)
     else { return nil }
     var payload = route.payload
     if !route.standsAlone {
       guard catalog.clusterVersion >= ClusterVersion.writePrograms, route.fitsWhole,
-        route.uses.allSatisfy({ blocker(ofWritesTo: $0.relation.id, by: nil) == nil }),
+        route.uses.allSatisfy({ isWritable($0.relation.id, by: nil) }),
         !router.runtime.faults.perturb("carry out a statement in steps")
       else { return nil }
     } else if case .rows(let mutation) = payload, catalog.clusterVersion < ClusterVersion.blindWrites {
@@ -265,6 +264,7 @@ package struct GatewayServices: Sendable {
   var settleCatalog: @Sendable (UInt64) async -> Void
   /// Returns when this node's catalog has a version.
   var catalogReached: @Sendable (UInt64) async -> Void
+  var displaced: DisplacedTables
   var clusterStatus: @Sendable () async -> ClusterStatus
   /// Whether a tablet has been there and was taken away, as far as this node knows.
   var wasRemoved: @Sendable (TabletID) -> Bool
@@ -279,7 +279,7 @@ package struct GatewayServices: Sendable {
     takeSequence: @escaping Ask<SequenceRequest, SequenceRange>, registerNode: @escaping Ask<NodeDescriptor, UInt64>,
     renewCatalogLease: @escaping Ask<[TableID], UInt64>,
     settleCatalog: @escaping @Sendable (UInt64) async -> Void,
-    catalogReached: @escaping @Sendable (UInt64) async -> Void,
+    catalogReached: @escaping @Sendable (UInt64) async -> Void, displaced: DisplacedTables,
     clusterStatus: @escaping @Sendable () async -> ClusterStatus,
     liveNodes: @escaping @Sendable () -> Set<NodeID>, wasRemoved: @escaping @Sendable (TabletID) -> Bool,
     slots: @escaping @Sendable () -> [ReplicationSlot]
@@ -294,6 +294,7 @@ package struct GatewayServices: Sendable {
     self.renewCatalogLease = renewCatalogLease
     self.settleCatalog = settleCatalog
     self.catalogReached = catalogReached
+    self.displaced = displaced
     self.clusterStatus = clusterStatus
   }
 }

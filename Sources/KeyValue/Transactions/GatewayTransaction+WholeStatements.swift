@@ -66,8 +66,8 @@ extension GatewayTransaction {
     guard catalog.clusterVersion >= ClusterVersion.writePrograms, options.readTime == nil, !isHomeRegionOnly,
       let route = WriteRoute(write, in: catalog),
       route.fitsWhole, !router.runtime.faults.perturb("carry out a statement in steps"),
-      gateway.blocker(ofWritesTo: route.table.id, by: self) == nil,
-      route.uses.allSatisfy({ gateway.blocker(ofWritesTo: $0.relation.id, by: self) == nil }),
+      gateway.isWritable(route.table.id, by: self),
+      route.uses.allSatisfy({ gateway.isWritable($0.relation.id, by: self) }),
       state.withLock({ $0.mayTake(route) }), !needsProof(for: route.table, in: route.tablet)
     else { return nil }
     // `LockedReferences` has more to lock.

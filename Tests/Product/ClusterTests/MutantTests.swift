@@ -47,6 +47,7 @@ struct MutantTests {
     case .holdersAwaitTheLog: .test("ReadLeaseTests")
     case .writesAwaitHolders, .leadersAdoptHolders, .revocationsAskTheCatalog:
       .test("GlobalTableTests/isFresh")
+    case .writersAwaitDisplacedTables: .test("CatalogLeaseTests/displacedTable")
     case .removalsTakeProxyLocks, .splitsCopyProxyLocks: .test("GlobalTableTests/keepsReferences")
     case .queriesAtNodeHaveOneTime: .test("LeaderQueryTests/severalTablets")
     case .snapshotsAskOthers: .test("SnapshotTests")

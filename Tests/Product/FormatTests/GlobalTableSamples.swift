@@ -1,3 +1,4 @@
+import Catalog
 import CatalogChanges
 import Coding
 import Keys
@@ -6,7 +7,7 @@ import Raft
 import Schema
 import Tablet
 
-/// What needs `ClusterVersion.globalTables`.
+/// What needs `ClusterVersion.globalTables` or `displacedTables`.
 extension Sample {
   static func globalRecords() throws -> [Sample] {
     var node = Example.node
@@ -37,7 +38,14 @@ extension Sample {
     let request = MutateRequest(
       tablet: notice.tablet, id: RequestID(client: 1, sequence: 9), floor: 8, payload: .hold(locks.held),
       transaction: context)
+    let spread = CatalogChangeRequest(id: request.id, floor: 8, action: .settle(300, awaitsWriters: false))
     return [
+      Sample("question whether a catalog has spread", bytes: spread.encoded()) {
+        try CatalogChangeRequest(decoding: $0).encoded()
+      },
+      Sample("wait for a catalog alone", bytes: AwaitCatalogRequest(version: 300, awaitsWriters: false).encoded()) {
+        try AwaitCatalogRequest(decoding: $0).encoded()
+      },
       try Sample("notice of writes", notice, write: { $1.write(to: &$0) }, read: { try WriteNotice(from: &$0) }),
       try Sample(
         "end of read leases", CatalogChange.endReadLeases(of: NodeID(4), epoch: 3), write: { $0.write($1) },

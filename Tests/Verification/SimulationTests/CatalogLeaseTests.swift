@@ -109,6 +109,37 @@ struct CatalogLeaseTests {
     #expect(rows.isEmpty)
   }
 
+  @Test(
+    "misses no acknowledged write to a table whose rows lie elsewhere now",
+    arguments: [
+      "ALTER TABLE t1 SET TABLESPACE pg_default; TRUNCATE t",
+      "CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2) TABLESPACE pg_default",
+      "ALTER TABLE t RENAME TO former; CREATE TABLE t (k int8)",
+    ])
+  func displacedTable(change: String) throws {
+    let cluster = try begin()
+    let leader = try #require(try cluster.servingNodes()[.catalog])
+    let late = leader % 3 + 1
+    let other = late % 3 + 1
+    let definer = try OpenSession(on: leader, of: cluster)
+    let reader = try OpenSession(on: late, of: cluster)
+    let block = #"{"cloud": "sim", "region": "r", "zone": "z\#(late)", "min_num_replicas": 1}"#
+    for sql in [
+      #"CREATE TABLESPACE z WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#,
+      "CREATE TABLE t (k int8) PARTITION BY LIST (k)", "CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1) TABLESPACE z",
+      "BEGIN; \(change)",
+    ] { try definer.run(sql) }
+    cluster.world.network.partition([[leader, other], [late]])
+    _ = try definer.start("COMMIT")
+    let catalog = try #require(cluster.registry.core(of: other)).catalog
+    try #require(cluster.world.run(until: { catalog.current.pending.isEmpty }, limitNanoseconds: 1_000_000_000) == true)
+    try OpenSession(on: other, of: cluster).run("INSERT INTO t VALUES (\(change.contains("t2") ? 2 : 1))")
+    let count = try reader.start("SELECT count(*) FROM t")
+    cluster.advance(seconds: 1)
+    cluster.world.network.heal()
+    #expect(try count() == "1")
+  }
+
   @Test("still does what needs no catalog, and says what it knows of the cluster")
   func views() throws {
     let cluster = try begin()

@@ -45,7 +45,7 @@ struct Lending {
       home != gateway.router.node,
       transaction.borrowing == nil, !options.isReadOnly, !options.isHomeRegionOnly, !transaction.seesOwnCatalog,
       options.isolation == .readCommitted || transaction.firstCatalogVersion == catalog.version,
-      gateway.blocker(ofWritesTo: statement.table, by: transaction) == nil,
+      gateway.isWritable(statement.table, by: transaction),
       transaction.reshapedParticipants.isEmpty, gateway.catalog === catalog,
       !gateway.router.runtime.faults.perturb("run a statement at its gateway")
     else { return nil }
