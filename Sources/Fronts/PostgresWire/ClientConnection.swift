@@ -268,7 +268,7 @@ extension ClientConnection {
   /// The socket is closed, by whomever.
   package func disconnected() {
     isOver = true
-    session?.cancel()
+    session?.abandon()
     inputWaiter.take()?.resume()
     writableWaiter.take()?.resume()
   }
@@ -280,7 +280,7 @@ extension ClientConnection {
 
   /// The server stops now, whatever runs.
   package func cutOff() {
-    session?.cancel()
+    session?.abandon()
     // It waits for a client that does not read, which would not read the reason either.
     if writableWaiter != nil {
       socket.abort()

@@ -52,6 +52,8 @@ actor FakeSession: Session {
     [("server_version", "15.8"), ("client_encoding", "UTF8"), ("DateStyle", "ISO, MDY")]
   }
 
+  nonisolated func abandon() { cancel() }
+
   nonisolated func cancel() {
     journal.note("cancel")
     cancellation.withLock { $0.take() }?.resume()

@@ -13,7 +13,7 @@ struct HomeTests {
     CREATE FUNCTION count_reply() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
       UPDATE tickets SET replies = replies + 1 WHERE tenant = NEW.tenant AND id = NEW.ticket;
       IF NEW.code IS NOT NULL THEN
-        BEGIN EXECUTE NEW.code; EXCEPTION WHEN query_canceled THEN NULL; END;
+        BEGIN EXECUTE NEW.code; EXCEPTION WHEN division_by_zero THEN NULL; END;
       END IF;
       RETURN NULL;
     END $$;
@@ -120,6 +120,21 @@ struct HomeTests {
     #expect(count("a home leaves a statement to its gateway") == 1)
     #expect(try session.run(query) == result)
     #expect(try session.run("SELECT replies FROM tickets WHERE id = 1") == "1")
+  }
+
+  @Test("catches its timeout in a trigger, and goes on")
+  func caughtTimeout() throws {
+    try OpenSession(on: home, of: cluster).run("BEGIN; SELECT FROM tickets WHERE id = 2 FOR UPDATE")
+    try session.run("SET statement_timeout = '1s'")
+    for (round, wait) in ["PERFORM pg_sleep(60)", "DELETE FROM tickets WHERE id = 2"].enumerated() {
+      try session.run(
+        """
+        CREATE OR REPLACE FUNCTION count_reply() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN \(wait);
+        EXCEPTION WHEN query_canceled THEN UPDATE tickets SET replies = replies + 1 WHERE tenant = 1 AND id = 1; RETURN NULL; END $$
+        """)
+      try session.run(Self.reply)
+      #expect(try session.run("SELECT replies FROM tickets WHERE id = 1") == "\(round + 1)")
+    }
   }
 
   @Test("is undone by a savepoint, between statements of its gateway")

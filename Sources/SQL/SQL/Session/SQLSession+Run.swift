@@ -196,6 +196,8 @@ extension SQLSession {
 
   func statementDeadline() -> Deadline? {
     guard settings.statementTimeoutMilliseconds > 0 else { return nil }
+    // A function may catch the timeout, and its statement goes on then. So only the timer of `run` stops these.
+    guard routines.frames.isEmpty, runningPortal?.statement.plan?.runsRoutines != true else { return nil }
     return Deadline(
       nanoseconds: clock.monotonicNanoseconds() &+ UInt64(settings.statementTimeoutMilliseconds) * 1_000_000)
   }

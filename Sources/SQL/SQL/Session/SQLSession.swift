@@ -47,6 +47,8 @@ package actor SQLSession: Session {
   var transaction: SessionTransaction?
   /// Where the running statement stands.
   var place = StatementPlace()
+  /// Those that follow it in a simple query.
+  var laterStatements: ArraySlice<Portal> = []
   let routines = RoutineState()
   /// Temporary tables that were made `ON COMMIT DELETE ROWS`.
   var emptiedAtCommit: [TableID] = []
@@ -143,8 +145,10 @@ package actor SQLSession: Session {
 
   package nonisolated func cancel() { running.cancel(.userRequest) }
 
+  package nonisolated func abandon() { running.cancel(.abandonment) }
+
   package func terminate(_ ending: SessionEnding) async {
-    running.cancel(.userRequest)
+    abandon()
     registry.remove(facts.processID, ending)
     portals.removeAll()
     prepared.removeAll()
@@ -178,7 +182,9 @@ package actor SQLSession: Session {
         try await sink.emptyQuery()
         return
       }
+      defer { laterStatements = [] }
       for (index, portal) in statements.enumerated() {
+        laterStatements = statements[(index + 1)...]
         place = StatementPlace(isAlone: statements.count == 1, isLast: index == statements.count - 1)
         current = .portal(portal)
         defer { current = nil }

@@ -45,6 +45,8 @@ package protocol Session: AnyObject, Sendable {
   func ready() async -> SessionReadiness
   /// Makes the running statement end with 57014 soon. Does nothing when none runs.
   nonisolated func cancel()
+  /// The same where the connection ends. No handler of a function catches it.
+  nonisolated func abandon()
   /// The client is gone: everything it holds is let go.
   func terminate(_ ending: SessionEnding) async
 

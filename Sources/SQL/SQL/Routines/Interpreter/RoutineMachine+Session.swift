@@ -23,7 +23,10 @@ extension RoutineMachine {
   }
 
   /// - Parameter first: why it has stopped on the caller's thread.
-  func run(after first: Result<Stop, SQLError>, in session: isolated SQLSession) async throws(SQLError) {
+  /// - Parameter isInOwnTask: whether `CatchableCancel` runs it. It then ends with the first error, and its caller looks for a handler.
+  func run(after first: Result<Stop, SQLError>, isInOwnTask: Bool = false, in session: isolated SQLSession)
+    async throws(SQLError)
+  {
     // It had no room for the first frame.
     if frames.isEmpty { _ = try first.get() }
     var (next, pauseCount): (Result<Stop, SQLError>?, Int) = (first, 0)
@@ -36,6 +39,10 @@ extension RoutineMachine {
         case .leave:
           session.leave(frame)
           pop()
+        case _ where catchesCancels && !isInOwnTask:
+          try await CatchableCancel.run(in: session) { session throws(SQLError) in
+            try await self.run(after: .success(stop), isInOwnTask: true, in: session)
+          }
         case .pause where pauseCount < Self.pausesOnLoopMax:
           (pauseCount, session.routines.fuel) = (pauseCount + 1, Self.fuelOnLoop)
           try await Pace.breathe()
@@ -49,6 +56,7 @@ extension RoutineMachine {
           try await Interpreter(frame: frame, machine: self).serve(stop, session)
         }
       } catch {
+        if isInOwnTask { throw error }
         pauseCount = 0
         session.routines.fuel -= Self.costOfSession
         try await recover(from: error, session)
@@ -64,10 +72,11 @@ extension RoutineMachine {
 
   private func computeLong() async throws(SQLError) -> Stop {
     mayComputeLong = true
+    let wasCatching = catchesCancels
     while true {
       fuel = Self.fuelOnThread
       let stop = try advance()
-      guard case .pause = stop else { return stop }
+      guard case .pause = stop, catchesCancels == wasCatching else { return stop }
       try await Pace.breathe()
     }
   }
@@ -100,6 +109,8 @@ extension RoutineMachine {
           defer { if let savepoint { session.release(savepoint: savepoint) } }
           // PostgreSQL has no such error, so no handler expects it.
           if failure.isSnapshotMiss { continue }
+          // The whole statement is stopped, so no handler could go on.
+          if failure.state == .queryCanceled, Task.isCancelled { continue }
           let (protection, state) = (frame.routine.code.protections[block], failure.state)
           guard let handler = protection.handlers.first(where: { $0.states.contains(where: state.belongs) }) else {
             continue
@@ -137,7 +148,7 @@ extension RoutineFrame {
 
 extension SQLState {
   /// Whether a handler for a code, a class or `OTHERS` takes it.
-  fileprivate func belongs(to condition: String) -> Bool {
+  func belongs(to condition: String) -> Bool {
     if condition.isEmpty { return self != .queryCanceled && code != "P0004" }
     return code == condition || condition.hasSuffix("000") && code.hasPrefix(condition.prefix(2))
   }

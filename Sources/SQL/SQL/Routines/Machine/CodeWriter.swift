@@ -1,5 +1,6 @@
 import Schema
 import Syntax
+import Values
 
 /// Turns a program into its `RoutineCode`.
 struct CodeWriter {
@@ -140,6 +141,9 @@ struct CodeWriter {
       for handler in block.handlers {
         writer.exit(from: writer.enclosures.count - 1)
         writer.code.protections[number].handlers.append((handler.states, writer.here))
+        if handler.states.contains(where: SQLState.queryCanceled.belongs) {
+          writer.code.protections[number].catchesCancels = true
+        }
         writer.write(handler.body)
       }
     }

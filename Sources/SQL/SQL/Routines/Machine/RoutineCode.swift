@@ -73,6 +73,7 @@ struct RoutineCode {
   struct Protection {
     var errorVariable: Int
     var handlers: [(states: [String], start: Int)] = []
+    var catchesCancels = false
   }
 
   /// Where an instruction stands, for the context of an error.

@@ -42,6 +42,8 @@ final class RoutineMachine: @unchecked Sendable {
   var environment: RoutineEnvironment
   /// Whether it runs on a thread for queries.
   var mayComputeLong = false
+  /// Whether it has entered a block with a handler for `query_canceled`.
+  var catchesCancels = false
   /// How much it may do before it pauses: 1 for a jump, or for a few operations on numbers.
   var fuel = 0
   /// What keeps a conversion from its result.
@@ -151,7 +153,9 @@ final class RoutineMachine: @unchecked Sendable {
         guard loop.isOver else { return .rows }
         frame.position = end
         continue
-      case .protect(let block): frame.scopes.append(.protection(block: block, savepoint: nil))
+      case .protect(let block):
+        if routine.code.protections[block].catchesCancels { catchesCancels = true }
+        frame.scopes.append(.protection(block: block, savepoint: nil))
       case .closeScope: guard frame.closeScope() else { return .closeScope }
       case .addResult: if let stop = try addResult(frame) { return stop }
       case .addOutputs:

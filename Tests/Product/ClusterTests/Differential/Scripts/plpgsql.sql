@@ -24,6 +24,13 @@ SET statement_timeout = 200
 DO $$ BEGIN LOOP END LOOP; END $$ -- fails
 DO $$ BEGIN LOOP BEGIN PERFORM pg_sleep(1); EXCEPTION WHEN OTHERS THEN END; END LOOP; END $$ -- fails
 RESET statement_timeout
+-- A handler catches a timeout, and the statement goes on.
+CREATE TABLE waits (id int PRIMARY KEY, reason text)
+CREATE FUNCTION outwait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(60); EXCEPTION WHEN query_canceled THEN NEW.reason := SQLERRM; RETURN NEW; END $$
+CREATE TRIGGER outwait BEFORE INSERT ON waits FOR EACH ROW EXECUTE FUNCTION outwait()
+SET statement_timeout = 2000
+INSERT INTO waits VALUES (1) RETURNING *
+RESET statement_timeout
 -- Queries and rows
 CREATE TABLE items (id int PRIMARY KEY, name varchar(5) NOT NULL, price numeric(6,2))
 INSERT INTO items VALUES (1, 'one', 1.5), (2, 'two', 2.5), (3, 'three', NULL)
