@@ -39,6 +39,10 @@ struct RegionalReadTests {
     ("SELECT value_of(region, id) FROM notes WHERE region = 'eu' AND id = 7", "7"),
     ("BEGIN; SELECT value_of('eu', 7); COMMIT", "7"),
     ("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT value_of('eu', 7); UPDATE orders SET n = n WHERE id = 1; COMMIT", "7"),
+    (
+      "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM users WHERE id = 7; DELETE FROM orders WHERE id = 0; "
+        + "UPDATE parted SET v = v WHERE region = 'eu' AND id = 7; COMMIT", "7"
+    ),
   ]
 
   @Test("wait for no other region, dead or alive")
@@ -126,6 +130,9 @@ struct RegionalReadTests {
       let written = try write()
       #expect(try readers[0].run(sql) == written, "\(sql)")
     }
+    let before = try write()
+    try readers[0].run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM users; SELECT FROM orders")
+    #expect(try readers[0].run("SELECT v FROM parted WHERE region = 'us' AND id = 7; COMMIT") == before)
     try readers[2].run(
       "CREATE SEQUENCE calls; CREATE FUNCTION counted() RETURNS bigint STABLE LANGUAGE plpgsql AS "
         + "$$BEGIN PERFORM FROM users; PERFORM nextval('calls'); RETURN value_of('us', 7); END$$")
@@ -158,6 +165,19 @@ struct RegionalReadTests {
     try session.run("COMMIT")
     try owner.run("DROP DATABASE shop WITH (FORCE)")
     try owner.run("DROP TABLESPACE own")
+  }
+
+  @Test("leave a tablespace with the indexes of their partitions")
+  func leavingTablespace() throws {
+    let session = try OpenSession(on: 1, of: try SimulatedCluster.withTable(seed: 1).0)
+    for sql in [
+      "CREATE TABLESPACE own WITH (survive = 'zone')",
+      "CREATE TABLE p (id int PRIMARY KEY, v int) PARTITION BY LIST (id) TABLESPACE own",
+      "CREATE TABLE p1 PARTITION OF p DEFAULT", "CREATE INDEX ON p (v)", "ALTER TABLE p ALTER id TYPE bigint",
+      "ALTER TABLE p SET TABLESPACE pg_default", "ALTER TABLE p1 SET TABLESPACE pg_default", "TRUNCATE p",
+      "DROP TABLESPACE own", "INSERT INTO p VALUES (1, 2)",
+    ] { try session.run(sql) }
+    #expect(try session.run("SELECT id FROM p WHERE v = 2") == "1")
   }
 
   @Test("stay there at every isolation level with apus.home_region_only")

@@ -12,14 +12,15 @@ enum SnapshotChoice {
   static func tryRegion(
     for execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
   ) async throws(SQLError) {
-    let reach = session.dataPlane.catalog.tablespaces.isEmpty ? nil : reach(of: execution, planned, in: data, session)
+    let reach =
+      session.dataPlane.catalog.tablespaces.isEmpty ? nil : await reach(of: execution, planned, in: data, session)
     guard let reach, try await data.takeRegionalSnapshot(reach) else { return }
     if session.routines.regionalAttempt == .begun { session.routines.regionalAttempt = .hasSnapshot }
   }
 
   private static func reach(
     of execution: Execution, _ planned: PlannedStatement, in data: any Transaction, _ session: isolated SQLSession
-  ) -> (@Sendable () -> SnapshotReach)? {
+  ) async -> (@Sendable () -> SnapshotReach)? {
     if session.routines.regionalAttempt == .failed { return nil }
     let plan = execution.plan
     let catalog = session.catalog
@@ -39,7 +40,11 @@ enum SnapshotChoice {
       return { .only(planned.keys(in: catalog, context)) }
     }
     if mayMiss { return { .beginning(likely.keys(in: catalog, context)) } }
-    guard session.facts.databaseObject(in: catalog).tablespace != TablespaceDescriptor.clusterID else { return nil }
+    guard session.facts.databaseObject(in: catalog).tablespace != TablespaceDescriptor.clusterID else {
+      guard let keys = await KnownBlock.keys(from: execution, in: session) else { return nil }
+      // A change of definitions may still lead a later statement elsewhere.
+      return { .beginning(keys) }
+    }
     // The catalog of such a database has no tables of other ones.
     return {
       .only(catalog.tables.values.filter { $0.schema != "sys" }.flatMap(catalog.placedRanges).map(\.range).merged)
