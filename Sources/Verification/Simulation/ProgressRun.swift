@@ -1,5 +1,6 @@
 import Logging
 import Node
+import Operations
 import Runtime
 import SQL
 import Synchronization
@@ -82,11 +83,16 @@ package struct ProgressRun {
     commits.last.withLock { $0[node] = world.nowNanoseconds }
     core.runtime.loops[0].spawn {
       var count = 0
+      var session: (any Session)?
       while await core.runtime.loops[0].sleep(nanoseconds: Self.second / 10) {
         let updates = [count, count + 3].map { "UPDATE t SET v = v + 1 WHERE k = \(10 * node + $0 % 10)" }
         let sql = count % 2 == 0 ? updates[0] : "BEGIN; \(updates[0]); \(updates[1]); COMMIT"
+        if session == nil { session = try? await core.openSession(timeout: "60s") }
         // A failed one is repeated, so a tablet without progress holds the client up.
-        guard (try? await core.run(sql, timeout: "60s")) != nil else { continue }
+        guard (try? await session?.run(sql)) != nil else {
+          await session.take()?.terminate()
+          continue
+        }
         commits.last.withLock { $0[node] = world.nowNanoseconds }
         count += 1
       }

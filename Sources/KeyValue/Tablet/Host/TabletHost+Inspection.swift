@@ -33,18 +33,21 @@ extension TabletHost {
   /// This node's replicas, in order. `seen` says up to which index the caller knows a tablet's log of this node.
   package func views(seen: (TabletID) -> UInt64) -> [ReplicaView] {
     replicas.values.sorted { $0.id < $1.id }.map { replica in
-      let raft = replica.raft
-      let first = max(LogIndex(seen(replica.id)).next, raft.basePosition.index.next)
+      let first = max(LogIndex(seen(replica.id)).next, replica.raft.basePosition.index.next)
       return ReplicaView(
         tablet: replica.id, replica: replica.replica.raw, isServing: isServing(replica.id),
-        hasLease: raft.leaseIsValid(now: replica.now),
-        state: ReplicaState(of: replica), term: raft.term.raw,
-        commitIndex: raft.commitIndex.raw, appliedIndex: raft.appliedIndex.raw, servedLast: replica.servedLast,
-        horizon: HybridTime(rawValue: raft.knownHorizon),
-        voters: [raft.configuration.voters, raft.configuration.outgoing].filter { !$0.isEmpty }.map { $0.map(\.raw) },
+        hasLease: replica.raft.leaseIsValid(now: replica.now),
+        state: ReplicaState(of: replica), term: replica.raft.term.raw,
+        commitIndex: replica.raft.commitIndex.raw, appliedIndex: replica.raft.appliedIndex.raw,
+        servedLast: replica.servedLast,
+        horizon: HybridTime(rawValue: replica.raft.knownHorizon),
+        voters: [replica.raft.configuration.voters, replica.raft.configuration.outgoing].filter { !$0.isEmpty }.map {
+          $0.map(\.raw)
+        },
         unresolvedCount: replica.ledger.staged.count + replica.ledger.decisions.count,
         openCount: replica.leader?.transactions.count ?? 0, lockedCount: replica.leader?.locks.lockedCount ?? 0,
-        entries: first <= raft.appliedIndex ? raft.entries(from: first, through: raft.appliedIndex) : [])
+        entries: first <= replica.raft.appliedIndex
+          ? replica.raft.entries(from: first, through: replica.raft.appliedIndex) : [])
     }
   }
 
@@ -105,13 +108,15 @@ private struct ReplicaState: Sendable, CustomStringConvertible {
   let isInstalling: Bool
 
   init(of replica: TabletReplica) {
-    let raft = replica.raft
     node = replica.environment.node
-    role = raft.role
-    term = raft.term
+    role = replica.raft.role
+    term = replica.raft.term
     leader = replica.leaderNode
-    log = (raft.basePosition, raft.lastPosition, raft.persistedIndex, raft.commitIndex, raft.appliedIndex)
-    hasLease = raft.leaseIsValid(now: replica.now)
+    log = (
+      replica.raft.basePosition, replica.raft.lastPosition, replica.raft.persistedIndex, replica.raft.commitIndex,
+      replica.raft.appliedIndex
+    )
+    hasLease = replica.raft.leaseIsValid(now: replica.now)
     hasStore = replica.store != nil
     isInstalling = replica.isInstalling
   }

@@ -18,14 +18,10 @@ package final class ClusterWatch {
     var views: [TabletHost.ReplicaView]
   }
 
-  private struct Seen: Hashable {
-    var node: Int
-    var tablet: TabletID
-  }
-
   private let cluster: SimulatedCluster
   private let looks = LookBox()
-  private var seen: [Seen: UInt64] = [:]
+  /// By node: the last entry of each log that was compared.
+  private var seen: [Int: [TabletID: UInt64]] = [:]
   /// Who serves each tablet, as of one instant.
   private var serving: (time: UInt64, nodes: [TabletID: Int]) = (0, [:])
   package private(set) var logs = CommittedLogs()
@@ -46,13 +42,13 @@ package final class ClusterWatch {
       if processes[node] != ObjectIdentifier(core) {
         // A new process has its log from the disk: everything that it still has is compared again.
         processes[node] = ObjectIdentifier(core)
-        for key in seen.keys where key.node == node { seen[key] = nil }
+        seen[node] = nil
       }
-      let known = seen.filter { $0.key.node == node }
+      let known = seen[node] ?? [:]
       let (looks, world) = (looks, cluster.world)
       for host in core.tablets.hosts {
         host.loop.execute {
-          let views = host.assumeIsolated { host in host.views { known[Seen(node: node, tablet: $0)] ?? 0 } }
+          let views = host.assumeIsolated { host in host.views { known[$0] ?? 0 } }
           looks.looks.withLock { $0.append(Look(node: node, time: world.nowNanoseconds, views: views)) }
         }
       }
@@ -67,8 +63,9 @@ package final class ClusterWatch {
     for look in taken {
       if look.time != serving.time { serving = (look.time, [:]) }
       for view in look.views {
-        let key = Seen(node: look.node, tablet: view.tablet)
-        if let last = view.entries.last { seen[key] = max(seen[key] ?? 0, last.index.raw) }
+        if let last = view.entries.last?.index.raw, last > seen[look.node]?[view.tablet] ?? 0 {
+          seen[look.node, default: [:]][view.tablet] = last
+        }
         if let problem = logs.add(view.entries, of: view.tablet, from: look.node) { throw cluster.failed(problem) }
         if let problem = logs.served(view.servedLast, of: view.tablet) { throw cluster.failed(problem) }
         guard cluster.placement.hasAdmitted(view.replica, of: view.tablet) else {
@@ -88,28 +85,31 @@ package final class ClusterWatch {
 
   /// The time of a read is known to a majority of its tablet's voters, or a new leader could write below it (I-SAFE).
   private func checkHorizons(_ taken: [Look]) throws {
-    struct Instant: Hashable {
-      var time: UInt64
-      var tablet: TabletID
-    }
-    // A node that was paused answers several calls for a look at one instant.
-    var views: [Instant: [Int: TabletHost.ReplicaView]] = [:]
     // A node that was set back to an older copy of its folder has forgotten, but no other node takes its vote.
-    for look in taken where !cluster.registry.isSetBack(look.node) {
-      for view in look.views {
-        views[Instant(time: look.time, tablet: view.tablet), default: [:]][look.node] = view
+    let counted = taken.filter { !cluster.registry.isSetBack($0.node) }
+    for time in Set(counted.map(\.time)).sorted() {
+      try checkHorizons(atOneInstant: counted.filter { $0.time == time })
+    }
+  }
+
+  private func checkHorizons(atOneInstant looks: [Look]) throws {
+    typealias Horizon = (node: Int, replica: UInt64, known: HybridTime, served: HybridTime, voters: [[UInt64]])
+    var horizons: [TabletID: [Horizon]] = [:]
+    // A node that was paused answers several calls for a look at one instant. Its last answer counts.
+    for look in looks.reversed() {
+      for view in look.views where horizons[view.tablet]?.contains(where: { $0.node == look.node }) != true {
+        horizons[view.tablet, default: []].append(
+          (look.node, view.replica, view.horizon, view.servedLast.time, view.voters))
       }
     }
-    for (instant, views) in views.sorted(by: { ($0.key.time, $0.key.tablet) < ($1.key.time, $1.key.tablet) }) {
-      // Who votes, the one knows that served the read.
-      guard let server = views.values.max(by: { $0.servedLast.time < $1.servedLast.time }),
-        !server.voters.isEmpty
-      else { continue }
-      let served = server.servedLast.time
-      let ignorant = Set(views.values.filter { $0.horizon < served }.map(\.replica))
+    for (tablet, replicas) in horizons.sorted(by: { $0.key < $1.key }) {
+      // The replica that has served the read knows the voters.
+      guard let server = replicas.max(by: { $0.served < $1.served }), !server.voters.isEmpty else { continue }
+      let served = server.served
+      let ignorant = replicas.filter { $0.known < served }.map(\.replica)
       if server.voters.allSatisfy({ voters in voters.count(where: ignorant.contains) > (voters.count - 1) / 2 }) {
         throw cluster.failed(
-          "a read of \(instant.tablet) was served at \(served), which \(ignorant.sorted()) of \(server.voters) know nothing of (I-SAFE)"
+          "a read of \(tablet) was served at \(served), which \(ignorant.sorted()) of \(server.voters) know nothing of (I-SAFE)"
         )
       }
     }
@@ -126,7 +126,6 @@ package final class ClusterWatch {
       let views = try viewsOfAll()
       if let what = unsettled(views) { reason = what } else { return }
       cluster.world.advance(nanoseconds: 50_000_000)
-      try look()
     }
     throw cluster.failed("the cluster does not settle: \(reason) (L-CONVERGE)")
   }
@@ -165,6 +164,8 @@ package final class ClusterWatch {
       if let version, version != catalog.version {
         return "node \(node) has catalog version \(catalog.version), another one \(version)"
       }
+      // The rest follows from the catalog, which is the same on all nodes.
+      guard version == nil else { continue }
       version = catalog.version
       if let table = catalog.strayTables.first, !catalog.isStandby {
         return "\(table.name) has yet to move into the tablets of its group"
