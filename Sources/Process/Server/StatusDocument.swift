@@ -77,6 +77,8 @@ package struct StatusDocument: Codable, Sendable {
     package var relation: UInt32
     package var isToReferenced: Bool
     package var hasAction: Bool
+    /// Set where the foreign key takes proxy locks.
+    package var isByProxy: Bool?
   }
 
   package struct Replica: Codable, Sendable {
@@ -109,6 +111,8 @@ package struct StatusDocument: Codable, Sendable {
     package var guide: UInt64?
     /// Set where its leader's replica does not move for balance.
     package var keepsLeader: Bool?
+    /// Set where each replica serves reads under a lease.
+    package var isGlobal: Bool?
   }
 
   /// What a table had in a tablet that it left, for readers of earlier times.
@@ -189,7 +193,8 @@ package struct StatusDocument: Codable, Sendable {
       let links = (isPartitioned || table.isIndex ? [] : ForeignKeyLink.all(of: table, in: catalog)).map {
         Link(
           foreignKey: $0.key.name, relation: $0.other.id.rawValue, isToReferenced: $0.isToReferenced,
-          hasAction: $0.hasAction)
+          hasAction: $0.hasAction,
+          isByProxy: catalog.tables[$0.key.referencedTable]?.keyLayout.hasProxyLocks == true ? true : nil)
       }
       let globalKeys =
         table.partition.map { partition in
@@ -205,12 +210,18 @@ package struct StatusDocument: Codable, Sendable {
         globalKeys: globalKeys.isEmpty ? nil : globalKeys.map(\.relation.id.rawValue))
     }
     droppedTablets = catalog.droppedTabletsToKeep().map(\.rawValue).sorted()
-    formerRows = catalog.retired.values.compactMap { retired in
-      guard !retired.isForLostPartitions, let table = catalog.tables[retired.relation.id],
-        catalog.isLeft(retired.key.keyPrefix), let tablet = catalog.tablet(of: retired.key.keyPrefix),
-        tablet.table == nil
-      else { return nil }
-      return FormerRows(table: Table.qualifiedName(table.schema, table.name), tablet: tablet.id.rawValue)
+    let left = catalog.retired.values.filter { !$0.isForLostPartitions && catalog.isLeft($0.key.keyPrefix) }
+    formerRows = left.flatMap { retired in
+      // The rule of each partition holds for its rows and index entries, and not that of the table.
+      ([retired.relation] + retired.partitions).compactMap { old -> FormerRows? in
+        let range = old.partition.flatMap {
+          try? retired.relation.keyRange(prefix: [.int2($0.number)], lower: nil, upper: nil)
+        }
+        guard let object = catalog.tables[old.id], !catalog.placedRanges(of: object).isEmpty,
+          let tablet = catalog.tablet(of: range?.lower ?? retired.key.keyPrefix), tablet.table == nil
+        else { return nil }
+        return FormerRows(table: Table.qualifiedName(object.schema, object.name), tablet: tablet.id.rawValue)
+      }
     }.sorted { ($0.table, $0.tablet) < ($1.table, $1.tablet) }
     tablets = cluster.tablets.map { status in
       Tablet(
@@ -230,7 +241,8 @@ package struct StatusDocument: Codable, Sendable {
             node: replica.node.rawValue, lag: lag, joining: replica.isJoining, reader: replica.isReader,
             copiedBytes: copy?.copiedBytes, totalBytes: copy?.totalBytes, secondsLeft: copy?.secondsLeft)
         }, guide: status.tablet.group == nil ? nil : status.tablet.id.rawValue,
-        keepsLeader: catalog.keepsLeader(status.tablet) ? true : nil)
+        keepsLeader: catalog.keepsLeader(status.tablet) ? true : nil,
+        isGlobal: catalog.isGlobal(status.tablet.id) ? true : nil)
     }
   }
 }

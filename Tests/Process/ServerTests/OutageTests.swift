@@ -51,6 +51,17 @@ struct OutageTests {
     #expect(effects.filter { $0.extent == .claims }.map(\.table) == ["public.sites"])
   }
 
+  @Test("A global table without its majority is still read, also for references with proxy locks")
+  func globalTable() throws {
+    var status = try status(silent: [4, 5, 6])
+    status.tablets[1].isGlobal = true
+    func extents() -> [Outage.Effect.Extent] { Outage(of: [4, 5, 6], in: status).effects.map(\.extent) }
+    #expect(extents() == [.removals, .references, .onlyWrites, .writes])
+    status.tables[1].links?[0].isByProxy = true
+    #expect(extents() == [.removals, .onlyWrites, .writes])
+    #expect(ClusterDocument(status).alarms[0].text.contains("Only reads go on: public.kinds."))
+  }
+
   @Test("An outage has one alarm")
   func alarm() throws {
     #expect(

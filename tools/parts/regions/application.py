@@ -14,7 +14,7 @@ class Use(Enum):
     """What a statement does to a table, with the words of `apus placement explain --without` that stop it."""
 
     READ = ("reads and writes",)
-    UPDATE = (*READ, "writes, and reads by the index")
+    UPDATE = (*READ, "writes", "writes, and reads by the index")
     INSERT = (*UPDATE, "inserts, and changes of the reference", "inserts, and changes of the global key")
     DELETE = (*UPDATE, "deletes, and changes of the key")
 
@@ -31,6 +31,8 @@ class Statement:
     # Yields the numbers of its executions that have committed.
     stored: str | None = None
     database: str = "apus"
+    # Follows in a message of its own.
+    ending: str | None = None
 
     def filled(self, text: str, region: str, number: int = 0) -> str:
         place = REGIONS.index(region)
@@ -186,8 +188,9 @@ STATEMENTS = [
         database="jobs_{r}",
     ),
     Statement("advisory lock", "SELECT pg_advisory_xact_lock({n})", {}, database="jobs_{r}"),
+    Statement("REPEATABLE READ, at once", f"BEGIN ISOLATION LEVEL REPEATABLE READ; {TOTAL}; {PAY}; COMMIT", PAYMENT | ORDERS),
     # It may go on to read any region, and must not fail for that.
-    Statement("REPEATABLE READ, any region", f"BEGIN ISOLATION LEVEL REPEATABLE READ; {TOTAL}; COMMIT", ORDERS, 1),
+    Statement("REPEATABLE READ, in steps", f"BEGIN ISOLATION LEVEL REPEATABLE READ; {TOTAL}", ORDERS, 1, ending="COMMIT"),
     Statement("sign up", "INSERT INTO accounts VALUES ('{r}', {n}, '{n}@{planted}')", SIGN_UP, 2, "SELECT id FROM accounts"),
     Statement("change an email", f"UPDATE accounts SET email = '{{n}}@{{planted}}' WHERE {OWN}", SIGN_UP, 2),
     RAISE_PRICE,

@@ -1,6 +1,7 @@
 """Runs one statement of the application again and again, and records the answers."""
 
 import itertools
+import threading
 import time
 from dataclasses import dataclass
 
@@ -26,6 +27,8 @@ class Client:
         self.port = port
         self.database = statement.filled(statement.database, region)
         self.attempts: list[Attempt] = []
+        # Its holder keeps the client between two attempts.
+        self.turn = threading.Lock()
         self._session: Session | None = None
 
     def __str__(self) -> str:
@@ -42,6 +45,8 @@ class Client:
             error = answer.state and f"{answer.state} {answer.message}"
             if not error and {"SELECT 0", "UPDATE 0", "DELETE 0"} & set(answer.tags):
                 error = "no row was found"
+            if not error and self.statement.ending:
+                error = self._session.run(self.statement.ending).state
         except Lost as lost:
             error = f"the connection has ended: {lost}"
         if error:

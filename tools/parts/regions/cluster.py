@@ -20,6 +20,7 @@ SCRIPTS = Path(__file__).resolve().parents[3] / "cluster"
 
 
 def add_options(parser: argparse.ArgumentParser, round_trip_ms: int) -> None:
+    parser.add_argument("--price-voters", choices=REGIONS, help="their one region (default: a voter in each)")
     parser.add_argument("--zones", type=int, choices=(1, 3), default=3, help="nodes in each region (default 3)")
     parser.add_argument(
         "--round-trip-ms", type=int, default=round_trip_ms, help=f"between any two regions (default {round_trip_ms})"

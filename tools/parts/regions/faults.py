@@ -14,17 +14,19 @@ import tempfile
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
 from parts.regions import verdicts
-from parts.regions.application import REGIONS, STATEMENTS
+from parts.regions.application import REGIONS, STATEMENTS, Use
 from parts.regions.client import Client
 from parts.regions.cluster import Cluster, add_options
 from parts.regions.links import Links
 
 FAULTS = [(kind, region) for region in REGIONS for kind in ("kill", "cut off")]
 RECOVERY_SECONDS_MAX = 90
+# For all nodes to hear that a write to a global table has ended.
+NOTICE_SECONDS = 2
 
 
 @contextmanager
@@ -36,7 +38,8 @@ def load(cluster: Cluster, think_seconds: float) -> Iterator[list[Client]]:
     def repeat(client: Client) -> None:
         with closing(client):
             while not is_over.wait(random.uniform(0.5, 1.5) * think_seconds * (1 if client.statement.waits_max == 0 else 2)):
-                client.attempt()
+                with client.turn:
+                    client.attempt()
 
     threads = [threading.Thread(target=repeat, args=(client,), daemon=True) for client in clients]
     for thread in threads:
@@ -59,10 +62,17 @@ def await_all(clients: list[Client]) -> None:
 
 def lose(kind: str, region: str, seconds: int, cluster: Cluster, links: Links, clients: list[Client]) -> Iterator[str]:
     forecast = cluster.forecast(region)
-    if kind == "kill":
-        cluster.kill(region)
-    else:
-        links.isolated = set(cluster.nodes(region))
+    with ExitStack() as held:
+        # A row that is being written when its voters go cannot be read, and no forecast knows that row.
+        if ("prices", "writes") in forecast:
+            for client in clients:
+                if client.statement.uses.get("prices", Use.READ) != Use.READ:
+                    held.enter_context(client.turn)
+            time.sleep(NOTICE_SECONDS)
+        if kind == "kill":
+            cluster.kill(region)
+        else:
+            links.isolated = set(cluster.nodes(region))
     began = time.monotonic()
     time.sleep(seconds)
     outage = verdicts.Outage(region, forecast, began, time.monotonic())
@@ -111,7 +121,7 @@ def main() -> None:
     count = 0
     try:
         cluster.start(builds=False)
-        cluster.load()
+        cluster.load(options.price_voters)
         for problem in problems(cluster, links, options.rounds, options.outage_seconds, options.think_seconds):
             print(f"  PROBLEM: {problem}", flush=True)
             count += 1

@@ -6,6 +6,7 @@ package struct Outage: Sendable {
   package struct Effect: Sendable {
     package enum Extent: String, Sendable {
       case all = "reads and writes"
+      case onlyWrites = "writes"
       case writes = "writes, and reads by the index"
       case references = "inserts, and changes of the reference"
       case claims = "inserts, and changes of the global key"
@@ -33,7 +34,8 @@ package struct Outage: Sendable {
     let stopped = status.tablets.filter { stops($0.replicas.filter { !$0.joining && !$0.reader }.map(\.node)) }
     tablets = Set(stopped.map(\.id))
     stopsCatalog = stops(status.nodes.filter { $0.votesOnCatalog == true }.map(\.id))
-    effects = tablets.isEmpty ? [] : Self.effects(without: tablets, among: status.tables)
+    let unleased = Set(stopped.filter { $0.isGlobal != true }.map(\.id))
+    effects = tablets.isEmpty ? [] : Self.effects(without: tablets, unleased: unleased, among: status.tables)
 
     let left = status.nodes.filter { !lost.contains($0.id) }
     var losses: [String] = []
@@ -53,18 +55,25 @@ package struct Outage: Sendable {
     isSevere = losesRegion || stopsCatalog || !tablets.isEmpty
   }
 
-  private static func effects(without tablets: Set<UInt64>, among all: [StatusDocument.Table]) -> [Effect] {
+  /// - Parameter unleased: those of the tablets that serve no reads either.
+  private static func effects(without tablets: Set<UInt64>, unleased: Set<UInt64>, among all: [StatusDocument.Table])
+    -> [Effect]
+  {
     let names = Dictionary(all.map { ($0.id, $0.shownName) }, uniquingKeysWith: { first, _ in first })
     let stored = all.filter { $0.isPartitioned != true }
     let stopped = stored.filter { !tablets.isDisjoint(with: $0.tabletIDs) }
-    let unreadable = Set(stopped.map(\.id) + stopped.compactMap(\.partitionOf))
+    let unread = stopped.filter { !unleased.isDisjoint(with: $0.tabletIDs) }
+    let unreadable = Set(unread.map(\.id) + unread.compactMap(\.partitionOf))
+    let unwritable = Set(stopped.map(\.id) + stopped.compactMap(\.partitionOf))
     let indexes = Dictionary(grouping: stopped, by: \.indexOf)
-    let serving = stored.filter { $0.indexOf == nil && !unreadable.contains($0.id) }
+    let serving = stored.filter { $0.indexOf == nil && !unwritable.contains($0.id) }
 
     // The action of a foreign key needs all that the deletes of the referring table need.
-    var undeletable = unreadable.union(stopped.compactMap(\.indexOf))
+    var undeletable = unwritable.union(stopped.compactMap(\.indexOf))
     func isBroken(_ link: StatusDocument.Link) -> Bool {
-      (link.hasAction ? undeletable : unreadable).contains(link.relation)
+      // A check locks the referenced key, or else its proxy in the referring table.
+      let locks = link.isToReferenced != (link.isByProxy == true)
+      return (link.hasAction ? undeletable : locks ? unwritable : unreadable).contains(link.relation)
     }
     var count = 0
     while count < undeletable.count {
@@ -76,7 +85,9 @@ package struct Outage: Sendable {
 
     var effects = stopped.filter { $0.indexOf == nil }.map { table in
       let share = "\(table.tabletIDs.count(where: tablets.contains)) of \(table.tabletIDs.count)"
-      return Effect(table: table.shownName, extent: .all, reason: "\(share) tablets in \(table.tablespace)")
+      return Effect(
+        table: table.shownName, extent: unreadable.contains(table.id) ? .all : .onlyWrites,
+        reason: "\(share) tablets in \(table.tablespace)")
     }
     let stoppedKeys = Set(stopped.flatMap { $0.globalKeys ?? [] })
     for table in serving {
@@ -84,7 +95,10 @@ package struct Outage: Sendable {
         effects.append(Effect(table: table.shownName, extent: .claims, reason: "global key \(names[key] ?? "?")"))
       }
       for index in indexes[table.id] ?? [] {
-        effects.append(Effect(table: table.shownName, extent: .writes, reason: "index \(index.name)"))
+        effects.append(
+          Effect(
+            table: table.shownName, extent: unreadable.contains(index.id) ? .writes : .onlyWrites,
+            reason: "index \(index.name)"))
       }
       for link in table.links ?? [] where isBroken(link) {
         let reason =
@@ -111,8 +125,10 @@ package struct Outage: Sendable {
       text += " The catalog has no majority, so all tables have stopped."
     } else {
       let stopped = effects.filter { $0.extent == .all }.map(\.table)
-      let hindered = Set(effects.map(\.table)).subtracting(stopped).sorted()
+      let readOnly = Set(effects.filter { $0.extent == .onlyWrites }.map(\.table)).sorted()
+      let hindered = Set(effects.map(\.table)).subtracting(stopped + readOnly).sorted()
       text += stopped.isEmpty ? " Tablets have lost their majority." : " Stopped: \(Self.list(stopped))."
+      if !readOnly.isEmpty { text += " Only reads go on: \(Self.list(readOnly))." }
       if !hindered.isEmpty { text += " Some writes fail: \(Self.list(hindered))." }
     }
     return .init(level: .critical, text: "\(text) \(advice); after a loss for good, see Recovery in the manual.")
