@@ -293,10 +293,8 @@ let modules: [Target] = [
     "Fronts/RedisWire",
     [
       "CFloatText", "CLua", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Operations",
-      "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "Tablet", "Transactions", "Transport",
-      "Values", nio,
-      nioPosix,
-      deque,
+      "Passwords", "RedisFiles", "Runtime", "Scheduling", "Schema", "Security", "SessionState", "Tablet", "Traces",
+      "Transactions", "Transport", "Values", nio, nioPosix, deque,
     ]),
   module("Fronts/RedisClient", ["Security", nio], settings: cold),
   module(

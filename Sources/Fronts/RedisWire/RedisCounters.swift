@@ -5,6 +5,7 @@ package final class RedisCounters: Sendable {
   package enum Name: Int, CaseIterable, Sendable {
     case connections, acceptedConnections, refusedConnections, protocolViolations, blockedClients, droppedSubscribers
     case commands, batches, transactions, unknownOutcomes, sweptRows
+    case reruns, unorderedMessages, hits, misses, expiredKeys, errors, inputBytes, outputBytes
   }
 
   private final class Count: Sendable { let value = Atomic(0) }
@@ -12,6 +13,12 @@ package final class RedisCounters: Sendable {
   private let counts = Name.allCases.map { _ in Count() }
 
   package subscript(name: Name) -> Int { counts[name.rawValue].value.load(ordering: .relaxed) }
+
+  func add(_ tally: KeyTally) {
+    if tally.hits > 0 { add(.hits, tally.hits) }
+    if tally.misses > 0 { add(.misses, tally.misses) }
+    if tally.expired > 0 { add(.expiredKeys, tally.expired) }
+  }
 
   func add(_ name: Name, _ count: Int = 1) { counts[name.rawValue].value.add(count, ordering: .relaxed) }
 }

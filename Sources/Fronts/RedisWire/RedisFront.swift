@@ -16,7 +16,7 @@ package final class RedisFront: Sendable {
   let dispatchers: [Dispatcher]
   private let sweeping = Mutex<Task<Void, Never>?>(nil)
 
-  /// - Parameter define: runs SQL as the superuser. It is called once for each numbered database.
+  /// - Parameter define: runs SQL as the superuser.
   package init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
     let services = RedisServices(on: node, define: define)
     (self.node, self.services) = (node, services)
@@ -29,16 +29,16 @@ package final class RedisFront: Sendable {
   /// Lets the node's leaders run the batches that other nodes send.
   /// - Parameter plans: decodes those of other modules.
   package func acceptBatches(besides plans: @escaping LeaderPlanDecoder) {
-    let (tables, circumstances) = (services.databases.known, services.circumstances)
-    services.plane.acceptPlans { bytes, catalog in
+    let tables = services.databases.known
+    services.plane.acceptPlans { [weak services] bytes, catalog in
       guard BatchTarget.begins(bytes) else { return plans(bytes, catalog) }
       var reader = ByteReader(bytes)
       return (try? BatchTarget(from: &reader))?.resolved(in: catalog, by: tables).map {
-        ReadBatchPlan($0, circumstances)
+        ReadBatchPlan($0, services)
       }
     }
-    services.plane.acceptPrograms { bytes in
-      BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, tables, circumstances) : nil
+    services.plane.acceptPrograms { [weak services] bytes in
+      BatchTarget.begins(bytes) ? try? WriteBatchProgram(decoding: bytes, services) : nil
     }
   }
 
@@ -70,16 +70,42 @@ package final class RedisFront: Sendable {
   // MARK: Without a socket
 
   /// Runs commands on keys as a pipeline of the superuser, or as one `MULTI`. The caller runs on the node's first loop.
-  package func execute(_ commands: [[String]], in database: Int = 0, atomically: Bool = false) async throws
+  package func execute(
+    _ commands: [[String]], in database: Int = 0, atomically: Bool = false, watched: [(key: String, version: Int)] = []
+  ) async throws
     -> [RedisReply]
   {
-    let calls = try commands.map { try Call($0, in: database) }
+    let guards = watched.map {
+      Call(internal: InternalCommands.unchanged, [Bytes(text: $0), Bytes(decimal: $1)], in: database)
+    }
+    let calls = try guards + commands.map { try Call($0, in: database) }
+    if !atomically, calls.count == 1, calls[0].mayBlock {
+      let client = LocalClient(on: dispatchers[0].loop)
+      return [await services.blocked.run(calls[0], as: .superuser, for: client, dispatchers[0], services) ?? .nullArray]
+    }
     var pipeline = Pipeline()
-    for request in atomically ? [Request(calls, mode: .atomic)] : calls.map({ Request([$0]) }) { pipeline.add(request) }
+    for request in atomically ? [Request(calls, mode: .atomic, guardCount: guards.count)] : calls.map({ Request([$0]) })
+    { pipeline.add(request) }
     var all: [Reply] = []
     while !pipeline.isEmpty { all += await pipeline.next(by: dispatchers[0], as: .superuser, services) }
     if atomically, case .aggregate(.array, let replies) = all[0] { return replies }
     return all
+  }
+
+  /// `WATCH` in database 0.
+  /// - Returns: the key's version; nil after an error.
+  package func watch(_ key: String) async -> Int? {
+    let request = Request([Call(internal: InternalCommands.watch, [Bytes(text: key)], in: 0)])
+    guard case .aggregate(_, let items) = await dispatchers[0].run([request], as: .superuser).replies[0],
+      case .integer(let version) = items[0]
+    else { return nil }
+    return version
+  }
+
+  /// For as long as the node runs.
+  package func subscribe(to channel: String, _ hear: @escaping @Sendable (String) -> Void) {
+    let client = LocalClient(on: dispatchers[0].loop, hear: hear)
+    services.channels.set(client, on: .channel(Bytes(text: channel)), isSubscribed: true)
   }
 
   /// One pass of the sweeper, on the node's first loop.

@@ -2,9 +2,13 @@ import Glibc
 import NIOCore
 import NIOPosix
 import Node
+import Operations
 import Runtime
+import Schema
 import Security
+import SessionState
 import Synchronization
+import Traces
 
 /// Accepts Redis clients on one port.
 package final class RedisServer: Sendable {
@@ -20,10 +24,21 @@ package final class RedisServer: Sendable {
     /// Both are nil on a node without security, which serves only clients on loopback.
     package var gatekeeper: Gatekeeper?
     package var passwords: PasswordChecker?
+    package var tracer: Tracer?
+    let sessions: SessionRegistry
+    /// A client's id is a process id, which no SQL session has.
+    let reserveID: @Sendable () -> Int32?
+    let releaseID: @Sendable (Int32) -> Void
 
-    package init(address: Address) {
+    package init(
+      address: Address, sessions: SessionRegistry, reserveID: @escaping @Sendable () -> Int32?,
+      releaseID: @escaping @Sendable (Int32) -> Void
+    ) {
       self.address = address
       advertised = address
+      self.sessions = sessions
+      self.reserveID = reserveID
+      self.releaseID = releaseID
     }
   }
 
@@ -47,7 +62,24 @@ package final class RedisServer: Sendable {
       let listener = try await server.listen(for: dispatcher, isShared: isShared)
       server.listeners.withLock { $0.append(listener) }
     }
+    server.tick(after: 0)
     return server
+  }
+
+  /// Once a second, until the server stops: measures the rate of commands, and ends the clients of dropped roles.
+  /// - Parameter version: of the catalog at the last tick.
+  private func tick(after version: UInt64) {
+    if listeners.withLock(\.isEmpty) { return }
+    let count = state.services.counters[.commands]
+    state.commandRate.withLock { $0 = (count - $0.count, count) }
+    let catalog = state.services.plane.catalog
+    for client in catalog.version == version ? [] : state.clients.all where client.card.user != nil {
+      if state.services.plane.catalog.roleObject(client.card.role) == nil { client.end() }
+    }
+    let loop = state.services.runtime.loops[0]
+    loop.schedule(after: loop.delay(every: 1_000_000_000)) { [version = catalog.version] in
+      self.tick(after: version)
+    }
   }
 
   private func listen(for dispatcher: Dispatcher, isShared: Bool) async throws -> any Channel {
@@ -71,16 +103,22 @@ package final class RedisServer: Sendable {
   private func accept(_ channel: any Channel, for dispatcher: Dispatcher) throws {
     let (services, clients, loop) = (state.services, state.clients, dispatcher.loop)
     let tls = state.settings.gatekeeper.map { gatekeeper in TLSHandler(server: { gatekeeper.accept(.sql) }) }
-    let socket = ClientSocket(channel, tls: tls, on: loop, memory: services.runtime.memory)
+    let socket = ClientSocket(channel, tls: tls, on: loop, memory: services.runtime.memory, services.counters)
     if let tls { try channel.pipeline.syncOperations.addHandler(tls) }
     try channel.pipeline.syncOperations.addHandler(socket)
     guard tls != nil || IPAddress(socket.address.host)?.isLoopback == true else {
       let reason = "this node has no security, so it accepts only connections over loopback; give it certificates"
       return refuse(socket, CommandError(reason, code: "DENIED"))
     }
-    guard FileDescriptors.supply == .ample, let id = clients.admit(socket, countMax: state.settings.connectionsMax)
-    else {
-      return refuse(socket, CommandError("max number of clients reached"))
+    let full = CommandError("max number of clients reached")
+    guard FileDescriptors.supply == .ample, let processID = state.settings.reserveID() else {
+      return refuse(socket, full)
+    }
+    let id = Int(processID)
+    let client = ClientList.Client(id: id, socket: socket, began: services.runtime.clock.wallMicroseconds())
+    guard clients.admit(client, countMax: state.settings.connectionsMax) else {
+      state.settings.releaseID(processID)
+      return refuse(socket, full)
     }
     services.counters.add(.acceptedConnections)
     services.counters.add(.connections)
@@ -90,6 +128,7 @@ package final class RedisServer: Sendable {
       await session.run()
       timer.cancel()
       clients.update(id, to: nil)
+      self.state.settings.releaseID(processID)
       services.counters.add(.connections, -1)
     }
   }
@@ -117,7 +156,12 @@ package final class RedisServer: Sendable {
 final class ServerState: Sendable {
   let services: RedisServices
   let settings: RedisServer.Settings
-  let clients = ClientList()
+  var clients: ClientList { services.clients }
+  let census = SharedCensus()
+  let commandRate = Mutex((perSecond: 0, count: 0))
+  let slowLog = SlowLog()
+  /// One for each loop.
+  let meters: [CommandMeter]
   let parameters = Parameters()
   let sentinel: Sentinel
   /// On the monotonic clock.
@@ -128,7 +172,10 @@ final class ServerState: Sendable {
     (services, node, self.settings) = (front.services, front.node, settings)
     sentinel = Sentinel(services, settings)
     started = services.runtime.clock.monotonicNanoseconds()
+    meters = services.runtime.loops.map { CommandMeter(settings.sessions.statements.meter(of: $0)) }
   }
+
+  func meter(of loop: any Loop) -> CommandMeter { meters[services.runtime.loops.firstIndex { $0 === loop } ?? 0] }
 
   /// Clients know `LOADING` as a reason to connect again.
   func requireReady() throws {

@@ -18,6 +18,11 @@ final class RedisServices: Sendable {
   let censuses: Censuses
   let peers: Peers
   let channels: Channels
+  let order: MessageOrder
+  let clients = ClientList()
+  /// Runs SQL as the superuser.
+  let define: @Sendable (String) async throws -> Void
+  let isSimulated: Bool
   let blocked: BlockedClients
   let scripts: ScriptCache
   let scriptThreads: ScriptThreads
@@ -29,18 +34,20 @@ final class RedisServices: Sendable {
   init(on node: NodeCore, define: @escaping @Sendable (String) async throws -> Void) {
     (plane, runtime) = (node.gateway, node.runtime)
     scheduler = node.scheduler
-    circumstances = Circumstances(clock: node.clock, random: runtime.random)
+    circumstances = Circumstances(clock: node.clock)
     databases = Databases(plane, runtime: runtime, define: define)
     censuses = Censuses(node.gateway)
     peers = Peers(node.transport, plane: plane, loop: runtime.loops[0])
     (channels, scripts) = (Channels(peers), ScriptCache(peers, runtime))
+    order = MessageOrder(channels, peers, plane, node.clock, counters)
+    self.define = define
+    isSimulated = !(runtime.loops[0] is NIOLoop)
     blocked = BlockedClients(peers, counters)
     scriptThreads = ScriptThreads(runtime)
   }
 
-  /// Tells subscribers and blocked clients what committed requests have done. It returns when this node's blocked clients have had their turn.
+  /// Tells blocked clients what committed requests have done. It returns when this node's blocked clients have had their turn.
   func announce(_ outcome: Outcome) async {
-    for message in outcome.messages { _ = try? await channels.publish(message) }
     if !outcome.readyKeys.isEmpty { await blocked.announce(outcome.readyKeys) }
   }
 

@@ -208,9 +208,19 @@ package final class ApusNode: Sendable {
     QueryParts.accept(on: node.gateway, runtime: node.runtime, scheduler: node.scheduler)
     changes.upkeep.start(sessions.registry)
     let passwords = gatekeeper.map { PasswordChecker(for: $0, runtime: runtime) }
+    let factory = GatedSessions(core: node, inner: sessions)
+    let sql = try await listening(for: "SQL clients", setting: "sql_port", on: sqlAddress) {
+      try await PostgresServer.start(
+        host: configuration.sqlHost, port: configuration.sqlPort, loops: runtime.loops, factory: factory,
+        random: runtime.random, memory: runtime.memory, settings: wire, gatekeeper: gatekeeper, logger: logger,
+        forwardCancel: { SessionServices.forward($0, from: node) })
+    }
     var redis = RedisServer.Settings(
       address: Address(
-        host: configuration.kvHost.isEmpty ? configuration.sqlHost : configuration.kvHost, port: configuration.kvPort))
+        host: configuration.kvHost.isEmpty ? configuration.sqlHost : configuration.kvHost, port: configuration.kvPort),
+      sessions: sessions.registry, reserveID: { sql.cancelKeys.reserve(secret: 0)?.processID },
+      releaseID: { sql.cancelKeys.release(CancelKey(processID: $0, secret: 0)) })
+    redis.tracer = limits.tracer
     (redis.connectionsMax, redis.release) = (configuration.connectionsMax, ApusVersion.text)
     redis.advertised = configuration.advertisedKeyValueAddress(sql: advertised.sql, rpc: advertised.rpc)
     redis.masterNames = configuration.kvMasterNames
@@ -218,13 +228,6 @@ package final class ApusNode: Sendable {
     (redis.gatekeeper, redis.passwords) = (gatekeeper, passwords)
     let keyValues = try await listening(for: "Redis clients", setting: "kv_port", on: redis.address) {
       try await KeyValueService(on: node, sessions: sessions, settings: redis)
-    }
-    let factory = GatedSessions(core: node, inner: sessions)
-    let sql = try await listening(for: "SQL clients", setting: "sql_port", on: sqlAddress) {
-      try await PostgresServer.start(
-        host: configuration.sqlHost, port: configuration.sqlPort, loops: runtime.loops, factory: factory,
-        random: runtime.random, memory: runtime.memory, settings: wire, gatekeeper: gatekeeper, logger: logger,
-        forwardCancel: { SessionServices.forward($0, from: node) })
     }
     SessionServices.serve(sessions.registry, of: sql, on: node)
     subscriptions.start(sessions, sql.cancelKeys)

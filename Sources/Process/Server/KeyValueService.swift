@@ -35,6 +35,16 @@ struct KeyValueService: Sendable {
     case .transactions: ("apus_kv_transactions_total", "Transactions for commands that no batch could run.")
     case .unknownOutcomes:
       ("apus_kv_unknown_outcomes_total", "Batches and transactions that were answered with UNKNOWN.")
+    case .reruns:
+      ("apus_kv_reruns_total", "Requests that ran again, for a lock or for something else that they lacked.")
+    case .unorderedMessages:
+      ("apus_kv_unordered_publications_total", "Commits whose messages left while a node was silent or late.")
+    case .hits: ("apus_kv_hits_total", "Keys that reading commands have found.")
+    case .misses: ("apus_kv_misses_total", "Keys that reading commands have not found.")
+    case .expiredKeys: ("apus_kv_expired_keys_total", "Expired keys that were removed or replaced.")
+    case .errors: ("apus_kv_errors_total", "Error replies to Redis clients.")
+    case .inputBytes: ("apus_kv_received_bytes_total", "Bytes from Redis clients.")
+    case .outputBytes: ("apus_kv_sent_bytes_total", "Bytes to Redis clients.")
     case .sweptRows: ("apus_kv_swept_rows_total", "Expired keys and members of deleted collections that were removed.")
     }
   }

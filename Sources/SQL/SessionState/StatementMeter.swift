@@ -67,14 +67,15 @@ package final class StatementMeter: Sendable {
 
   /// Counts a statement that has succeeded.
   /// - Parameters:
+  ///   - kind: nil for a Redis command, which the metrics of SQL leave out.
   ///   - roundTrips: nil where they were not counted.
   ///   - isNewCall: false for a further Execute of a portal.
   package func count(
-    _ kind: StatementKind, _ key: StatementTotals.Key, text: String, nanoseconds: UInt64, rows: Int,
+    _ kind: StatementKind?, _ key: StatementTotals.Key, text: String, nanoseconds: UInt64, rows: Int,
     roundTrips: Int? = nil, isNewCall: Bool
   ) {
     state.withLock { state in
-      if isNewCall { state.metrics.durations[kind.rawValue].add(nanoseconds: nanoseconds) }
+      if isNewCall, let kind { state.metrics.durations[kind.rawValue].add(nanoseconds: nanoseconds) }
       if let index = state.rows.index(forKey: key) {
         state.rows.values[index].add(nanoseconds: nanoseconds, rows: rows, roundTrips: roundTrips, isNewCall: isNewCall)
       } else if isNewCall {

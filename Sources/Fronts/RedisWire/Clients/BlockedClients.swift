@@ -1,6 +1,14 @@
 import Runtime
-import Schema
 import Synchronization
+
+/// What a blocking command needs of its client's connection.
+protocol WaitingClient: AnyObject, Sendable {
+  var loop: any Loop { get }
+  var isInputOver: Bool { get }
+  /// Called when the client can send no more.
+  var inputEnded: (@Sendable () -> Void)? { get set }
+  func flush()
+}
 
 /// The clients of one node that wait for keys, in the order of their arrival.
 ///
@@ -28,7 +36,9 @@ final class BlockedClients: Sendable {
 
   /// Runs a blocking command until it has a reply, or its time is over.
   /// - Returns: nil where the client has left.
-  func run(_ call: Call, as role: RoleID, for socket: ClientSocket, _ dispatcher: Dispatcher, _ services: RedisServices)
+  func run(
+    _ call: Call, as caller: Caller, for socket: any WaitingClient, _ dispatcher: Dispatcher, _ services: RedisServices
+  )
     async -> Reply?
   {
     let (waiter, clock) = (Waiter(), services.runtime.clock)
@@ -40,10 +50,10 @@ final class BlockedClients: Sendable {
       timeout == 0 || timeout > 1 << 42 ? .max : began + UInt64(timeout) * 1_000_000
     }
     func attempt(_ request: Request) async -> Outcome {
-      guard request.isPop else { return await dispatcher.run([request], as: role) }
+      guard request.isPop else { return await dispatcher.run([request], as: caller) }
       let giveUp = max(end(after: Blocking(ofPop: call)?.timeoutMilliseconds ?? 0), began + Self.attemptNanosecondsMin)
       let left = giveUp == .max ? nil : giveUp - min(giveUp, clock.monotonicNanoseconds())
-      return await Self.pop(request, as: role, for: socket, within: left, dispatcher)
+      return await Self.pop(request, as: caller, for: socket, within: left, dispatcher)
     }
     var outcome = await attempt(Request([call]))
     var reply: Reply? = outcome.replies[0]
@@ -82,10 +92,11 @@ final class BlockedClients: Sendable {
 
   /// One attempt, which is given up when the client leaves or the time is over.
   private static func pop(
-    _ request: Request, as role: RoleID, for socket: ClientSocket, within nanoseconds: UInt64?, _ dispatcher: Dispatcher
+    _ request: Request, as caller: Caller, for socket: any WaitingClient, within nanoseconds: UInt64?,
+    _ dispatcher: Dispatcher
   ) async -> Outcome {
     if socket.isInputOver { return Outcome(replies: [.nullArray]) }
-    let task = Task(executorPreference: socket.loop) { await dispatcher.run([request], as: role) }
+    let task = Task(executorPreference: socket.loop) { await dispatcher.run([request], as: caller) }
     let timer = nanoseconds.map { socket.loop.schedule(after: $0) { task.cancel() } }
     let before = socket.inputEnded
     socket.inputEnded = { task.cancel() }

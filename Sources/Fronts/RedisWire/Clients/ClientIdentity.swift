@@ -1,19 +1,23 @@
+import Operations
 import Schema
 import Security
+import SessionState
 
 /// Which role a client is, what it is called, and which database and protocol it has chosen.
 final class ClientIdentity {
   let id: Int
-  /// `everyone` before a login.
-  private(set) var role = RoleID.everyone
+  /// Its role is `everyone` before a login.
+  private(set) var caller = Caller(.everyone)
+  private(set) var monitor: ClientMonitor?
+  var role: RoleID { caller.role }
+  var subscriptions = [0, 0, 0] { didSet { publish() } }
   /// Whether it has logged in, and the node is ready.
   private(set) var isServed = false
   var database = 0 { didSet { publish() } }
 
   private let socket: ClientSocket
   private let server: ServerState
-  private let began: UInt64
-  private var user: String?
+  private(set) var user: String?
   private var name: Bytes = []
   private var hasTriedCertificate = false
 
@@ -21,7 +25,6 @@ final class ClientIdentity {
 
   init(id: Int, _ socket: ClientSocket, _ server: ServerState) {
     (self.id, self.socket, self.server) = (id, socket, server)
-    began = server.services.runtime.clock.monotonicNanoseconds()
     reset()
   }
 
@@ -31,12 +34,23 @@ final class ClientIdentity {
   }
 
   private func become(_ user: String?, _ role: RoleID) {
-    (self.user, self.role, socket.decoder.isAuthenticated) = (user, role, user != nil)
+    self.user = user
+    socket.decoder.isAuthenticated = user != nil
+    caller = Caller(role, in: server.services.plane.catalog)
+    caller.processID = Int32(id)
+    caller.running = RunningStatement()
+    monitor?.leave()
+    monitor = user.map { ClientMonitor(user: $0, caller, socket, server) }
     publish()
   }
 
   private func publish() {
-    server.clients.update(id, to: ClientList.Card(user: user, role: role, name: name.text, database: database))
+    monitor?.name = name.text
+    let card = ClientList.Card(
+      user: user, role: role, name: name.text, database: database, subscriptions: subscriptions,
+      activity: monitor?.activity,
+      running: caller.running)
+    server.clients.update(id, to: card)
   }
 
   // MARK: Logins
@@ -77,7 +91,23 @@ final class ClientIdentity {
     let database = DatabaseDescriptor.ownName
     guard Rights(object.id, in: catalog, database: database).has(.connect, on: catalog.databaseObject(named: database))
     else { throw CommandError("permission denied for database \"\(database)\"", code: "NOPERM") }
+    try await requireRoom(for: object, in: catalog)
     become(object.name, object.id)
+  }
+
+  /// A `CONNECTION LIMIT` counts the SQL and Redis clients of all nodes.
+  private func requireRoom(for object: TableDescriptor, in catalog: CatalogSnapshot) async throws {
+    let database = DatabaseDescriptor.ownName
+    let databaseLimit = catalog.databaseObject(named: database).database?.connectionLimit ?? -1
+    guard let role = object.role, !role.isSuperuser, role.connectionLimit >= 0 || databaseLimit >= 0 else { return }
+    let all = await server.services.plane.otherSessions() + server.settings.sessions.statuses
+    let others = all.filter { $0.processID != id }
+    if role.connectionLimit >= 0, others.count(where: { catalog.role(of: $0) == object.id }) >= role.connectionLimit {
+      throw CommandError("too many connections for role \"\(object.name)\"")
+    }
+    if databaseLimit >= 0, others.count(where: { $0.database == database }) >= databaseLimit {
+      throw CommandError("too many connections for database \"\(database)\"")
+    }
   }
 
   private func pass(_ gatekeeper: Gatekeeper, as name: String, password: String?) async throws {
@@ -135,23 +165,21 @@ final class ClientIdentity {
     return .map(items.flatMap { [.text($0.0), $0.1] })
   }
 
-  func client(_ args: inout Arguments, connection: String) throws -> Reply {
+  func client(_ args: inout Arguments, connection: String) async throws -> Reply {
     let word = try args.next()
     switch (word.keyword, args.remainingCount) {
     case ("id", 0): return .integer(id)
     case ("getname", 0): return name.isEmpty ? .null : .bulk(name)
     case ("info", 0):
-      let age = (server.services.runtime.clock.monotonicNanoseconds() - began) / 1_000_000_000
-      return .text("\(server.clients.lines { other, _ in other == id }.dropLast()) age=\(age) \(connection)\n")
-    case ("list", 0):
-      let rights = Databases.rights(of: role, in: server.services.plane.catalog)
-      return .text(server.clients.lines { _, card in rights.hasPrivileges(of: card.role) })
+      return .text(
+        "\(server.clients[id]?.line(at: server.services.runtime.clock.wallMicroseconds()) ?? "") \(connection)\n")
+    case ("list", _), ("kill", 1...): return try await ClientSearch(args.all, by: role, id: id, server.services).reply()
     case ("setname", 1):
       name = try Self.checked(name: try args.next())
       publish()
       return .ok
-    case ("list", _): throw CommandError.unsupported("CLIENT LIST with options")
-    case ("id", _), ("getname", _), ("info", _), ("setname", _): throw CommandError.arity("client|\(word.keyword)")
+    case ("id", _), ("getname", _), ("info", _), ("setname", _), ("kill", _):
+      throw CommandError.arity("client|\(word.keyword)")
     default: throw CommandError.subcommand(word, of: "client")
     }
   }

@@ -1,8 +1,10 @@
+import Operations
 import Runtime
 import Schema
+import SessionState
 import Synchronization
 
-/// The clients of one port: their admission, and what `CLIENT LIST` shows.
+/// The clients of one node: their admission, and what `CLIENT LIST` shows.
 final class ClientList: Sendable {
   struct Card: Sendable {
     /// Nil before a login.
@@ -10,14 +12,46 @@ final class ClientList: Sendable {
     var role = RoleID.everyone
     var name = ""
     var database = 0
+    /// How many channels, patterns and shard channels.
+    var subscriptions = [0, 0, 0]
+    var activity: SessionActivity?
+    var running: RunningStatement?
+
+    var isSubscribed: Bool { subscriptions != [0, 0, 0] }
+  }
+
+  struct Client {
+    let id: Int
+    let socket: ClientSocket
+    /// In microseconds since the Unix epoch.
+    let began: UInt64
+    var card = Card()
+
+    /// From any thread. A request that has not begun to commit is rolled back.
+    func end() {
+      socket.loop.execute {
+        socket.abort()
+        card.running?.cancel(.termination)
+      }
+    }
+
+    func line(at time: UInt64) -> String {
+      let status = card.activity?.status
+      let seconds = [began, status?.stateChange ?? began].map { (time - min(time, $0)) / 1_000_000 }
+      let command = status?.query.dropFirst(CommandMeter.prefix.count).lowercased() ?? ""
+      return """
+        id=\(id) addr=\(socket.address) laddr=\(socket.ownAddress) name=\(card.name) age=\(seconds[0]) idle=\(seconds[1]) \
+        flags=\(card.isSubscribed ? "P" : "N") db=\(card.database) sub=\(card.subscriptions[0]) psub=\(card.subscriptions[1]) \
+        ssub=\(card.subscriptions[2]) cmd=\(command.isEmpty ? "NULL" : command) user=\(card.user ?? "")
+        """
+    }
   }
 
   private struct State {
-    var clients: [Int: (socket: ClientSocket, card: Card)] = [:]
+    var clients: [Int: Client] = [:]
     /// Clients that have not logged in, by their host.
     var strangers: [String: Int] = [:]
     var strangerCount = 0
-    var lastID = 0
 
     mutating func count(_ socket: ClientSocket, _ card: Card, by change: Int) {
       guard card.user == nil else { return }
@@ -31,26 +65,28 @@ final class ClientList: Sendable {
 
   private static let (strangersMax, strangersOfHostMax) = (1_000, 200)
 
-  /// - Returns: the client's id; nil where there are too many.
-  func admit(_ socket: ClientSocket, countMax: Int) -> Int? {
-    state.withLock { state in
+  /// - Returns: false where there are too many.
+  func admit(_ client: Client, countMax: Int) -> Bool {
+    let socket = client.socket
+    return state.withLock { state in
       guard state.clients.count < countMax, state.strangerCount < Self.strangersMax,
         state.strangers[socket.address.host, default: 0] < Self.strangersOfHostMax
-      else { return nil }
-      state.lastID += 1
-      state.clients[state.lastID] = (socket, Card())
+      else { return false }
+      state.clients[client.id] = client
       state.count(socket, Card(), by: 1)
-      return state.lastID
+      return true
     }
   }
 
   /// - Parameter card: nil where the client has left.
   func update(_ id: Int, to card: Card?) {
     state.withLock { state in
-      guard let (socket, old) = state.clients[id] else { return }
-      state.count(socket, old, by: -1)
-      state.clients[id] = card.map { (socket, $0) }
-      if let card { state.count(socket, card, by: 1) }
+      guard var client = state.clients.removeValue(forKey: id) else { return }
+      state.count(client.socket, client.card, by: -1)
+      guard let card else { return }
+      client.card = card
+      state.clients[id] = client
+      state.count(client.socket, card, by: 1)
     }
   }
 
@@ -58,11 +94,7 @@ final class ClientList: Sendable {
 
   var sockets: [ClientSocket] { state.withLock { $0.clients.values.map(\.socket) } }
 
-  func lines(where isShown: (Int, Card) -> Bool) -> String {
-    state.withLock { $0.clients }.sorted { $0.key < $1.key }.filter { isShown($0.key, $0.value.card) }.map {
-      id, client in
-      let card = client.card
-      return "id=\(id) addr=\(client.socket.address) name=\(card.name) db=\(card.database) user=\(card.user ?? "")\n"
-    }.joined()
-  }
+  var all: [Client] { state.withLock { Array($0.clients.values) }.sorted { $0.id < $1.id } }
+
+  subscript(id: Int) -> Client? { state.withLock { $0.clients[id] } }
 }

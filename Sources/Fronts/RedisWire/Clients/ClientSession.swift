@@ -1,3 +1,4 @@
+import Runtime
 import Schema
 
 /// One client, from its first command to its last. It runs in one task on the socket's loop.
@@ -33,6 +34,8 @@ final class ClientSession: @unchecked Sendable {
         await drain()
         socket.flush()
         try requireMemory()
+        let timer = startIdleTimer()
+        defer { timer?.cancel() }
         guard await socket.awaitInput() else { break }
       }
     } catch {
@@ -41,7 +44,14 @@ final class ClientSession: @unchecked Sendable {
       if case .malformed(let reason) = error { socket.write(CommandError("Protocol error: \(reason)").reply) }
     }
     subscriber.leaveAll()
+    identity.monitor?.leave()
     socket.close()
+  }
+
+  private func startIdleTimer() -> (any ScheduledWork)? {
+    let timeout = multi.isOpen ? identity.caller.idleInMultiTimeout : identity.caller.idleTimeout
+    guard timeout > 0, !subscriber.isSubscribed else { return nil }
+    return socket.loop.schedule(after: timeout * 1_000_000) { [socket] in socket.abort() }
   }
 
   private func requireMemory() throws(RequestDecoder.Failure) {
@@ -53,10 +63,12 @@ final class ClientSession: @unchecked Sendable {
   /// Runs the requests that have gathered, and writes their replies.
   private nonisolated(nonsending) func drain() async {
     repeat {
-      if !pipeline.isEmpty {
+      if !pipeline.isEmpty, !socket.isAborted {
         // A client of a long pipeline takes silence for a dead server.
         socket.flush()
-        for reply in await pipeline.next(by: dispatcher, as: identity.role, services) { socket.write(reply) }
+        for reply in await pipeline.next(by: dispatcher, as: identity.caller, services, identity.monitor) {
+          socket.write(reply)
+        }
       }
       if socket.isOutputLarge { await socket.awaitRoom() }
     } while !pipeline.isEmpty && !socket.isAborted
@@ -79,6 +91,7 @@ final class ClientSession: @unchecked Sendable {
           "Can't execute '\(call.command.name)': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
             + "in this context")
       }
+      if own == .spublish, !services.plane.catalog.hasRedisVersion13 { throw CommandError.needsVersion13 }
       if multi.isOpen, own?.runsInMulti != true {
         try multi.queue(call)
         return send(.status("QUEUED"))
@@ -94,9 +107,11 @@ final class ClientSession: @unchecked Sendable {
     guard case .session(let command) = call.command.action else {
       guard call.mayBlock else { return pipeline.add(Request([call])) }
       await drain()
-      guard socket.isOpen,
-        let reply = await services.blocked.run(call, as: identity.role, for: socket, dispatcher, services)
-      else { return isLeaving = true }
+      guard socket.isOpen else { return isLeaving = true }
+      let reply = await monitored(call) {
+        await services.blocked.run(call, as: identity.caller, for: socket, dispatcher, services)
+      }
+      guard let reply else { return isLeaving = true }
       return send(reply)
     }
     switch command {
@@ -104,26 +119,46 @@ final class ClientSession: @unchecked Sendable {
       try multi.open()
       send(.ok)
     case .exec: await execute(try multi.take(database: identity.database))
+    case .watch:
+      await drain()
+      send(try await watch(call.arguments.dropFirst()))
     default:
       await drain()
+      if socket.isAborted { return }
       socket.flushSoon()
-      if let reply = try await reply(to: command, call.arguments) { send(reply) }
+      if let reply = await monitored(call, { try await self.reply(to: command, call.arguments) }) { send(reply) }
     }
+  }
+
+  private nonisolated(nonsending) func monitored(
+    _ call: Call, _ work: nonisolated(nonsending) () async throws -> Reply?
+  ) async -> Reply? {
+    let request = Request([call])
+    let monitor = identity.monitor
+    monitor?.begin(request)
+    var reply: Reply?
+    do { reply = try await work() } catch { reply = services.reply(for: error) }
+    monitor?.end([request], with: [reply ?? .ok])
+    return reply
   }
 
   private func execute(_ plan: Multi.Plan) async {
     if let request = plan.request, plan.isRequestAlone { return pipeline.add(request) }
     await drain()
     var found: ArraySlice<Reply> = []
+    var audiences: [Int] = []
     if let request = plan.request {
-      let reply = await reply(to: request)
-      guard case .aggregate(.array, let all) = reply else { return send(reply) }
+      let outcome = await outcome(of: request)
+      guard case .aggregate(.array, let all) = outcome.replies[0] else { return send(outcome.replies[0]) }
+      audiences = outcome.audiences
       found = all[...]
     }
     var replies: [Reply] = []
     for part in plan.parts {
       guard case .afterwards(let command, let arguments) = part else {
-        replies.append(found.removeFirst())
+        var reply = found.removeFirst()
+        if case .audience = part, case .integer(let place) = reply { reply = .integer(audiences[place]) }
+        replies.append(reply)
         continue
       }
       do { replies.append(try await reply(to: command, arguments) ?? .ok) } catch {
@@ -133,23 +168,22 @@ final class ClientSession: @unchecked Sendable {
     send(.array(replies))
   }
 
-  private func reply(to request: Request) async -> Reply {
-    if let refusal = await dispatcher.admit(request, as: .new) { return refusal }
-    let outcome = await dispatcher.run([request], as: identity.role, rank: .new)
+  private func outcome(of request: Request) async -> Outcome {
+    let outcome = await dispatcher.admitAndRun([request], as: identity.caller, rank: .new, identity.monitor)
     await services.announce(outcome)
-    return outcome.replies[0]
+    return outcome
   }
 
   /// - Returns: nil where the command has written its replies itself.
   private func reply(to command: SessionCommand, _ arguments: [Bytes]) async throws -> Reply? {
     if let privileges = command.privileges(for: arguments) {
-      try services.databases.require(privileges, onDatabase: identity.database, of: identity.role)
+      try identity.caller.require(privileges, on: identity.database, services)
     }
     var args = Arguments(arguments)
     switch command {
     case .auth: try await identity.authenticate(&args)
     case .hello: return try await identity.hello(&args)
-    case .client: return try identity.client(&args, connection: connectionFacts)
+    case .client: return try await identity.client(&args, connection: connectionFacts)
     case .select: identity.database = try args.database()
     case .quit: isLeaving = true
     case .replconf: try exportOptions.read(&args)
@@ -159,18 +193,21 @@ final class ClientSession: @unchecked Sendable {
       return nil
     case .reset:
       subscriber.leaveAll()
+      showSubscriptions()
       identity.reset()
       multi = Multi()
       return .status("RESET")
-    case .watch: return try await watch(arguments.dropFirst())
     case .discard where !multi.isOpen: throw CommandError("DISCARD without MULTI")
     case .discard, .unwatch: multi = Multi()
-    case .subscribe, .psubscribe:
+    case .subscribe, .psubscribe, .ssubscribe:
       server.sentinel.startWatching(for: arguments.dropFirst())
-      try subscriber.subscribe(to: arguments.dropFirst(), arePatterns: command == .psubscribe)
+      try subscriber.subscribe(
+        to: arguments.dropFirst(), of: command.topicKind ?? .channel, as: identity.role, in: identity.database)
+      showSubscriptions()
       return nil
-    case .unsubscribe, .punsubscribe:
-      try subscriber.unsubscribe(from: arguments.dropFirst(), arePatterns: command == .punsubscribe)
+    case .unsubscribe, .punsubscribe, .sunsubscribe:
+      try subscriber.unsubscribe(from: arguments.dropFirst(), of: command.topicKind ?? .channel)
+      showSubscriptions()
       return nil
     case .ping where subscriber.isSubscribed && !socket.isRESP3 && arguments.count <= 2:
       return .array([.text("pong"), .bulk(args.rest().first ?? [])])
@@ -181,18 +218,21 @@ final class ClientSession: @unchecked Sendable {
     return .ok
   }
 
+  private func showSubscriptions() { identity.subscriptions = [.channel, .pattern, .shard].map(subscriber.count) }
+
   /// For `CLIENT INFO`, as Redis names them. A node has one buffer for input and one for output.
   private var connectionFacts: String {
     let (input, output) = (socket.decoder.byteCount, socket.outputBytes)
     return
-      "idle=0 sub=\(subscriber.count(ofPatterns: false)) psub=\(subscriber.count(ofPatterns: true)) multi=-1 qbuf=\(input) "
+      "multi=-1 qbuf=\(input) "
       + "qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=\(output) tot-mem=\(input + output + socket.keptBytes)"
   }
 
   private func watch(_ given: ArraySlice<Bytes>) async throws -> Reply {
     let keys = try multi.unwatched(among: given, in: identity.database)
     if keys.isEmpty { return .ok }
-    let reply = await reply(to: Request([Call(internal: InternalCommands.watch, keys, in: identity.database)]))
+    let reply = await outcome(of: Request([Call(internal: InternalCommands.watch, keys, in: identity.database)]))
+      .replies[0]
     guard case .aggregate(.array, let versions) = reply else {
       // An `EXEC` that follows in the same pipeline must not run unguarded.
       for key in keys { multi.watch(key, in: identity.database, at: -1) }

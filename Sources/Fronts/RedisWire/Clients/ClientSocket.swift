@@ -3,15 +3,15 @@ import Runtime
 import Security
 
 /// A client's connection: commands in, replies out, and the bounds on both.
-final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
+final class ClientSocket: ChannelInboundHandler, WaitingClient, @unchecked Sendable {
   // `@unchecked`: confined to its loop.
   typealias InboundIn = ByteBuffer
 
   let loop: any Loop
   let address: Address
+  let ownAddress: Address
   var decoder = RequestDecoder()
   var isRESP3 = false
-  /// Called when the client can send no more.
   var inputEnded: (@Sendable () -> Void)?
   /// What the session holds for the client.
   var keptBytes = 0
@@ -21,6 +21,7 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   private(set) var isAborted = false
 
   private let channel: any Channel
+  private let counters: RedisCounters
   private let tls: TLSHandler?
   private let memory: MemoryShare
   private var context: ChannelHandlerContext?
@@ -40,7 +41,11 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   /// A buffer of up to this size is used again.
   private static var keptOutputBytesMax: Int { 4 << 10 }
 
-  init(_ channel: any Channel, tls: TLSHandler?, on loop: any Loop, memory budget: MemoryBudget) {
+  init(
+    _ channel: any Channel, tls: TLSHandler?, on loop: any Loop, memory budget: MemoryBudget, _ counters: RedisCounters
+  ) {
+    self.counters = counters
+    ownAddress = Address(host: channel.localAddress?.ipAddress ?? "", port: channel.localAddress?.port ?? 0)
     (self.channel, self.tls, self.loop, memory) = (channel, tls, loop, MemoryShare(of: budget))
     address = Address(host: channel.remoteAddress?.ipAddress ?? "", port: channel.remoteAddress?.port ?? 0)
   }
@@ -54,6 +59,7 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    counters.add(.inputBytes, unwrapInboundIn(data).readableBytes)
     decoder.append(unwrapInboundIn(data))
     hasNewInput = true
     if waiting?.for == .input { return resume() }
@@ -119,7 +125,10 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
 
   // MARK: Output
 
-  func write(_ reply: Reply) { if isOpen { output.write(reply, isRESP3: isRESP3) } }
+  func write(_ reply: Reply) {
+    if reply.isError { counters.add(.errors) }
+    if isOpen { output.write(reply, isRESP3: isRESP3) }
+  }
 
   func write(raw bytes: Bytes) { if isOpen { output.writeBytes(bytes) } }
 
@@ -132,6 +141,7 @@ final class ClientSocket: ChannelInboundHandler, @unchecked Sendable {
   func flush() {
     guard output.readableBytes > 0, channel.isWritable else { return }
     let count = output.readableBytes
+    counters.add(.outputBytes, count)
     guard count >= Self.flushBytes else {
       context?.writeAndFlush(NIOAny(output), promise: nil)
       if output.capacity > Self.keptOutputBytesMax { output = ByteBuffer() } else { output.clear() }

@@ -10,6 +10,8 @@ struct Multi {
     enum Part {
       /// The next reply of the request.
       case ofRequest
+      /// The same, where that is the place of a message.
+      case audience
       /// It runs after the commit.
       case afterwards(SessionCommand, [Bytes])
     }
@@ -75,10 +77,16 @@ struct Multi {
     defer { self = Multi() }
     if hasFailed { throw CommandError("Transaction discarded because of previous errors.", code: "EXECABORT") }
     var (plan, calls, database) = (Plan(), guards, first)
+    let writes = queued.contains { $0.command.access == .writes }
     for (command, arguments) in queued {
       guard case .session(let own) = command.action else {
         calls.append(Call(command, arguments, in: database))
         plan.parts.append(.ofRequest)
+        continue
+      }
+      if writes, own == .publish || own == .spublish {
+        calls.append(Call(command, arguments, in: database))
+        plan.parts.append(.audience)
         continue
       }
       var args = Arguments(arguments)

@@ -1,11 +1,13 @@
+import Operations
+import Schema
 import Synchronization
 
-/// `CONFIG`. A node's settings come from its file, so only those parameters can be set that tune how Redis lays values out in memory.
-/// They change no reply, and Apus only remembers them.
+/// `CONFIG`. A node's settings come from its file, so few parameters can be set: keyspace events, the slow log, and how Redis
+/// lays values out in memory. The last change no reply, and Apus only remembers them.
 final class Parameters: Sendable {
   private static let fixed = [
     "appendfsync": "always", "appendonly": "yes", "databases": "\(RedisLimits.databaseCount)", "maxmemory": "0",
-    "maxmemory-policy": "noeviction", "notify-keyspace-events": "",
+    "maxmemory-policy": "noeviction",
     "proto-max-bulk-len": "\(RedisLimits.valueBytesMax)",
     "save": "", "timeout": "0",
   ]
@@ -16,10 +18,14 @@ final class Parameters: Sendable {
     "stream-node-max-entries": "100", "zset-max-listpack-entries": "128", "zset-max-listpack-value": "64",
   ]
 
+  private static let events = "notify-keyspace-events"
+  private static let slowTime = "slowlog-log-slower-than"
+  private static let slowLength = "slowlog-max-len"
+
   private let values = Mutex(layouts)
 
-  func reply(to args: inout Arguments, mayChange: Bool) throws -> Reply {
-    if args.take("get", before: 1) { return get(try args.rest().map { try Glob(Bytes(text: $0.keyword)) }) }
+  func reply(to args: inout Arguments, mayChange: Bool, _ server: ServerState) async throws -> Reply {
+    if args.take("get", before: 1) { return get(try args.rest().map { try Glob(Bytes(text: $0.keyword)) }, server) }
     guard args.take("set", before: 2) else { throw CommandError.subcommand(args.all[1], of: "config") }
     guard mayChange else { throw CommandError("only the superuser apus may use CONFIG SET", code: "NOPERM") }
     var changes: [String: String] = [:]
@@ -27,17 +33,52 @@ final class Parameters: Sendable {
       let (given, value) = (try args.next(), try args.next())
       let name = given.keyword.replacing("ziplist", with: "listpack")
       if Self.fixed[name] == value.text { continue }
-      guard Self.layouts[name] != nil, Numbers.integer(value) != nil else {
+      if name == Self.events {
+        guard let events = KeyEvents(value.text) else {
+          throw CommandError(
+            "CONFIG SET failed (possibly related to argument '\(name)') - Invalid event class character. Use 'Ag$lshzxeKEtmdn'."
+          )
+        }
+        changes[name] = events.text
+        continue
+      }
+      guard let number = Numbers.integer(value),
+        Self.layouts[name] != nil || name == Self.slowTime || name == Self.slowLength && (0...100_000).contains(number)
+      else {
         throw CommandError.unsupported("CONFIG SET \(given.quoted) \(value.quoted)")
       }
       changes[name] = value.text
+    }
+    if let letters = changes.removeValue(forKey: Self.events) { try await store(events: letters, server.services) }
+    if let time = changes[Self.slowTime].flatMap({ Int($0) }) {
+      server.slowLog.thresholdMicroseconds.store(time, ordering: .relaxed)
+    }
+    if let length = changes[Self.slowLength].flatMap({ Int($0) }) {
+      server.slowLog.lengthMax.store(length, ordering: .relaxed)
     }
     values.withLock { $0.merge(changes) { $1 } }
     return .ok
   }
 
-  private func get(_ patterns: [Glob]) -> Reply {
+  private func store(events letters: String, _ services: RedisServices) async throws {
+    let change = letters.isEmpty ? "RESET \(KeyEvents.settingName)" : "SET \(KeyEvents.settingName) = '\(letters)'"
+    // The workers of a program all set it when they start, and conflict with each other.
+    for attempt in 1... {
+      try await services.plane.requireCurrentCatalog(deadline: nil)
+      if KeyEvents(of: services.plane.catalog).text == letters { return }
+      guard services.plane.catalog.hasRedisVersion13 else { throw CommandError.needsVersion13 }
+      do { return try await services.define("ALTER DATABASE \(DatabaseDescriptor.ownName) \(change)") } catch
+        where attempt < 3
+      {}
+    }
+  }
+
+  private func get(_ patterns: [Glob], _ server: ServerState) -> Reply {
     var all = Self.fixed
+    all["maxclients"] = "\(server.settings.connectionsMax)"
+    all[Self.events] = KeyEvents(of: server.services.plane.catalog).text
+    all[Self.slowTime] = "\(server.slowLog.thresholdMicroseconds.load(ordering: .relaxed))"
+    all[Self.slowLength] = "\(server.slowLog.lengthMax.load(ordering: .relaxed))"
     for (name, value) in values.withLock({ $0 }) {
       (all[name], all[name.replacing("listpack", with: "ziplist")]) = (value, value)
     }

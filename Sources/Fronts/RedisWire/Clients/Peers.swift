@@ -3,19 +3,27 @@ import Keys
 import Operations
 import Runtime
 import Schema
+import Synchronization
 import Transport
 
 /// What the Redis fronts of a cluster's nodes ask each other. Nothing of it is stored, and a node that is not heard is left out.
 package final class Peers: Sendable {
   package enum Question: Sendable {
     /// Answered by the count of subscribers. Without a payload it only asks for that.
-    case publish(channel: [UInt8], payload: [UInt8]?)
+    case publish(channel: [UInt8], payload: [UInt8]?, isShard: Bool = false)
     case subscriptions
     case ready([ReadyKey])
     case script(digest: String)
     case forgetScripts
     /// Where clients reach the node, as `host:port`.
     case address
+    case shardSubscriptions
+    /// The steps of `MessageOrder`.
+    case hold([Publication], MessageOrder.Turn)
+    case close(MessageOrder.Turn)
+    case release(through: MessageOrder.Turn)
+    /// A client's `CLIENT LIST` or `CLIENT KILL`.
+    case clients(command: [[UInt8]], role: RoleID, id: Int)
   }
 
   /// Its number among the services of a node (`NodeService`).
@@ -24,31 +32,45 @@ package final class Peers: Sendable {
   let loop: any Loop
   private let transport: Transport
   private let plane: any DataPlane
+  private let ownAnswer = Mutex<@Sendable (Question) async -> Bytes>({ _ in [] })
+
+  /// Questions with later tags came with cluster version 13.
+  private static var lastTagOfVersion12: UInt8 { 5 }
 
   init(_ transport: Transport, plane: any DataPlane, loop: any Loop) {
     (self.transport, self.plane, self.loop) = (transport, plane, loop)
   }
 
   func serve(_ answer: @escaping @Sendable (Question) async -> Bytes) {
+    ownAnswer.withLock { $0 = answer }
     transport.handle(Self.service, on: loop) { _, bytes, _ in await answer(try Question(decoding: bytes)) }
   }
 
+  var own: NodeID { transport.identity.node }
   /// The other nodes that are heard.
-  var connected: [NodeID] {
-    transport.peerStatus().filter(\.value.isConnected).keys.filter { $0 != transport.identity.node }.sorted()
-  }
+  var connected: [NodeID] { transport.peerStatus().filter { $0.value.isConnected && $0.key != own }.keys.sorted() }
 
-  /// Asks all other nodes at the same time.
+  /// Asks all other nodes.
   func ask(_ question: Question) async throws -> [Bytes] {
     try Databases.requireVersion(of: plane.catalog)
-    let (bytes, transport) = (question.encoded, transport)
-    let others = connected
-    return await withTaskGroup(of: Bytes?.self) { group in
-      for node in others {
-        group.addTask { try? await transport.call(Self.service, bytes, to: node, timeoutNanoseconds: 1_000_000_000) }
+    guard plane.catalog.hasRedisVersion13 || question.encoded[0] <= Self.lastTagOfVersion12 else {
+      throw CommandError.needsVersion13
+    }
+    return await ask(question, of: connected).sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  /// Asks some nodes at the same time. This one may be among them.
+  func ask(_ question: Question, of nodes: [NodeID]) async -> [NodeID: Bytes] {
+    let bytes = nodes.contains { $0 != own } ? question.encoded : []
+    return await withTaskGroup(of: (NodeID, Bytes?).self) { [transport] group in
+      for node in nodes where node != own {
+        group.addTask {
+          (node, try? await transport.call(Self.service, bytes, to: node, timeoutNanoseconds: 1_000_000_000))
+        }
       }
-      var answers: [Bytes] = []
-      for await case let answer? in group { answers.append(answer) }
+      var answers: [NodeID: Bytes] = [:]
+      if nodes.contains(own) { answers[own] = await ownAnswer.withLock { $0 }(question) }
+      for await (node, answer) in group { answers[node] = answer }
       return answers
     }
   }
@@ -58,8 +80,8 @@ extension Peers.Question {
   package var encoded: [UInt8] {
     var writer = ByteWriter()
     switch self {
-    case .publish(let channel, let payload):
-      writer.write(1 as UInt8)
+    case .publish(let channel, let payload, let isShard):
+      writer.write(UInt8(isShard ? 6 : 1))
       writer.write(channel)
       writer.writeOptional(payload) { $0.write($1) }
     case .subscriptions: writer.write(2 as UInt8)
@@ -74,6 +96,22 @@ extension Peers.Question {
       writer.write(digest)
     case .forgetScripts: writer.write(5 as UInt8)
     case .address: writer.write(20 as UInt8)
+    case .shardSubscriptions: writer.write(7 as UInt8)
+    case .hold(let messages, let turn):
+      writer.write(8 as UInt8)
+      writer.writeArray(messages) { $1.write(to: &$0) }
+      turn.write(to: &writer)
+    case .close(let turn):
+      writer.write(9 as UInt8)
+      turn.write(to: &writer)
+    case .release(let turn):
+      writer.write(10 as UInt8)
+      turn.write(to: &writer)
+    case .clients(let command, let role, let id):
+      writer.write(11 as UInt8)
+      writer.writeArray(command) { $0.write($1) }
+      writer.writeFixed(role.rawValue)
+      writer.writeCount(id)
     }
     return writer.bytes
   }
@@ -81,9 +119,10 @@ extension Peers.Question {
   package init(decoding bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
     switch try reader.readByte() {
-    case 1:
+    case 1, 6:
       let channel = try reader.readBytes()
-      self = .publish(channel: channel, payload: try reader.readOptional { r throws(CodingError) in try r.readBytes() })
+      let payload = try reader.readOptional { r throws(CodingError) in try r.readBytes() }
+      self = .publish(channel: channel, payload: payload, isShard: bytes[0] == 6)
     case 2: self = .subscriptions
     case 3:
       self = .ready(
@@ -95,6 +134,15 @@ extension Peers.Question {
     case 4: self = .script(digest: try reader.readString())
     case 5: self = .forgetScripts
     case 20: self = .address
+    case 7: self = .shardSubscriptions
+    case 8:
+      let messages = try reader.readArray { r throws(CodingError) in try Publication(from: &r) }
+      self = .hold(messages, try MessageOrder.Turn(from: &reader))
+    case 9: self = .close(try MessageOrder.Turn(from: &reader))
+    case 10: self = .release(through: try MessageOrder.Turn(from: &reader))
+    case 11:
+      let command = try reader.readArray { r throws(CodingError) in try r.readBytes() }
+      self = try .clients(command: command, role: RoleID(reader.readFixed()), id: Int(clamping: reader.readVarint()))
     default: throw .malformed(what: "question of a Redis front")
     }
   }
@@ -103,8 +151,15 @@ extension Peers.Question {
 extension RedisServices {
   func answer(_ question: Peers.Question) async -> Bytes {
     switch question {
-    case .publish(let channel, let payload): return Bytes(decimal: channels.deliver(payload, on: channel))
-    case .subscriptions: return channels.ownCensus.encoded
+    case .publish(let channel, let payload, let isShard):
+      return Bytes(decimal: channels.deliver(payload, on: channel, isShard: isShard))
+    case .subscriptions: return channels.ownCensus(ofShards: false).encoded
+    case .shardSubscriptions: return channels.ownCensus(ofShards: true).encoded
+    case .hold(let messages, let turn): return order.hold(messages, in: turn)
+    case .close(let turn): return [await order.close(turn) ? 1 : 0]
+    case .release(let turn): order.release(through: turn)
+    case .clients(let command, let role, let id):
+      return (try? ClientSearch(command, by: role, id: id, self))?.ownLines() ?? []
     case .script(let digest): return scripts.own(digest).map { [1] + $0.source } ?? []
     case .forgetScripts: scripts.forgetOwn()
     case .address: return Bytes(text: advertised.withLock { $0 })

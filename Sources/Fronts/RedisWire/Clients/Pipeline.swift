@@ -1,6 +1,5 @@
 import DequeModule
 import Scheduling
-import Schema
 
 /// The requests of a client that have arrived together, and the replies between them that are known already.
 struct Pipeline {
@@ -25,19 +24,17 @@ struct Pipeline {
 
   /// Runs some first requests.
   /// - Returns: the replies that are due then.
-  nonisolated(nonsending) mutating func next(by dispatcher: Dispatcher, as role: RoleID, _ services: RedisServices)
+  nonisolated(nonsending) mutating func next(
+    by dispatcher: Dispatcher, as caller: Caller, _ services: RedisServices, _ monitor: ClientMonitor? = nil
+  )
     async -> [Reply]
   {
     var outcome = Outcome()
-    if let first = requests.first {
+    if !requests.isEmpty {
       let rank: AdmissionQueue.Rank = hasBegun ? .continuing : .new
-      if let refusal = await dispatcher.admit(first, as: rank) {
-        outcome = Outcome(replies: Array(repeating: refusal, count: requests.count))
-      } else {
-        outcome = await dispatcher.run(requests, as: role, after: stop, rank: rank)
-      }
+      outcome = await dispatcher.admitAndRun(requests, as: caller, after: stop, rank: rank, monitor)
     }
-    if !outcome.readyKeys.isEmpty || !outcome.messages.isEmpty { await services.announce(outcome) }
+    if !outcome.readyKeys.isEmpty { await services.announce(outcome) }
     stop = outcome.stop
     requests = requests.dropFirst(outcome.replies.count)
     hasBegun = !requests.isEmpty

@@ -5,6 +5,7 @@ enum SessionCommand: String, CaseIterable, Sendable {
   case auth, hello, quit, reset, select, client
   case multi, exec, discard, watch, unwatch
   case subscribe, psubscribe, unsubscribe, punsubscribe, publish, pubsub
+  case ssubscribe, sunsubscribe, spublish, slowlog, latency, acl
   case ping, echo, time, info, config, command, wait, role, script, function, flushdb, flushall
   case sentinel, replconf, sync
 
@@ -15,6 +16,9 @@ enum SessionCommand: String, CaseIterable, Sendable {
     case .reset, .multi, .exec, .discard, .unwatch, .time, .role: 1
     case .sync: 1
     case .sentinel, .replconf: -2
+    case .spublish: 3
+    case .sunsubscribe: -1
+    case .ssubscribe, .slowlog, .latency, .acl: -2
     case .select, .echo: 2
     case .publish, .wait: 3
     case .hello, .quit, .unsubscribe, .punsubscribe, .ping, .info, .command, .flushdb, .flushall: -1
@@ -25,9 +29,9 @@ enum SessionCommand: String, CaseIterable, Sendable {
   /// On the client's database.
   func privileges(for arguments: [Bytes]) -> Privileges? {
     switch self {
-    case .publish: Databases.writePrivileges
+    case .publish, .spublish: Databases.writePrivileges
     case .script where arguments[1].isKeyword("flush"): Databases.writePrivileges
-    case .subscribe, .psubscribe, .pubsub, .script: .select
+    case .subscribe, .psubscribe, .ssubscribe, .pubsub, .script: .select
     default: nil
     }
   }
@@ -40,12 +44,21 @@ enum SessionCommand: String, CaseIterable, Sendable {
   /// Within a `MULTI` all others are queued.
   var runsInMulti: Bool { [.multi, .exec, .discard, .watch, .quit, .reset].contains(self) }
 
-  var runsInScript: Bool { [.select, .publish, .ping, .echo, .time].contains(self) }
+  var runsInScript: Bool { [.select, .publish, .spublish, .pubsub, .ping, .echo, .time].contains(self) }
 
   /// The others could not be part of the transaction.
   var mayBeQueued: Bool { !changesSubscriptions && ![.auth, .hello, .flushdb, .flushall, .sync].contains(self) }
 
-  private var changesSubscriptions: Bool { [.subscribe, .psubscribe, .unsubscribe, .punsubscribe].contains(self) }
+  private var changesSubscriptions: Bool { topicKind != nil }
+
+  var topicKind: Channels.Kind? {
+    switch self {
+    case .subscribe, .unsubscribe: .channel
+    case .psubscribe, .punsubscribe: .pattern
+    case .ssubscribe, .sunsubscribe: .shard
+    default: nil
+    }
+  }
 
   /// The reply of a command that needs nothing of a client.
   func plainReply(to arguments: [Bytes], _ services: RedisServices) throws -> Reply? {

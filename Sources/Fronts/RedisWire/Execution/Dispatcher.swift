@@ -1,7 +1,10 @@
 import Keys
+import Operations
 import Runtime
 import Scheduling
 import Schema
+import SessionState
+import Traces
 import Values
 
 /// Decides how the requests of one loop's clients run: in a batch at one tablet's leader, or in a transaction.
@@ -11,6 +14,8 @@ final class Dispatcher: Sendable {
   private struct Round {
     var count = 0
     var writes = false
+    /// Whether it has a script of a role that may not lock.
+    var hasReadersScript = false
     /// Nil for a transaction.
     var place: Place?
     var keyCount = 0
@@ -26,7 +31,7 @@ final class Dispatcher: Sendable {
   private let services: RedisServices
   private let lanes: Lanes
 
-  /// A leader says `busy` of whatever keeps it from some rows. A transaction gets them in the end, and is slower.
+  /// So often a leader may lack something for a request. A transaction gets it in the end, and is slower.
   private static var busyCountMax: Int { 6 }
   private static var retryNanoseconds: UInt64 { 30_000_000_000 }
 
@@ -34,12 +39,24 @@ final class Dispatcher: Sendable {
     (self.services, self.loop, lanes) = (services, loop, Lanes(services, on: loop))
   }
 
-  /// Waits until the loop has time for a client's requests, of which this is the first. The caller runs on the dispatcher's loop.
-  /// - Returns: the reply to all of them where the database's queue is full.
-  nonisolated(nonsending) func admit(_ request: Request, as rank: AdmissionQueue.Rank) async -> Reply? {
-    let queue = services.scheduler.queue(of: .redis(database: request.calls[0].database), on: loop)
-    if await queue.admits(rank) { return nil }
-    return .error("TRYAGAIN too many commands wait on this node; nothing was changed")
+  /// As `run`, once the loop has time for a client's requests. A full queue refuses them all.
+  nonisolated(nonsending) func admitAndRun(
+    _ requests: ArraySlice<Request>, as caller: Caller, after stop: Outcome.Stop = .none, rank: AdmissionQueue.Rank,
+    _ monitor: ClientMonitor?
+  ) async -> Outcome {
+    let first = requests[requests.startIndex]
+    let span = monitor?.begin(first)
+    let outcome: Outcome
+    if await !services.scheduler.queue(of: .redis(database: first.calls[0].database), on: loop).admits(rank) {
+      let refusal = Reply.error("TRYAGAIN too many commands wait on this node; nothing was changed")
+      outcome = Outcome(replies: Array(repeating: refusal, count: requests.count))
+    } else if let span {
+      outcome = await span.whileCurrent { await run(requests, as: caller, after: stop, rank: rank) }
+    } else {
+      outcome = await run(requests, as: caller, after: stop, rank: rank)
+    }
+    monitor?.end(requests, with: outcome.replies)
+    return outcome
   }
 
   /// Runs some first requests, at least one. The caller runs on the dispatcher's loop.
@@ -47,31 +64,49 @@ final class Dispatcher: Sendable {
   /// - Parameter stop: why the outcome before has ended at the first of them.
   /// - Parameter rank: a full queue on the way to their leader refuses new requests, and then all of them.
   nonisolated(nonsending) func run(
-    _ requests: ArraySlice<Request>, as role: RoleID, after stop: Outcome.Stop = .none,
+    _ requests: ArraySlice<Request>, as caller: Caller, after stop: Outcome.Stop = .none,
     rank: AdmissionQueue.Rank = .continuing
   ) async -> Outcome {
     let allCount = requests.count
     var (requests, stop, busyCount) = (requests, stop, 0)
     var (giveUp, pause): (UInt64?, UInt64) = (nil, 1_000_000)
+    let running = caller.running
+    let number = running?.begin() ?? 0
+    let timer =
+      caller.requestTimeout == 0
+      ? nil : loop.schedule(after: caller.requestTimeout * 1_000_000) { running?.cancel(.timeout, number: number) }
+    defer {
+      timer?.cancel()
+      _ = running?.end(number)
+    }
     while true {
       var count = 1
       do {
         var round: Round
-        if let found = try self.round(of: requests, as: role) {
+        if let found = try self.round(of: requests, as: caller) {
           round = found
         } else {
           let first = requests[requests.startIndex]
-          let table = try await services.databases.table(first.calls[0].database, for: role, needing: first.privileges)
-          round = try self.round(of: requests, as: role, checked: (table, first.privileges)) ?? Round(count: 1)
+          let table = try await services.databases.table(
+            first.calls[0].database, for: caller.role, needing: first.privileges)
+          round = try self.round(of: requests, as: caller, checked: (table, first.privileges)) ?? Round(count: 1)
         }
         // Waiting for a key takes its lock, which a standby refuses.
         if stop == .busy, services.plane.catalog.isStandby { stop = .needsTransaction }
+        if stop == .busy, round.hasReadersScript || !caller.mayWaitInBatch { stop = .needsTransaction }
         if stop == .needsTransaction { (round.count, round.place) = (1, nil) }
         count = round.count
-        let outcome = try await run(requests.prefix(count), round, as: role, waits: stop == .busy, rank: rank)
+        let outcome = try await run(
+          requests.prefix(count), round, as: caller, number: number, waits: stop == .busy, rank: rank)
+        services.counters.add(outcome.tally)
         if !outcome.replies.isEmpty { return outcome }
-        if outcome.stop == .busy { busyCount += 1 }
+        if outcome.stop == .busy || outcome.lack != nil {
+          busyCount += 1
+          services.counters.add(.reruns)
+        }
         stop = busyCount > Self.busyCountMax ? .needsTransaction : outcome.stop
+        guard let lack = outcome.lack else { continue }
+        if try await !supply(lack, to: &requests[requests.startIndex]) { stop = .needsTransaction }
       } catch let error as SQLError where error.state == .outOfMemory && count > 1 {
         requests = requests.prefix(1)
       } catch let error as SQLError where error.state == .insufficientResources && rank == .new {
@@ -91,23 +126,59 @@ final class Dispatcher: Sendable {
     }
   }
 
+  /// - Returns: false where no leader could run the request.
+  private nonisolated(nonsending) func supply(_ lack: Outcome.Lack, to request: inout Request) async throws -> Bool {
+    switch lack {
+    case .lock(let key): request.busyKeys.append(key)
+    case .audience(let channel):
+      request.audiences.append((channel, try await services.channels.send(nil, on: channel, isShard: false)))
+    case .script:
+      var calls = request.calls
+      for (place, call) in calls.enumerated() {
+        guard let digest = call.scriptDigest else { continue }
+        guard let script = try await services.scripts.find(digest) else { return false }
+        let words = [Bytes(text: call.command.name.replacing("sha", with: "")), script.source] + call.arguments[2...]
+        calls[place] = Call(try CommandTable.command(for: words), words, in: call.database)
+      }
+      request = Request(calls, mode: request.mode, guardCount: request.guardCount)
+    }
+    return true
+  }
+
+  /// - Parameter number: of the run, in the caller's `RunningStatement`.
   private nonisolated(nonsending) func run(
-    _ requests: ArraySlice<Request>, _ round: Round, as role: RoleID, waits: Bool, rank: AdmissionQueue.Rank
+    _ requests: ArraySlice<Request>, _ round: Round, as caller: Caller, number: UInt64, waits: Bool,
+    rank: AdmissionQueue.Rank
   ) async throws
     -> Outcome
   {
     guard let place = round.place, requests.count > 1 || requests.first?.isPop != true else {
       let pass = AdmissionPass(DatabaseTag(ofRedis: requests[requests.startIndex].calls[0].database), rank)
       defer { pass.endRefusals() }
-      return try await AdmissionPass.$current.withValue(pass) {
-        if let place = round.place { return try await lanes.run(alone: requests, place.table) }
-        return try await TransactionRun.run(requests, as: role, services, on: loop)
+      try Task.checkCancellation()
+      let task = Task(executorPreference: loop) { [self] in
+        try await AdmissionPass.$current.withValue(pass) {
+          if let place = round.place { return try await lanes.run(alone: requests, place.table, as: caller) }
+          return try await TransactionRun.run(requests, as: caller, services, on: loop)
+        }
+      }
+      caller.running?.started(number, cancelTask: task.cancel)
+      do { return try await task.valueOrCancellation() } catch {
+        guard task.isCancelled, (error as? SQLError)?.state != .statementCompletionUnknown else { throw error }
+        throw caller.running?.end(number)?.error ?? error
+      }
+    }
+    // Both this node and the leader keep a script, so it outlives either.
+    for request in requests where request.hasScript {
+      for call in request.calls where call.isScript && call.scriptDigest == nil {
+        _ = try? services.scripts.add(call.arguments[1])
       }
     }
     var purpose = Lanes.Purpose.reads
     if round.writes || waits {
       let key = requests.first?.firstKey ?? []
-      purpose = waits || lanes.isAwaited(key, place.table, place.tablet) ? .writesAfterWaiting(for: key) : .writes
+      let isAwaited = caller.mayWaitInBatch && lanes.isAwaited(key, place.table, place.tablet)
+      purpose = waits || isAwaited ? .writesAfterWaiting(for: key) : .writes
     }
     let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount, rank: rank)
     return try await lanes.run(job, for: purpose, place.table, in: place.tablet)
@@ -117,16 +188,21 @@ final class Dispatcher: Sendable {
   /// must take effect in order, so the tablets' batches could not run side by side.
   /// - Returns: nil where the first request has to wait for its table.
   private func round(
-    of requests: ArraySlice<Request>, as role: RoleID, checked: (table: KeyTable, privileges: Privileges)? = nil
+    of requests: ArraySlice<Request>, as caller: Caller, checked: (table: KeyTable, privileges: Privileges)? = nil
   ) throws -> Round? {
     var (run, all, checked) = (Round(), Round(), checked)
+    var hasScript = false
+    let hasVersion13 = services.plane.catalog.hasRedisVersion13
     for request in requests {
       let database = request.calls[0].database
       let privileges = request.privileges
-      guard request.calls.allSatisfy({ $0.database == database && !$0.isScript }) else { break }
+      guard request.calls.allSatisfy({ $0.database == database && $0.mayRunAtLeader }),
+        hasVersion13 || request.calls.allSatisfy(\.command.isInBatchesOfVersion12)
+      else { break }
       if checked?.table.database != database || checked?.privileges.isSuperset(of: privileges) != true {
         do {
-          checked = try services.databases.tableAtOnce(database, for: role, needing: privileges).map {
+          try caller.requireWritable(for: privileges)
+          checked = try services.databases.tableAtOnce(database, for: caller.role, needing: privileges).map {
             ($0, privileges)
           }
           if checked == nil, all.count == 0 { return nil }
@@ -140,7 +216,13 @@ final class Dispatcher: Sendable {
       if all.keyCount > Lanes.keysMax || all.byteCount > Lanes.bytesMax { break }
       let place = run.place ?? Place(table: table, tablet: tablet)
       let continuesRun = run.count == all.count && place.table.database == database && place.tablet == tablet
-      (all.count, all.writes) = (all.count + 1, all.writes || request.writes)
+      // In a transaction, a script that reaches a limit would undo the other requests.
+      if hasScript || request.hasScript, !continuesRun { break }
+      if request.hasScript, !exchange(&hasScript, with: true) {
+        all.hasReadersScript = !caller.mayLock(in: database, services)
+      }
+      all.count += 1
+      all.writes = all.writes || request.writes && !(all.hasReadersScript && privileges == .select)
       guard continuesRun else { continue }
       run = all
       run.place = place
@@ -149,13 +231,13 @@ final class Dispatcher: Sendable {
     return run.count >= 4 || all.count - run.count <= 2 ? run : all
   }
 
-  /// Nil where the request names no key, walks over all keys, or has keys of several tablets.
+  /// Nil where the request has keys of several tablets, or none by which to choose one.
   private func tablet(of request: Request, in table: KeyTable) throws -> (TabletID, keyCount: Int)? {
     var (sole, keyCount) = (table.soleTablet, 0)
     for call in request.calls {
-      let keys = call.keys
+      let keys = request.busyKeys.isEmpty ? call.keys : call.keys + request.busyKeys
       keyCount += keys.count
-      if keyCount > Lanes.keysMax || call.command.walksKeys { return nil }
+      if keyCount > Lanes.keysMax { return nil }
       if table.soleTablet != nil { continue }
       for key in keys {
         guard let tablet = table.tablets.tablet(of: try table.documentKey(of: key)), sole ?? tablet == tablet else {
@@ -164,7 +246,7 @@ final class Dispatcher: Sendable {
         sole = tablet
       }
     }
-    return keyCount == 0 ? nil : sole.map { ($0, keyCount) }
+    return keyCount == 0 && !request.hasScript ? nil : sole.map { ($0, max(1, keyCount)) }
   }
 }
 

@@ -5,6 +5,7 @@ import Operations
 import Runtime
 import Scheduling
 import Schema
+import Traces
 import Values
 
 /// Gathers the requests of one loop's clients into batches for the tablets' leaders.
@@ -29,6 +30,7 @@ final class Lanes: @unchecked Sendable {
     let keyCount: Int
     let byteCount: Int
     let rank: AdmissionQueue.Rank
+    let span = TraceSpan.current
   }
 
   /// Of a job, and of a batch.
@@ -124,8 +126,19 @@ final class Lanes: @unchecked Sendable {
       lane.waiting.removeFirst(count)
       lane.sentNanoseconds = services.runtime.clock.monotonicNanoseconds()
       do {
-        let outcomes = try await send(LeaderBatch(jobs: taken.map(\.job.requests)), lane.table, name)
-        for (entry, outcome) in zip(taken, outcomes) { entry.done.resume(returning: .success(outcome)) }
+        let outcomes = try await TraceSpan.$current.withValue(taken.lazy.compactMap(\.job.span).first) {
+          try await send(LeaderBatch(jobs: taken.map(\.job.requests)), lane.table, name)
+        }
+        for (entry, outcome) in zip(taken, outcomes) where outcome.messages.isEmpty {
+          entry.done.resume(returning: .success(outcome))
+        }
+        if outcomes.allSatisfy(\.messages.isEmpty) { continue }
+        loop.spawn { [self] in
+          for (entry, outcome) in zip(taken, await services.order.publish(outcomes, on: loop))
+          where !outcome.messages.isEmpty {
+            entry.done.resume(returning: .success(outcome))
+          }
+        }
       } catch {
         for entry in taken { entry.done.resume(returning: .failure(error)) }
       }
@@ -148,34 +161,31 @@ final class Lanes: @unchecked Sendable {
   }
 
   /// Runs a blocking pop as a batch in a transaction of its own. Its caller can cancel that while it waits for a lock or a leader.
-  func run(alone requests: ArraySlice<Request>, _ table: KeyTable) async throws -> Outcome {
+  func run(alone requests: ArraySlice<Request>, _ table: KeyTable, as caller: Caller) async throws -> Outcome {
     services.counters.add(.batches)
     let batch = LeaderBatch(jobs: [requests])
-    let transaction = services.plane.begin(
-      TransactionOptions(lockTimeoutMilliseconds: RedisLimits.lockWaitMilliseconds))
+    let transaction = services.plane.begin(caller.options)
+    var turn: MessageOrder.Turn?
     do {
       let result = try await transaction.run(try write(batch, table, waits: true), deadline: nil)
       let outcome = try outcomes(in: result?.returned, of: batch, table)[0]
-      if outcome.replies.allSatisfy(\.isBlocked) {
+      turn = outcome.turn
+      if outcome.replies.allSatisfy(\.isBlocked), outcome.messages.isEmpty {
         await transaction.rollback()
       } else {
         try await transaction.commitUnlessCancelled(on: loop)
       }
-      return outcome
+      return await services.order.publish([outcome], on: loop)[0]
     } catch {
+      if let turn { services.order.abandon(turn) }
       await transaction.rollback()
       throw error
     }
   }
 
   private func write(_ batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> LeaderWrite {
-    let held = HeldKeys(
-      table: table.relation.id, schemaVersion: table.relation.version,
-      keys: try heldKeys(of: batch, table, waits: waits),
-      locking: RowLocking(strength: .update, policy: .wait))
-    var write = LeaderWrite(.hold(held))
-    write.program = WriteBatchProgram(
-      target: BatchTarget(table), tables: services.databases.known, batch: batch, circumstances: services.circumstances)
+    var write = LeaderWrite(holding: try heldKeys(of: batch, table, waits: waits), in: table)
+    write.program = WriteBatchProgram(target: BatchTarget(table), batch: batch, services: services)
     return write
   }
 
@@ -189,7 +199,8 @@ final class Lanes: @unchecked Sendable {
   /// A request finds its tablet by the keys that it holds. One that must not wait holds a key that no other request names.
   private func heldKeys(of batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> [Bytes] {
     if waits {
-      return try batch.jobs.joined().flatMap(\.calls).flatMap(\.keys).map { try table.documentKey(of: $0) }.sortedOnce
+      let keys = batch.jobs.joined().flatMap { $0.calls.flatMap(\.keys) + $0.busyKeys }
+      if !keys.isEmpty { return try keys.map { try table.documentKey(of: $0) }.sortedOnce }
     }
     var unique = Bytes()
     unique.append(bigEndian: services.runtime.random.next())
@@ -198,7 +209,7 @@ final class Lanes: @unchecked Sendable {
 
   private func plan(for table: KeyTable) -> ReadBatchPlan {
     if let plan = plans[table.database], plan.table === table { return plan }
-    let plan = ReadBatchPlan(table, services.circumstances)
+    let plan = ReadBatchPlan(table, services)
     plans[table.database] = plan
     return plan
   }

@@ -7,10 +7,9 @@ import Runtime
 import Schema
 import Values
 
-/// The time and the chance of the node that runs a command.
+/// The time of the node that runs a command.
 struct Circumstances: Sendable {
   let clock: HybridClock
-  let random: any RandomSource
 
   /// Hybrid time never goes back, also from one leader to the next. So a key that has expired stays so.
   var milliseconds: Int { Int(clock.now().microseconds / 1000) }
@@ -22,47 +21,6 @@ package struct LeaderBatch: Sendable {
   let jobs: [ArraySlice<Request>]
 
   package init(jobs: [ArraySlice<Request>]) { self.jobs = jobs }
-
-  /// - Returns: an `Outcome` for each job. A job ends before its first request that cannot run here and now.
-  func run(in space: Keyspace, over rows: TabletRows) -> [Row] {
-    jobs.map { requests in
-      var outcome = Outcome()
-      for request in requests {
-        guard rows.rowCount < TabletRows.rowsMax, rows.byteCount < TabletRows.bytesMax,
-          space.buffer.byteCount < TabletRows.changedBytesMax
-        else { break }
-        let mark = space.buffer.mark
-        do {
-          outcome.replies.append(try reply(to: request, in: space, over: rows))
-        } catch {
-          space.buffer.rollBack(to: mark)
-          outcome.stop = (error as? TabletRows.Declined)?.stop ?? .needsTransaction
-          break
-        }
-      }
-      swap(&outcome.readyKeys, &space.readyKeys)
-      return outcome.row
-    }
-  }
-
-  private func reply(to request: Request, in space: Keyspace, over rows: TabletRows) throws -> Reply {
-    rows.beginRequest(changedBytes: space.buffer.byteCount)
-    space.mode = request.mode
-    var replies = Request.Replies(to: request)
-    for call in request.calls {
-      space.begin(call)
-      let own = try space.reply(to: call)
-      if !space.buffer.changes.isEmpty {
-        // What the batch has written itself is read at no cost, and the log's entry holds the replies.
-        try rows.spend(rows: 0, bytes: own.byteCount / 2)
-        // The batch gets its commit time in this turn of the loop.
-        try space.stampHeads(expiringBefore: space.now + 1_000)
-      }
-      try rows.stepEnded(changedBytes: space.buffer.byteCount)
-      if let reply = replies.add(own) { return reply }
-    }
-    return .array([])
-  }
 
   package func write(to writer: inout ByteWriter) {
     writer.writeArray(jobs) { writer, requests in
@@ -122,9 +80,9 @@ package struct BatchTarget: Sendable {
 /// A batch with writes. They go into the log as one record, with the replies, so a repeated request gets those.
 struct WriteBatchProgram: WriteProgram {
   let target: BatchTarget
-  let tables: KnownTables
   let batch: LeaderBatch
-  let circumstances: Circumstances
+  /// The node keeps programs and plans, and the services keep the node.
+  weak let services: RedisServices?
 
   var encoded: [UInt8] {
     var writer = ByteWriter(reservingCapacity: 4096)
@@ -136,23 +94,25 @@ struct WriteBatchProgram: WriteProgram {
   func run(after _: MutationResult, over tablet: any LocalTransaction, _ context: EvaluationContext) throws(SQLError)
     -> MutationResult
   {
-    guard let table = target.resolved(in: tablet.catalog, by: tables) else { throw .needsSteps }
+    guard let services, let table = target.resolved(in: tablet.catalog, by: services.databases.known) else {
+      throw .needsSteps
+    }
     let keyValues = LocalKeyValues(tablet)
-    let rows = TabletRows(table, .writes(keyValues))
-    let space = Keyspace(over: rows, now: circumstances.milliseconds, seed: circumstances.random.next())
-    space.buffer.reserve(count: batch.jobs.reduce(0) { $0 + $1.count })
-    let outcomes = batch.run(in: space, over: rows)
-    for writes in space.buffer.takeBatches() { try keyValues.write(writes) }
+    let run = BatchRun(over: TabletRows(table, .writes(keyValues)), services)
+    run.space.buffer.reserve(count: batch.jobs.reduce(0) { $0 + $1.count })
+    let outcomes = try run.run(batch) { () throws(SQLError) in
+      for writes in run.space.buffer.takeBatches() { try keyValues.write(writes) }
+    }
     return MutationResult(affectedCount: 0, returned: outcomes)
   }
 }
 
 extension WriteBatchProgram {
-  init(decoding bytes: Bytes, _ tables: KnownTables, _ circumstances: Circumstances) throws(CodingError) {
+  init(decoding bytes: Bytes, _ services: RedisServices?) throws(CodingError) {
     var reader = ByteReader(bytes)
     let target = try BatchTarget(from: &reader)
     let batch = try LeaderBatch(from: &reader, database: target.database)
-    self.init(target: target, tables: tables, batch: batch, circumstances: circumstances)
+    self.init(target: target, batch: batch, services: services)
   }
 }
 
@@ -161,10 +121,11 @@ final class ReadBatchPlan: LeaderPlan {
   let table: KeyTable
   let encoded: EncodedPlan?
   private let context = EvaluationContext(statementTime: 0, transactionTime: 0)
-  private let circumstances: Circumstances
+  private weak let services: RedisServices?
 
-  init(_ table: KeyTable, _ circumstances: Circumstances) {
-    (self.table, self.circumstances) = (table, circumstances)
+  init(_ table: KeyTable, _ services: RedisServices?) {
+    self.table = table
+    self.services = services
     encoded = EncodedPlan(bytes: BatchTarget(table).encoded, readsSession: false)
   }
 
@@ -177,11 +138,9 @@ final class ReadBatchPlan: LeaderPlan {
   }
 
   func run(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
-    guard case .bytes(let bytes)? = context.parameters.first else { throw .needsSteps }
+    guard let services, case .bytes(let bytes)? = context.parameters.first else { throw .needsSteps }
     var reader = ByteReader(bytes)
     guard let batch = try? LeaderBatch(from: &reader, database: table.database) else { throw .needsSteps }
-    let rows = TabletRows(table, .reads(tablet))
-    let space = Keyspace(over: rows, now: circumstances.milliseconds, seed: circumstances.random.next())
-    return batch.run(in: space, over: rows)
+    return try BatchRun(over: TabletRows(table, .reads(tablet)), services).run(batch) { () throws(SQLError) in }
   }
 }

@@ -1,6 +1,8 @@
+import Coding
 import Values
 
-/// A leader answers with rows. An outcome is one row: its stop, the count of its replies, these flattened, and its ready keys.
+/// A leader answers with rows. An outcome is one row: its stop, the count of its replies, these flattened, its ready keys,
+/// and all else in one value, if there is any.
 extension Outcome {
   package var row: Row {
     var row = Row()
@@ -9,6 +11,7 @@ extension Outcome {
     row.append(.int4(Int32(replies.count)))
     for reply in replies { Self.append(reply, to: &row) }
     for ready in readyKeys { row += [.int2(ready.kind.rawValue), .bytes(ready.key)] }
+    if lack != nil || tally != KeyTally() || !messages.isEmpty { row.append(.bytes(encodedRest)) }
     return row
   }
 
@@ -16,11 +19,45 @@ extension Outcome {
     var rest = row[...]
     guard case .int2(let number)? = rest.popFirst(), let stop = Stop(rawValue: number) else { throw Self.malformed }
     self.init(replies: try Self.replies(from: &rest), stop: stop)
-    while case .int2(let number)? = rest.popFirst() {
+    while let next = rest.popFirst() {
+      if case .bytes(let bytes) = next, (try? decode(rest: bytes)) != nil { return }
+      guard case .int2(let number) = next else { throw Self.malformed }
       guard let kind = Head.Kind(rawValue: number), case .bytes(let key)? = rest.popFirst() else {
         throw Self.malformed
       }
       readyKeys.append(ReadyKey(database: database, kind: kind, key: key))
+    }
+  }
+
+  private var encodedRest: Bytes {
+    var writer = ByteWriter(reservingCapacity: 16)
+    for count in [tally.hits, tally.misses, tally.expired] { writer.writeCount(count) }
+    writer.writeArray(messages) { $1.write(to: &$0) }
+    writer.writeOptional(turn) { $1.write(to: &$0) }
+    let (tag, name): (UInt8, Bytes) =
+      switch lack {
+      case nil: (0, [])
+      case .lock(let key): (1, key)
+      case .script: (2, [])
+      case .audience(let channel): (3, channel)
+      }
+    writer.write(tag)
+    writer.write(name)
+    return writer.bytes
+  }
+
+  private mutating func decode(rest bytes: Bytes) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    func count() throws(CodingError) -> Int { Int(try reader.readNarrow() as UInt32) }
+    tally = try KeyTally(hits: count(), misses: count(), expired: count())
+    messages = try reader.readArray { r throws(CodingError) in try Publication(from: &r) }
+    turn = try reader.readOptional { r throws(CodingError) in try MessageOrder.Turn(from: &r) }
+    switch try (reader.readByte(), reader.readBytes()) {
+    case (0, _): break
+    case (1, let key): lack = .lock(key: key)
+    case (2, _): lack = .script
+    case (3, let channel): lack = .audience(channel: channel)
+    default: throw .malformed(what: "outcome")
     }
   }
 
@@ -48,7 +85,9 @@ extension Outcome {
   }
 
   private static func replies(from rest: inout ArraySlice<Datum>, depth: Int = 0) throws -> [Reply] {
-    guard case .int4(let count)? = rest.popFirst(), count >= 0, count <= rest.count, depth < 16 else { throw malformed }
+    guard case .int4(let count)? = rest.popFirst(), count >= 0, count <= rest.count, depth < 160 else {
+      throw malformed
+    }
     var all: [Reply] = []
     all.reserveCapacity(Int(count))
     for _ in 0..<count { all.append(try reply(from: &rest, depth: depth)) }

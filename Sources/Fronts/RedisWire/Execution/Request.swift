@@ -15,21 +15,28 @@ package struct Call: Sendable {
     self.init(command, [Bytes(text: command.name)] + arguments, in: database)
   }
 
-  /// A command on keys.
+  /// A command of the table.
   package init(_ words: [String], in database: Int) throws {
     let arguments = words.map(Bytes.init(text:))
     self.init(try CommandTable.command(for: arguments), arguments, in: database)
-    guard case .data = command.action else { throw CommandError("\(command.name) needs a connection") }
   }
 
   var keys: ArraySlice<Bytes> { command.keys(in: arguments) }
   var byteCount: Int { arguments.reduce(0) { $0 + $1.count + RedisLimits.overheadBytes } }
   var isScript: Bool { if case .script = command.action { true } else { false } }
   var scriptDigest: String? { command.name.hasPrefix("evalsha") ? arguments[1].keyword : nil }
-  var publishes: Bool { if case .session(let own) = command.action { own == .publish } else { false } }
+  var publishes: Bool {
+    if case .session(let own) = command.action { own == .publish || own == .spublish } else { false }
+  }
 
   /// A script's calls are checked one by one.
-  var privileges: Privileges { command.access == .writes && !isScript ? Databases.writePrivileges : .select }
+  var privileges: Privileges {
+    command.access == .writes && !isScript || publishes ? Databases.writePrivileges : .select
+  }
+
+  var mayRunAtLeader: Bool {
+    isScript ? command.name.hasPrefix("eval") && arguments[1].count <= ScriptCache.briefBytesMax : !command.walksKeys
+  }
 }
 
 /// What takes effect as a whole and gets one reply: a command, or the commands of a `MULTI`.
@@ -48,14 +55,22 @@ package struct Request: Sendable {
   let guardCount: Int
   let byteCount: Int
   let writes: Bool
+  /// For a script at a leader: how many subscriptions some channels have.
+  var audiences: [(channel: Bytes, count: Int)]
+  /// Keys that a leader has found locked. The next attempts lock them first, also if no call names them. They are not sent.
+  var busyKeys: [Bytes] = []
 
-  package init(_ calls: [Call], mode: Mode = .single, guardCount: Int = 0) {
+  package init(
+    _ calls: [Call], mode: Mode = .single, guardCount: Int = 0, audiences: [(channel: [UInt8], count: Int)] = []
+  ) {
+    self.audiences = audiences
     (self.calls, self.mode, self.guardCount) = (calls, mode, guardCount)
     byteCount = calls.reduce(0) { $0 + $1.byteCount }
     writes = calls.contains { $0.command.access != .reads }
   }
 
   var firstKey: Bytes? {
+    if let key = busyKeys.last { return key }
     for call in calls { if let key = call.keys.first { return key } }
     return nil
   }
@@ -84,15 +99,30 @@ package struct Request: Sendable {
 }
 
 extension Request {
+  /// A flag beside the mode, from cluster version 13 on.
+  private static var hasAudiences: UInt8 { 0x80 }
+
   /// Without its database, which is the same for a whole batch.
   func write(to writer: inout ByteWriter) {
-    writer.write(mode.rawValue)
+    writer.write(mode.rawValue | (audiences.isEmpty ? 0 : Self.hasAudiences))
+    if !audiences.isEmpty {
+      writer.writeArray(audiences) { writer, audience in
+        writer.write(audience.channel)
+        writer.writeCount(audience.count)
+      }
+    }
     writer.writeCount(guardCount)
     writer.writeArray(calls) { writer, call in writer.writeArray(call.arguments) { $0.write($1) } }
   }
 
   init(from reader: inout ByteReader, database: Int) throws(CodingError) {
-    guard let mode = Mode(rawValue: try reader.readByte()) else { throw .malformed(what: "mode of a request") }
+    let first = try reader.readByte()
+    guard let mode = Mode(rawValue: first & ~Self.hasAudiences) else { throw .malformed(what: "mode of a request") }
+    var audiences: [(channel: Bytes, count: Int)] = []
+    if first & Self.hasAudiences != 0 {
+      audiences = try reader.readArray { r throws(CodingError) in (try r.readBytes(), Int(clamping: try r.readVarint()))
+      }
+    }
     let guardCount = Int(clamping: try reader.readVarint())
     let calls = try reader.readArray { reader throws(CodingError) -> Call in
       let arguments = try reader.readArray { reader throws(CodingError) in try reader.readBytes() }
@@ -103,7 +133,7 @@ extension Request {
       return Call(command, arguments, in: database)
     }
     guard !calls.isEmpty else { throw .malformed(what: "request") }
-    self.init(calls, mode: mode, guardCount: guardCount)
+    self.init(calls, mode: mode, guardCount: guardCount, audiences: audiences)
   }
 }
 
@@ -112,17 +142,29 @@ package struct Outcome: Sendable {
   /// Why a leader has not run the next request.
   package enum Stop: Int16, Sendable {
     case none
-    /// Another request holds one of its keys, or has just changed the members that it scans. Or it only reads, and a key has expired.
+    /// Another request holds one of its keys. Or it only reads, and a key has expired.
     case busy
     /// It needs other tablets, or is too much for one turn of the leader's loop.
     case needsTransaction
   }
 
+  /// What the leader has lacked for the next request.
+  package enum Lack: Sendable {
+    case lock(key: [UInt8])
+    case script
+    case audience(channel: [UInt8])
+  }
+
   var replies: [Reply]
   var stop: Stop
   var readyKeys: [ReadyKey]
-  /// What scripts have published.
-  var messages: [Publication] = []
+  // A leader tells these from cluster version 13 on.
+  package var lack: Lack?
+  package var tally = KeyTally()
+  package var messages: [Publication] = []
+  package var turn: MessageOrder.Turn?
+  /// How many subscriptions each message has reached.
+  var audiences: [Int] = []
 
   package init(replies: [RedisReply] = [], stop: Stop = .none, readyKeys: [ReadyKey] = []) {
     (self.replies, self.stop, self.readyKeys) = (replies, stop, readyKeys)

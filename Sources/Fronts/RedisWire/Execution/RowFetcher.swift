@@ -9,23 +9,42 @@ import Values
 /// A transaction's reads, locks and writes for commands.
 ///
 /// One that writes is `READ COMMITTED` and locks the head of each key that it touches, until its end. One that only reads has a snapshot.
+/// Databases in which the caller may not lock are always read from a snapshot.
 final class RowFetcher {
   private let layer: KeyValueTransaction
   private let rows: FetchedRows
   private let services: RedisServices
+  private let caller: Caller
   var locks: Bool { rows.locks }
+  private var lockable: [TableID: Bool] = [:]
+  /// Beside a transaction that locks.
+  private var snapshot: KeyValueTransaction?
   private(set) var heldDatabases: Set<Int> = []
   /// Keys that had no row, and have one now only to be locked.
   private var placeholders: [Bytes: KeyTable] = [:]
 
   private static var rowsMax: Int { 4_000 }
 
-  init(_ services: RedisServices, into rows: FetchedRows) {
-    let options = TransactionOptions(
-      isolation: rows.locks ? .readCommitted : .repeatableRead, isReadOnly: !rows.locks,
-      lockTimeoutMilliseconds: RedisLimits.lockWaitMilliseconds)
-    layer = KeyValueTransaction(services.plane.begin(options), deadline: nil)
-    (self.services, self.rows) = (services, rows)
+  init(_ services: RedisServices, into rows: FetchedRows, as caller: Caller = .superuser) {
+    self.services = services
+    self.rows = rows
+    self.caller = caller
+    layer = Self.begin(locks: rows.locks, caller, services)
+  }
+
+  private static func begin(locks: Bool, _ caller: Caller, _ services: RedisServices) -> KeyValueTransaction {
+    var options = caller.options
+    options.isolation = locks ? .readCommitted : .repeatableRead
+    options.isReadOnly = !locks
+    return KeyValueTransaction(services.plane.begin(options), deadline: nil)
+  }
+
+  /// The answer stays the same for the whole transaction.
+  func locks(in table: KeyTable) -> Bool {
+    guard locks else { return false }
+    let mayLock = lockable[table.relation.id] ?? caller.mayLock(in: table.database, services)
+    lockable[table.relation.id] = mayLock
+    return mayLock
   }
 
   func begin() async throws { if !locks { try await layer.base.fixSnapshot() } }
@@ -49,11 +68,11 @@ final class RowFetcher {
       let documentKey = try table.documentKey(of: key)
       if !rows.hasHead(at: documentKey) { missing[documentKey] = key }
     }
-    guard locks else { return try await get(Array(missing.keys), in: table, rows.add(head:at:)) }
+    guard locks(in: table) else { return try await get(Array(missing.keys), in: table, rows.add(head:at:)) }
     // A row may be deleted between the two requests.
     while !missing.isEmpty {
       for part in Self.parts(of: Array(missing.keys)) {
-        try await putPlaceholders(part, for: missing, in: table)
+        let held = try await hold(part, of: missing, in: table)
         layer.base.beginStatement()
         let locking = RowLocking(strength: .update, policy: .wait)
         for (key, row) in try await layer.lock(part, in: table.relation, locking, seeing: .newest) {
@@ -61,6 +80,7 @@ final class RowFetcher {
           if Head.isPlaceholder(row) { placeholders[key] = table }
           try rows.add(head: Head.isPlaceholder(row) ? nil : aged(row, in: table), at: key)
         }
+        for key in held where missing.removeValue(forKey: key) != nil { try rows.add(head: nil, at: key) }
       }
     }
   }
@@ -75,18 +95,27 @@ final class RowFetcher {
     return head
   }
 
-  /// Only a write locks a key that has no row. Tablet after tablet, so that two transactions do not wait for each other.
-  private func putPlaceholders(_ documentKeys: [Bytes], for keys: [Bytes: Bytes], in table: KeyTable) async throws {
+  /// Locks keys with and without rows in one order, tablet after tablet, so that two transactions do not wait for each other.
+  /// Where a leader declines that, placeholders lock the keys without rows.
+  /// - Returns: the keys that are locked without a placeholder.
+  private func hold(_ documentKeys: [Bytes], of keys: [Bytes: Bytes], in table: KeyTable) async throws -> [Bytes] {
     var rest = documentKeys[...]
+    var held: [Bytes] = []
     while let first = rest.first {
       let range = table.tablets.part(with: first)?.range ?? .everything
-      let own = rest.prefix(while: range.contains)
+      let own = Array(rest.prefix(Lanes.keysMax).prefix(while: range.contains))
+      rest = rest.dropFirst(own.count)
+      layer.base.beginStatement()
+      if try await layer.base.run(LeaderWrite(holding: own, in: table), deadline: nil) != nil {
+        held += own
+        continue
+      }
       var batch = WriteBatch()
       batch.putIfAbsent(own.map { table.padded(Head.placeholder(for: keys[$0] ?? [])) }, into: table.relation)
       layer.base.beginStatement()
       try await layer.write(batch)
-      rest = rest.dropFirst(own.count)
     }
+    return held
   }
 
   func fetch(members keys: [Bytes], in table: KeyTable) async throws {
@@ -98,7 +127,7 @@ final class RowFetcher {
     for part in Self.parts(of: keys) {
       var (missing, read) = (Set(part), table.read(.points(part)))
       read.isOrdered = false
-      let batches = try await open(read)
+      let batches = try await open(read, of: table)
       while let batch = try await batches.next() {
         for row in batch {
           let key = try table.documentKey(for: row)
@@ -120,7 +149,7 @@ final class RowFetcher {
     let limit = min(query.limit, Self.rowsMax)
     var read = query.table.read(.ranges(query.ranges), withValues: query.withValues, limit: limit)
     read.isBackward = query.isBackward
-    let batches = try await open(read)
+    let batches = try await open(read, of: query.table)
     var (page, byteCount) = (Page(rows: [], isLast: false), 0)
     while page.rows.count < limit, byteCount < 1 << 20 {
       guard let batch = try await batches.next() else {
@@ -134,7 +163,12 @@ final class RowFetcher {
   }
 
   /// A new statement sees what the last holders of the locks have committed.
-  private func open(_ read: TableRead) async throws -> any RowBatches {
+  private func open(_ read: TableRead, of table: KeyTable) async throws -> any RowBatches {
+    var layer = layer
+    if locks, !locks(in: table) {
+      layer = snapshot ?? Self.begin(locks: false, caller, services)
+      if exchange(&snapshot, with: layer) == nil { try await layer.base.fixSnapshot() }
+    }
     layer.base.beginStatement()
     return try await layer.base.read(layer.current(read), locking: nil, deadline: nil)
   }
@@ -148,15 +182,31 @@ final class RowFetcher {
     }
     if isLast { for (key, table) in placeholders { buffer.set(nil, at: key, in: table) } }
     for batch in buffer.takeBatches(bytesMax: 2 * FetchedRows.changedBytesMax) {
+      // Reads stamp and remove heads that expire.
+      if batch.mutations.contains(where: { lockable[$0.table] == false }) { continue }
       layer.base.beginStatement()
       try await layer.write(batch)
     }
   }
 
   /// Also where nothing was written: only a commit shows that no lock was lost.
-  func commit(on loop: any Loop) async throws { try await layer.base.commitUnlessCancelled(on: loop) }
+  func commit(on loop: any Loop) async throws {
+    await snapshot.take()?.base.rollback()
+    try await layer.base.commitUnlessCancelled(on: loop)
+  }
 
-  func rollBack() async { await layer.base.rollback() }
+  func rollBack() async {
+    await snapshot.take()?.base.rollback()
+    await layer.base.rollback()
+  }
+}
+
+extension LeaderWrite {
+  init(holding keys: [Bytes], in table: KeyTable) {
+    let locking = RowLocking(strength: .update, policy: .wait)
+    self.init(
+      .hold(HeldKeys(table: table.relation.id, schemaVersion: table.relation.version, keys: keys, locking: locking)))
+  }
 }
 
 extension Transaction {

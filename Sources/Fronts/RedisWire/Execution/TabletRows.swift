@@ -12,7 +12,10 @@ final class TabletRows: RowSource {
   }
 
   /// The leader leaves a request to its gateway.
-  struct Declined: Error { let stop: Outcome.Stop }
+  struct Declined: Error {
+    let stop: Outcome.Stop
+    var lack: Outcome.Lack?
+  }
 
   /// What one request may read and write here. A batch takes no further request once it has used as much.
   static var rowsMax: Int { 4_000 }
@@ -39,7 +42,11 @@ final class TabletRows: RowSource {
   }
 
   func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row? {
-    try row(at: documentKey, table.withoutKey, orStop: .busy)
+    do { return try row(at: documentKey, table.withoutKey, orStop: .busy) } catch let error as Declined
+      where error.stop == .busy
+    {
+      throw Declined(stop: .busy, lack: .lock(key: key))
+    }
   }
 
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
@@ -77,8 +84,7 @@ final class TabletRows: RowSource {
     case .writes(let tablet):
       var read = table.read(.ranges(query.ranges), withValues: query.withValues, limit: limit)
       read.isBackward = query.isBackward
-      // It fails while earlier writes of the batch's keys are not applied.
-      guard let found = try? tablet.base.read(read) else { throw Declined(stop: .busy) }
+      guard let found = try? tablet.base.read(read) else { throw Declined(stop: .needsTransaction) }
       rows = found
     }
     try spend(rows: rows.count, bytes: rows.reduce(0) { $0 + $1.storedBytes })

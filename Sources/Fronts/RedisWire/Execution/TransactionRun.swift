@@ -10,19 +10,29 @@ final class TransactionRun: @unchecked Sendable {
   /// A script that may write has begun to walk over a database which the transaction does not hold.
   private struct NotHeld: Error { let database: Int }
 
+  /// A script has begun where its role may only read, and writes to another database.
+  private struct NotLocking: Error {}
+
+  /// A script has waited long for a key that its call does not name. It begins again, and then waits without a thread and in key order.
+  private struct SlowKey: Error {}
+
   /// The snapshot may lack a writer that found alive what the snapshot shows as expired.
   private struct Stale: Error {}
 
-  /// After so many stale snapshots a read takes locks, as a write does.
+  /// After so many stale snapshots a read takes locks, as a write does. A role that may not lock starts over.
   private static var snapshotsMax: Int { 4 }
   /// Far more than a commit takes, also with elections.
   private static var commitMilliseconds: Int { 60_000 }
 
   let services: RedisServices
   let loop: any Loop
-  /// What scripts have published. It leaves after the commit.
-  private var messages: [Publication] = []
-  let role: RoleID
+  let caller: Caller
+  var role: RoleID { caller.role }
+  private var effects = Effects()
+  private var turn: MessageOrder.Turn?
+  /// By database, the keys that scripts have used without naming them.
+  private var foundKeys: [Int: [Bytes]] = [:]
+  private var slowKeyNanoseconds: UInt64 = 250_000_000
   private let rows: FetchedRows
   private let fetcher: RowFetcher
   private let space: Keyspace
@@ -31,34 +41,49 @@ final class TransactionRun: @unchecked Sendable {
   private var isLarge = false
 
   /// - Throws: with nothing changed, unless the error is 40003.
-  static func run(_ requests: ArraySlice<Request>, as role: RoleID, _ services: RedisServices, on loop: any Loop)
+  static func run(_ requests: ArraySlice<Request>, as caller: Caller, _ services: RedisServices, on loop: any Loop)
     async throws -> Outcome
   {
     var (tables, keys): ([Int: KeyTable], [Int: [Bytes]]) = ([:], [:])
+    let role = caller.role
+    for request in requests { keys[request.calls[0].database, default: []] += request.busyKeys }
     for call in requests.lazy.flatMap(\.calls) {
+      try caller.requireWritable(for: call.privileges)
       let table = try await services.databases.table(call.database, for: role, needing: call.privileges)
       if tables[call.database] == nil { tables[call.database] = table }
       keys[call.database, default: []] += call.keys
     }
-    // The thread comes before the locks: a script that holds one may be waiting for them.
-    let thread = requests.contains(where: \.hasScript) ? await services.scriptThreads.take() : nil
-    defer { if let thread { services.scriptThreads.giveBack(thread) } }
     services.counters.add(.transactions)
-    let writes = requests.contains(where: \.writes)
+    var writes = requests.contains {
+      $0.calls.contains { $0.command.access == .writes && caller.mayLock(in: $0.database, services) }
+    }
+    var slowCount = 0
     var walked = Set(requests.flatMap(\.calls).filter(\.command.walksKeys).map(\.database))
     var (expiries, staleCount) = (ExpiryCheck(services.plane), 0)
     while true {
       // A lock may be a write. A script that only reads runs on a standby, too.
       let locks = (writes || staleCount == snapshotsMax) && !services.plane.catalog.isStandby
-      let run = TransactionRun(tables, locks: locks, expiries, role, services, loop)
+      let run = TransactionRun(tables, locks: locks, expiries, caller, services, loop)
+      run.slowKeyNanoseconds <<= min(slowCount, 16)
       do {
-        return try await run.run(requests, keys: keys, holding: locks ? walked : [], thread)
+        return try await run.run(requests, keys: keys, holding: locks ? walked : [])
       } catch {
+        if let turn = run.turn { services.order.abandon(turn) }
         if (error as? SQLError)?.state != .statementCompletionUnknown { await run.fetcher.rollBack() }
         switch error {
         // Tables come before keys, or two such scripts would wait for each other.
         case let missing as NotHeld: walked.insert(missing.database)
+        case is NotLocking: writes = true
+        case is SlowKey:
+          slowCount += 1
+          keys.merge(run.foundKeys, uniquingKeysWith: +)
+          for database in keys.keys.sorted() {
+            tables[database] = try await services.databases.table(database, for: role, needing: .select)
+          }
         case is Stale:
+          guard staleCount + 1 < snapshotsMax || run.tables.keys.allSatisfy({ caller.mayLock(in: $0, services) }) else {
+            throw SQLError(.serializationFailure, "keys keep expiring while writers hold them")
+          }
           (expiries, staleCount) = (run.expiries, staleCount + 1)
           expiries.isStale = false
           for database in tables.keys.sorted() {
@@ -66,28 +91,29 @@ final class TransactionRun: @unchecked Sendable {
           }
         default: throw error
         }
+        services.counters.add(.reruns)
       }
     }
   }
 
   private init(
-    _ tables: [Int: KeyTable], locks: Bool, _ expiries: ExpiryCheck, _ role: RoleID, _ services: RedisServices,
+    _ tables: [Int: KeyTable], locks: Bool, _ expiries: ExpiryCheck, _ caller: Caller, _ services: RedisServices,
     _ loop: any Loop
   ) {
-    (self.tables, self.expiries, self.role, self.services, self.loop) = (tables, expiries, role, services, loop)
+    (self.tables, self.expiries, self.caller, self.services, self.loop) = (tables, expiries, caller, services, loop)
     rows = FetchedRows(within: services.runtime.memory, locks: locks)
-    fetcher = RowFetcher(services, into: rows)
+    fetcher = RowFetcher(services, into: rows, as: caller)
     space = Keyspace(over: rows, now: 0, seed: services.runtime.random.next())
   }
 
   private func run(
-    _ requests: ArraySlice<Request>, keys: [Int: [Bytes]], holding held: Set<Int>, _ thread: (any BlockingWorker)?
+    _ requests: ArraySlice<Request>, keys: [Int: [Bytes]], holding held: Set<Int>
   ) async throws -> Outcome {
     isLarge = requests.contains { $0.byteCount > Lanes.bytesMax }
     try await fetcher.begin()
     for database in held.sorted() {
-      tables[database] = try await fetcher.hold(
-        try await services.databases.table(database, for: role, needing: .select))
+      let table = try await services.databases.table(database, for: role, needing: .select)
+      if fetcher.locks(in: table) { tables[database] = try await fetcher.hold(table) }
     }
     // A snapshot's keys expire by its own time, and locked ones by the time of the locks.
     space.now = services.circumstances.milliseconds
@@ -100,8 +126,10 @@ final class TransactionRun: @unchecked Sendable {
       var replies = Request.Replies(to: request)
       for call in request.calls {
         let own: Reply
-        if call.isScript, let thread {
-          own = try await ScriptRun(call, in: self).reply(on: thread)
+        if call.isScript {
+          own = try await ScriptRun(call, in: self).reply()
+        } else if call.publishes {
+          own = try publish(call)
         } else {
           own = try await reply(to: call, mode: request.mode)
         }
@@ -113,7 +141,7 @@ final class TransactionRun: @unchecked Sendable {
     }
     if expiries.isStale { throw Stale() }
     // A blocked command runs again anyway, so its attempt need not be checked by a commit.
-    if all.allSatisfy(\.isBlocked) {
+    if all.allSatisfy(\.isBlocked), effects.messages.isEmpty {
       await fetcher.rollBack()
     } else {
       if fetcher.locks {
@@ -122,16 +150,19 @@ final class TransactionRun: @unchecked Sendable {
           try await fetcher.write(space.buffer, isLast: true)
         }
       }
+      if !effects.messages.isEmpty { turn = services.order.open() }
       try await fetcher.commit(on: loop)
     }
     var outcome = Outcome(replies: all, readyKeys: space.readyKeys)
-    outcome.messages = messages
-    return outcome
+    outcome.messages = effects.messages
+    outcome.tally = effects.tally
+    outcome.turn = turn
+    return await services.order.publish([outcome], on: loop)[0]
   }
 
-  func publish(_ message: Publication) throws {
-    try rows.keep(bytes: message.channel.count + message.payload.count + 2 * RedisLimits.overheadBytes)
-    messages.append(message)
+  func publish(_ call: Call) throws -> Reply {
+    try rows.keep(bytes: call.byteCount)
+    do { return try effects.publish(call) } catch let error as CommandError { return error.reply }
   }
 
   func reply(to call: Call, mode: Request.Mode) async throws -> Reply {
@@ -148,13 +179,13 @@ final class TransactionRun: @unchecked Sendable {
 
   /// Starts a command again and again, until it has all its rows.
   private func complete(_ call: Call, mode: Request.Mode) async throws -> Reply {
-    // The cluster may have been promoted since this run began without locks.
-    guard fetcher.locks || call.command.access == .reads else { return CommandError.readOnly.reply }
+    try Task.checkCancellation()
     if space.buffer.byteCount > FetchedRows.changedBytesMax {
       try await perform { try await self.fetcher.write(self.space.buffer) }
     }
     space.mode = mode
-    space.begin(call)
+    effects.begin(call, in: space)
+    let messageCount = effects.messages.count
     rows.beginCommand()
     defer { rows.beginCommand() }
     var miss = FetchedRows.Miss.table(call.database)
@@ -164,19 +195,23 @@ final class TransactionRun: @unchecked Sendable {
       } catch let error as CommandError {
         return error.reply
       }
-      if fetcher.locks, call.command.walksKeys, !fetcher.heldDatabases.contains(call.database) {
+      if call.command.walksKeys, tables[call.database].map(fetcher.locks) == true,
+        !fetcher.heldDatabases.contains(call.database)
+      {
         throw NotHeld(database: call.database)
       }
       var reply: Reply?
       do {
-        reply = try await perform { try self.space.reply(to: call) }
+        reply = try await perform { try self.effects.reply(to: call, in: self.space) }
       } catch let next as FetchedRows.Miss {
         space.rewind()
         rows.rewind()
         miss = next
       }
       try await confirmExpiries()
-      if let reply { return reply }
+      guard let reply else { continue }
+      try rows.keep(bytes: effects.messages[messageCount...].reduce(0) { $0 + $1.byteCount })
+      return reply
     }
   }
 
@@ -192,18 +227,36 @@ final class TransactionRun: @unchecked Sendable {
     guard isLarge || rows.isHeavy || space.buffer.byteCount > 2 * FetchedRows.changedBytesMax,
       let thread = services.runtime.queries.last
     else { return try await work() }
-    return try await Task(executorPreference: thread) { try await work() }.value
+    return try await Task(executorPreference: thread) { try await work() }.valueOrCancellation()
+  }
+
+  private func fetch(found keys: [Bytes], in table: KeyTable) async throws {
+    guard fetcher.locks(in: table), keys.count <= Lanes.keysMax else {
+      return try await fetcher.fetch(heads: keys, in: table)
+    }
+    foundKeys[table.database, default: []] += keys
+    let task = Task(executorPreference: loop) { try await self.fetcher.fetch(heads: keys, in: table) }
+    let timer = loop.schedule(after: slowKeyNanoseconds, task.cancel)
+    defer { timer.cancel() }
+    do { try await task.valueOrCancellation() } catch  where task.isCancelled {}
+    try Task.checkCancellation()
+    if task.isCancelled { throw SlowKey() }
   }
 
   private func supply(_ miss: FetchedRows.Miss, for call: Call) async throws {
     switch miss {
     case .table(let database):
+      try caller.requireWritable(for: call.privileges)
       let current = try await services.databases.table(database, for: role, needing: call.privileges)
       let table = tables[database] ?? current
+      if call.command.access == .writes, !fetcher.locks(in: table) {
+        guard fetcher.locks else { throw NotLocking() }
+        throw SQLError(.serializationFailure, "the role's privileges have changed")
+      }
       (tables[database], rows.tables[database]) = (table, table)
     case .thread: break
     case .heads(let keys, let table):
-      try await fetcher.fetch(heads: keys + (table.database == call.database ? call.keys : []), in: table)
+      try await fetch(found: keys + (table.database == call.database ? call.keys : []), in: table)
     case .members(let keys, let table): try await fetcher.fetch(members: keys, in: table)
     case .page(let query): try await fetcher.fetch(query)
     case .room:

@@ -34,6 +34,7 @@ package enum RedisReply: Sendable, Equatable {
   static func optional(_ value: Bytes?) -> Reply { if let value { .bulk(value) } else { .null } }
   static func bulks(_ values: [Bytes], as shape: Shape = .array) -> Reply { .aggregate(shape, values.map(Reply.bulk)) }
 
+  var isError: Bool { if case .error = self { true } else { false } }
   var isBlocked: Bool { if case .aggregate(.blocked, _) = self { true } else { false } }
 
   /// About what it takes in memory.

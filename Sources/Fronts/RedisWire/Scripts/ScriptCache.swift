@@ -17,6 +17,8 @@ final class ScriptCache: Sendable {
     self.runtime = runtime
   }
 
+  var count: Int { known.withLock { $0.scripts.count } }
+
   func own(_ digest: String) -> Script? { known.withLock { $0.scripts[digest] } }
 
   /// Compiles a new text on the caller's thread.

@@ -10,9 +10,14 @@ struct ScriptRun {
 
   init(_ call: Call, in transaction: TransactionRun) { (self.call, self.transaction) = (call, transaction) }
 
-  func reply(on thread: any BlockingWorker) async throws -> Reply {
+  func reply() async throws -> Reply {
     do {
-      return try await run(try await script(), on: thread)
+      let script = try await script()
+      if services.isSimulated { return try await replay(script) }
+      let user = ScriptThreads.User(role: transaction.role, database: call.database)
+      let thread = await services.scriptThreads.take(for: user)
+      defer { services.scriptThreads.giveBack(thread, from: user) }
+      return try await run(script, on: thread)
     } catch let error as CommandError {
       return error.reply
     }
@@ -41,34 +46,60 @@ struct ScriptRun {
     thread.submit(on: loop, work) { link.end($0) }
     var database = call.database
     while true {
-      switch await link.nextEvent() {
+      let event = await withTaskCancellationHandler {
+        await link.nextEvent()
+      } onCancel: {
+        link.end(.failure(CancellationError()))
+      }
+      switch event {
       case .ended(let result): return try result.get()
-      case .command(let arguments):
-        do {
-          link.answer(try await reply(to: try script.call(arguments, in: database), in: &database))
-        } catch let error as CommandError {
-          link.answer(error.reply)
-        }
+      case .command(let arguments): link.answer(try await reply(to: arguments, of: script, in: &database))
       }
     }
   }
 
-  private func reply(to call: Call, in database: inout Int) async throws -> Reply {
-    let arguments = call.arguments
-    switch call.command.action {
-    case .data: return try await transaction.reply(to: call, mode: .atomic)
-    case .session(.select):
-      var args = Arguments(arguments)
-      database = try args.database()
-      return .ok
-    case .session(.publish):
-      try services.databases.require(Databases.writePrivileges, onDatabase: database, of: transaction.role)
-      let count = try await services.channels.audience(of: arguments[1])
-      try transaction.publish(Publication(channel: arguments[1], payload: arguments[2]))
-      return .integer(count)
-    case .session(let other): if let reply = try other.plainReply(to: arguments, services) { return reply }
-    case .script: break
+  /// A simulation has no thread that could sleep. Its scripts start again for each command, and get the earlier replies.
+  private func replay(_ script: ScriptCall) async throws -> Reply {
+    struct Unanswered: Error { let arguments: [Bytes] }
+    let seed = services.runtime.random.next()
+    var database = call.database
+    var replies: [Reply] = []
+    while true {
+      var rest = replies[...]
+      do {
+        return try script.run(within: .full, seed: seed) {
+          guard let reply = rest.popFirst() else { throw Unanswered(arguments: $0) }
+          return reply
+        }
+      } catch let next as Unanswered {
+        replies.append(try await reply(to: next.arguments, of: script, in: &database))
+      }
     }
-    throw CommandError("This Redis command is not allowed from script")
+  }
+
+  private func reply(to arguments: [Bytes], of script: ScriptCall, in database: inout Int) async throws -> Reply {
+    do {
+      let call = try script.call(arguments, in: database)
+      guard case .session(let command) = call.command.action else {
+        return try await transaction.reply(to: call, mode: .atomic)
+      }
+      if let privileges = command.privileges(for: arguments) {
+        try transaction.caller.require(privileges, on: database, services)
+      }
+      var args = Arguments(arguments)
+      switch command {
+      case .select:
+        database = try args.database()
+        return .ok
+      case .publish, .spublish:
+        let count = try await services.channels.send(nil, on: arguments[1], isShard: command == .spublish)
+        _ = try transaction.publish(call)
+        return .integer(count)
+      case .pubsub: return try await services.channels.describe(&args)
+      default: return try command.plainReply(to: arguments, services) ?? .null
+      }
+    } catch let error as CommandError {
+      return error.reply
+    }
   }
 }

@@ -36,6 +36,8 @@ final class KeyTable: Sendable {
   let hasVersion13: Bool
   /// Whether long strings get chunks. The schema's view and function have to read them.
   let splitsStrings: Bool
+  /// Nil where no keyspace events are published.
+  let keyEvents: KeyEvents?
   /// The columns that a leader reads.
   let whole: RelationUse
   let withoutKey: RelationUse
@@ -74,6 +76,8 @@ final class KeyTable: Sendable {
     soleTablet = parts.count == 1 ? parts[0].tablet : nil
     hasVersion13 = catalog.clusterVersion >= 13
     splitsStrings = hasVersion13 && DatabaseDefinition(of: database).readsChunks(in: catalog)
+    let events = KeyEvents(of: catalog)
+    keyEvents = events.isOn && database < RedisLimits.databaseCount ? events : nil
     let all = Column.allCases.map(\.rawValue)
     whole = RelationUse(relation, columns: all, of: relation)
     withoutKey = RelationUse(relation, columns: Array(all.dropFirst(3)), of: relation)

@@ -1,0 +1,134 @@
+import Operations
+import Runtime
+import Values
+
+/// One run of a batch at its leader, within one turn of the loop.
+final class BatchRun {
+  private typealias Declined = TabletRows.Declined
+
+  let space: Keyspace
+  private let rows: TabletRows
+  private let services: RedisServices
+  private var effects = Effects()
+  /// Those that the running job has brought.
+  private var audiences: [(channel: Bytes, count: Int)] = []
+  private var scriptNanoseconds: UInt64 = 0
+
+  /// A batch whose scripts have run so long takes no further request.
+  private static var scriptNanosecondsMax: UInt64 { 20_000_000 }
+  /// What the scripts of one request may take here.
+  private static var scriptMillisecondsMax: Int { 100 }
+
+  init(over rows: TabletRows, _ services: RedisServices) {
+    self.rows = rows
+    self.services = services
+    space = Keyspace(over: rows, now: services.circumstances.milliseconds, seed: services.runtime.random.next())
+  }
+
+  /// - Returns: an `Outcome` for each job.
+  func run(_ batch: LeaderBatch, write: () throws(SQLError) -> Void) throws(SQLError) -> [Row] {
+    let hasVersion13 = services.plane.catalog.hasRedisVersion13
+    var outcomes = batch.jobs.map(outcome)
+    try write()
+    if rows.locks, let first = outcomes.firstIndex(where: { !$0.messages.isEmpty }) {
+      outcomes[first].turn = services.order.open()
+    }
+    return outcomes.map {
+      (hasVersion13 ? $0 : Outcome(replies: $0.replies, stop: $0.stop, readyKeys: $0.readyKeys)).row
+    }
+  }
+
+  /// A job ends before its first request that cannot run here and now.
+  private func outcome(of requests: ArraySlice<Request>) -> Outcome {
+    var outcome = Outcome()
+    effects = Effects()
+    audiences = requests.first?.audiences ?? []
+    for request in requests {
+      guard rows.rowCount < TabletRows.rowsMax, rows.byteCount < TabletRows.bytesMax,
+        space.buffer.byteCount < TabletRows.changedBytesMax, scriptNanoseconds < Self.scriptNanosecondsMax
+      else { break }
+      let mark = space.buffer.mark
+      let messageCount = effects.messages.count
+      do {
+        let reply = try reply(to: request)
+        // The log's entry holds the messages, too.
+        for message in effects.messages[messageCount...] { try rows.spend(rows: 0, bytes: message.byteCount) }
+        outcome.replies.append(reply)
+        outcome.tally = effects.tally
+      } catch {
+        space.buffer.rollBack(to: mark)
+        effects.messages.removeSubrange(messageCount...)
+        outcome.stop = (error as? Declined)?.stop ?? .needsTransaction
+        outcome.lack = (error as? Declined)?.lack
+        break
+      }
+    }
+    swap(&outcome.readyKeys, &space.readyKeys)
+    outcome.messages = effects.messages
+    return outcome
+  }
+
+  private func reply(to request: Request) throws -> Reply {
+    rows.beginRequest(changedBytes: space.buffer.byteCount)
+    var replies = Request.Replies(to: request)
+    for call in request.calls {
+      var own: Reply
+      do {
+        switch call.command.action {
+        case .data: own = try reply(to: call, mode: request.mode)
+        case .script: own = try reply(toScript: call)
+        case .session: own = try effects.publish(call)
+        }
+      } catch let error as CommandError { own = error.reply }
+      if !space.buffer.changes.isEmpty || call.isScript {
+        // What the batch has written itself is read at no cost, and the log's entry holds the replies.
+        try rows.spend(rows: 0, bytes: own.byteCount / 2)
+      }
+      // The batch gets its commit time in this turn of the loop.
+      if !space.buffer.changes.isEmpty { try space.stampHeads(expiringBefore: space.now + 1_000) }
+      try rows.stepEnded(changedBytes: space.buffer.byteCount)
+      if let reply = replies.add(own) { return reply }
+    }
+    return .array([])
+  }
+
+  private func reply(to call: Call, mode: Request.Mode) throws -> Reply {
+    space.mode = mode
+    effects.begin(call, in: space)
+    return try effects.reply(to: call, in: space)
+  }
+
+  // MARK: Scripts
+
+  private func reply(toScript call: Call) throws -> Reply {
+    let clock = services.runtime.clock
+    let began = clock.monotonicNanoseconds()
+    defer { scriptNanoseconds += clock.monotonicNanoseconds() - began }
+    guard let found = try call.scriptDigest.map(services.scripts.own) ?? services.scripts.add(call.arguments[1]) else {
+      throw Declined(stop: .none, lack: .script)
+    }
+    let left = Self.scriptMillisecondsMax - Int(scriptNanoseconds / 1_000_000)
+    guard found.source.count <= ScriptCache.briefBytesMax, left > 0 else { throw Declined(stop: .needsTransaction) }
+    let script = try ScriptCall(call, of: found)
+    // Lua reads the machine's clock, on which a simulation must not depend.
+    let limits = LuaState.Limits.brief(milliseconds: services.isSimulated ? 1 << 30 : left)
+    return try script.run(within: limits, seed: services.runtime.random.next()) { [self] in
+      try reply(fromScript: try script.call($0, in: call.database))
+    }
+  }
+
+  private func reply(fromScript call: Call) throws -> Reply {
+    try rows.spend(rows: 1, bytes: call.publishes ? call.byteCount : 0)
+    try rows.stepEnded(changedBytes: space.buffer.byteCount)
+    // The scripts of a role that may not write come in batches of reads.
+    guard rows.locks || call.privileges == .select, call.mayRunAtLeader else { throw Declined(stop: .needsTransaction) }
+    guard case .session(let command) = call.command.action else { return try reply(to: call, mode: .atomic) }
+    if let reply = try command.plainReply(to: call.arguments, services) { return reply }
+    guard command == .publish else { throw Declined(stop: .needsTransaction) }
+    _ = try effects.publish(call)
+    let channel = call.arguments[1]
+    if let known = audiences.first(where: { $0.channel == channel }) { return .integer(known.count) }
+    guard services.peers.connected.isEmpty else { throw Declined(stop: .none, lack: .audience(channel: channel)) }
+    return .integer(services.channels.deliver(nil, on: channel, isShard: false))
+  }
+}

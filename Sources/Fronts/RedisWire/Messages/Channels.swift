@@ -1,0 +1,135 @@
+import Coding
+import Keys
+import Synchronization
+
+protocol Listener: AnyObject, Sendable {
+  /// From any thread.
+  func deliver(_ message: Publication, for topic: Channels.Topic)
+}
+
+/// The subscribers of one node. A message goes to all nodes that are heard, at once, and is kept nowhere.
+final class Channels: Sendable {
+  /// The raw value begins the names of its commands and messages.
+  enum Kind: String {
+    case channel = ""
+    case pattern = "p"
+    case shard = "s"
+  }
+
+  enum Topic: Hashable, Sendable {
+    case channel(Bytes)
+    case pattern(Glob)
+    case shard(Bytes)
+
+    var name: Bytes {
+      switch self {
+      case .channel(let name), .shard(let name): name
+      case .pattern(let glob): glob.pattern
+      }
+    }
+
+    var kind: Kind {
+      switch self {
+      case .channel: .channel
+      case .pattern: .pattern
+      case .shard: .shard
+      }
+    }
+  }
+
+  /// The subscriptions of one node, or of all.
+  struct Census {
+    var channels: [Bytes: Int] = [:]
+    var patterns: Set<Bytes> = []
+
+    var encoded: Bytes {
+      var writer = ByteWriter()
+      for (name, count) in Array(channels) + patterns.map({ (key: $0, value: 0) }) {
+        writer.write(name)
+        writer.writeCount(count)
+      }
+      return writer.bytes
+    }
+
+    mutating func add(encoded bytes: Bytes) {
+      var reader = ByteReader(bytes)
+      while let name = try? reader.readBytes(), let count = try? reader.readVarint() {
+        if count == 0 { patterns.insert(name) } else { channels[name, default: 0] += Int(clamping: count) }
+      }
+    }
+  }
+
+  private struct State {
+    var channels: [Bytes: [ObjectIdentifier: any Listener]] = [:]
+    var shards: [Bytes: [ObjectIdentifier: any Listener]] = [:]
+    var patterns: [Glob: [ObjectIdentifier: any Listener]] = [:]
+  }
+
+  private let peers: Peers
+  private let state = Mutex(State())
+
+  init(_ peers: Peers) { self.peers = peers }
+
+  func set(_ subscriber: any Listener, on topic: Topic, isSubscribed: Bool) {
+    func set<Name>(_ name: Name, in all: inout [Name: [ObjectIdentifier: any Listener]]) {
+      all[name, default: [:]][ObjectIdentifier(subscriber)] = isSubscribed ? subscriber : nil
+      if all[name]?.isEmpty == true { all[name] = nil }
+    }
+    state.withLock { state in
+      switch topic {
+      case .channel(let name): set(name, in: &state.channels)
+      case .pattern(let glob): set(glob, in: &state.patterns)
+      case .shard(let name): set(name, in: &state.shards)
+      }
+    }
+  }
+
+  /// - Parameter payload: nil only counts.
+  /// - Returns: how many subscriptions of the cluster it has reached.
+  func send(_ payload: Bytes?, on channel: Bytes, isShard: Bool) async throws -> Int {
+    guard channel.count <= RedisLimits.nameBytesMax else { throw CommandError.nameTooLong }
+    let answers = try await peers.ask(.publish(channel: channel, payload: payload, isShard: isShard))
+    return answers.reduce(deliver(payload, on: channel, isShard: isShard)) { $0 + (Numbers.integer($1) ?? 0) }
+  }
+
+  /// To this node's subscribers.
+  func deliver(_ payload: Bytes?, on channel: Bytes, isShard: Bool = false) -> Int {
+    let (plain, patterns) = state.withLock {
+      isShard ? ($0.shards[channel] ?? [:], [:]) : ($0.channels[channel] ?? [:], $0.patterns)
+    }
+    var audience = [(isShard ? Topic.shard(channel) : .channel(channel), plain)]
+    for (glob, subscribers) in patterns where glob.matches(channel) { audience.append((.pattern(glob), subscribers)) }
+    if let payload {
+      let message = Publication(channel: channel, payload: payload, isShard: isShard)
+      for (topic, subscribers) in audience {
+        for subscriber in subscribers.values { subscriber.deliver(message, for: topic) }
+      }
+    }
+    return audience.reduce(0) { $0 + $1.1.count }
+  }
+
+  func ownCensus(ofShards: Bool) -> Census {
+    state.withLock {
+      Census(
+        channels: (ofShards ? $0.shards : $0.channels).mapValues(\.count),
+        patterns: Set($0.patterns.keys.map(\.pattern)))
+    }
+  }
+
+  /// `PUBSUB`.
+  func describe(_ args: inout Arguments) async throws -> Reply {
+    let word = try args.next()
+    let isShard = word.keyword.hasPrefix("shard")
+    var census = ownCensus(ofShards: isShard)
+    for answer in try await peers.ask(isShard ? .shardSubscriptions : .subscriptions) { census.add(encoded: answer) }
+    switch (word.keyword, args.remainingCount) {
+    case ("numpat", 0): return .integer(census.patterns.count)
+    case ("numsub", _), ("shardnumsub", _):
+      return .array(args.rest().flatMap { [.bulk($0), .integer(census.channels[$0] ?? 0)] })
+    case ("channels", 0...1), ("shardchannels", 0...1):
+      let pattern = try args.rest().first.map(Glob.init)
+      return .bulks(census.channels.keys.filter { pattern?.matches($0) ?? true }.sorted(by: KeyRange.isLess))
+    default: throw CommandError.subcommand(word, of: "pubsub")
+    }
+  }
+}
