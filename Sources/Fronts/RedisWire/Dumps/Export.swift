@@ -128,7 +128,7 @@ final class Export {
         space.rewind()
         rows.rewind()
         switch miss {
-        case .head(let key, _): try await fetcher.fetch(heads: [key], in: table)
+        case .heads(let keys, _): try await fetcher.fetch(heads: keys, in: table)
         case .members(let keys, _): try await fetcher.fetch(members: keys, in: table)
         case .page(let query): try await fetcher.fetch(query)
         default: throw SQLError(.internalError, "an export only reads rows of one table")

@@ -11,7 +11,7 @@ struct FunctionCommands {
       let source = try args.next()
       guard args.isAtEnd else { throw CommandError("Unknown option given: \(source.quoted)") }
       let library = try await compile([source])[0]
-      try await store.change(as: client.role) { try Self.add(library, to: &$0, replaces: replaces, quote: "'") }
+      try await store.change(as: client.caller) { try Self.add(library, to: &$0, replaces: replaces, quote: "'") }
       return .text(library.name)
     case ("restore", 1...2):
       let policy = args.all.dropFirst(3).first?.keyword ?? "append"
@@ -19,13 +19,13 @@ struct FunctionCommands {
         throw CommandError("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")
       }
       let libraries = try await compile(try FunctionStore.sources(inPayload: try args.next()))
-      try await store.change(as: client.role) { all in
+      try await store.change(as: client.caller) { all in
         if policy == "flush" { all = [] }
         for library in libraries { try Self.add(library, to: &all, replaces: policy == "replace", quote: "") }
       }
     case ("delete", 1):
       let name = try args.next().text
-      try await store.change(as: client.role) { all in
+      try await store.change(as: client.caller) { all in
         guard let place = all.firstIndex(where: { $0.name == name }) else { throw CommandError("Library not found") }
         all.remove(at: place)
       }
@@ -33,7 +33,7 @@ struct FunctionCommands {
       guard args.isAtEnd || args.take("sync") || args.take("async") else {
         throw CommandError("FUNCTION FLUSH only supports SYNC|ASYNC option")
       }
-      try await store.change(as: client.role) { $0 = [] }
+      try await store.change(as: client.caller) { $0 = [] }
     case ("list", _): return try await list(&args)
     case ("dump", 0): return .bulk(try await contents().payload)
     case ("stats", 0):

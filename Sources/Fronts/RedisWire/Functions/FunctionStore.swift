@@ -109,7 +109,7 @@ struct FunctionStore {
   }
 
   /// A function runs with its caller's rights, so a change takes the right to write the functions' own table.
-  func change(as role: RoleID, _ edit: (inout [Library]) throws -> Void) async throws {
+  func change(as caller: Caller, _ edit: (inout [Library]) throws -> Void) async throws {
     for _ in 0..<100 {
       do {
         let old = try await current()
@@ -121,7 +121,7 @@ struct FunctionStore {
         let payload = new.payload
         guard payload.count <= RedisLimits.valueBytesMax else { throw Self.tooLarge }
         let arguments = [Self.digestKey, Self.payloadKey, old.digest, new.digest, payload]
-        if try await run(Self.replace, arguments, as: role) == .flag(true) {
+        if try await run(Self.replace, arguments, as: caller) == .flag(true) {
           return services.libraries.withLock { $0 = new }
         }
       } catch let error as SQLError where error.isTransient {
@@ -131,9 +131,9 @@ struct FunctionStore {
     throw CommandError("other clients keep changing the functions; nothing was changed", code: "TRYAGAIN")
   }
 
-  private func run(_ command: Command, _ arguments: [Bytes], as role: RoleID) async throws -> Reply {
+  private func run(_ command: Command, _ arguments: [Bytes], as caller: Caller) async throws -> Reply {
     let request = Request([Call(internal: command, arguments, in: RedisLimits.functionDatabase)])
-    let reply = try await TransactionRun.run([request], as: role, services, on: loop).replies[0]
+    let reply = try await TransactionRun.run([request], as: caller, services, on: loop).replies[0]
     if case .error(let text) = reply { throw CommandError(text: text) }
     return reply
   }
