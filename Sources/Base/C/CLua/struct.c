@@ -64,9 +64,7 @@ static bool next_option(lua_State *state, format *own, size_t offset) {
   return false;
 }
 
-static size_t shift_at(const format *own, size_t place) {
-  return 8 * (own->is_big_endian ? own->size - 1 - place : place);
-}
+static size_t shift_at(const format *own, size_t place) { return 8 * (own->is_big_endian ? own->size - 1 - place : place); }
 
 static void put_number(luaL_Buffer *output, const format *own, double number) {
   uint64_t bits = number >= 0x1p64 ? 0 : 1ULL << 63;
