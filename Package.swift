@@ -428,7 +428,8 @@ let suites: [Target] = [
     "Product/FormatTests",
     [
       "BackupFiles", "Backups", "Batches", "Catalog", "CatalogChanges", "Coding", "Definitions", "Encryption",
-      "Executor", "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisWire",
+      "Executor", "Expressions", "Histograms", "Keys", "MVCC", "Node", "Operations", "Plan", "Raft", "RedisFiles",
+      "RedisWire",
       "Runtime", "SQL",
       "Schema", "Server", "SessionState", "Storage", "Tablet", "Traces", "Transactions", "Transport", "Values",
       "VectorIndex", "WriteAheadLog", nio,

@@ -1,4 +1,5 @@
 import Coding
+import RedisFiles
 import RedisWire
 import Values
 
@@ -23,7 +24,15 @@ extension Sample {
       ("subscriptions", .subscriptions), ("ready keys", .ready(ready)), ("script", .script(digest: "0a")),
       ("forget scripts", .forgetScripts), ("address", .address),
     ]
+    func payload(_ sources: [[UInt8]]) -> [UInt8] {
+      let writer = RDBWriter()
+      for source in sources { writer.add(library: source) }
+      return writer.endPayload()
+    }
     return [
+      Sample("redis stored libraries", bytes: payload([[97], [98]])) {
+        payload(try RDBPayload($0) { _ in }.libraries())
+      },
       try Sample("redis batch target", BatchTarget(Example.table([.int4]), database: 3)) {
         $0.writeRaw($1.encoded)
       } read: {

@@ -15,7 +15,7 @@ typedef union {
 } double_bits;
 
 // The integer of `size` bytes with these bits, in two's complement.
-static inline double signed_number(uint64_t bits, size_t size) {
+__attribute__((unused)) static inline double signed_number(uint64_t bits, size_t size) {
   if (size > 0 && size < 8 && bits >> ((8 * size) - 1) != 0) bits |= UINT64_MAX << (8 * size);
   return (double)(int64_t)bits;
 }

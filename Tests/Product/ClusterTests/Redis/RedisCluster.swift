@@ -13,7 +13,7 @@ struct RedisCluster {
   static func with(_ body: (RedisCluster) throws -> Void) throws {
     let cluster = try SharedCluster.running()
     let sql = try PostgresConnection(cluster.targets[0])
-    defer { _ = try? sql.execute("DROP SCHEMA IF EXISTS kv0, kv1 CASCADE") }
+    defer { _ = try? sql.execute("DROP SCHEMA IF EXISTS kv_functions, kv0, kv1 CASCADE") }
     try body(RedisCluster(cluster: cluster, sql: sql))
   }
 
