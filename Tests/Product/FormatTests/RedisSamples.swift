@@ -1,6 +1,8 @@
 import Coding
+import Keys
 import RedisFiles
 import RedisWire
+import Schema
 import Values
 
 /// What the Redis fronts of two nodes send each other. The log keeps the outcome of a batch that writes.
@@ -19,9 +21,24 @@ extension Sample {
     let outcomes = [
       Outcome(replies: replies, readyKeys: ready), Outcome(stop: .busy), Outcome(stop: .needsTransaction),
     ]
+    let turn = MessageOrder.Turn(time: 77, node: NodeID(2))
+    let messages = [Publication(channel: [99], payload: [112], isShard: true)]
+    let fuller = [Outcome.Lack.lock(key: [98]), .script, .audience(channel: [99]), nil].map { lack in
+      var outcome = Outcome(readyKeys: ready)
+      outcome.lack = lack
+      outcome.tally = KeyTally(hits: 1, misses: 2, expired: 3)
+      outcome.messages = messages
+      outcome.turn = turn
+      return outcome
+    }
+    let script = Request([try Call(["EVAL", "return", "0"], in: 3)], audiences: [([99], 2)])
     let questions: [(String, Peers.Question)] = [
       ("publish", .publish(channel: [99], payload: [112])), ("audience", .publish(channel: [99], payload: nil)),
       ("subscriptions", .subscriptions), ("ready keys", .ready(ready)), ("script", .script(digest: "0a")),
+      ("shard publish", .publish(channel: [99], payload: [112], isShard: true)),
+      ("shard subscriptions", .shardSubscriptions),
+      ("hold", .hold(messages, turn)), ("close", .close(turn)), ("release", .release(through: turn)),
+      ("clients", .clients(command: [[97], [98]], role: .superuser, id: 5)),
       ("forget scripts", .forgetScripts), ("address", .address),
     ]
     func payload(_ sources: [[UInt8]]) -> [UInt8] {
@@ -29,7 +46,7 @@ extension Sample {
       for source in sources { writer.add(library: source) }
       return writer.endPayload()
     }
-    return [
+    var samples = [
       Sample("redis stored libraries", bytes: payload([[97], [98]])) {
         payload(try RDBPayload($0) { _ in }.libraries())
       },
@@ -38,20 +55,26 @@ extension Sample {
       } read: {
         try BatchTarget(from: &$0)
       },
-      try Sample("redis batch", batch) {
+    ]
+    samples += try [("redis batch", batch), ("redis batch with a script", LeaderBatch(jobs: [[script]]))].map {
+      name, batch in
+      try Sample(name, batch) {
         $1.write(to: &$0)
       } read: {
         try LeaderBatch(from: &$0, database: 3)
-      },
-      try Sample("redis outcomes", outcomes) { writer, outcomes in
+      }
+    }
+    samples += try [("redis outcomes", outcomes), ("redis outcomes with messages", fuller)].map { name, outcomes in
+      try Sample(name, outcomes) { writer, outcomes in
         writer.writeArray(outcomes) { writer, outcome in writer.writeArray(outcome.row) { $0.write($1) } }
       } read: { reader in
         let rows = try reader.readArray { reader throws(CodingError) in
           try reader.readArray { reader throws(CodingError) in try reader.readDatum() }
         }
         return try rows.map { try Outcome($0, database: 3) }
-      },
-    ]
+      }
+    }
+    return samples
       + questions.map { name, question in
         Sample("redis question \(name)", bytes: question.encoded) { try Peers.Question(decoding: $0).encoded }
       }

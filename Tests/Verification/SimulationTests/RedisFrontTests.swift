@@ -59,6 +59,27 @@ struct RedisFrontTests {
     #expect(recordCount - before <= 6)
   }
 
+  @Test("run scripts on hot keys, also absent ones, in batches or else without a deadlock", arguments: [false, true])
+  func hotScripts(isSplit: Bool) throws {
+    if isSplit { try OpenSession(on: 1, of: cluster).run("ALTER TABLE kv0.data SPLIT INTO 2 TABLETS") }
+    let script = "redis.call('zadd', KEYS[1], 0, ARGV[1]) return #redis.call('zrange', KEYS[1], 0, -1)"
+    let fronts = cluster.members.compactMap(cluster.registry.core).map {
+      ($0.runtime.loops[0], cluster.registry.front(of: $0))
+    }
+    let replies = try cluster.run(on: 1) { _ in
+      let tasks = (0..<12).map { number in
+        Task(executorPreference: fronts[number % 3].0) {
+          try await fronts[number % 3].1?.execute([["EVAL", script, "6", "z", "a", "b", "c", "d", "e", "\(number)"]])
+        }
+      }
+      var replies: [RedisReply] = []
+      for task in tasks { replies += try await task.value ?? [] }
+      return replies
+    }
+    #expect((1...12).allSatisfy { replies.contains(.integer($0)) })
+    #expect(fronts.reduce(0) { $0 + ($1.1?.counters[.transactions] ?? 0) } == (isSplit ? 12 : 0))
+  }
+
   @Test(
     "never find a key expired that a slower writer keeps, however slow they read",
     arguments: [["EXISTS"], ["EXISTS", "a", "b", "c", "d"], ["KEYS"]])

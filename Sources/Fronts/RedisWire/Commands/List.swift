@@ -17,7 +17,7 @@ struct List {
     .from(id(at: indices.lowerBound), before: id(at: indices.upperBound))
   }
 
-  /// A few are looked up one by one: a leader can do that while earlier writes to the list are not applied yet.
+  /// A few are looked up one by one, which passes no old versions.
   func values(at indices: Range<Int>) throws -> [Bytes] {
     let members =
       indices.count <= 16

@@ -24,13 +24,17 @@ struct Sweeper: Sendable {
   /// Until the task is cancelled. Passes that find nothing come less and less often.
   func run() async {
     var pause = Self.second
-    while await dispatcher.loop.sleep(nanoseconds: pause) {
+    var slept: UInt64 = 0
+    while await dispatcher.loop.sleep(nanoseconds: dispatcher.loop.delay(every: Self.second)) {
+      slept += Self.second
+      guard slept >= pause || tellsExpiry else { continue }
+      slept = 0
       var count = 0
       for database in 0...RedisLimits.functionDatabase {
         // A pass that fails is repeated by the next one.
         count += (try? await sweep(database)) ?? 0
       }
-      pause = count > 0 || tellsExpiry ? Self.second : min(2 * pause, 32 * Self.second)
+      pause = count > 0 ? Self.second : min(2 * pause, 32 * Self.second)
     }
   }
 

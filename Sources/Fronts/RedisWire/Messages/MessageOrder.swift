@@ -120,9 +120,9 @@ package final class MessageOrder: Sendable {
     } else {
       let answers = await peers.ask(.close(turn), of: awaited.sorted())
       isOrdered = isOrdered && awaited.allSatisfy { answers[$0] == [1] }
-      _ = await peers.ask(.release(through: turn), of: holders.sorted())
     }
     if !isOrdered { counters.add(.unorderedMessages) }
+    _ = await peers.ask(.release(through: turn), of: holders.sorted())
     return counts
   }
 

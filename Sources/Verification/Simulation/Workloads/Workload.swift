@@ -66,6 +66,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case report
   case constraints
   case regions
+  case jobs
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -73,7 +74,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     switch self {
     case .vector: false
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
-      .alter, .keyValue, .regions:
+      .alter, .keyValue, .jobs, .regions:
       true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger, .tenant,
       .convert, .report, .constraints:
@@ -108,6 +109,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .load: LoadWorkload(scale: scale)
     case .vector: VectorWorkload(scale: scale)
     case .keyValue: KeyValueWorkload(scale: scale)
+    case .jobs: JobWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
     case .tenant, .convert: TenantWorkload(scale: scale)
     case .regions: RegionWorkload(scale: scale)
