@@ -64,7 +64,9 @@ extension Sample {
         try LeaderBatch(from: &$0, database: 3)
       }
     }
-    samples += try [("redis outcomes", outcomes), ("redis outcomes with messages", fuller)].map { name, outcomes in
+    let place = ("redis outcome with a coordinate", [Outcome(replies: [.coordinate(1.5)])])
+    samples += try [("redis outcomes", outcomes), ("redis outcomes with messages", fuller), place].map {
+      name, outcomes in
       try Sample(name, outcomes) { writer, outcomes in
         writer.writeArray(outcomes) { writer, outcome in writer.writeArray(outcome.row) { $0.write($1) } }
       } read: { reader in

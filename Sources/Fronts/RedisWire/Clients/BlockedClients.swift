@@ -41,7 +41,9 @@ final class BlockedClients: Sendable {
   )
     async -> Reply?
   {
-    let (waiter, clock) = (Waiter(), services.runtime.clock)
+    let group = call.command.awaited == .stream ? StreamReadOptions(of: call.arguments)?.reader?.group : nil
+    let waiter = Waiter(group: group)
+    let clock = services.runtime.clock
     let keys = Set(call.keys.map { ReadyKey(database: call.database, kind: call.command.awaited ?? .none, key: $0) })
     // It is in the queues before its first attempt, so no change can fall between the two.
     queues.withLock { for key in keys { $0[key, default: []].append(waiter) } }
@@ -84,6 +86,10 @@ final class BlockedClients: Sendable {
         queues[key]?.removeAll { $0 === waiter }
         if queues[key]?.isEmpty == true { queues[key] = nil }
       }
+    }
+    for key in call.keys where group != nil {
+      let ready = ReadyKey(database: call.database, kind: .stream, key: key)
+      queues.withLock { $0[ready]?.first { $0.group == group } }?.wake()
     }
     await services.announce(outcome)
     waiter.finish()
@@ -128,9 +134,12 @@ final class BlockedClients: Sendable {
   }
 
   /// Gives each key's clients their turn, until one finds nothing. All readers of a stream find the same.
+  /// Of a consumer group only the first one wakes, and it wakes the next one when it leaves.
   func serve(_ keys: [ReadyKey]) async {
     for key in keys {
+      var groups: Set<Bytes> = []
       for waiter in queues.withLock({ $0[key] ?? [] }) {
+        if let group = waiter.group, !groups.insert(group).inserted { continue }
         if key.kind == .stream { waiter.wake() } else if await !waiter.offerTurn() { break }
       }
     }

@@ -24,7 +24,11 @@ struct ServerCommands {
     // As in a Redis whose latency monitor is off.
     case .latency where args.take("latest") || args.take("history", before: 1): return .array([])
     case .acl where args.take("whoami"): return .text(client.user ?? "")
-    case .latency, .acl: throw CommandError.subcommand(args.all[1], of: command.rawValue)
+    case .module where args.take("list"): return .array([])
+    case .lolwut: return .text("Apus \(server.settings.release), as Redis ver. \(Self.redisVersion)\n")
+    // Clients tell a standalone Redis by this text.
+    case .cluster, .readonly, .readwrite, .asking: throw CommandError("This instance has cluster support disabled")
+    case .latency, .acl, .module: throw CommandError.subcommand(args.all[1], of: command.rawValue)
     case .flushdb: return try await flush(client.database..<client.database + 1, &args)
     case .flushall: return try await flush(0..<RedisLimits.databaseCount, &args)
     case .script: return try await script(&args)

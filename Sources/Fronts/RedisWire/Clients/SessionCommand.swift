@@ -7,17 +7,17 @@ enum SessionCommand: String, CaseIterable, Sendable {
   case subscribe, psubscribe, unsubscribe, punsubscribe, publish, pubsub
   case ssubscribe, sunsubscribe, spublish, slowlog, latency, acl
   case ping, echo, time, info, config, command, wait, role, script, function, flushdb, flushall
-  case sentinel, replconf, sync
+  case sentinel, replconf, sync, module, lolwut, cluster, readonly, readwrite, asking
 
   static let commands = allCases.map { Command($0.rawValue, $0.arity, .reads, .none, action: .session($0)) }
 
   private var arity: Int {
     switch self {
     case .reset, .multi, .exec, .discard, .unwatch, .time, .role: 1
-    case .sync: 1
-    case .sentinel, .replconf: -2
+    case .sync, .readonly, .readwrite, .asking: 1
+    case .sentinel, .replconf, .module, .cluster: -2
     case .spublish: 3
-    case .sunsubscribe: -1
+    case .sunsubscribe, .lolwut: -1
     case .ssubscribe, .slowlog, .latency, .acl: -2
     case .select, .echo: 2
     case .publish, .wait: 3

@@ -15,6 +15,10 @@ final class Waiter: Sendable {
   }
 
   private let state = Mutex(State())
+  /// Of `XREADGROUP`.
+  let group: Bytes?
+
+  init(group: Bytes? = nil) { self.group = group }
 
   // MARK: For others
 
