@@ -23,7 +23,8 @@ package struct Settings: Sendable {
   package private(set) var statementTimeoutMilliseconds = 0
   package var applicationName: String { box.parts.applicationName }
   package private(set) var workMemoryBytes = 65_536 << 10
-  package private(set) var clientMinMessages = NoticeSeverity.notice
+  /// Nil where the client wants only errors.
+  package private(set) var clientMinMessages: NoticeSeverity? = .notice
   package private(set) var lockTimeoutMilliseconds = 0
   package private(set) var idleInTransactionTimeoutMilliseconds = 0
   package private(set) var idleSessionTimeoutMilliseconds = 0
@@ -383,7 +384,8 @@ package struct Settings: Sendable {
       switch current("client_min_messages") {
       case "notice": .notice
       case "log": .log
-      case "warning", "error": .warning
+      case "warning": .warning
+      case "error": nil
       default: .debug
       }
     lockTimeoutMilliseconds = SettingParser.base(current("lock_timeout"), .milliseconds)

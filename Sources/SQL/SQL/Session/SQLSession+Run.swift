@@ -340,7 +340,7 @@ extension SQLSession {
 
   /// Tells the client, unless its settings ask for silence.
   func notice(_ notice: SQLError, _ severity: NoticeSeverity, _ sink: any ResultSink) async throws(SQLError) {
-    guard severity.rank >= settings.clientMinMessages.rank || severity == .info else { return }
+    guard severity.rank >= settings.clientMinMessages?.rank ?? .max || severity == .info else { return }
     try routines.endRegionalAttempt()
     try await sink.notice(notice, severity: severity)
   }
