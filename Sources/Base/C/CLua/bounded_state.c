@@ -1,5 +1,7 @@
 #include <lua5.1/lualib.h>
+#include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "CLua.h"
@@ -8,7 +10,7 @@
 int luaopen_bit(lua_State *state);
 int luaopen_cjson(lua_State *state);
 
-enum { steps_per_hook = 100 };
+enum { steps_per_hook = 100, arena_bytes = 1 << 19, alignment = 16 };
 
 typedef struct {
   size_t bytes;
@@ -18,6 +20,12 @@ typedef struct {
   long last_millisecond;
   bool is_enforced;
   void *context;
+  // A state's first blocks lie in the arena, and are never freed one by one. So a copy of the arena is the whole state.
+  char *arena;
+  size_t arena_used;
+  bool is_arena_closed;
+  char *image;
+  size_t image_bytes;
 } bounds;
 
 static bounds *bounds_of(lua_State *state) {
@@ -26,11 +34,23 @@ static bounds *bounds_of(lua_State *state) {
   return found;
 }
 
+static bool is_in_arena(const bounds *own, const void *block) { return (uintptr_t)block - (uintptr_t)own->arena < arena_bytes; }
+
+static void *resize(bounds *own, void *block, size_t old_size, size_t new_size) {
+  if (new_size > arena_bytes - own->arena_used) own->is_arena_closed = true;
+  if (own->is_arena_closed && !is_in_arena(own, block)) return realloc(block, new_size);
+  if (new_size <= old_size) return block;
+  void *moved = own->is_arena_closed ? malloc(new_size) : own->arena + own->arena_used;
+  if (!own->is_arena_closed) own->arena_used += (new_size + alignment - 1) / alignment * alignment;
+  if (moved != NULL && block != NULL) memcpy(moved, block, old_size);
+  return moved;
+}
+
 // NOLINTNEXTLINE(bugprone-easily-swappable-parameters): Lua defines the signature.
 static void *allocate(void *owner, void *block, size_t old_size, size_t new_size) {
   bounds *own = owner;
   if (new_size == 0) {
-    free(block);
+    if (!is_in_arena(own, block)) free(block);
     own->bytes -= old_size;
     return NULL;
   }
@@ -39,7 +59,7 @@ static void *allocate(void *owner, void *block, size_t old_size, size_t new_size
       (new_size > own->bytes_max || own->bytes - old_size + new_size > own->bytes_max)) {
     return NULL;
   }
-  void *moved = realloc(block, new_size);
+  void *moved = resize(own, block, old_size, new_size);
   if (moved != NULL) own->bytes += new_size - old_size;
   return moved;
 }
@@ -83,14 +103,14 @@ static void open_library(lua_State *state, const char *name, lua_CFunction open)
 lua_State *apus_lua_open(apus_lua_limits limits, void *context) {
   bounds *own = malloc(sizeof(bounds));
   if (own == NULL) return NULL;
-  *own = (bounds){.bytes_max = limits.bytes, .steps_left = limits.steps, .context = context};
-  own->ending_bytes = limits.ending_bytes;
-  own->last_millisecond = milliseconds_now() + limits.milliseconds;
-  lua_State *state = lua_newstate(allocate, own);
+  *own = (bounds){.context = context, .arena = malloc(arena_bytes)};
+  lua_State *state = own->arena == NULL ? NULL : lua_newstate(allocate, own);
   if (state == NULL) {
+    free(own->arena);
     free(own);
     return NULL;
   }
+  apus_lua_limit(state, limits);
   open_library(state, "", luaopen_base);
   open_library(state, LUA_TABLIBNAME, luaopen_table);
   open_library(state, LUA_STRLIBNAME, luaopen_string);
@@ -116,7 +136,37 @@ void apus_lua_close(lua_State *state) {
   bounds *own = bounds_of(state);
   own->is_enforced = false;
   lua_close(state);
+  free(own->arena);
+  free(own->image);
   free(own);
+}
+
+bool apus_lua_save(lua_State *state) {
+  bounds *own = bounds_of(state);
+  // Else each run would go on with the same collection.
+  lua_gc(state, LUA_GCCOLLECT, 0);
+  if (own->is_arena_closed) return false;
+  own->is_arena_closed = true;
+  own->image_bytes = own->bytes;
+  own->image = malloc(own->arena_used);
+  if (own->image != NULL) memcpy(own->image, own->arena, own->arena_used);
+  return own->image != NULL;
+}
+
+void apus_lua_restore(lua_State *state) {
+  bounds *own = bounds_of(state);
+  own->is_enforced = false;
+  lua_close(state);
+  memcpy(own->arena, own->image, own->arena_used);
+  own->bytes = own->image_bytes;
+}
+
+void apus_lua_limit(lua_State *state, apus_lua_limits limits) {
+  bounds *own = bounds_of(state);
+  own->bytes_max = limits.bytes;
+  own->ending_bytes = limits.ending_bytes;
+  own->steps_left = limits.steps;
+  own->last_millisecond = milliseconds_now() + limits.milliseconds;
 }
 
 void *apus_lua_context(lua_State *state) { return bounds_of(state)->context; }

@@ -23,10 +23,12 @@ struct Library: Sendable {
     guard let end = source.firstIndex(of: 10) else { throw CommandError("Invalid library metadata") }
     name = try Self.name(in: Bytes(source[..<end]).text)
     self.source = source
-    let code = try LuaState { _ in .null }.compile(Bytes(source[end...]), isLibrary: true)
+    let code = try LuaState().compile(Bytes(source[end...]), isLibrary: true)
     let reply: Reply
     do {
-      reply = try LuaState { _ in .null }.run(Script(library: code, calling: nil), keys: [], arguments: [], seed: 0)
+      reply = try LuaState.run(Script(library: code, calling: nil), keys: [], arguments: [], seed: 0, within: .full) {
+        _ in .null
+      }
     } catch is SQLError {
       reply = .error("FUNCTION LOAD timeout: it needs over \(RedisLimits.libraryStepsMax) steps, or too much memory")
     }

@@ -1,8 +1,11 @@
 import CLua
+import Synchronization
 import Values
 
-/// A Lua interpreter for one run of one script, so no run leaves anything for another. One thread uses it.
-final class LuaState {
+/// A Lua interpreter for one script. After a run its memory is restored, so no run leaves anything for another.
+final class LuaState: @unchecked Sendable {
+  // `@unchecked`: one thread uses it at a time.
+
   typealias Host = ([Bytes]) throws -> Reply
 
   enum Limits {
@@ -20,15 +23,17 @@ final class LuaState {
     }
   }
 
-  private let host: Host
+  private var host: Host?
   private var state: OpaquePointer?
   /// Why the host has ended the script.
   private var failure: (any Error)?
 
-  /// - Parameter host: runs the script's commands. A `CommandError` is the command's reply, and any other error ends the script.
-  init(limits: Limits = .full, host: @escaping Host) throws {
-    self.host = host
-    state = apus_lua_open(limits.figures, Unmanaged.passUnretained(self).toOpaque())
+  /// Saved states with their scripts' code, the last used at the end. Loading a script takes several times as long as most runs.
+  private static let idle = Mutex<[(code: Bytes, state: LuaState)]>([])
+  private static var idleCountMax: Int { 32 }
+
+  init() throws {
+    state = apus_lua_open(Limits.full.figures, Unmanaged.passUnretained(self).toOpaque())
     if state == nil { throw Self.outOfMemory }
   }
 
@@ -54,10 +59,37 @@ final class LuaState {
     return dumped()
   }
 
-  func run(_ script: Script, keys: [Bytes], arguments: [Bytes], seed: UInt64) throws -> Reply {
-    let stack = LuaStack(state)
+  /// - Parameter host: runs the script's commands. A `CommandError` is the command's reply, and any other error ends the script.
+  static func run(
+    _ script: Script, keys: [Bytes], arguments: [Bytes], seed: UInt64, within limits: Limits, host: @escaping Host
+  ) throws -> Reply {
+    let found = idle.withLock { idle in idle.lastIndex { $0.code == script.code }.map { idle.remove(at: $0).state } }
+    let own = try found ?? LuaState()
+    let isSaved = try found != nil || own.loadAndSave(script)
+    own.host = host
+    apus_lua_limit(own.state, limits.figures)
+    defer { if isSaved { own.becomeIdle(with: script.code) } }
+    return try own.run(script, keys: keys, arguments: arguments, seed: seed)
+  }
+
+  private func loadAndSave(_ script: Script) throws -> Bool {
     guard load(try Self.prelude.get(), as: "@redis") == 0 else { throw Self.outOfMemory }
     guard load(script.code, as: "@user_script") == 0 else { throw Self.outOfMemory }
+    return apus_lua_save(state)
+  }
+
+  private func becomeIdle(with code: Bytes) {
+    apus_lua_restore(state)
+    host = nil
+    failure = nil
+    Self.idle.withLock { idle in
+      if idle.count == Self.idleCountMax { idle.removeFirst() }
+      idle.append((code, self))
+    }
+  }
+
+  private func run(_ script: Script, keys: [Bytes], arguments: [Bytes], seed: UInt64) throws -> Reply {
+    let stack = LuaStack(state)
     for function in [Self.command, Self.raising, Self.digest] { lua_pushcclosure(state, function, 0) }
     let name = script.isLibrary ? script.function : script.digest
     for reply in [.bulks(keys), .bulks(arguments), name.map(Reply.text) ?? .null, Reply.integer(Int(seed >> 34))] {
@@ -75,8 +107,8 @@ final class LuaState {
   }
 
   /// Compiled once, which would else take longer than most scripts.
-  private static let prelude = Result { try LuaState { _ in .null }.compiled(LuaPrelude.source) }
-  private static let libraryHost = Result { try LuaState { _ in .null }.compiled(LuaLibraryHost.source) }
+  private static let prelude = Result { try LuaState().compiled(LuaPrelude.source) }
+  private static let libraryHost = Result { try LuaState().compiled(LuaLibraryHost.source) }
 
   private func compiled(_ source: Bytes) throws -> Bytes {
     guard load(source, as: "@redis") == 0 else { throw SQLError(.internalError, LuaStack(state).bytes(at: -1).text) }
@@ -109,7 +141,7 @@ final class LuaState {
     var reply: Reply
     do {
       if let failure = own.failure { throw failure }
-      reply = try own.host(try stack.arguments(from: 2))
+      reply = try own.host?(try stack.arguments(from: 2)) ?? .null
       let bytesLeft = RedisLimits.scriptBytesMax - Int(lua_gc(state, LUA_GCCOUNT, 0)) << 10
       if reply.byteCount > bytesLeft { throw CommandError("the reply is too large for a script's memory") }
     } catch let error as CommandError {

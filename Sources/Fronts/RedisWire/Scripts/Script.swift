@@ -16,7 +16,7 @@ struct Script: Sendable {
   init(_ source: Bytes) throws {
     (self.source, digest) = (source, Self.digest(of: source))
     guard source.starts(with: "#!".utf8) else {
-      code = try LuaState { _ in .null }.compile(source)
+      code = try LuaState().compile(source)
       isReadOnly = false
       return
     }
@@ -32,7 +32,7 @@ struct Script: Sendable {
       throw CommandError("Unexpected flag in script shebang: \(flag)")
     }
     // The end of the first line stays, so that line numbers are right.
-    code = try LuaState { _ in .null }.compile(Bytes(source[end...]))
+    code = try LuaState().compile(Bytes(source[end...]))
     isReadOnly = given.contains("no-writes")
   }
 

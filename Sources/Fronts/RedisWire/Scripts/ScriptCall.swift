@@ -30,7 +30,7 @@ struct ScriptCall: Sendable {
 
   /// With the same seed and the same replies, a script takes the same course.
   func run(within limits: LuaState.Limits, seed: UInt64, host: @escaping LuaState.Host) throws -> Reply {
-    try LuaState(limits: limits, host: host).run(script, keys: keys, arguments: arguments, seed: seed)
+    try LuaState.run(script, keys: keys, arguments: arguments, seed: seed, within: limits, host: host)
   }
 
   /// - Throws: where this script may not call the command.

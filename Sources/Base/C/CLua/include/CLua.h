@@ -17,6 +17,13 @@ typedef struct {
 // Opens the libraries that need no file, and `debug`, with `debug.spend(steps)`. Returns NULL where the system has no memory.
 lua_State *apus_lua_open(apus_lua_limits limits, void *context);
 void apus_lua_close(lua_State *state);
+
+// Copies the memory of a state that has run no code yet. Returns false where it is too large.
+bool apus_lua_save(lua_State *state);
+// Ends all that a state has done since then, and puts that copy in its place.
+void apus_lua_restore(lua_State *state);
+void apus_lua_limit(lua_State *state, apus_lua_limits limits);
+
 void *apus_lua_context(lua_State *state);
 
 // The bound on memory holds only while it is enforced. Swift code turns it off, so that no error passes through its frames.
