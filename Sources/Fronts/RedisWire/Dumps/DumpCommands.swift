@@ -40,6 +40,8 @@ enum DumpCommands {
     guard let life = Numbers.integer(given[1]) else { throw CommandError.notInteger }
     guard life >= 0 else { throw CommandError("Invalid TTL value, must be >= 0") }
     guard life <= .max - start else { throw CommandError("invalid expire time in 'restore' command") }
+    // A compressed string may grow 88 times.
+    try space.steps.reserve(bytes: min(88 * given[2].count, 2 << 20))
     let value = try space.steps.once { [try Self.value(in: given[2], for: old.key, space)] }[0]
     if life == 0 || start + life > space.now {
       try KeyRestore(old: old, expiry: life == 0 ? nil : start + life, space: space).store(value)

@@ -131,7 +131,8 @@ final class Export {
         case .heads(let keys, _): try await fetcher.fetch(heads: keys, in: table)
         case .members(let keys, _): try await fetcher.fetch(members: keys, in: table)
         case .page(let query): try await fetcher.fetch(query)
-        default: throw SQLError(.internalError, "an export only reads rows of one table")
+        case .thread: break
+        case .table, .room: throw SQLError(.internalError, "an export only reads rows of one table")
         }
       }
     }

@@ -41,6 +41,15 @@ struct KeyRestore {
 
   private func store(_ value: RDBStream) throws {
     guard value.groups.isEmpty || old.table.hasVersion13 else { throw CommandError.needsVersion13 }
+    // Each row of a group repeats its name, and a pending entry has two rows with its consumer's.
+    var size = 0
+    for group in value.groups {
+      for consumer in group.consumers {
+        let rowBytes = group.name.count + 2 * consumer.name.count + 4 * RedisLimits.overheadBytes
+        size += (1 + 2 * consumer.pending.count) * rowBytes
+      }
+    }
+    try space.steps.reserve(bytes: size)
     let groups = try space.steps.once { try value.groups.flatMap(Self.members) }
     let head = try fill(.stream, value.entries.count) {
       try Stream.entry(value.entries[$0].items, as: StreamID(whole: value.entries[$0].id))
