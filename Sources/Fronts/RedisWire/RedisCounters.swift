@@ -6,6 +6,7 @@ package final class RedisCounters: Sendable {
     case connections, acceptedConnections, refusedConnections, protocolViolations, blockedClients, droppedSubscribers
     case commands, batches, transactions, unknownOutcomes, sweptRows
     case reruns, unorderedMessages, hits, misses, expiredKeys, errors, inputBytes, outputBytes
+    case readRows, readBytes
   }
 
   private final class Count: Sendable { let value = Atomic(0) }
@@ -18,6 +19,11 @@ package final class RedisCounters: Sendable {
     if tally.hits > 0 { add(.hits, tally.hits) }
     if tally.misses > 0 { add(.misses, tally.misses) }
     if tally.expired > 0 { add(.expiredKeys, tally.expired) }
+  }
+
+  func addRead(rows: Int, bytes: Int) {
+    add(.readRows, rows)
+    add(.readBytes, bytes)
   }
 
   func add(_ name: Name, _ count: Int = 1) { counts[name.rawValue].value.add(count, ordering: .relaxed) }

@@ -5,8 +5,17 @@ import RedisWire
 import Schema
 import Values
 
-/// What the Redis fronts of two nodes send each other. The log keeps the outcome of a batch that writes.
+/// What Redis fronts store in rows, and send each other. The log keeps the outcome of a batch that writes.
 extension Sample {
+  static func redisRows() -> [Sample] {
+    let node = RankEntry.encoded([
+      RankEntry(count: 200, child: 1), RankEntry(bound: [1, 0xbf, 0xf8], count: 64, child: 2),
+    ])
+    return [
+      Sample("redis node of ranks", bytes: node) { RankEntry.encoded(try RankEntry.all(from: ByteReader($0))[...]) }
+    ]
+  }
+
   static func redisMessages() throws -> [Sample] {
     let (get, pop) = (try Call(["GET", "a"], in: 3), try Call(["BLPOP", "b", "0"], in: 3))
     let batch = LeaderBatch(jobs: [

@@ -27,6 +27,7 @@ final class BatchRun {
 
   /// - Returns: an `Outcome` for each job.
   func run(_ batch: LeaderBatch, write: () throws(SQLError) -> Void) throws(SQLError) -> [Row] {
+    defer { services.counters.addRead(rows: rows.rowCount, bytes: rows.byteCount) }
     let hasVersion13 = services.plane.catalog.hasRedisVersion13
     var outcomes = batch.jobs.map(outcome)
     try write()

@@ -77,6 +77,7 @@ final class RowFetcher {
         let locking = RowLocking(strength: .update, policy: .wait)
         for (key, row) in try await layer.lock(part, in: table.relation, locking, seeing: .newest) {
           missing[key] = nil
+          services.counters.addRead(rows: 1, bytes: row.storedBytes)
           if Head.isPlaceholder(row) { placeholders[key] = table }
           try rows.add(head: Head.isPlaceholder(row) ? nil : aged(row, in: table), at: key)
         }
@@ -129,6 +130,7 @@ final class RowFetcher {
       read.isOrdered = false
       let batches = try await open(read, of: table)
       while let batch = try await batches.next() {
+        services.counters.addRead(rows: batch.count, bytes: batch.reduce(0) { $0 + $1.storedBytes })
         for row in batch {
           let key = try table.documentKey(for: row)
           missing.remove(key)
@@ -159,6 +161,7 @@ final class RowFetcher {
       page.rows += batch
       byteCount += batch.reduce(0) { $0 + $1.storedBytes }
     }
+    services.counters.addRead(rows: page.rows.count, bytes: byteCount)
     rows.nextPage = page
   }
 

@@ -1,0 +1,151 @@
+import Keys
+import Node
+import RedisWire
+import Simulation
+import Testing
+
+@Suite("What Redis commands read of large values")
+struct RedisCostTests {
+  private struct Scene {
+    let cluster = SimulatedCluster(seed: 47, size: 1)
+
+    init(version: UInt32? = nil) throws {
+      cluster.versions[1] = version.map { ClusterVersion.initial...$0 }
+      try cluster.startAll()
+      try ClusterWatch(cluster).settle()
+      try run("EXISTS x")
+    }
+
+    func front<Value: Sendable>(_ use: @escaping @Sendable (RedisFront) async throws -> Value) throws -> Value {
+      try cluster.run(on: 1) { [registry = cluster.registry] in try await use(#require(registry.front(of: $0))) }
+    }
+
+    /// Runs commands with `;` between them, and expects that they read so many rows and bytes at most.
+    /// - Returns: the values of their replies.
+    @discardableResult
+    func run(_ text: String, rows: Int = .max, bytes: Int = .max, sourceLocation: SourceLocation = #_sourceLocation)
+      throws -> [String]
+    {
+      let counters = try front { $0.counters }
+      let before = (rows: counters[.readRows], bytes: counters[.readBytes])
+      let commands = text.split(separator: ";").map { $0.split(separator: " ").map(String.init) }
+      let replies = try front { try await $0.execute(commands) }
+      #expect(counters[.readRows] - before.rows <= rows, sourceLocation: sourceLocation)
+      #expect(counters[.readBytes] - before.bytes <= bytes, sourceLocation: sourceLocation)
+      return replies.flatMap(Self.values)
+    }
+
+    private static func values(of reply: RedisReply) -> [String] {
+      switch reply {
+      case .aggregate(_, let items): items.flatMap(values)
+      case .bulk(let bytes): [String(decoding: bytes, as: UTF8.self)]
+      case .integer(let number): ["\(number)"]
+      default: ["\(reply)"]
+      }
+    }
+
+    @discardableResult
+    func sql(_ text: String) throws -> String { try OpenSession(on: 1, of: cluster).run(text) }
+
+    func expectRanks(of key: String, _ members: [Int]) throws {
+      for rank in stride(from: members.count - 1, through: 0, by: -members.count / 5) {
+        let member = "\(members[rank])"
+        let behind = members.count - 1 - rank
+        #expect(try run("ZRANK \(key) \(member); ZREVRANK \(key) \(member)", rows: 280) == ["\(rank)", "\(behind)"])
+        #expect(try run("ZCOUNT \(key) (\(members[0]) \(member)", rows: 280) == ["\(rank)"])
+        #expect(try run("ZRANGE \(key) \(rank) \(rank)", rows: 140) == [member])
+        #expect(try run("ZREVRANGEBYSCORE \(key) inf -inf LIMIT \(behind) 1", rows: 280) == [member])
+      }
+    }
+  }
+
+  private func pairs(_ numbers: some Sequence<Int>) -> String { numbers.map { "\($0) \($0)" }.joined(separator: " ") }
+
+  @Test("ranks read one run, while the index grows and shrinks")
+  func ranks() throws {
+    let scene = try Scene()
+    var members = Array(0..<2_400)
+    for first in 0..<3 { try scene.run("ZADD z " + pairs(stride(from: first, to: 2_400, by: 3))) }
+    try scene.expectRanks(of: "z", members)
+    #expect(try scene.sql(#"SELECT count(*) FROM kv0.data WHERE member >= '\x02'"#) == "2")
+    try scene.run("ZREMRANGEBYRANK z 1100 1299; ZPOPMIN z 70; ZREM z 2000 2000; ZADD z 9000 99 99 99; ZPOPMAX z")
+    members.removeAll { (1_100..<1_300).contains($0) || $0 < 70 || $0 == 2_000 || $0 == 2_399 }
+    try scene.expectRanks(of: "z", members)
+    try scene.run("ZREMRANGEBYSCORE z -inf 1900; ZADD z 5 5; ZRANGESTORE stored z 0 -1")
+    for key in ["z", "stored"] { try scene.expectRanks(of: key, [5] + members.filter { $0 > 1_900 }) }
+    #expect(try scene.sql(#"SELECT count(*) FROM kv0.data WHERE member >= '\x02'"#) == "0")
+  }
+
+  @Test("an edit of a long string reads its own chunks, and SQL reads them all")
+  func strings() throws {
+    let scene = try Scene()
+    try scene.run("SETRANGE s 99999 z")
+    #expect(try scene.run("EXPIRE s 900; STRLEN s", bytes: 1_000) == ["1", "100000"])
+    for (command, reply) in [
+      ("APPEND s !", "100001"), ("SETRANGE s 8190 abcd", "100001"), ("BITFIELD s INCRBY u16 65528 257", "25444"),
+      ("GETRANGE s 8190 8193", "acdd"), ("SETBIT s 999999 1", "0"), ("BITPOS s 1", "65521"), ("BITCOUNT s -9 -1", "1"),
+    ] { #expect(try scene.run(command, bytes: 17_000) == [reply]) }
+    #expect(try scene.run("RENAME s t; BITOP NOT u t; BITOP OR u u t; BITCOUNT u; DEL u")[3] == "1000000")
+    #expect(
+      try scene.sql("SELECT position('z!' IN value)::int8, length(kv0.get(key))::int8 FROM kv0.strings")
+        == "100000 125000")
+    try scene.run("MSET t \(String(repeating: "x", count: 140_000)) t \(String(repeating: "y", count: 20_000))")
+    #expect(try scene.sql("SELECT count(*), sum(length(value)) FROM kv0.data") == "4 20000")
+    try scene.sql("DELETE FROM kv0.data WHERE position = 8192")
+    #expect(try scene.run("GET t")[0].contains("do not fit together"))
+  }
+
+  @Test("DBSIZE reads what has changed or expired, and a page of SCAN ends among expired keys")
+  func keys() throws {
+    let scene = try Scene()
+    #expect(try scene.run("MSET \(pairs(0..<600)); DBSIZE")[1] == "600")
+    try scene.run("DEL 1 2; SADD new a b; PEXPIRE 3 2000")
+    try scene.sql("DELETE FROM kv0.data WHERE key = '4'")
+    #expect(try scene.run("DBSIZE", rows: 10) == ["598"])
+    scene.cluster.advance(seconds: 3)
+    #expect(try scene.run("DBSIZE", rows: 10) == ["597"])
+    try scene.sql("UPDATE kv0.data SET expires_at = 1 WHERE generation = 0")
+    #expect(try scene.run("SCAN 0", rows: 250) != ["0"])
+    #expect(try scene.run("DBSIZE; SET a b; DBSIZE") == ["0", "ok", "1"])
+    try scene.sql("TRUNCATE kv0.data")
+    #expect(try scene.run("DBSIZE") == ["0"])
+  }
+
+  @Test("the members of a draw are no neighbours")
+  func draws() throws {
+    let scene = try Scene()
+    let order = try scene.run("SADD s \(pairs(0..<1_000)); SSCAN s 0 COUNT 2000").dropFirst(2)
+    let places = try scene.run(String(repeating: "SRANDMEMBER s 2;", count: 40), rows: 40 * 100).compactMap(
+      order.firstIndex)
+    #expect((0..<40).count { abs(places[2 * $0] - places[2 * $0 + 1]) < 70 } < 20)
+    #expect(try Set(scene.run("SPOP s 100")).count == 100)
+  }
+
+  @Test("values of cluster version 12 keep their form until the upgrade, and get the new one after it")
+  func upgrade() throws {
+    let scene = try Scene(version: 12)
+    try scene.run("ZADD z \(pairs(0..<1_300)); SETRANGE s 39999 z")
+    try scene.sql(
+      """
+      CREATE OR REPLACE VIEW kv0.strings AS SELECT h.key, h.value, now() AS expires_at FROM kv0.data h WHERE h.type = 1;
+      CREATE OR REPLACE FUNCTION kv0.get(key bytea) RETURNS bytea LANGUAGE sql STABLE AS $$SELECT h.value FROM kv0.data h
+      WHERE h.key = $1 AND h.generation = 0 AND h.member = ''::bytea AND h.type = 1 AND (h.expires_at IS NULL OR \
+      h.expires_at >= (extract(epoch FROM statement_timestamp()) * 1000)::int8)$$
+      """)
+    _ = try scene.front { try await $0.sweep() }
+    #expect(try scene.sql("SELECT count(*), max(position) FROM kv0.data") == "2602 0")
+    scene.cluster.crash(1)
+    scene.cluster.versions[1] = nil
+    try scene.cluster.start(1)
+    scene.cluster.advance(seconds: 5)
+    try scene.sql("SELECT apus_finalize_upgrade(13)")
+    let lengths = "SELECT length(value)::int8, length(kv0.get(key))::int8 FROM kv0.strings"
+    #expect(try scene.run("ZADD z 1300 1300; ZRANK z 1200; APPEND s a") == ["1", "1200", "40001"])
+    #expect(try scene.sql(lengths) == "40001 40001")
+    _ = try scene.front { try await $0.sweep() }
+    try scene.expectRanks(of: "z", Array(0...1_300))
+    try scene.run("APPEND s b")
+    #expect(try scene.run("GETRANGE s -3 -1", bytes: 9_000) == ["zab"])
+    #expect(try scene.sql(lengths) == "40002 40002")
+  }
+}
