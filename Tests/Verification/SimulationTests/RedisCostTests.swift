@@ -91,6 +91,16 @@ struct RedisCostTests {
         == "100000 125000")
     try scene.run("MSET t \(String(repeating: "x", count: 140_000)) t \(String(repeating: "y", count: 20_000))")
     #expect(try scene.sql("SELECT count(*), sum(length(value)) FROM kv0.data") == "4 20000")
+    let writer = try OpenSession(on: 1, of: scene.cluster)
+    try writer.run("BEGIN; UPDATE kv0.data SET version = version + 1, value = set_byte(value, 0, 7)")
+    let locked = try OpenSession(on: 1, of: scene.cluster).start(
+      "SELECT get_byte(value, 0)::int8 FROM kv0.strings FOR UPDATE")
+    scene.cluster.advance(seconds: 1)
+    try writer.run("COMMIT")
+    #expect(try locked() == "7")
+    try scene.sql("CREATE PUBLICATION whole FOR TABLE kv0.data")
+    try scene.run("COPY t published")
+    #expect(try scene.sql("SELECT count(*) FROM kv0.data WHERE key = 'published'") == "1")
     try scene.sql("DELETE FROM kv0.data WHERE position = 8192")
     #expect(try scene.run("GET t")[0].contains("do not fit together"))
   }

@@ -112,7 +112,9 @@ enum BitCommands {
     guard operation != .not || args.remainingCount == 1 else {
       throw CommandError("BITOP NOT must be called with a single source key.")
     }
-    let operands = try space.strings(of: try args.rest().map { try space.head($0, of: .string) })
+    let heads = try args.rest().map { try space.head($0, of: .string) }
+    try StringCommands.reserve(for: heads, in: space)
+    let operands = try space.strings(of: heads)
     var result = Bytes(
       repeating: operation == .and || operation == .not ? 0xff : 0, count: operands.map(\.count).max() ?? 0)
     let length = result.count

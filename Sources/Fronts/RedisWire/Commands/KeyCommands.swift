@@ -71,7 +71,9 @@ enum KeyCommands {
     var target = space.replacing(old, by: source.kind)
     (target.expiry, target.size, target.position) = (source.expiry, source.size, source.position)
     target.value = source.value
-    if source.kind != .string || source.hasChunks {
+    if source.kind == .string {
+      target.set(try space.string(of: source), expiry: source.expiry)
+    } else {
       try space.walk(Member.all, of: source, ()) { _, member in
         try space.put(member, in: target)
         return true

@@ -28,7 +28,14 @@ enum StringCommands {
 
   private static func getMany(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     let heads = try space.heads(args.rest())
+    try reserve(for: heads, in: space)
     return .array(zip(heads, try space.strings(of: heads)).map { $0.kind == .string ? .bulk($1) : .null })
+  }
+
+  /// Moves work on long strings off the event loop. A command may name one of them many times.
+  static func reserve(for heads: [Head], in space: Keyspace) throws {
+    let bytes = heads.reduce(0) { $0 + $1.length }
+    if bytes > TabletRows.bytesMax { try space.steps.reserve(bytes: TabletRows.bytesMax + 1) }
   }
 
   private static func length(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {

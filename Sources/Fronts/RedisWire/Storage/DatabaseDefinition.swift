@@ -9,13 +9,14 @@ struct DatabaseDefinition {
   init(of database: Int) { schema = KeyTable.schema(of: database) }
 
   /// One simple query, so one transaction.
-  var text: String { ([table] + views + functions.map(text)).joined(separator: ";\n") }
+  var text: String { ([table] + lockedReaders.map(text) + views + functions.map(text)).joined(separator: ";\n") }
 
   /// Whether a schema is as the text has left it, so that dropping it loses nothing of a user's.
   func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor]) -> Bool {
     // Ids ascend, so an object that a user has created, also in the place of a dropped one, comes last.
     let objects = objects.sorted { $0.id < $1.id }
-    let bodies = objects.dropFirst(1 + views.count).map(\.function?.body)
+    let bodies = objects.map(\.function?.body).filter { body in !lockedReaders.contains { $0.body == body } }.dropFirst(
+      1 + views.count)
     guard let table = objects.first, table.name == KeyTable.name,
       bodies.map({ $0 == getter(of: Self.headValue) ? getter(of: string) : $0 }) == functions.map(\.body)
     else { return false }
@@ -49,11 +50,12 @@ struct DatabaseDefinition {
     guard objects.contains(where: { $0.function?.body == old }), objects.contains(where: { $0.name == "strings" })
     else { return nil }
     return """
+      \(lockedReaders.map(text).joined(separator: ";\n"));
       DO $do$ BEGIN
         EXECUTE replace(pg_get_functiondef('\(schema).get(bytea)'::regprocedure), $$\(old)$$, $$\(getter(of: string))$$);
         EXECUTE (
           SELECT 'CREATE OR REPLACE VIEW \(schema).strings' || coalesce(' WITH (' || array_to_string(reloptions, ',') || ')', '')
-            || ' AS' || regexp_replace(pg_get_viewdef(oid), '  (h[.])?value,', $$ \(string) AS value,$$)
+            || ' AS' || regexp_replace(pg_get_viewdef(oid), '  (h[.])?value,', $$ \(lockableString) AS value,$$)
           FROM pg_class WHERE oid = '\(schema).strings'::regclass);
       END $do$
       """
@@ -61,11 +63,32 @@ struct DatabaseDefinition {
 
   private static let headValue = "h.value"
 
-  private var string: String {
+  private var chunks: String {
     """
-    coalesce(h.value, (SELECT string_agg(m.value, ''::bytea ORDER BY m.member) FROM \(schema).data m
-      WHERE m.key = h.key AND m.generation = h.members))
+    SELECT string_agg(m.value, ''::bytea ORDER BY m.member) FROM \(schema).data m WHERE m.key = h.key AND m.generation = h.members
     """
+  }
+
+  private var string: String { "coalesce(h.value, (\(chunks)))" }
+
+  /// A `SELECT FOR UPDATE` that has waited has a newer head than its snapshot, and needs the chunks of that head.
+  private var lockableString: String {
+    """
+    coalesce(h.value, (\(chunks)
+      AND h.version = (SELECT s.version FROM \(schema).data s WHERE s.key = h.key AND s.generation = 0 AND s.member = ''::bytea)),
+      \(schema).locked_string(h.key))
+    """
+  }
+
+  /// The volatile one takes a new snapshot. The stable one hides it from the optimizer, which would not flatten the view.
+  private var lockedReaders: [Function] {
+    [
+      ("newest_string(key bytea) RETURNS bytea LANGUAGE plpgsql", "BEGIN RETURN \(schema).get($1); END"),
+      (
+        "locked_string(key bytea) RETURNS bytea LANGUAGE plpgsql STABLE",
+        "BEGIN RETURN \(schema).newest_string($1); END"
+      ),
+    ]
   }
 
   private func getter(of value: String) -> String {
@@ -78,7 +101,7 @@ struct DatabaseDefinition {
   // MARK: Objects
 
   private func text(of function: Function) -> String {
-    "CREATE FUNCTION \(schema).\(function.signature) AS $$\(function.body)$$"
+    "CREATE OR REPLACE FUNCTION \(schema).\(function.signature) AS $$\(function.body)$$"
   }
 
   private var table: String {
@@ -110,7 +133,7 @@ struct DatabaseDefinition {
       FROM \(schema).data h WHERE \(Self.isHead) AND h.type > 0 AND \(Self.isLive)
       """,
       """
-      CREATE VIEW \(schema).strings AS SELECT h.key, \(string) AS value, \(expiry)
+      CREATE VIEW \(schema).strings AS SELECT h.key, \(lockableString) AS value, \(expiry)
       FROM \(schema).data h WHERE \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
       """,
       view("hashes", of: .hash, "\(name) AS field, m.value"),
