@@ -54,7 +54,10 @@ static void *allocate(void *owner, void *block, size_t old_size, size_t new_size
     own->bytes -= old_size;
     return NULL;
   }
-  if (own->bytes - old_size + new_size > own->ending_bytes) own->steps_left = 0;
+  // One instruction may take long with a large block, so a state that has an early end does not even get it.
+  bool is_large = new_size > old_size && new_size > own->ending_bytes / 8;
+  if (is_large || own->bytes - old_size + new_size > own->ending_bytes) own->steps_left = 0;
+  if (is_large && own->is_enforced) return NULL;
   if (own->is_enforced && new_size > old_size &&
       (new_size > own->bytes_max || own->bytes - old_size + new_size > own->bytes_max)) {
     return NULL;

@@ -28,15 +28,17 @@ final class BatchRun {
   /// - Returns: an `Outcome` for each job.
   func run(_ batch: LeaderBatch, write: () throws(SQLError) -> Void) throws(SQLError) -> [Row] {
     defer { services.counters.addRead(rows: rows.rowCount, bytes: rows.byteCount) }
-    let hasVersion13 = services.plane.catalog.hasRedisVersion13
     var outcomes = batch.jobs.map(outcome)
     try write()
     if rows.locks, let first = outcomes.firstIndex(where: { !$0.messages.isEmpty }) {
       outcomes[first].turn = services.order.open()
     }
-    return outcomes.map {
-      (hasVersion13 ? $0 : Outcome(replies: $0.replies, stop: $0.stop, readyKeys: $0.readyKeys)).row
+    // An older gateway sends nothing that publishes, or that lacks more than a lock.
+    for place in services.plane.catalog.hasRedisVersion13 ? 0..<0 : outcomes.indices {
+      outcomes[place].tally = KeyTally()
+      if case .lock? = outcomes[place].lack { outcomes[place].lack = nil }
     }
+    return outcomes.map(\.row)
   }
 
   /// A job ends before its first request that cannot run here and now.
@@ -105,8 +107,11 @@ final class BatchRun {
     let clock = services.runtime.clock
     let began = clock.monotonicNanoseconds()
     defer { scriptNanoseconds += clock.monotonicNanoseconds() - began }
-    guard let found = try call.scriptDigest.map(services.scripts.own) ?? services.scripts.add(call.arguments[1]) else {
-      throw Declined(stop: .none, lack: .script)
+    guard let found = try call.scriptDigest.map(services.scripts.own) ?? services.scripts.loadAtOnce(call.arguments[1])
+    else {
+      if call.scriptDigest != nil { throw Declined(stop: .none, lack: .script) }
+      services.peers.loop.spawn { [services] in _ = try? await services.scripts.load(call.arguments[1]) }
+      throw Declined(stop: .needsTransaction)
     }
     let left = Self.scriptMillisecondsMax - Int(scriptNanoseconds / 1_000_000)
     guard found.source.count <= ScriptCache.briefBytesMax, left > 0 else { throw Declined(stop: .needsTransaction) }

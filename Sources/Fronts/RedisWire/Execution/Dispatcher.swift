@@ -171,7 +171,7 @@ final class Dispatcher: Sendable {
     // Both this node and the leader keep a script, so it outlives either.
     for request in requests where request.hasScript {
       for call in request.calls where call.isScript && call.scriptDigest == nil {
-        _ = try? services.scripts.add(call.arguments[1])
+        _ = try? await services.scripts.load(call.arguments[1])
       }
     }
     var purpose = Lanes.Purpose.reads

@@ -18,8 +18,11 @@ enum LuaPrelude {
   /// Functions in C that neither the step hook nor the allocator bounds, or that overflow on some arguments.
   private static let guards = """
     local loadstring, unpack, tohex, collectgarbage, byte = loadstring, unpack, bit.tohex, collectgarbage, string.byte
+    -- Work whose worst case is too long for an event loop uses up the steps that a script has there.
+    local function risk(steps) spend(steps < \(LuaState.briefStepsMax) and steps or \(LuaState.briefStepsMax)) end
     function _G.loadstring(text, chunk)
       if type(text) == "string" and byte(text) == 27 then return nil, "compiled code is not accepted" end
+      if type(text) == "string" then risk(#text * #text / 256) end
       return loadstring(text, chunk or "user_chunk")
     end
     function _G.unpack(list, first, last)
@@ -50,7 +53,15 @@ enum LuaPrelude {
       return remove(list, place)
     end
     function table.sort(list, order)
-      if type(list) == "table" and not order then spend(#list * 16) end
+      if type(list) == "table" and #list > 1 then
+        local bytes = 0
+        for place = 1, #list do
+          local item = rawget(list, place)
+          if type(item) == "string" then bytes = bytes + #item end
+        end
+        spend(#list * 4)
+        risk((#list + bytes / 8) * #list / 32)
+      end
       return sort(list, order)
     end
     -- Lua calls the handler of an error with its hooks off.
@@ -80,6 +91,7 @@ enum LuaPrelude {
         decode = function(text)
           local need = type(text) == "string" and #text * 32 or 0
           spend(need / 32)
+          risk(need / 8)
           if need + collectgarbage("count") * 1024 > bytes_max then collectgarbage() end
           if need + collectgarbage("count") * 1024 > bytes_max then error("the text is too long for cjson.decode", 2) end
           return decode(text)

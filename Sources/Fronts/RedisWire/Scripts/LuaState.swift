@@ -8,6 +8,8 @@ final class LuaState: @unchecked Sendable {
 
   typealias Host = ([Bytes]) throws -> Reply
 
+  static var briefStepsMax: Int { 200_000 }
+
   enum Limits {
     case full
     /// For a run on an event loop.
@@ -15,7 +17,7 @@ final class LuaState: @unchecked Sendable {
 
     fileprivate var figures: apus_lua_limits {
       if case .brief(let milliseconds) = self {
-        return apus_lua_limits(bytes: 12 << 20, ending_bytes: 4 << 20, steps: 200_000, milliseconds: milliseconds)
+        return apus_lua_limits(bytes: 12 << 20, ending_bytes: 4 << 20, steps: briefStepsMax, milliseconds: milliseconds)
       }
       return apus_lua_limits(
         bytes: RedisLimits.scriptBytesMax, ending_bytes: .max, steps: RedisLimits.scriptStepsMax,

@@ -9,8 +9,10 @@ final class ScriptCache: Sendable {
 
   /// A full cache begins anew. Clients answer `NOSCRIPT` by sending the script again.
   private static var bytesMax: Int { 64 << 20 }
-  /// An event loop compiles and runs no longer text.
+  /// An event loop runs no longer text.
   static var briefBytesMax: Int { 128 << 10 }
+  /// And it compiles no longer one, which may take quadratic time.
+  private static var compiledBytesMax: Int { 8 << 10 }
 
   init(_ peers: Peers, _ runtime: Runtime) {
     self.peers = peers
@@ -21,10 +23,14 @@ final class ScriptCache: Sendable {
 
   func own(_ digest: String) -> Script? { known.withLock { $0.scripts[digest] } }
 
-  /// Compiles a new text on the caller's thread.
-  func add(_ source: Bytes) throws -> Script {
+  /// Nil where the text is new and long.
+  func loadAtOnce(_ source: Bytes) throws -> Script? {
     // SHA-1 has collisions.
     if let script = own(Script.digest(of: source)), script.source == source { return script }
+    return source.count > Self.compiledBytesMax ? nil : try add(source)
+  }
+
+  private func add(_ source: Bytes) throws -> Script {
     let script = try Script(source)
     known.withLock { known in
       if known.byteCount > Self.bytesMax { known = ([:], 0) }
@@ -35,7 +41,8 @@ final class ScriptCache: Sendable {
   }
 
   func load(_ source: Bytes) async throws -> Script {
-    guard source.count > Self.briefBytesMax, let thread = runtime.queries.last else { return try add(source) }
+    if let script = try loadAtOnce(source) { return script }
+    guard let thread = runtime.queries.last else { return try add(source) }
     return try await Task(executorPreference: thread) { try self.add(source) }.value
   }
 
