@@ -79,6 +79,8 @@ final class ImportTarget {
         report.progress("Received \(file.size >> 20) MiB of Apus's snapshot.")
       }
     }
+    // An export ends its connection.
+    connection = nil
     return try Snapshot(file, called: "Apus's snapshot", report) { name, _ in name == Self.stateName ? "" : nil }
   }
 
