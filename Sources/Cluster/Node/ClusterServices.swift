@@ -79,6 +79,11 @@ final class ClusterServices: Sendable {
       if request.awaitsWriters { await commits.requireCatalog(version) } else { await self.replica.reached(version) }
       return []
     }
+    transport.onPost(channel: UInt8(NodeService.awaitCatalog.rawValue), on: loop) { _, bytes in
+      if let request = try? AwaitCatalogRequest(decoding: bytes) {
+        self.replica.displaced.noteSpread(of: request.version)
+      }
+    }
     transport.handle(NodeService.status.rawValue, on: loop) { _, _, _ in
       await self.ownStatus().encoded(withUse: self.catalog.current.clusterVersion >= ClusterVersion.colocation)
     }
@@ -94,6 +99,20 @@ final class ClusterServices: Sendable {
     }
     let before = catalog.current
     let answer = await service.change(request)
+    let isSettled =
+      switch request.action {
+      case .change(let change, let owner): owner == nil && change.isSettledBeforeAnswer
+      case .settle: true
+      case .commit, .rollBack, .abort: false
+      }
+    if isSettled, case .done(let outcome) = answer, before.clusterVersion >= ClusterVersion.displacedTables {
+      // All nodes hear that the wait for this version is over, so that their next writers need not ask.
+      replica.displaced.noteSpread(of: outcome.version)
+      let notice = AwaitCatalogRequest(version: outcome.version, awaitsWriters: false).encoded()
+      for other in members.nodes where other != node {
+        transport.post(notice, channel: UInt8(NodeService.awaitCatalog.rawValue), to: other)
+      }
+    }
     // The first tablet of a cluster, or another rule: from here on the catalog has to survive what that does.
     let after = catalog.current
     if before.tablets.isEmpty != after.tablets.isEmpty || before.tablespaces != after.tablespaces {

@@ -172,7 +172,7 @@ struct RegionalReadTests {
     let session = try OpenSession(on: 1, of: try SimulatedCluster.withTable(seed: 1).0)
     for sql in [
       "CREATE TABLESPACE own WITH (survive = 'zone')",
-      "CREATE TABLE p (id int PRIMARY KEY, v int) PARTITION BY LIST (id) TABLESPACE own",
+      "CREATE TABLE p (id int, v int, PRIMARY KEY (id, v)) PARTITION BY LIST (v) TABLESPACE own",
       "CREATE TABLE p1 PARTITION OF p DEFAULT", "CREATE INDEX ON p (v)", "ALTER TABLE p ALTER id TYPE bigint",
       "ALTER TABLE p SET TABLESPACE pg_default", "ALTER TABLE p1 SET TABLESPACE pg_default", "TRUNCATE p",
       "DROP TABLESPACE own", "INSERT INTO p VALUES (1, 2)",

@@ -197,7 +197,13 @@ extension SQLSession {
   func statementDeadline() -> Deadline? {
     guard settings.statementTimeoutMilliseconds > 0 else { return nil }
     // A function may catch the timeout, and its statement goes on then. So only the timer of `run` stops these.
-    guard routines.frames.isEmpty, runningPortal?.statement.plan?.runsRoutines != true else { return nil }
+    var statement = runningPortal?.statement
+    switch statement?.statement.syntax {
+    case .execute(let name, _)?: statement = prepared[name]
+    case .copy?: return nil
+    default: break
+    }
+    guard routines.frames.isEmpty, statement?.plan?.runsRoutines != true else { return nil }
     return Deadline(
       nanoseconds: clock.monotonicNanoseconds() &+ UInt64(settings.statementTimeoutMilliseconds) * 1_000_000)
   }
