@@ -79,7 +79,7 @@ final class ClusterServices: Sendable {
       if request.awaitsWriters { await commits.requireCatalog(version) } else { await self.replica.reached(version) }
       return []
     }
-    transport.onPost(channel: UInt8(NodeService.awaitCatalog.rawValue), on: loop) { _, bytes in
+    transport.onPost(channel: NodeService.awaitCatalog.rawValue, on: loop) { _, bytes in
       if let request = try? AwaitCatalogRequest(decoding: bytes) {
         self.replica.displaced.noteSpread(of: request.version)
       }
@@ -110,7 +110,7 @@ final class ClusterServices: Sendable {
       replica.displaced.noteSpread(of: outcome.version)
       let notice = AwaitCatalogRequest(version: outcome.version, awaitsWriters: false).encoded()
       for other in members.nodes where other != node {
-        transport.post(notice, channel: UInt8(NodeService.awaitCatalog.rawValue), to: other)
+        transport.post(notice, channel: NodeService.awaitCatalog.rawValue, to: other)
       }
     }
     // The first tablet of a cluster, or another rule: from here on the catalog has to survive what that does.

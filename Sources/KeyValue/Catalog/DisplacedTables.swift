@@ -74,7 +74,7 @@ package final class DisplacedTables: Sendable {
 
 extension TableDescriptor {
   fileprivate var fullName: CatalogSnapshot.QualifiedName { .init(schema: schema, name: name) }
-  fileprivate var hasRows: Bool { isTable || partition != nil }
+  fileprivate var hasRows: Bool { isTable || partition != nil || view != nil }
 
   /// Whether a reader that goes by the earlier state reads keys that writers have left, or omits some that they write.
   fileprivate func hasRowsElsewhere(than old: TableDescriptor?) -> Bool {

@@ -187,6 +187,7 @@ extension Datum {
     }
     // A cast may round or cut: then the way back leads elsewhere.
     guard let value = cast(self, own, target), let back = cast(value, target, own) else { return nil }
+    if own.kind == .char { return Datum.compare(back.groupable(as: .char), groupable(as: .char)) == 0 ? value : nil }
     return Datum.compare(back, self) == 0 ? value : nil
   }
 }

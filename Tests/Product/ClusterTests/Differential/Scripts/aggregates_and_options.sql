@@ -83,3 +83,12 @@ INSERT INTO blanks VALUES ('x ')
 ALTER TABLE blanks ADD FOREIGN KEY (id) REFERENCES padded
 INSERT INTO blanks VALUES ('y ') -- fails
 DELETE FROM padded -- fails
+CREATE TABLE unpadded (id bpchar PRIMARY KEY REFERENCES padded)
+CREATE TABLE under_unpadded (a text REFERENCES unpadded ON DELETE SET NULL, b char(3) REFERENCES unpadded ON DELETE SET NULL)
+CREATE INDEX ON under_unpadded (b)
+INSERT INTO unpadded VALUES ('x ')
+INSERT INTO under_unpadded VALUES ('x', 'x')
+DELETE FROM blanks
+DELETE FROM padded -- fails
+DELETE FROM unpadded
+SELECT * FROM under_unpadded
