@@ -1,5 +1,6 @@
 import Node
 import Operations
+import Runtime
 import SQL
 import Simulation
 import Testing
@@ -214,9 +215,10 @@ struct RegionalReadTests {
   }
 
   private func begin(seed: UInt64) throws -> SimulatedCluster {
-    let cluster = SimulatedCluster(seed: seed, size: 6)
-    // A slow delivery takes up to fifty times the latency, and heartbeats wait behind it.
-    cluster.tuneTablets = { $0.transactionExpiryNanoseconds = 200 * Self.oneWayNanoseconds }
+    var world = SimulatedWorld.Settings()
+    // A slow delivery takes up to fifty times the latency, which causes elections between the regions.
+    world.network.slowOneIn = 0
+    let cluster = SimulatedCluster(seed: seed, size: 6, world: world)
     for node in cluster.members { cluster.regions[node] = Self.home.contains(node) ? "eu" : "us" }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
