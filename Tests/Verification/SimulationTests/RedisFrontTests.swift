@@ -2,6 +2,7 @@ import Node
 import RedisWire
 import Runtime
 import Simulation
+import Synchronization
 import Testing
 import Values
 
@@ -59,13 +60,22 @@ struct RedisFrontTests {
     #expect(recordCount - before <= 6)
   }
 
-  @Test("run scripts on hot keys, also absent ones, in batches or else without a deadlock", arguments: [false, true])
+  @Test(
+    "run scripts on hot keys, also absent ones, in batches where they can, and publish in order",
+    arguments: [false, true])
   func hotScripts(isSplit: Bool) throws {
     if isSplit { try OpenSession(on: 1, of: cluster).run("ALTER TABLE kv0.data SPLIT INTO 2 TABLETS") }
-    let script = "redis.call('zadd', KEYS[1], 0, ARGV[1]) return #redis.call('zrange', KEYS[1], 0, -1)"
+    let script = """
+      redis.call('zadd', KEYS[1], 0, ARGV[1])
+      local count = #redis.call('zrange', KEYS[1], 0, -1)
+      return count * redis.call('publish', 'counts', count)
+      """
+    final class Heard: Sendable { let all = Mutex<[String]>([]) }
+    let heard = Heard()
     let fronts = cluster.members.compactMap(cluster.registry.core).map {
       ($0.runtime.loops[0], cluster.registry.front(of: $0))
     }
+    fronts[2].1?.subscribe(to: "counts") { text in heard.all.withLock { $0.append(text) } }
     let replies = try cluster.run(on: 1) { _ in
       let tasks = (0..<12).map { number in
         Task(executorPreference: fronts[number % 3].0) {
@@ -77,6 +87,8 @@ struct RedisFrontTests {
       return replies
     }
     #expect((1...12).allSatisfy { replies.contains(.integer($0)) })
+    #expect(heard.all.withLock { $0 } == (1...12).map { "\($0)" })
+    #expect(fronts.allSatisfy { $0.1?.counters[.unorderedMessages] == 0 })
     #expect(fronts.reduce(0) { $0 + ($1.1?.counters[.transactions] ?? 0) } == (isSplit ? 12 : 0))
   }
 

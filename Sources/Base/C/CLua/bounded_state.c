@@ -10,7 +10,7 @@
 int luaopen_bit(lua_State *state);
 int luaopen_cjson(lua_State *state);
 
-enum { steps_per_hook = 100, arena_bytes = 1 << 19, alignment = 16 };
+enum { steps_per_hook = 100, steps_per_brief_hook = 5, arena_bytes = 1 << 19, alignment = 16 };
 
 typedef struct {
   size_t bytes;
@@ -75,7 +75,7 @@ static long milliseconds_now(void) {
 
 static void count_steps(lua_State *state, lua_Debug *place) {
   (void)place;
-  apus_lua_spend(state, steps_per_hook);
+  apus_lua_spend(state, lua_gethookcount(state));
 }
 
 void apus_lua_spend(lua_State *state, long steps) {
@@ -131,7 +131,6 @@ lua_State *apus_lua_open(apus_lua_limits limits, void *context) {
                                        {NULL, NULL}};
   luaL_register(state, NULL, additions);
   lua_settop(state, 0);
-  lua_sethook(state, count_steps, LUA_MASKCOUNT, steps_per_hook);
   return state;
 }
 
@@ -170,6 +169,7 @@ void apus_lua_limit(lua_State *state, apus_lua_limits limits) {
   own->ending_bytes = limits.ending_bytes;
   own->steps_left = limits.steps;
   own->last_millisecond = milliseconds_now() + limits.milliseconds;
+  lua_sethook(state, count_steps, LUA_MASKCOUNT, limits.milliseconds < 1000 ? steps_per_brief_hook : steps_per_hook);
 }
 
 void *apus_lua_context(lua_State *state) { return bounds_of(state)->context; }

@@ -177,7 +177,10 @@ final class Dispatcher: Sendable {
     var purpose = Lanes.Purpose.reads
     if round.writes || waits {
       let key = requests.first?.firstKey ?? []
-      let isAwaited = caller.mayWaitInBatch && lanes.isAwaited(key, place.table, place.tablet)
+      let isScript = requests.first?.hasScript == true
+      if isScript, waits { lanes.noteContention(for: key) }
+      let isAwaited =
+        caller.mayWaitInBatch && (isScript && lanes.isContended(key) || lanes.isAwaited(key, place.table, place.tablet))
       purpose = waits || isAwaited ? .writesAfterWaiting(for: key) : .writes
     }
     let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount, rank: rank)

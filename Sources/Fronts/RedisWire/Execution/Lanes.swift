@@ -64,6 +64,8 @@ final class Lanes: @unchecked Sendable {
   private let loop: any Loop
   private var lanes: [Name: Lane] = [:]
   private var waitingLaneCount = 0
+  /// The first keys of scripts that have met a lock, and until when their like wait from the start. That spares them a second run.
+  private var contended: [Bytes: UInt64] = [:]
   private var plans: [Int: ReadBatchPlan] = [:]
 
   /// A second batch keeps the leader busy while the first is replicated. More would only make each smaller.
@@ -81,6 +83,13 @@ final class Lanes: @unchecked Sendable {
   /// Whether other requests wait for this key.
   func isAwaited(_ key: Bytes, _ table: KeyTable, _ tablet: TabletID) -> Bool {
     waitingLaneCount > 0 && lanes[name(.writesAfterWaiting(for: key), table, tablet)] != nil
+  }
+
+  func isContended(_ key: Bytes) -> Bool { contended[key] ?? 0 > services.runtime.clock.monotonicNanoseconds() }
+
+  func noteContention(for key: Bytes) {
+    if contended.count >= 256 { contended = [:] }
+    contended[key] = services.runtime.clock.monotonicNanoseconds() + 5_000_000_000
   }
 
   nonisolated(nonsending) func run(_ job: Job, for purpose: Purpose, _ table: KeyTable, in tablet: TabletID)

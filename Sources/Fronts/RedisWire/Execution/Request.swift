@@ -70,9 +70,8 @@ package struct Request: Sendable {
   }
 
   var firstKey: Bytes? {
-    if let key = busyKeys.last { return key }
     for call in calls { if let key = call.keys.first { return key } }
-    return nil
+    return busyKeys.first
   }
 
   /// Whether it is a blocking command that takes an element.

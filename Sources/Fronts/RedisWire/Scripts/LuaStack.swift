@@ -14,6 +14,10 @@ struct LuaStack {
     return Bytes(UnsafeRawBufferPointer(start: start, count: count))
   }
 
+  var stringBytes: Int {
+    (0..<lua_gettop(state)).reduce(0) { $0 + (lua_type(state, $1 + 1) == LUA_TSTRING ? lua_objlen(state, $1 + 1) : 0) }
+  }
+
   func arguments(from first: Int32) throws -> [Bytes] {
     guard lua_gettop(state) >= first else {
       throw CommandError("Please specify at least one argument for this redis lib call")

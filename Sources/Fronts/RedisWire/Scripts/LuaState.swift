@@ -27,6 +27,8 @@ final class LuaState: @unchecked Sendable {
 
   private var host: Host?
   private var state: OpaquePointer?
+  /// On an event loop, the most bytes of a command and of the result.
+  private var briefBytesMax: Int?
   /// Why the host has ended the script.
   private var failure: (any Error)?
 
@@ -69,6 +71,7 @@ final class LuaState: @unchecked Sendable {
     let own = try found ?? LuaState()
     let isSaved = try found != nil || own.loadAndSave(script)
     own.host = host
+    own.briefBytesMax = if case .brief = limits { 512 << 10 } else { nil }
     apus_lua_limit(own.state, limits.figures)
     defer { if isSaved { own.becomeIdle(with: script.code) } }
     return try own.run(script, keys: keys, arguments: arguments, seed: seed)
@@ -103,7 +106,7 @@ final class LuaState: @unchecked Sendable {
     apus_lua_enforce(state, false)
     if let failure { throw failure }
     if apus_lua_is_out_of_steps(state) { throw Self.limit("\(RedisLimits.scriptStepsMax) steps") }
-    var room = RedisLimits.scriptBytesMax
+    var room = briefBytesMax ?? RedisLimits.scriptBytesMax
     guard status == 0, let reply = stack.popReply(room: &room) else { throw Self.outOfMemory }
     return reply
   }
@@ -143,6 +146,7 @@ final class LuaState: @unchecked Sendable {
     var reply: Reply
     do {
       if let failure = own.failure { throw failure }
+      if let room = own.briefBytesMax, stack.stringBytes > room { throw outOfMemory }
       reply = try own.host?(try stack.arguments(from: 2)) ?? .null
       let bytesLeft = RedisLimits.scriptBytesMax - Int(lua_gc(state, LUA_GCCOUNT, 0)) << 10
       if reply.byteCount > bytesLeft { throw CommandError("the reply is too large for a script's memory") }

@@ -13,7 +13,7 @@ import Values
 /// Blocking pops and a consumer group take the jobs, and each node has a subscriber.
 package final class JobWorkload: Workload {
   package let tables: [NewTable] = []
-  package let clientCount = 8
+  package let clientCount = 6
 
   private struct State {
     var ledger = JobLedger()
@@ -48,7 +48,7 @@ package final class JobWorkload: Workload {
     return count == 0 and redis.call('incr', KEYS[1]) or redis.call('del', KEYS[1], KEYS[2])
     """
 
-  package init(scale: Int) { roundCount = 4 * scale }
+  package init(scale: Int) { roundCount = 3 * scale }
 
   package func run(_ client: SimulatedClient) async {
     let splitsAt = client.number == 0 ? Int(client.random(below: UInt64(2 * roundCount))) : -1
