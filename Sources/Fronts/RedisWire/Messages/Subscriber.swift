@@ -2,6 +2,7 @@ import Keys
 import Operations
 import Runtime
 import Schema
+import Synchronization
 
 /// The subscriptions of one client.
 final class Subscriber: Listener, @unchecked Sendable {
@@ -11,6 +12,8 @@ final class Subscriber: Listener, @unchecked Sendable {
   private let services: RedisServices
   private var topics: Set<Channels.Topic> = []
   private(set) var byteCount = 0
+  /// It keeps messages in order. On a loop, work from its own thread overtakes that from other threads.
+  private let inbox = Mutex<[(Publication, Channels.Topic)]>([])
   private var counts: [Channels.Kind: Int] = [:]
   /// Of the last subscription.
   private var grant = (role: RoleID.superuser, database: 0)
@@ -49,19 +52,28 @@ final class Subscriber: Listener, @unchecked Sendable {
 
   func leaveAll() { for topic in topics { set(topic, isSubscribed: false) } }
 
-  /// A subscriber that has too much unread is disconnected, since a publisher must not wait for it.
   func deliver(_ message: Publication, for topic: Channels.Topic) {
-    socket.loop.execute { [self] in
-      guard topics.contains(topic), socket.isOpen else { return }
-      guard mayRead(grant.database) else { return socket.abort() }
-      if let database = message.database, !mayRead(database) { return }
-      let start = [Bytes(text: topic.kind.rawValue + "message")] + (topic.kind == .pattern ? [topic.name] : [])
-      socket.write(.bulks(start + [message.channel, message.payload], as: .push))
-      socket.flushSoon()
-      if socket.hasRoomForBacklog { return }
-      services.counters.add(.droppedSubscribers)
-      socket.abort()
+    let isFirst = inbox.withLock { inbox in
+      inbox.append((message, topic))
+      return inbox.count == 1
     }
+    guard isFirst else { return }
+    socket.loop.execute { [self] in
+      for (message, topic) in inbox.withLock({ exchange(&$0, with: []) }) { write(message, for: topic) }
+    }
+  }
+
+  /// A subscriber that has too much unread is disconnected, since a publisher must not wait for it.
+  private func write(_ message: Publication, for topic: Channels.Topic) {
+    guard topics.contains(topic), socket.isOpen, !socket.isAborted else { return }
+    guard mayRead(grant.database) else { return socket.abort() }
+    if let database = message.database, !mayRead(database) { return }
+    let start = [Bytes(text: topic.kind.rawValue + "message")] + (topic.kind == .pattern ? [topic.name] : [])
+    socket.write(.bulks(start + [message.channel, message.payload], as: .push))
+    socket.flushSoon()
+    if socket.hasRoomForBacklog { return }
+    services.counters.add(.droppedSubscribers)
+    socket.abort()
   }
 
   private func mayRead(_ database: Int) -> Bool {
