@@ -251,7 +251,8 @@ def plain(family: str, chance: Random) -> Command:
 
 def script(family: str, chance: Random) -> Command:
     if chance.random() < 0.6:
-        name = "EVAL_RO" if chance.random() < 0.1 else "EVAL"
+        # Redis counts PFCOUNT as a write, for its cache.
+        name = "EVAL_RO" if chance.random() < 0.1 and family != "hyperloglog" else "EVAL"
         return command(name, chance.choice(RELAYS), 0, *plain(family, chance))
     text, arguments = chance.choice(SCRIPTS), expand("2 $k $k $v", chance)
     digest = hashlib.sha1(text).hexdigest()
