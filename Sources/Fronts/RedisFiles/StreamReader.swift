@@ -17,7 +17,7 @@ struct StreamReader {
       stream.greatestDeletedID = try id()
       stream.addedCount = try input.count()
     }
-    let groups = try input.list(group)
+    let groups = try input.list { try group(of: stream) }
     stream.groups = groups.compactMap { $0 }
     try require(Set(stream.groups.map(\.name)).count == stream.groups.count, else: "a group occurs twice")
     if has(.stream4), try skipProducers() > 0 { return .foreign("a stream with idempotent producers") }
@@ -66,11 +66,17 @@ struct StreamReader {
     }
   }
 
+  /// The first encoding lacks a group's count of entries read. Redis infers it for a group at either end of its stream.
+  private static func count(through id: RDBStream.ID, in stream: RDBStream) -> Int? {
+    guard let first = stream.entries.first?.id, id != stream.lastID else { return stream.entries.count }
+    return id > first ? nil : id == first ? 1 : 0
+  }
+
   /// Nil where it has pending entries that a consumer has given back.
-  private func group() throws -> RDBStream.Group? {
+  private func group(of stream: RDBStream) throws -> RDBStream.Group? {
     let name = try input.string()
     let lastID = try id()
-    let readCount = has(.stream2) ? Int(exactly: try input.number()) : nil
+    let readCount = has(.stream2) ? Int(exactly: try input.number()) : Self.count(through: lastID, in: stream)
     let all = try input.list {
       RDBStream.Delivery(id: try rawID(input), time: try input.signed(8), count: try input.count())
     }

@@ -78,10 +78,16 @@ proc ::redis::__dispatch__ {id method args} {
     return $reply
   }
   if {[info commands ::redis::__method__$method] eq ""} {
-    incr driver::commands
+    incr driver::commands [expr {1 + [llength $args] / 100}]
     if {$name eq "config"} {set name [string trim "$name $verb $setting"]}
     if {$name in {client object script}} {append name " $verb"}
     dict set driver::seen +$name {}
+  }
+  # The tests take for granted that this command blocks before another connection's next one runs.
+  if {$name eq "xreadgroup" && $::redis::deferred($id) && [lindex $args end] eq ">"} {
+    driver::dispatch $id $method {*}$args
+    catch wait_for_blocked_client
+    return
   }
   tailcall driver::dispatch $id $method {*}$args
 }
@@ -104,4 +110,11 @@ proc ::redis::redis_read_reply {id fd} {
   return $reply
 }
 
-execute_test_file $unit
+if {$unit eq "unit/pubsubshard"} {
+  # Redis leaves out this whole file for an external server, although only its second part needs a replica.
+  set text [read [open tests/$unit.tcl]]
+  set ::curfile tests/$unit.tcl
+  eval [string map {external:skip ""} [string range $text 0 [string first "\nstart_server" $text]]]
+} else {
+  execute_test_file $unit
+}
