@@ -18,7 +18,7 @@ package struct RDBStream: Equatable, Sendable {
     package let name: [UInt8]
     package let lastID: ID
     /// Nil where it is not known.
-    package let readCount: Int?
+    package var readCount: Int?
     package var consumers: [Consumer]
 
     package init(name: [UInt8], lastID: ID, readCount: Int?, consumers: [Consumer]) {

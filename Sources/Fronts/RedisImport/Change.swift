@@ -43,7 +43,6 @@ struct Change {
         room = weightMax / 2
       }
     }
-    func text(_ id: RDBStream.ID) -> String { "\(id.time)-\(id.sequence)" }
     switch value {
     case .string(let string): return try send("SET", [string] + (expiry.map { words("PXAT", "\($0)") } ?? []))
     case .list(let items): try fill("RPUSH", count: items.count) { [items[$0]] }
@@ -54,16 +53,24 @@ struct Change {
     case .stream(let stream):
       try send("RESTORE", words("0") + [groups(of: stream)] + words("REPLACE"))
       for entry in stream.entries { try send("XADD", words(text(entry.id)) + entry.items) }
-      let counters = words("ENTRIESADDED", "\(stream.addedCount)", "MAXDELETEDID", text(stream.greatestDeletedID))
-      try send("XSETID", words(text(stream.lastID)) + counters)
+      try send("XSETID", words(text(stream.lastID), "ENTRIESADDED", "\(stream.addedCount)"))
     case .foreign(let what): preconditionFailure("\(what) was not refused")
     }
     if let expiry { try send("PEXPIREAT", words("\(expiry)")) }
   }
 
+  static func counters(of group: RDBStream.Group, in name: KeyName) -> Change {
+    let counters = words(text(group.lastID), "ENTRIESREAD", "\(group.readCount ?? -1)")
+    return Change(database: name.database, arguments: words("XGROUP", "SETID") + [name.key, group.name] + counters)
+  }
+
+  private static func text(_ id: RDBStream.ID) -> String { "\(id.time)-\(id.sequence)" }
+
   /// The payload of an empty stream with the same groups. No other command creates a pending entry that the stream has deleted.
   private static func groups(of stream: RDBStream) -> Bytes {
     var empty = RDBStream()
+    // `XSETID` refuses one above the last id, which Redis 7.0 can have.
+    empty.greatestDeletedID = stream.greatestDeletedID
     empty.groups = stream.groups
     let writer = RDBWriter()
     writer.add(.stream(empty))

@@ -25,6 +25,8 @@ struct Snapshot {
   struct Summary: Equatable {
     let digest: Data
     let expiry: Int?
+    /// Of a stream's groups. Redis 7.0 does not replicate them, so they stay out of the digest, and can be copied alone.
+    let readCounts: [Int?]
 
     func isAlive(at time: Int) -> Bool { expiry ?? .max >= time }
   }
@@ -50,11 +52,16 @@ struct Snapshot {
     let writer = RDBWriter()
     replicatedDatabase = try read(saying: "Read") { name, expiry, value in
       guard database ?? name.database == name.database else { return otherCount += 1 }
-      if let value {
+      var readCounts: [Int?] = []
+      if var value = value?.canonical {
         if let reason = refusal(name, value) { return refusals.append(("\(name.asKey): \(reason)", expiry)) }
-        writer.add(value.canonical)
+        if case .stream(var stream) = value {
+          for place in stream.groups.indices { readCounts.append(stream.groups[place].readCount.take()) }
+          value = .stream(stream)
+        }
+        writer.add(value)
       }
-      let summary = Summary(digest: Data(Digest.sha256(writer.take())), expiry: expiry)
+      let summary = Summary(digest: Data(Digest.sha256(writer.take())), expiry: expiry, readCounts: readCounts)
       guard summaries.updateValue(summary, forKey: name) == nil else { throw RDBError.damaged("\(name) occurs twice") }
     }
   }

@@ -36,7 +36,7 @@ struct SnapshotCopy {
   /// - Returns: whether anything differed.
   @discardableResult
   func run() throws -> Bool {
-    let (names, time) = try differences()
+    let (names, time, present) = try differences()
     if names.isEmpty { return false }
     if target.state.position.take() != nil {
       report.say("Apus differs in \(counted(names.count, "key")), which the source's snapshot now replaces:")
@@ -53,6 +53,12 @@ struct SnapshotCopy {
     try snapshot.read(saying: "Copied") { name, expiry, value in
       if value == nil, loadsLibraries { try function(Change.words("LOAD", "REPLACE") + [name.key]) }
       guard let value, !name.isLibrary, names.contains(name), isWanted(name) else { return }
+      // `XGROUP` fails on a stream that expires meanwhile.
+      if case .stream(let stream) = value, let old = present.summaries[name], old.expiry == expiry,
+        old.digest == snapshot.summaries[name]?.digest, old.isAlive(at: time + 3_600_000)
+      {
+        return try stream.groups.map { Change.counters(of: $0, in: name) }.forEach(target.write)
+      }
       var count = 0
       try Change.replace(name, by: value, expiry: expiry) {
         try target.write($0)
@@ -82,9 +88,9 @@ struct SnapshotCopy {
     report.say("The import is finished. Connect the application to Apus.")
   }
 
-  private func differences() throws -> (names: Set<KeyName>, time: Int) {
+  private func differences() throws -> (names: Set<KeyName>, time: Int, present: Snapshot) {
     let present = try target.snapshot()
     let time = try target.time()
-    return (snapshot.differences(from: present, at: time), time)
+    return (snapshot.differences(from: present, at: time), time, present)
   }
 }

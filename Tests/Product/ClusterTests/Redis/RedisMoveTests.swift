@@ -50,7 +50,8 @@ extension ClusterTests {
       let commands = """
         SET string \(String(repeating: "swift", count: 8_000)) EX 9000|RPUSH list \((0..<1_200).map(String.init).joined(separator: " "))|\
         SADD set a 1|HSET hash b 1 a 2|ZADD sorted 0.1 a inf b|PEXPIRE hash 9000000|XADD stream 1-1 a 1|XADD stream 2-0 b 2|\
-        XGROUP CREATE stream g 0|XREADGROUP GROUP g c STREAMS stream >|XDEL stream 1-1|SELECT 1|SET gone 1|SELECT 0
+        XGROUP CREATE stream g 0|XREADGROUP GROUP g c STREAMS stream >|XDEL stream 1-1|\
+        XADD stream 5 c 3|XDEL stream 5|XSETID stream 3|XGROUP CREATE idle g 0 MKSTREAM|SELECT 1|SET gone 1|SELECT 0
         """
       try real.client.pipeline(commands.split(separator: "|").map { $0.components(separatedBy: " ") })
       try real.client.require("FUNCTION", "LOAD", library)
@@ -72,7 +73,8 @@ extension ClusterTests {
       try real.client.expect("FCALL add 1 count 2 => 2")
       try Wait.until("it has followed", seconds: 120) { try apus.call("GET", "count") == "2" }
       try apus.expect("LSET list 600 wrong => OK\nPERSIST hash => 1\nSET extra 1 => OK\nXACK stream g 1-1 => 1")
-      try run("import", source, "--finish", says: "Apus differs in 4 keys")
+      try apus.expect("XGROUP SETID idle g 0 ENTRIESREAD 0 => OK")
+      try run("import", source, "--finish", says: "Apus differs in 5 keys")
       try Wait.until("the follower has stopped", seconds: 120) { !follower.isRunning }
 
       let facts = [
@@ -98,7 +100,7 @@ extension ClusterTests {
       #expect(try real.client.pipeline(facts) == expected)
 
       try apus.expect("RESTORE set 0 x => !BUSYKEY\nRESTORE new 0 x => !ERR\nFLUSHALL => OK\nFUNCTION FLUSH => OK")
-      try run("import", file, says: "Compared 8 keys and 1 library: values and expiries are equal.")
+      try run("import", file, says: "Compared 9 keys and 1 library: values and expiries are equal.")
       #expect(try apus.pipeline(Array(facts[1...]))[...] == expected[1...])
     }
   }
