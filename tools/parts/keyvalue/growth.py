@@ -7,6 +7,7 @@ the middle of the size, and another one in each round. `$dump` is the reply to t
 import random
 import time
 from collections.abc import Iterator, Sequence
+from statistics import median_low
 
 from parts.hosting.hosts import require
 
@@ -58,6 +59,8 @@ def cases(table: str) -> list[str]:
 def contents(size: int) -> Iterator[Command]:
     chance = random.Random(size)
     yield command("SET", "s", chance.randbytes(100 * size))
+    # Dense at both sizes.
+    yield command("PFADD", "log", *range(-5000, 0))
     for first in range(1, size + 1, 100):
         part = range(first, first + 100)
         pairs = [word for number in part for word in (number, number)]
@@ -81,7 +84,8 @@ def fill(client: Client, size: int) -> None:
 
 def microseconds(client: Client, pids: Sequence[int], case: str, number: int) -> float:
     def used() -> float:
-        # Linux's clock for the CPU time of a process.
+        # Linux's clock for the CPU time of a process. It lags behind a thread that is still running.
+        time.sleep(0.002)
         return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids) * 1e6
 
     last, before = b"", 0.0
@@ -100,14 +104,14 @@ def measure(client: Client, pids: Sequence[int], size: int) -> None:
     for database, count in sizes.items():
         client.ask("SELECT", database)
         fill(client, count)
-    print(f"\nCPU us of a command among {sizes[1]:,} and {sizes[2]:,} keys, members or 100 bytes; the least of some rounds:")
+    print(f"\nCPU us of a command among {sizes[1]:,} and {sizes[2]:,} keys, members or 100 bytes; the median of some rounds:")
     misses = []
     for table, growth, rounds in tables:
         for case in cases(table):
             costs = []
             for database, count in sizes.items():
                 client.ask("SELECT", database)
-                costs.append(min(microseconds(client, pids, case, count // 2 + each) for each in range(rounds)))
+                costs.append(median_low(microseconds(client, pids, case, count // 2 + each) for each in range(rounds)))
             name, ratio = case.split("; ")[-1], costs[1] / costs[0]
             print(f"  {name:<52}{costs[0]:>9,.0f}{costs[1]:>11,.0f}{ratio:>7.1f} (at most {growth * TOLERANCE})", flush=True)
             if ratio > growth * TOLERANCE:
