@@ -138,6 +138,8 @@ struct RedisCostTests {
     try scene.sql(
       """
       CREATE OR REPLACE VIEW kv0.strings AS SELECT h.key, h.value, now() AS expires_at FROM kv0.data h WHERE h.type = 1;
+      DROP FUNCTION kv0.locked_string, kv0.newest_string; ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC;
+      CREATE ROLE reader; GRANT USAGE ON SCHEMA kv0 TO reader; GRANT SELECT ON kv0.strings, kv0.data TO reader;
       CREATE OR REPLACE FUNCTION kv0.get(key bytea) RETURNS bytea LANGUAGE sql STABLE AS $$SELECT h.value FROM kv0.data h
       WHERE h.key = $1 AND h.generation = 0 AND h.member = ''::bytea AND h.type = 1 AND (h.expires_at IS NULL OR \
       h.expires_at >= (extract(epoch FROM statement_timestamp()) * 1000)::int8)$$
@@ -156,6 +158,8 @@ struct RedisCostTests {
     try scene.expectRanks(of: "z", Array(0...1_300))
     try scene.run("APPEND s b")
     #expect(try scene.run("GETRANGE s -3 -1", bytes: 9_000) == ["zab"])
-    #expect(try scene.sql(lengths) == "40002 40002")
+    let reader = try OpenSession(on: 1, of: scene.cluster)
+    try reader.run("SET ROLE reader")
+    #expect(try reader.run(lengths) == "40002 40002")
   }
 }

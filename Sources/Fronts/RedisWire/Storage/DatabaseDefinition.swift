@@ -9,7 +9,7 @@ struct DatabaseDefinition {
   init(of database: Int) { schema = KeyTable.schema(of: database) }
 
   /// One simple query, so one transaction.
-  var text: String { ([table] + lockedReaders.map(text) + views + functions.map(text)).joined(separator: ";\n") }
+  var text: String { ([table, lockedReadersText] + views + functions.map(text)).joined(separator: ";\n") }
 
   /// Whether a schema is as the text has left it, so that dropping it loses nothing of a user's.
   func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor]) -> Bool {
@@ -50,7 +50,7 @@ struct DatabaseDefinition {
     guard objects.contains(where: { $0.function?.body == old }), objects.contains(where: { $0.name == "strings" })
     else { return nil }
     return """
-      \(lockedReaders.map(text).joined(separator: ";\n"));
+      \(lockedReadersText);
       DO $do$ BEGIN
         EXECUTE replace(pg_get_functiondef('\(schema).get(bytea)'::regprocedure), $$\(old)$$, $$\(getter(of: string))$$);
         EXECUTE (
@@ -89,6 +89,18 @@ struct DatabaseDefinition {
         "BEGIN RETURN \(schema).newest_string($1); END"
       ),
     ]
+  }
+
+  /// Whatever the default privileges are, the view's readers have to be able to call them. They run with the caller's rights.
+  private var lockedReadersText: String {
+    """
+    \(lockedReaders.map(text).joined(separator: ";\n"));
+    DO $$ BEGIN
+      IF NOT has_function_privilege('public', '\(schema).locked_string(bytea)', 'EXECUTE') THEN
+        GRANT EXECUTE ON FUNCTION \(schema).locked_string(bytea), \(schema).newest_string(bytea) TO PUBLIC;
+      END IF;
+    END $$
+    """
   }
 
   private func getter(of value: String) -> String {
