@@ -39,6 +39,7 @@ final class TransactionRun: @unchecked Sendable {
   private var tables: [Int: KeyTable]
   private var expiries: ExpiryCheck
   private var isLarge = false
+  private var hasScript = false
 
   /// - Throws: with nothing changed, unless the error is 40003.
   static func run(_ requests: ArraySlice<Request>, as caller: Caller, _ services: RedisServices, on loop: any Loop)
@@ -110,6 +111,7 @@ final class TransactionRun: @unchecked Sendable {
     _ requests: ArraySlice<Request>, keys: [Int: [Bytes]], holding held: Set<Int>
   ) async throws -> Outcome {
     isLarge = requests.contains { $0.byteCount > Lanes.bytesMax }
+    hasScript = requests.contains(where: \.hasScript)
     try await fetcher.begin()
     for database in held.sorted() {
       let table = try await services.databases.table(database, for: role, needing: .select)
@@ -231,7 +233,7 @@ final class TransactionRun: @unchecked Sendable {
   }
 
   private func fetch(found keys: [Bytes], in table: KeyTable) async throws {
-    guard fetcher.locks(in: table), keys.count <= Lanes.keysMax else {
+    guard hasScript, fetcher.locks(in: table), keys.count <= Lanes.keysMax else {
       return try await fetcher.fetch(heads: keys, in: table)
     }
     foundKeys[table.database, default: []] += keys
