@@ -14,6 +14,8 @@ final class ClientSession: @unchecked Sendable {
   private var multi = Multi()
   private var exportOptions = Export.Options()
   private var isLeaving = false
+  /// By `CLIENT REPLY`: so many commands get no reply, the running one included; `.max` for all. Messages still arrive.
+  private var mutedCount = 0
 
   private var services: RedisServices { server.services }
 
@@ -27,6 +29,10 @@ final class ClientSession: @unchecked Sendable {
       while !isLeaving, !socket.isAborted {
         if let arguments = try socket.nextCommand() {
           await take(arguments)
+          if mutedCount > 0, mutedCount < .max {
+            await drain()
+            mutedCount -= 1
+          }
           try requireMemory()
           if pipeline.isFull || socket.isOutputLarge { await drain() }
           continue
@@ -67,14 +73,17 @@ final class ClientSession: @unchecked Sendable {
         // A client of a long pipeline takes silence for a dead server.
         socket.flush()
         for reply in await pipeline.next(by: dispatcher, as: identity.caller, services, identity.monitor) {
-          socket.write(reply)
+          if mutedCount == 0 { socket.write(reply) }
         }
       }
       if socket.isOutputLarge { await socket.awaitRoom() }
     } while !pipeline.isEmpty && !socket.isAborted
   }
 
-  private func send(_ reply: Reply) { if pipeline.isEmpty { socket.write(reply) } else { pipeline.add(reply) } }
+  private func send(_ reply: Reply) {
+    if mutedCount > 0 { return }
+    if pipeline.isEmpty { socket.write(reply) } else { pipeline.add(reply) }
+  }
 
   // MARK: One command
 
@@ -183,6 +192,8 @@ final class ClientSession: @unchecked Sendable {
     switch command {
     case .auth: try await identity.authenticate(&args)
     case .hello: return try await identity.hello(&args)
+    case .client where arguments.count == 3 && args.take("reply"):
+      mutedCount = try args.take("skip") ? max(2, mutedCount) : args.either("on", or: "off") ? 0 : .max
     case .client: return try await identity.client(&args, connection: connectionFacts)
     case .select: identity.database = try args.database()
     case .quit: isLeaving = true
@@ -195,6 +206,7 @@ final class ClientSession: @unchecked Sendable {
       subscriber.leaveAll()
       showSubscriptions()
       identity.reset()
+      mutedCount = 0
       multi = Multi()
       return .status("RESET")
     case .discard where !multi.isOpen: throw CommandError("DISCARD without MULTI")

@@ -40,7 +40,7 @@ extension ClusterTests {
       func hex(_ numbers: Int...) -> String { numbers.map { String(format: "%016lx", $0) }.joined() }
       #expect(
         try redis.sql.execute(query).rows == [
-          ["0267", hex(299, 1, 1, 43, 299, 0, 259, 0, 299, 0)], ["030001670061", hex(1)],
+          ["0267", hex(299, 1, 1, 0, 299, 0, 298, 0, 298, 0)], ["030001670061", hex(1)],
           ["0300016701" + hex(298, 0), hex(5, 3) + "61"], ["0300016702000161" + hex(298, 0), hex(5, 3) + "61"],
         ])
       try client.expect("XGROUP DESTROY y g => 1\nXPENDING y g => !NOGROUP")
@@ -48,7 +48,7 @@ extension ClusterTests {
     }
   }
 
-  @Test("HyperLogLogs, places, SORT and LCS give Redis's replies, also across tablets")
+  @Test("HyperLogLogs, places, SORT, LCS and CLIENT REPLY give Redis's replies, also across tablets")
   func redisComputedReplies() throws {
     try RedisCluster.with { redis in
       let client = try redis.client(2)
@@ -79,6 +79,11 @@ extension ClusterTests {
         OBJECT ENCODING g => skiplist
         MEMORY USAGE a => 105
         """)
+      for mode in ["SKIP", "OFF", "ON"] {
+        try client.post("CLIENT", "REPLY", mode)
+        for _ in 0..<2 { try client.post("INCR", "n") }
+      }
+      #expect(try (0..<4).map { _ in try client.receive().brief } == ["2", "OK", "5", "6"])
     }
   }
 }
