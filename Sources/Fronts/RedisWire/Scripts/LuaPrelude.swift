@@ -79,6 +79,7 @@ enum LuaPrelude {
       end
       return sum
     end
+    local gsub, min = string.gsub, math.min
     function openers.cjson()
       local plain = open_cjson()
       local encode, decode = plain.encode, plain.decode
@@ -92,6 +93,8 @@ enum LuaPrelude {
           local need = type(text) == "string" and #text * 32 or 0
           spend(need / 32)
           risk(need / 8)
+          -- That is the most. Beside its strings, a long text takes memory for each value that begins in it.
+          if need > bytes_max / 4 then need = min(need, #text * 2 + 96 * select(2, gsub(text, "[,:[{]", ""))) end
           if need + collectgarbage("count") * 1024 > bytes_max then collectgarbage() end
           if need + collectgarbage("count") * 1024 > bytes_max then error("the text is too long for cjson.decode", 2) end
           return decode(text)
