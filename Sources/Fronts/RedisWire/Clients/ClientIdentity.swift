@@ -29,7 +29,6 @@ final class ClientIdentity {
   }
 
   func reset() {
-    socket.skippedCount = 0
     (name, socket.isRESP3, isServed, hasTriedCertificate, database) = ([], false, false, false, 0)
     if gatekeeper == nil { become(Gatekeeper.admin, .superuser) } else { become(nil, .everyone) }
   }
@@ -175,11 +174,6 @@ final class ClientIdentity {
       return .text(
         "\(server.clients[id]?.line(at: server.services.runtime.clock.wallMicroseconds()) ?? "") \(connection)\n")
     case ("list", _), ("kill", 1...): return try await ClientSearch(args.all, by: role, id: id, server.services).reply()
-    case ("reply", 1):
-      // The counts include this command's own reply.
-      socket.skippedCount =
-        args.take("skip") ? max(2, socket.skippedCount) : try args.either("on", or: "off") ? 0 : .max
-      return .ok
     case ("setname", 1):
       name = try Self.checked(name: try args.next())
       publish()

@@ -12,8 +12,6 @@ final class ClientSocket: ChannelInboundHandler, WaitingClient, @unchecked Senda
   let ownAddress: Address
   var decoder = RequestDecoder()
   var isRESP3 = false
-  /// `CLIENT REPLY`: so many next replies are left out. Messages are not.
-  var skippedCount = 0
   var inputEnded: (@Sendable () -> Void)?
   /// What the session holds for the client.
   var keptBytes = 0
@@ -129,9 +127,6 @@ final class ClientSocket: ChannelInboundHandler, WaitingClient, @unchecked Senda
 
   func write(_ reply: Reply) {
     if reply.isError { counters.add(.errors) }
-    if skippedCount > 0 {
-      guard case .aggregate(.push, _) = reply else { return skippedCount -= 1 }
-    }
     if isOpen { output.write(reply, isRESP3: isRESP3) }
   }
 

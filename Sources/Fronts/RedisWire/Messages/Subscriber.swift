@@ -103,8 +103,6 @@ final class Subscriber: Listener, @unchecked Sendable {
   }
 
   private func confirm(_ word: String, _ kind: Channels.Kind, _ name: Bytes?) {
-    // It stands for the reply of its command.
-    socket.skippedCount = max(0, socket.skippedCount - 1)
     let count = kind == .shard ? count(of: .shard) : topics.count - count(of: .shard)
     socket.write(.aggregate(.push, [.text(kind.rawValue + word), .optional(name), .integer(count)]))
   }

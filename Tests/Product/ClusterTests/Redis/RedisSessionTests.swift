@@ -8,8 +8,6 @@ extension ClusterTests {
   func redisSessions() throws {
     try RedisCluster.with { redis in
       let admin = try redis.client()
-      try admin.post("CLIENT", "REPLY", "SKIP")
-      try admin.post("PING")
       try admin.expect("SET a 1 => OK")
       try redis.sql.execute(
         """
