@@ -16,12 +16,9 @@ struct Blocking {
   }
 
   /// Of a blocking pop; nil where its argument is malformed.
+  /// Nil for a group's reader, too: a long backlog may take longer than its timeout, and each attempt would be given up.
   init?(ofPop call: Call) {
-    if case .streams = call.command.keys {
-      guard let given = StreamReadOptions(of: call.arguments)?.blocking else { return nil }
-      self = given
-      return
-    }
+    if call.command.awaited == .stream { return nil }
     let place = if case .counted = call.command.keys { 1 } else { call.arguments.count - 1 }
     try? self.init(seconds: call.arguments[place], now: 0)
   }
@@ -46,7 +43,9 @@ struct Blocking {
 
 extension Call {
   /// A read of streams blocks only with its option `BLOCK`.
-  var mayBlock: Bool { command.awaited == .stream ? Blocking(ofPop: self) != nil : command.awaited != nil }
+  var mayBlock: Bool {
+    command.awaited == .stream ? StreamReadOptions(of: arguments)?.blocking != nil : command.awaited != nil
+  }
 }
 
 /// The arguments of `LMPOP` and `ZMPOP`, and of their blocking forms.

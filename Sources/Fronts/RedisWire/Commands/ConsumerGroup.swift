@@ -189,20 +189,23 @@ struct ConsumerGroup {
     try space.source.hold(bytes: changes.count * 2 * rowBytes)
     var gains: [Bytes: Int] = actor.map { [$0: 0] } ?? [:]
     for (old, new) in changes {
+      if let old { gains[old.consumer, default: 0] -= 1 }
+      if let new { gains[new.consumer, default: 0] += 1 }
+    }
+    let names = gains.keys.sorted { $0.lexicographicallyPrecedes($1) }
+    let found = try consumers(named: names, in: stream)
+    for (old, new) in changes {
       if let old {
         for row in try members(old) { try space.delete(row.id, from: stream.head) }
-        gains[old.consumer, default: 0] -= 1
         pendingCount -= 1
         removedCount += 1
       }
       if let new {
         for row in try members(new) { try space.put(row, in: stream.head) }
-        gains[new.consumer, default: 0] += 1
         include(new.id)
       }
     }
-    let names = gains.keys.sorted { $0.lexicographicallyPrecedes($1) }
-    for (name, stored) in zip(names, try consumers(named: names, in: stream)) {
+    for (name, stored) in zip(names, found) {
       var consumer = stored ?? Consumer(name: name, seenTime: 0)
       if stored == nil { consumerCount += 1 }
       if name == actor { consumer.seenTime = space.now }
