@@ -33,7 +33,7 @@ struct Stream {
 
   func save() { space.save(currentHead) }
 
-  /// Stores the head after a change of a group. That wakes no reader, and `WATCH` ignores it, as in Redis.
+  /// Stores the head after a change that touches no entry. That wakes no reader, and `WATCH` ignores it, as in Redis.
   func stamp() throws {
     if head.isNew { return save() }
     let key = head.documentKey

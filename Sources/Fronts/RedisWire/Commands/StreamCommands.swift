@@ -151,7 +151,8 @@ enum StreamCommands {
     (stream.lastID, stream.addedCount) = (id, addedCount ?? stream.addedCount)
     if deletedID != .zero { stream.greatestDeletedID = deletedID }
     stream.head.position = min(stream.head.position, id.order)
-    stream.save()
+    try stream.stamp()
+    space.notify("xsetid", stream.head)
     return .ok
   }
 }

@@ -29,6 +29,7 @@ extension ClusterTests {
         XPENDING y g => [2 298-0 299-0 [[a 1] [b 1]]]
         XGROUP DELCONSUMER y g b => 1
         XCLAIM y g a 0 298 TIME 5 => [[298-0 [f v]]]
+        XSETID y 400 => OK
         MULTI => OK
         EXEC => []
         """)
