@@ -113,3 +113,8 @@ column h of table things depends on extension hstore
 constraint things_h_check on table things depends on extension hstore
 HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
+
+SET client_min_messages = error; DO $$ BEGIN RAISE WARNING 'hidden'; END $$;
+----
+SET
+DO
