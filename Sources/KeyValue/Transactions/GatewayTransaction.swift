@@ -341,7 +341,9 @@ package final class GatewayTransaction: Transaction {
   // MARK: Writes
 
   package func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
-    state.withLock { $0.lastWrites[relation] ?? 0 > mark.sequence }
+    // A home does not know which relations the statements before its loan have written.
+    if let loan = borrowing?.loan, mark.sequence < loan.statement { return true }
+    return state.withLock { $0.lastWrites[relation] ?? 0 > mark.sequence }
   }
 
   package func hasUndone(before mark: SavepointMark) -> Bool {
