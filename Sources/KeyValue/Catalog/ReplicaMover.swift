@@ -234,7 +234,9 @@ package actor ReplicaMover {
       // It was merged or dropped in the middle of a move, which would count against `MoveLimit` until the tablet goes. With no
       // nodes to choose from, its learners and read replicas are removed, and its voters stay.
       let nowhere = VoterChoice(rule: .anywhere(replicationFactor: 1, nodeCount: 1), nodes: [])
-      return tablet.replicas.allSatisfy(\.isVoter) ? nil : (tablet, nowhere)
+      // A surplus voter may have left its group, which only the leader knows.
+      let isAtRest = tablet.replicas.allSatisfy(\.isVoter) && tablet.replicas.count <= replicationFactor
+      return isAtRest ? nil : (tablet, nowhere)
     }
     guard let tablespace = catalog.tablespace(of: tablet),
       let rule = try? catalog.rule(of: tablespace, replicationFactor: replicationFactor)
@@ -258,6 +260,11 @@ package actor ReplicaMover {
   ) async -> Outcome {
     guard let (tablet, choice) = choice(for: id, states) else { return .rest }
     guard let members else { return .waiting }
+    if !catalog.current.isCurrent(tablet), members.isSettled, tablet.replicas.allSatisfy(\.isVoter),
+      members.voters == Set(tablet.replicas.map(\.replica))
+    {
+      return .rest
+    }
     let step = ReplicaStep.next(for: tablet, members: members, choice: choice)
     logger.debug(
       "a look at a tablet",
