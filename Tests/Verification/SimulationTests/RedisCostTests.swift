@@ -131,14 +131,14 @@ struct RedisCostTests {
     #expect(try Set(scene.run("SPOP s 100")).count == 100)
   }
 
-  @Test("values of cluster version 12 keep their form until the upgrade, and get the new one after it")
+  @Test("sorted sets of cluster version 12 get their index after the upgrade, and its schemas keep whole strings")
   func upgrade() throws {
     let scene = try Scene(version: 12)
     try scene.run("ZADD z \(pairs(0..<1_300)); SETRANGE s 39999 z")
     try scene.sql(
       """
       CREATE OR REPLACE VIEW kv0.strings AS SELECT h.key, h.value, now() AS expires_at FROM kv0.data h WHERE h.type = 1;
-      DROP FUNCTION kv0.locked_string, kv0.newest_string; ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC;
+      DROP FUNCTION kv0.locked_string, kv0.newest_string;
       CREATE ROLE reader; GRANT USAGE ON SCHEMA kv0 TO reader; GRANT SELECT ON kv0.strings, kv0.data TO reader;
       CREATE OR REPLACE FUNCTION kv0.get(key bytea) RETURNS bytea LANGUAGE sql STABLE AS $$SELECT h.value FROM kv0.data h
       WHERE h.key = $1 AND h.generation = 0 AND h.member = ''::bytea AND h.type = 1 AND (h.expires_at IS NULL OR \
@@ -157,7 +157,8 @@ struct RedisCostTests {
     _ = try scene.front { try await $0.sweep() }
     try scene.expectRanks(of: "z", Array(0...1_300))
     try scene.run("APPEND s b")
-    #expect(try scene.run("GETRANGE s -3 -1", bytes: 9_000) == ["zab"])
+    #expect(try scene.run("GETRANGE s -3 -1") == ["zab"])
+    #expect(try scene.sql("SELECT max(length(value))::int8 FROM kv0.data") == "40002")
     let reader = try OpenSession(on: 1, of: scene.cluster)
     try reader.run("SET ROLE reader")
     #expect(try reader.run(lengths) == "40002 40002")

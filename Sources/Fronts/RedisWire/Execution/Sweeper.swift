@@ -7,7 +7,7 @@ import Values
 /// Deletes the heads that have expired and the members of dead generations, in the tablets that this node leads.
 ///
 /// No command sees such rows, so the sweeper only frees space. It deletes through the log like any client, under the key's lock.
-/// On its way it upgrades what cluster version 12 has left: a database's schema, and large sorted sets without a `RankIndex`.
+/// On its way it gives the large sorted sets of cluster version 12 a `RankIndex`.
 struct Sweeper: Sendable {
   let services: RedisServices
   let dispatcher: Dispatcher
@@ -46,8 +46,6 @@ struct Sweeper: Sendable {
     }
     var count = 0
     for part in catalog.parts(of: table.relation) where await tablets.host(of: part.tablet.id).leads(part.tablet.id) {
-      // One node tries it in each pass. Until it succeeds, long strings stay in their heads.
-      if part.range.contains(table.range(fromBucket: 0).lower) { try? await services.databases.upgrade(table) }
       count += try await sweep(part.range, of: table)
     }
     return count

@@ -20,45 +20,21 @@ struct DatabaseDefinition {
     guard let table = objects.first, table.name == KeyTable.name,
       bodies.map({ $0 == getter(of: Self.headValue) ? getter(of: string) : $0 }) == functions.map(\.body)
     else { return false }
-    let changed = ([schema] + objects.dropFirst()).filter { $0.version != 1 }
-    let isUpgraded = changed.map(\.id) == chunkReaders(among: objects).map(\.id) && changed.map(\.version) == [2, 2]
     // The table's version tells nothing: `FLUSHDB` and table locks raise it.
     return ([schema] + objects).allSatisfy { $0.access == .standard && $0.comments.isEmpty }
-      && (changed.isEmpty || isUpgraded)
+      && ([schema] + objects.dropFirst()).allSatisfy { $0.version == 1 }
       && table.traits.policies.isEmpty && table.columns.allSatisfy { $0.defaultValue == nil }
       && table.tablespace == schema.tablespace
   }
 
   // MARK: Chunks of strings
 
+  /// False for a schema of an earlier release. Its users' views and queries rely on whole strings, so it keeps them.
   func readsChunks(in catalog: CatalogSnapshot) -> Bool {
-    Set(chunkReaders(among: catalog.objects(in: schema)).map { $0.view == nil }).count == 2
-  }
-
-  private func chunkReaders(among objects: [TableDescriptor]) -> [TableDescriptor] {
-    let body = getter(of: string)
-    return objects.filter {
-      $0.function?.body == body || $0.name == "strings" && $0.view?.sql.contains("string_agg") == true
-    }
-  }
-
-  /// The SQL that makes a schema of cluster version 12 read chunks; nil for any other schema. It edits the view and the function as
-  /// they are, so they keep the options and conditions that a user has added.
-  func upgrade(in catalog: CatalogSnapshot) -> String? {
     let objects = catalog.objects(in: schema)
-    let old = getter(of: Self.headValue)
-    guard objects.contains(where: { $0.function?.body == old }), objects.contains(where: { $0.name == "strings" })
-    else { return nil }
-    return """
-      \(lockedReadersText);
-      DO $do$ BEGIN
-        EXECUTE replace(pg_get_functiondef('\(schema).get(bytea)'::regprocedure), $$\(old)$$, $$\(getter(of: string))$$);
-        EXECUTE (
-          SELECT 'CREATE OR REPLACE VIEW \(schema).strings' || coalesce(' WITH (' || array_to_string(reloptions, ',') || ')', '')
-            || ' AS' || regexp_replace(pg_get_viewdef(oid), '  (h[.])?value,', $$ \(lockableString) AS value,$$)
-          FROM pg_class WHERE oid = '\(schema).strings'::regclass);
-      END $do$
-      """
+    let body = getter(of: string)
+    return objects.contains { $0.function?.body == body }
+      && objects.contains { $0.name == "strings" && $0.view?.sql.contains("string_agg") == true }
   }
 
   private static let headValue = "h.value"

@@ -94,14 +94,6 @@ final class Databases: Sendable {
     if hasRows { _ = try await plane.change(.truncate(filled), deadline: nil) }
   }
 
-  /// Brings a schema of cluster version 12 up to date.
-  func upgrade(_ table: KeyTable) async throws {
-    guard table.hasVersion13, !table.splitsStrings,
-      let text = DatabaseDefinition(of: table.database).upgrade(in: plane.catalog)
-    else { return }
-    try await define(text)
-  }
-
   /// Older nodes know neither batches nor channels.
   static func requireVersion(of catalog: CatalogSnapshot) throws {
     guard catalog.clusterVersion >= ClusterVersion.writePrograms else {
