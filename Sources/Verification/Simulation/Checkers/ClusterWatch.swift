@@ -221,6 +221,7 @@ package final class ClusterWatch {
 
   /// Holds every store against the committed log, and the replicas' catalogs against each other. Call after `settle`.
   package func checkStores() throws {
+    try awaitRemovalOfFormerReplicas()
     try awaitRemovalOfForeignIntents()
     try takeIn()
     var unseen: [TabletID: StoreCopy] = [:]
@@ -250,7 +251,8 @@ package final class ClusterWatch {
           throw cluster.failed("\(copy.tablet) on node \(node) has kept \(copy.intentCount) intents (I-TXN)")
         }
         guard logs.remembers(copy.requests, of: copy.tablet) else {
-          throw cluster.failed("\(copy.tablet) on node \(node) remembers other requests than the log has (I-ONCE)")
+          throw cluster.failed(
+            "\(copy.tablet) on node \(node) remembers other requests at \(copy.appliedIndex) than the log has (I-ONCE)")
         }
         let tablets = cluster.registry.core(of: node)?.catalog.current.tablets ?? [:]
         func mayLackEnd(_ tablet: TabletID) -> Bool {
@@ -268,6 +270,23 @@ package final class ClusterWatch {
       }
     }
     try checkCatalogs()
+  }
+
+  /// A node that has just come back closes its replaced replicas one by one. `checkCatalogs` fails for one that stays.
+  private func awaitRemovalOfFormerReplicas() throws {
+    let end = cluster.world.nowNanoseconds + 10_000_000_000
+    func hasSome(_ node: Int) throws -> Bool {
+      try cluster.run(on: node) { core in
+        await core.tablets.status().contains { status in
+          let replicas = core.catalog.current.tablets[status.tablet]?.replicas ?? []
+          return status.tablet != .catalog && !replicas.contains { Int($0.node.rawValue) == node }
+        }
+      }
+    }
+    while cluster.world.nowNanoseconds < end, try cluster.members.contains(where: hasSome) {
+      cluster.world.advance(nanoseconds: 50_000_000)
+      try settle()
+    }
   }
 
   /// After a split each store has the other tablet's intents, too, until it is trimmed.
