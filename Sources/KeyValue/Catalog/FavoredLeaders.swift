@@ -66,8 +66,14 @@ package struct FavoredLeaders {
     guard let leader = choice.nodes.first(where: { $0.id == tablet.members.first }), leader.state != .leaving,
       choice.rule.replicaCount > 1
     else { return choice }
-    choice.favored = [wishes[tablet.id] ?? evenerLeader(than: leader, of: tablet, choice) ?? leader.id]
-    return choice
+    choice.favored = [wishes[tablet.id] ?? leader.id]
+    guard wishes[tablet.id] == nil, let evener = evenerLeader(than: leader, of: tablet, choice) else { return choice }
+    var evening = choice
+    evening.favored = [evener]
+    // The leader is favored again as soon as a replica joins. So a copy that began for the other node's sake would be given up,
+    // and begun again, without end.
+    let next = evening.decide(TabletReplicas(of: tablet, caughtUp: []))
+    return next == .step(.transferLeadership(evener)) ? evening : choice
   }
 
   /// A voter that leads fewer ranges, from which neither the rule nor the requests of a region would call the leader back.

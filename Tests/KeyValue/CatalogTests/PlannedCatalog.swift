@@ -50,6 +50,14 @@ struct PlannedCatalog {
       clusterVersion: catalog.clusterVersion)
   }
 
+  mutating func record(_ replicas: [ReplicaDescriptor], of tablet: TabletID) {
+    var tablets = catalog.tablets
+    tablets[tablet]?.replicas = replicas
+    catalog = CatalogSnapshot(
+      version: catalog.version + 1, tables: catalog.tables, tablets: tablets, nodes: catalog.nodes,
+      tablespaces: catalog.tablespaces, clusterVersion: catalog.clusterVersion)
+  }
+
   mutating func tablespace(_ name: String, _ rule: String) throws(SQLError) {
     try apply(.tablespace(name, .create([TablespaceOption(name: "replica_placement", value: rule)])))
   }
