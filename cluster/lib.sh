@@ -183,19 +183,20 @@ start_node() { # number
 }
 
 # Waits until a node answers SQL; fails when its process has ended or the time is over, and with 3 where the cluster does not
-# know the node any more.
-wait_ready() { # number seconds
-  local number=$1 deadline=$((SECONDS + $2)) url page
+# know the node any more. It also fails when one of the other nodes has ended, which this one may be waiting for.
+wait_ready() { # number seconds [other...]
+  local number=$1 deadline=$((SECONDS + $2)) url page node
   url=("http://127.0.0.1:$(http_port_of "$1")/readyz")
   # Only a client that has logged in hears why a node is not ready.
   [ -z "${secure:-}" ] || url=(--cacert "$PGSSLROOTCERT" --cert "$PGSSLCERT" --key "$PGSSLKEY" "https${url[0]#http}")
   while page=$(curl -s -m 2 -w '\n%{http_code}' "${url[@]}" 2>/dev/null) || true; [ "${page##*$'\n'}" != 200 ]; do
     case $page in *"node $number was decommissioned"*) return 3 ;; esac
-    if [ -z "$(pid_of "$number")" ]; then
-      echo "error: node $number ended; the end of $dir/node$number/apus.log:" >&2
-      tail -5 "$dir/node$number/apus.log" >&2
+    for node in "$number" "${@:3}"; do
+      [ -z "$(pid_of "$node")" ] || continue
+      echo "error: node $node ended; the end of $dir/node$node/apus.log:" >&2
+      tail -5 "$dir/node$node/apus.log" >&2
       return 1
-    fi
+    done
     if [ $SECONDS -ge $deadline ]; then
       echo "error: node $number is not ready after $2 s: $(curl -s -m 2 "${url[@]}" | tr '\n' ' ')" >&2
       echo "hint: see $dir/node$number/apus.log" >&2

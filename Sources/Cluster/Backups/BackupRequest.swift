@@ -103,6 +103,8 @@ package struct RestoreOutcome: Codable, Sendable {
   package var tableCount: Int
   package var contentBytes: Int
   package var warnings: [String]
+  /// Of the files that a branch shares with its origin; nil where it shares none.
+  package var linkedBytes: Int?
 }
 
 package struct Branch: Codable, Sendable {

@@ -14,8 +14,8 @@ struct LinkFailure: Error {}
 /// A branch links its large relations and partitions ("A link" on the page of `Tablet`). It copies the small ones, so that
 /// these go on sharing a tablet.
 extension BackupService {
-  /// The old keys of those that are to be linked.
-  func rangesToLink(of selection: Selection, in job: Job) async throws -> [KeyRange] {
+  /// The old keys of those that are to be linked, and their size in files.
+  func rangesToLink(of selection: Selection, in job: Job) async throws -> (ranges: [KeyRange], byteCount: Int) {
     let (old, live) = (selection.image.catalog, gateway.catalog)
     let ranges: [KeyRange] = try await job.perform {
       let placed = selection.adoption.objects.compactMap { old.tables[$0.id] }.flatMap(old.placedRanges)
@@ -41,7 +41,8 @@ extension BackupService {
     }
     // The members of a colocation group lie in the same files.
     let groups = Set(linked.compactMap { GroupID(startOf: $0.lower) })
-    return linked + ranges.filter { GroupID(startOf: $0.lower).map(groups.contains) == true && !linked.contains($0) }
+    linked += ranges.filter { GroupID(startOf: $0.lower).map(groups.contains) == true && !linked.contains($0) }
+    return (linked, zip(ranges, sizes).reduce(0) { $0 + (linked.contains($1.0) ? $1.1 : 0) })
   }
 
   /// Returns when the transactions that have committed by a time are resolved. Until then their rows count for no size and cannot

@@ -117,8 +117,13 @@ extension BackupService {
       }
       try await requireRows(of: selection, in: job)
       job.begin("branching")
-      selection.adoption.linked = try await rangesToLink(of: selection, in: job)
-      do { return try await branch(selection, in: job) } catch is LinkFailure {
+      let linked = try await rangesToLink(of: selection, in: job)
+      selection.adoption.linked = linked.ranges
+      do {
+        var outcome = try await branch(selection, in: job)
+        if !linked.ranges.isEmpty { outcome.linkedBytes = linked.byteCount }
+        return outcome
+      } catch is LinkFailure {
         runtime.faults.probe("a branch copies what it could not link")
         selection.adoption.linked = []
         return try await branch(selection, in: job)

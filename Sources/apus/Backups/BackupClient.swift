@@ -81,8 +81,8 @@ extension CleanExit {
 extension RestoreOutcome {
   func show(_ verb: String) {
     for warning in warnings { print("warning: \(warning)") }
-    print(
-      "\(verb) \(tableCount) table\(tableCount == 1 ? "" : "s") (\(PlacementText.size(UInt64(contentBytes)))) as of \(utc(time))"
-    )
+    var size = PlacementText.size(UInt64(contentBytes))
+    if let linkedBytes { size += " copied, \(PlacementText.size(UInt64(linkedBytes))) linked" }
+    print("\(verb) \(tableCount) table\(tableCount == 1 ? "" : "s") (\(size)) as of \(utc(time))")
   }
 }

@@ -130,7 +130,9 @@ struct BranchTests {
       "CREATE DATABASE first TEMPLATE origin",
     ] { _ = try run(sql, in: "origin") }
     let (before, rows) = (try Self.diskBytes(of: cluster), try run(digest, in: "origin"))
-    _ = try run("CREATE DATABASE trial TEMPLATE origin", in: "apus")
+    let made = try Program.run(
+      cluster.binary.path, ["branch", "create", "trial", "--from", "origin", "--port", "\(cluster.sqlPort)"])
+    #expect(made.text.contains(/copied, [23]\d(\.\d)? Mi?B linked/), "\(made.text)")
     #expect(try Self.diskBytes(of: cluster) - before < 3 * 3_000_000, "each of three nodes has 30 MB of rows")
     #expect(try run(digest, in: "trial", node: 2) == rows)
 

@@ -101,6 +101,18 @@ extension ClusterTests {
     #expect(try !cluster.status().text.contains("0 tablets"))
   }
 
+  @Test("cluster/start shows the log of the node that has ended, not of one that waits for it")
+  func failedStart() throws {
+    let cluster = try SharedCluster.scratch("failed")
+    defer { _ = try? cluster.destroy() }
+    let folder = cluster.directory.appendingPathComponent("node2")
+    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+    try Data("damaged".utf8).write(to: folder.appendingPathComponent("identity"))
+    let output = try cluster.run("start", ["--no-build", "--nodes", "2", "--sql-port", "\(cluster.sqlPort)"])
+    #expect(output.status == 1)
+    #expect(output.text.contains("node2/apus.log") && !output.text.contains("node1/apus.log"), "\(output.text)")
+  }
+
   @Test("A node whose clock is ten minutes ahead is not ready, and says why")
   func wrongClock() throws {
     var cluster = try SharedCluster.scratch("clock")
