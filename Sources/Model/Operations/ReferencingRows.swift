@@ -106,6 +106,9 @@ package struct ReferencingRows {
     }
   }
 
+  /// Whether the entries of `Path.index` may be of other rows, too: the index may lack columns of the key, or tell blanks apart.
+  package var mayFindOthers: Bool { key.columns.count > 1 || !comparedTypes.isEmpty }
+
   /// What a search reads that has no index.
   package var scannedRanges: [KeyRange] { partitionRanges(of: child) ?? [child.range(of: key.scope)] }
 
@@ -143,12 +146,12 @@ package struct ReferencingRows {
   }
 
   package func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
-    let own = covered(child.userKeyPositions.map { Optional($0) })
+    let own = covered(child.userKeyPositions.map { Optional($0) }, of: child)
     var best: (index: IndexDescriptor, relation: TableDescriptor, columns: [Int])?
     for index in child.indexes where index.state.isReadable && !index.isInverted && hasAllRows(index) {
       // No condition is tested on the entries.
       guard !comparedTypes.values.contains(.text), let relation = catalog.tables[index.relation] else { continue }
-      let columns = covered(index.userKeys(of: child).map(\.column))
+      let columns = covered(index.userKeys(of: child).map(\.column), of: relation)
       guard columns.count >= max(1, relation.primaryKey.hashColumnCount) else { continue }
       if columns.count > best?.columns.count ?? 0 { best = (index, relation, columns) }
     }
@@ -172,7 +175,7 @@ package struct ReferencingRows {
     if let ranges = partitionRanges(of: relation) { return ranges }
     let count = relation.primaryKey.hashColumnCount
     let columns = child.index(relation: relation.id)?.keys.map(\.column) ?? child.keyPositions.map { Optional($0) }
-    let places = covered(Array(columns.prefix(count)))
+    let places = covered(Array(columns.prefix(count)), of: relation)
     guard count > 0, places.count == count, child.partitioning == nil, !comparedTypes.values.contains(.text),
       let tenants = try? ranges(of: relation, places, in: catalog)
     else { return relation.allKeys.asRanges }
@@ -186,10 +189,17 @@ package struct ReferencingRows {
   }
 
   /// How many of some leading key columns the foreign key gives values for: for each, its place in the foreign key.
-  private func covered(_ columns: [Int?]) -> [Int] {
+  private func covered(_ columns: [Int?], of relation: TableDescriptor) -> [Int] {
     var places: [Int] = []
     for column in columns {
-      guard let column, comparedTypes[column] != .char, let place = key.columns.firstIndex(of: column) else { break }
+      guard let column, let place = key.columns.firstIndex(of: column) else { break }
+      if comparedTypes[column] == .char {
+        // In the order of bytes, a text and its forms with blanks at the end lie in one range.
+        let position = places.count + (child.partitioning == nil ? 0 : 1)
+        guard places.count >= relation.primaryKey.hashColumnCount else { break }
+        let kind = relation.columns[relation.keyPositions[position]].type.kind
+        return kind.order == nil && !kind.equatesOtherBytes ? places + [place] : places
+      }
       places.append(place)
     }
     return places
@@ -200,13 +210,24 @@ package struct ReferencingRows {
   ) throws(SQLError) -> [KeyRange] {
     let all = Set(catalog.partitions(of: child).compactMap(\.partition?.number))
       .filter { key.scope?.numbers.contains($0) ?? true }
+    let endsPadded = places.last.map { comparedTypes[key.columns[$0]] == .char } ?? false
     var ranges: [KeyRange] = []
     for (place, gone) in keys.enumerated() {
       let numbers = partitions?[place] ?? all
       for lead in child.partitioning == nil ? [[]] : numbers.map({ [Datum.int2($0)] }) {
-        ranges.append(try relation.keyRange(prefix: lead + places.map { gone.old[$0] }, lower: nil, upper: nil))
+        let prefix = lead + places.map { gone.old[$0] }
+        guard endsPadded, case .text(let text)? = prefix.last?.groupable(as: .char) else {
+          ranges.append(try relation.keyRange(prefix: prefix, lower: nil, upper: nil))
+          continue
+        }
+        // "!" is the character after the blank.
+        ranges.append(
+          try relation.keyRange(
+            prefix: prefix.dropLast(), lower: KeyBound(.text(text), isInclusive: true),
+            upper: KeyBound(.text(text + "!"), isInclusive: false)))
       }
     }
+    if endsPadded { return ranges.merged }
     ranges.sort { KeyRange.isLess($0.lower, $1.lower) }
     var unique: [KeyRange] = []
     for range in ranges where range != unique.last { unique.append(range) }

@@ -148,8 +148,9 @@ final class ForeignKeyActions {
     switch try rows.path(in: executor.catalog) {
     case .ranges(let ranges):
       (read, mayHaveOthers) = (child.read(child.keyPositions, of: .ranges(ranges), where: rows.condition), false)
-    // The index may begin with some of the key's columns only.
-    case .index(let entries, _): (read, mayHaveOthers) = (entries, run.action.key.columns.count > 1)
+    case .index(let entries, _):
+      read = entries
+      mayHaveOthers = rows.mayFindOthers
     }
     read.isOrdered = true
     let batches = try await found(read)
