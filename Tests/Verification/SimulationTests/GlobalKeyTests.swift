@@ -106,6 +106,26 @@ struct GlobalKeyTests {
     #expect(error?.state == .uniqueViolation)
   }
 
+  @Test("leads a trigger at another node to the row that its transaction has written before")
+  func ownRowAtHome() throws {
+    try eu.run(
+      """
+      CREATE TABLE visits (id int8 PRIMARY KEY, n int8) TABLESPACE us;
+      CREATE FUNCTION look_up() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        SELECT sum(n) INTO NEW.n FROM accounts WHERE id = NEW.id; RETURN NEW; END $$;
+      CREATE TRIGGER look_up BEFORE INSERT ON visits FOR EACH ROW EXECUTE FUNCTION look_up()
+      """)
+    try eu.run("BEGIN ISOLATION LEVEL REPEATABLE READ")
+    try eu.run("SELECT count(*) FROM accounts")
+    // The snapshot keeps this row, which lies in the home's region.
+    try us.run("DELETE FROM accounts WHERE id = 2")
+    try eu.run("INSERT INTO accounts VALUES (2, 'eu', 'Dan', 7)")
+    let homeRuns = { cluster.world.faults.probeCount("a statement runs at its home") }
+    let before = homeRuns()
+    #expect(try eu.run("INSERT INTO visits VALUES (2) RETURNING n") == "7")
+    #expect(homeRuns() == before + 1)
+  }
+
   /// Runs a statement in Europe, and counts the round trips that fit into its time.
   private func trips(of sql: String) throws -> Int {
     let start = cluster.world.nowNanoseconds

@@ -244,6 +244,28 @@ struct MoveTests {
     #expect(try Self.isWhole(cluster) && Self.homes(in: cluster) == [2, 3, 4])
   }
 
+  @Test("The catalog strikes a voter that has left the group of a merged tablet")
+  func formerVoter() throws {
+    let (cluster, _) = try Self.make([1, 2, 3, 4, 5], seed: 1)
+    let first = try cluster.run(on: 1) { try PairTable("t", at: $0).tablets[0] }
+    try Self.run(["SELECT apus_merge_tablet(\(first.rawValue))"], on: cluster)
+    let catalog = try #require(cluster.registry.core(of: 2)).catalog
+    let merged = try #require(catalog.current.tablets[first])
+    try #require(!catalog.current.isCurrent(merged) && merged.replicas.count == 5)
+    // The last step of a move, which the catalog has not recorded.
+    let voters = merged.replicas.dropLast().map(\.replica)
+    for node in cluster.members {
+      try cluster.run(on: node) {
+        _ = await $0.tablets.host(of: first).membership(MembershipRequest(tablet: first, change: .vote(voters)))
+      }
+    }
+    // The mover rests until the catalog changes.
+    try Self.run(["CREATE SCHEMA other"], on: cluster)
+    let isStruck = cluster.world.run(
+      until: { catalog.current.tablets[first]?.replicas.map(\.replica) == voters }, limitNanoseconds: 10_000_000_000)
+    #expect(isStruck)
+  }
+
   @Test("A copy keeps to its rate, tells the time that is left, and goes on where its connection broke")
   func resumes() throws {
     let (cluster, watch) = try Self.make([1, 2, 3], seed: 1) { tablets in
