@@ -47,8 +47,7 @@ final class ClusterServices: Sendable {
 
   // MARK: Answering
 
-  /// - Parameter commits: those of this node's gateway.
-  func serve(on transport: Transport, commits: CommitGate) {
+  func serve(on transport: Transport, catalogWait: CatalogWait) {
     let loop = service.loop
     transport.handle(NodeService.changeCatalog.rawValue, on: loop) { _, bytes, _ in
       let request = try await self.compute(isLong: bytes.count > 64 << 10) { try CatalogChangeRequest(decoding: bytes) }
@@ -69,17 +68,10 @@ final class ClusterServices: Sendable {
       return await self.service.renewLease(of: node, workingOn: unfinished).encoded { $0.writeVarint($1) }
     }
     transport.handle(NodeService.awaitCatalog.rawValue, on: loop) { _, bytes, _ in
-      let request = try AwaitCatalogRequest(decoding: bytes)
-      let version = request.version
-      // Any byte says that it will not come, as the disk does not take it.
-      if self.catalog.current.version < version {
-        if self.tablets.isDiskStalled { return [1] }
-        if await self.tablets.isDiskFull, Rule.schemaChangesPassFullDisks.holds { return [1] }
-      }
-      if request.awaitsWriters { await commits.requireCatalog(version) } else { await self.replica.reached(version) }
-      return []
+      // Any byte says that the version will not come.
+      await catalogWait.answer(try AwaitCatalogRequest(decoding: bytes)) == .reached ? [] : [1]
     }
-    transport.onPost(channel: NodeService.awaitCatalog.rawValue, on: loop) { _, bytes in
+    transport.onPost(channel: NodeChannel.catalogSpread.rawValue, on: loop) { _, bytes in
       if let request = try? AwaitCatalogRequest(decoding: bytes) {
         self.replica.displaced.noteSpread(of: request.version)
       }
@@ -110,7 +102,7 @@ final class ClusterServices: Sendable {
       replica.displaced.noteSpread(of: outcome.version)
       let notice = AwaitCatalogRequest(version: outcome.version, awaitsWriters: false).encoded()
       for other in members.nodes where other != node {
-        transport.post(notice, channel: NodeService.awaitCatalog.rawValue, to: other)
+        transport.post(notice, channel: NodeChannel.catalogSpread.rawValue, to: other)
       }
     }
     // The first tablet of a cluster, or another rule: from here on the catalog has to survive what that does.

@@ -247,6 +247,7 @@ package final class NodeCore: Sendable {
     let ids = RequestIDSource(client: runtime.random.next())
     let live = LiveNodes(node: configuration.node, transport: transport)
     let commits = CommitGate()
+    let catalogWait = CatalogWait(catalog: catalog, replica: replica, tablets: tablets, commits: commits)
     let node = configuration.node
     catalogService = CatalogService(
       host: tablets.host(of: .catalog), replica: replica, box: catalog,
@@ -255,11 +256,7 @@ package final class NodeCore: Sendable {
       founderCount: configuration.members.count, members: { members.everyone },
       liveNodes: { live.nodes(within: clock.maxSkewMicroseconds) },
       awaitCatalog: { other, request, timeout in
-        if other == node {
-          await replica.reached(request.version)
-          if request.awaitsWriters { await commits.requireCatalog(request.version) }
-          return .reached
-        }
+        if other == node { return await catalogWait.answer(request) }
         let answer = try? await transport.call(
           NodeService.awaitCatalog.rawValue, request.encoded(), to: other,
           timeoutNanoseconds: timeout)
@@ -291,7 +288,7 @@ package final class NodeCore: Sendable {
       router: router, clock: clock,
       services: services.gatewayServices(), commits: commits)
     timeline = TimelineRecorder(gateway: gateway, replica: replica, start: clock.latest())
-    services.serve(on: transport, commits: commits)
+    services.serve(on: transport, catalogWait: catalogWait)
     gateway.serve()
     peers.install(gateway.peerServices)
   }

@@ -13,10 +13,31 @@ package final class DisplacedTables: Sendable {
   private struct State {
     /// Each with the version that has displaced it.
     var tables: [TableID: UInt64] = [:]
-    /// The names that tables have given up, each with the version.
-    var names: [CatalogSnapshot.QualifiedName: UInt64] = [:]
+    /// The names that relations have given up, each with the version.
+    var names: [BareName: UInt64] = [:]
     /// The newest version that this node has asked about.
     var asked: UInt64 = 0
+
+    mutating func objects(displacedBy changes: [Change], in catalog: CatalogSnapshot) -> [TableDescriptor] {
+      var objects: [TableDescriptor] = []
+      for (old, new) in changes where old?.fullName != new?.fullName {
+        guard let name = old?.bareName, names.updateValue(catalog.version, forKey: name) != catalog.version else {
+          continue
+        }
+        // It may have hidden these on a search path.
+        objects += name.relations(in: catalog)
+      }
+      for case (let old, let new?) in changes {
+        if new.hasRowsElsewhere(than: old) {
+          objects.append(new)
+        } else if old?.fullName != new.fullName, let name = new.bareName,
+          names[name] != nil || name.relations(in: catalog).contains(where: { $0.id != new.id })
+        {
+          objects.append(new)
+        }
+      }
+      return catalog.sources(of: objects)
+    }
   }
 
   private let state = Mutex(State())
@@ -52,14 +73,7 @@ package final class DisplacedTables: Sendable {
   func note(_ changes: [Change]?, in catalog: CatalogSnapshot) {
     let version = catalog.version
     let hasEntries = state.withLock { state in
-      for case (let old?, let new) in changes ?? [] where old.hasRows && old.fullName != new?.fullName {
-        state.names[old.fullName] = version
-      }
-      let displaced = changes?.compactMap { old, new -> TableDescriptor? in
-        guard let new else { return nil }
-        let takesName = old?.fullName != new.fullName && state.names[new.fullName] != nil
-        return takesName || new.hasRowsElsewhere(than: old) ? new : nil
-      }
+      let displaced = changes.map { state.objects(displacedBy: $0, in: catalog) }
       for object in displaced ?? catalog.tables.values.filter(\.isTable) {
         state.tables[object.indexedTable ?? object.partition?.table ?? object.id] = version
       }
@@ -72,14 +86,49 @@ package final class DisplacedTables: Sendable {
   }
 }
 
+/// A relation's name without its schema. Any relation of that name in the database may be the first on a session's search path.
+private struct BareName: Hashable {
+  var database: String
+  var name: String
+
+  func relations(in catalog: CatalogSnapshot) -> some Sequence<TableDescriptor> {
+    catalog.tables.ids(.named(name)).lazy.compactMap { catalog.tables[$0] }.filter { $0.bareName == self }
+  }
+}
+
+extension CatalogSnapshot {
+  /// The objects, with what they read in the place of views and functions.
+  fileprivate func sources(of objects: [TableDescriptor]) -> [TableDescriptor] {
+    var rest = objects
+    var seen: Set<TableID> = []
+    var sources: [TableDescriptor] = []
+    while let object = rest.popLast() {
+      guard seen.insert(object.id).inserted else { continue }
+      if object.isStored || object.partition != nil {
+        sources.append(object)
+      } else {
+        rest += object.dependencies.compactMap { tables[$0.relation] }
+      }
+    }
+    return sources
+  }
+}
+
 extension TableDescriptor {
   fileprivate var fullName: CatalogSnapshot.QualifiedName { .init(schema: schema, name: name) }
-  fileprivate var hasRows: Bool { isTable || partition != nil || view != nil }
+
+  /// Nil unless sessions of other nodes can read rows by it.
+  fileprivate var bareName: BareName? {
+    guard isTable || partition != nil || view != nil, TemporarySchema.processID(of: schema) == nil else { return nil }
+    let end = schema.utf8.firstIndex(of: 0x1f) ?? schema.startIndex
+    return BareName(database: String(schema[..<end]), name: name)
+  }
 
   /// Whether a reader that goes by the earlier state reads keys that writers have left, or omits some that they write.
   fileprivate func hasRowsElsewhere(than old: TableDescriptor?) -> Bool {
     if old?.partition?.number != partition?.number || old?.partition?.table != partition?.table { return true }
-    guard let old, isStored else { return false }
+    guard let old else { return false }
+    guard isStored else { return !(old.view?.sql ?? "").utf8.elementsEqual((view?.sql ?? "").utf8) }
     return old.storage != storage
       || old.indexes.contains { $0.state.isReadable && index(relation: $0.relation)?.state.addsEntries != true }
   }

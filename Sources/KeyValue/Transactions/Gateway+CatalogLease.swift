@@ -74,23 +74,15 @@ extension Gateway {
     services.displaced.noteSpread(of: version)
   }
 
-  /// Returns when no node reads the table in a place that a write would miss (`DisplacedTables`).
-  func awaitSpread(for table: TableID, deadline: Deadline?) async throws(SQLError) {
-    var pause: UInt64 = 500_000
-    while let version = services.displaced.version(of: table) {
-      if services.displaced.beginAsking(about: version) {
-        router.runtime.faults.probe("a write waits until all nodes know where its table is")
-        // The task must inherit nothing from the statement that happens to ask.
-        router.loop.execute { self.router.loop.spawn { await self.askWhetherSpread(version) } }
-      }
-      guard router.now < deadline?.nanoseconds ?? .max else {
-        throw SQLError(.queryCanceled, "canceling statement due to statement timeout")
-      }
-      guard await router.loop.sleep(nanoseconds: pause) else {
-        throw SQLError(.queryCanceled, "canceling statement due to user request")
-      }
-      pause = min(pause + pause / 2, 20_000_000)
+  /// Whether a node may read the table in a place that a write would miss (`DisplacedTables`). If so, it asks the catalog's leader once.
+  func isAwaitingSpread(for table: TableID) -> Bool {
+    guard let version = services.displaced.version(of: table) else { return false }
+    if services.displaced.beginAsking(about: version) {
+      router.runtime.faults.probe("a write waits until all nodes know where its table is")
+      // The task must inherit nothing from the statement that happens to ask.
+      router.loop.execute { self.router.loop.spawn { await self.askWhetherSpread(version) } }
     }
+    return true
   }
 
   /// Without an answer, writers wait until all earlier leases are over.

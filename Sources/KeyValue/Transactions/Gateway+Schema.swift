@@ -173,14 +173,12 @@ extension Gateway {
   func awaitWritable(
     _ table: TableID, for transaction: GatewayTransaction?, lockTimeoutMilliseconds: UInt64 = 0, deadline: Deadline?
   ) async throws(SQLError) {
-    while !isWritable(table, by: transaction) {
-      if blocker(ofWritesTo: table, by: transaction) != nil {
-        try await wait(
-          for: transaction, on: table, lockTimeoutMilliseconds: lockTimeoutMilliseconds, deadline: deadline
-        ) { self.blocker(ofWritesTo: table, by: transaction).map { [$0] } ?? [] }
-      }
-      try await awaitSpread(for: table, deadline: deadline)
-    }
+    if isWritable(table, by: transaction) { return }
+    // A home does not wait, so it asks here for its next statement.
+    _ = isAwaitingSpread(for: table)
+    try await wait(
+      for: transaction, on: table, toWrite: true, lockTimeoutMilliseconds: lockTimeoutMilliseconds, deadline: deadline
+    ) { self.blocker(ofWritesTo: table, by: transaction).map { [$0] } ?? [] }
   }
 
   /// The transaction that is changing the table, or has waited for longer to change it.
@@ -206,8 +204,10 @@ extension Gateway {
 
   /// Returns when no transaction stands in a statement's way any more.
   /// - Parameter blockers: those who do; asked again and again.
+  /// - Parameter toWrite: whether it also waits until all nodes know where the table's rows are.
   func wait(
-    for transaction: GatewayTransaction?, on table: TableID, lockTimeoutMilliseconds: UInt64 = 0, deadline: Deadline?,
+    for transaction: GatewayTransaction?, on table: TableID, toWrite: Bool = false, lockTimeoutMilliseconds: UInt64 = 0,
+    deadline: Deadline?,
     _ blockers: () async -> [TransactionID]
   ) async throws(SQLError) {
     // Only its gateway knows which tables it uses already.
@@ -225,10 +225,11 @@ extension Gateway {
     while true {
       // The repeated questions would use up the statement's spans.
       let blockers = span == nil ? await blockers() : await TraceSpan.$current.withValue(nil) { await blockers() }
-      guard let first = blockers.first else { return }
+      let first = blockers.first
+      guard first != nil || toWrite && isAwaitingSpread(for: table) else { return }
       if !hasWaited {
         span = TraceSpan.current?.child("table lock wait", began: began)
-        span?.set("apus.lock.holder", first.description)
+        if let first { span?.set("apus.lock.holder", first.description) }
       }
       hasWaited = true
       let now = router.now
@@ -242,19 +243,22 @@ extension Gateway {
         throw SQLError(
           .lockNotAvailable, "canceling statement due to lock timeout", detail: waitDetail(of: first, on: table))
       }
-      if let transaction, reportAt <= now {
+      if let transaction, first != nil, reportAt <= now {
         // As leaders do for rows, so that a deadlock is found, and everybody sees who waits.
         reportAt = now + Self.reportNanoseconds
         let wait = WaitReport(
           waiting: transaction.id, statement: statement, blockers: blockers, tablet: .catalog, table: table)
         TraceSpan.$current.withValue(nil) { report([wait]) }
       }
-      await router.loop.sleep(nanoseconds: Self.waitNanoseconds)
+      // A catalog mostly spreads within a round trip.
+      let pause = first == nil ? 500_000 + (now - began) / 2 : .max
+      await router.loop.sleep(nanoseconds: min(pause, Self.waitNanoseconds))
     }
   }
 
-  private func waitDetail(of blocker: TransactionID, on table: TableID) -> String {
+  private func waitDetail(of blocker: TransactionID?, on table: TableID) -> String {
     let name = catalog.anyTable(table)?.name ?? "\(table)"
+    guard let blocker else { return "A node may lack a change of the catalog that concerns \"\(name)\"." }
     let isChange = catalog.pending[table]?.owner == blocker
     return "Transaction \(blocker) \(isChange ? "is changing the definition of" : "uses") \"\(name)\"."
   }

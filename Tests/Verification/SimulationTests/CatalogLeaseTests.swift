@@ -117,6 +117,22 @@ struct CatalogLeaseTests {
       "ALTER TABLE t RENAME TO former; CREATE TABLE t (k int8)",
     ])
   func displacedTable(change: String) throws {
+    try expectRead(of: "t", after: change, "INSERT INTO t VALUES (\(change.contains("t2") ? 2 : 1))")
+  }
+
+  @Test(
+    "misses no acknowledged write by a name that means other rows now",
+    arguments: [
+      ("v", "CREATE OR REPLACE VIEW v AS TABLE w"), ("v", "DROP VIEW v; CREATE VIEW v AS TABLE w"),
+      ("t", "CREATE TABLE early.t (k int8)"), ("t", "CREATE VIEW early.t AS TABLE w"),
+      ("x", "ALTER VIEW early.x RENAME TO former"), ("x", "DROP VIEW early.x"),
+    ])
+  func displacedName(name: String, change: String) throws {
+    try expectRead(of: name, after: change, "INSERT INTO \(name) VALUES (1)")
+  }
+
+  /// Writes a row while a change is committed and unanswered, and reads it on a node that lacks the change.
+  private func expectRead(of name: String, after change: String, _ write: String) throws {
     let cluster = try begin()
     let leader = try #require(try cluster.servingNodes()[.catalog])
     let late = leader % 3 + 1
@@ -127,14 +143,20 @@ struct CatalogLeaseTests {
     for sql in [
       #"CREATE TABLESPACE z WITH (replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#,
       "CREATE TABLE t (k int8) PARTITION BY LIST (k)", "CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1) TABLESPACE z",
+      "CREATE SCHEMA early; CREATE TABLE x (k int8); CREATE VIEW w AS TABLE x",
+      "CREATE VIEW v AS TABLE t; CREATE VIEW early.x AS TABLE t",
       "BEGIN; \(change)",
     ] { try definer.run(sql) }
+    let writer = try OpenSession(on: other, of: cluster)
+    for session in [reader, writer] { try session.run("SET search_path = early, public") }
     cluster.world.network.partition([[leader, other], [late]])
     _ = try definer.start("COMMIT")
     let catalog = try #require(cluster.registry.core(of: other)).catalog
     try #require(cluster.world.run(until: { catalog.current.pending.isEmpty }, limitNanoseconds: 1_000_000_000) == true)
-    try OpenSession(on: other, of: cluster).run("INSERT INTO t VALUES (\(change.contains("t2") ? 2 : 1))")
-    let count = try reader.start("SELECT count(*) FROM t")
+    let error = #expect(throws: SQLError.self) { try writer.run("SET LOCAL lock_timeout = 50; \(write)") }
+    #expect(error?.state == .lockNotAvailable)
+    try writer.run(write)
+    let count = try reader.start("SELECT count(*) FROM \(name)")
     cluster.advance(seconds: 1)
     cluster.world.network.heal()
     #expect(try count() == "1")

@@ -372,4 +372,6 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
 /// The one-way messages between nodes.
 package enum NodeChannel: UInt8, Sendable {
   case raft = 1
+  /// Every node has a version of the catalog, or no lease for an earlier one.
+  case catalogSpread = 8
 }
