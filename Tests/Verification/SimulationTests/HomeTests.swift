@@ -137,6 +137,26 @@ struct HomeTests {
     }
   }
 
+  @Test(
+    "outlasts its timeout in a deferred event",
+    arguments: [
+      "ALTER TABLE replies ALTER CONSTRAINT replies_tenant_ticket_fkey INITIALLY DEFERRED",
+      """
+      ALTER TABLE replies DROP CONSTRAINT replies_tenant_ticket_fkey;
+      CREATE CONSTRAINT TRIGGER late AFTER INSERT ON replies INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION count_reply()
+      """,
+    ])
+  func deferredEvent(change: String) throws {
+    try session.run("DROP TRIGGER counted ON replies; \(change)")
+    try session.run("SET statement_timeout = '1s'")
+    let holder = try OpenSession(on: home, of: cluster)
+    try holder.run("BEGIN; SELECT FROM tickets WHERE id = 1 FOR UPDATE")
+    let reply = try session.start(Self.reply)
+    cluster.advance(seconds: 3)
+    try holder.run("COMMIT")
+    #expect(try reply() == "1")
+  }
+
   @Test("is undone by a savepoint, between statements of its gateway")
   func savepoint() throws {
     let statements = [

@@ -14,6 +14,8 @@ package struct BindingContext: Sendable {
   /// The session's path, where the statement looks its own names up in another one.
   var changedPath: SearchPath?
   package var format: FormatSettings
+  /// The time zone in which a prepared statement has first run, where the session has another one now.
+  package var firstTimeZone: TimeZoneRule?
   /// Microseconds since 2000-01-01 UTC, for literals such as 'today'.
   package var now: Int64
   package var facts: SessionFacts

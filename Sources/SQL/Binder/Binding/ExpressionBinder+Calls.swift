@@ -114,6 +114,18 @@ extension ExpressionBinder {
     return context.sessionAccess != nil
   }
 
+  /// PostgreSQL calls `age` of two instants immutable, although it depends on the time zone. So a plan keeps that of two constants.
+  func keepingFirstAge(_ value: Expression) -> Expression {
+    guard let zone = context.firstTimeZone, case .call(let id, _, _) = value,
+      FunctionCatalog.function(id)?.name == "age"
+    else { return value }
+    var format = context.format
+    format.timeZone = zone
+    return value.foldConstants(
+      EvaluationContext(statementTime: context.now, transactionTime: context.now, settings: format),
+      includingStable: false)
+  }
+
   /// Makes a call of an expression that has to follow the statement's settings. Any other stays as it is.
   mutating func underSettings(_ value: Expression) -> Expression {
     guard maySeeOtherSettings else { return value }

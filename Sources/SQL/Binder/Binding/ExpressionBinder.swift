@@ -170,7 +170,7 @@ package struct ExpressionBinder {
       isInsideExpression = !isRoot
       if isRoot { callees = [:] }
     }
-    let bound = underSettings(try context.withDefaultCollation(try bindNode(syntax)))
+    let bound = underSettings(keepingFirstAge(try context.withDefaultCollation(try bindNode(syntax))))
     if isRoot { try checkSurrogates(in: syntax) }
     // Casts and comparisons of rows make it deeper than its text.
     if isRoot, bound.isTooDeep { throw Nesting.tooDeep }

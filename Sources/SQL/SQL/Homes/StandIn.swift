@@ -49,7 +49,7 @@ final class StandIn {
     do throws(SQLError) {
       try await carryOut(
         execution, in: data, hasSnapshot: borrowed.cameWithSnapshot, session, sink: sink, into: &report)
-      if borrowed.isAlone { try await session.runDeferred(.all) }
+      if borrowed.isAlone { try await runDeferred(in: data, session) }
       guard transaction.deferred?.events.isEmpty != false else { return nil }
     } catch {
       // The gateway may have the memory, or the connections, that this node lacks. And a report cannot say that an error was raised.
@@ -72,6 +72,18 @@ final class StandIn {
     // EXPLAIN ANALYZE has to show the cost of a commit over several tablets.
     if case .explain = execution.plan.body, borrowed.isAlone, !borrowed.mayCommitHere { return nil }
     return HomeReply(bytes, commits: commits)
+  }
+
+  /// `statement_timeout` must not stop deferred events, and only the gateway can halt its timer. So it gets those that may take long.
+  private func runDeferred(in data: any Transaction, _ session: isolated SQLSession) async throws(SQLError) {
+    guard let events = session.transaction?.deferred?.events, !events.isEmpty else { return }
+    guard session.settings.statementTimeoutMilliseconds > 0 else { return try await session.runDeferred(.all) }
+    if events.hasTriggers { throw decline() }
+    data.setLockTimeout(milliseconds: 1)
+    defer { session.passOnLockTimeout() }
+    do throws(SQLError) { try await session.runDeferred(.all) } catch {
+      throw error.state == .lockNotAvailable ? decline() : error
+    }
   }
 
   /// Notifications take their turn at the gateway before the commit. And a rule may keep values of other tables off this tablet's disks.

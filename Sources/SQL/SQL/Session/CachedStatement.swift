@@ -55,6 +55,8 @@ final class CachedStatement {
   /// The settings under which its literals were read, and whether the session has had others at the latest binding.
   private var literalFormat: LiteralFormat?
   private(set) var keepsOldLiterals = false
+  /// That of its first execution since its literals were read. PostgreSQL plans a statement without parameters only then.
+  private var firstTimeZone: TimeZoneRule?
   private var viewOf: TransactionID?
   private(set) var settingsGeneration = 0
   /// Its `StatementForm`, once it was sent to a home with this plan.
@@ -111,8 +113,10 @@ final class CachedStatement {
       || literalFormat?.searchPath != format.searchPath
     {
       literalFormat = format
+      firstTimeZone = nil
     }
-    keepsOldLiterals = literalFormat != format
+    if firstTimeZone != context.format.timeZone { context.firstTimeZone = firstTimeZone }
+    keepsOldLiterals = literalFormat != format || context.firstTimeZone != nil
     literalFormat?.apply(to: &context.format)
     let made: BoundPlan
     do {
@@ -172,6 +176,10 @@ final class CachedStatement {
     self.catalogVersion = catalogVersion
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
+  }
+
+  func willRun(in zone: @autoclosure () -> TimeZoneRule) {
+    if isPrepared, statement.parameterCount == 0, firstTimeZone == nil { firstTimeZone = zone() }
   }
 
   func forgetPlans(unlessOf current: OwnStatistics?) {

@@ -36,6 +36,8 @@ final class Portal {
   var current: CurrentRow?
   /// Whether its rows come of several reads that must be of one snapshot.
   var readsInSteps = false
+  /// Whether its query has failed while `keepOpenRows` read it for another statement.
+  var hasFailedAhead = false
   /// `WITH HOLD`: it outlives its transaction, if that commits.
   var hold = Hold.none
   /// `BINARY`: the format of a `FETCH` in a simple query.

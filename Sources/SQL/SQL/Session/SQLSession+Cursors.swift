@@ -134,10 +134,15 @@ extension SQLSession {
       let losesSnapshot = (portal.readsInSteps || rows.locksAtFetch) && data.options.isolation == .readCommitted
       guard writing || losesSnapshot else { continue }
       if writing { try await rows.restoreLocks() }
-      if rows.locksAtFetch, !locking {
-        try await rows.keepCandidates()
-      } else {
-        try await rows.keepAll(defersErrors: portal.statement.plan?.runsRoutines == false)
+      do throws(SQLError) {
+        if rows.locksAtFetch, !locking {
+          try await rows.keepCandidates()
+        } else {
+          try await rows.keepAll(defersErrors: portal.statement.plan?.runsRoutines == false)
+        }
+      } catch {
+        portal.hasFailedAhead = true
+        throw error
       }
     }
   }

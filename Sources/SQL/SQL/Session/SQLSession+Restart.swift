@@ -127,7 +127,7 @@ extension SQLSession {
 
   /// Commits what the running statement has done, as no other belongs to its transaction.
   func commitStep() async throws(SQLError) {
-    try await runDeferred(.all)
+    try await runDeferredAtCommit()
     let data = transaction?.data
     transaction?.data = nil
     do throws(SQLError) {

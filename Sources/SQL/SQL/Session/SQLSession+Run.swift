@@ -103,6 +103,7 @@ extension SQLSession {
     _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> T
   ) async throws(SQLError) -> T {
     let number = running.begin()
+    if isTimed { startStatementTimer(for: number) }
     // It begins here and now: a statement that need not wait has ended before this call could wait for it.
     let task = Task.immediate(executorPreference: loop) { () -> Result<T, SQLError> in
       do throws(SQLError) {
@@ -113,20 +114,13 @@ extension SQLSession {
       }
     }
     running.started(number) { task.cancel() }
-    var timer: (any ScheduledWork)?
-    if isTimed, settings.statementTimeoutMilliseconds > 0 {
-      let running = self.running
-      timer = loop.schedule(after: UInt64(settings.statementTimeoutMilliseconds) * 1_000_000) {
-        running.cancel(.timeout, number: number)
-      }
-    }
     var transactionTimer: (any ScheduledWork)?
     if isTimed, let left = transactionNanosecondsLeft {
       let running = self.running
       transactionTimer = loop.schedule(after: left) { running.cancel(.transactionTimeout, number: number) }
     }
     let result = await task.value
-    timer?.cancel()
+    statementTimer.take()?.work.cancel()
     transactionTimer?.cancel()
     let reason = running.end(number)
     switch result {
@@ -136,6 +130,14 @@ extension SQLSession {
       if let reason, error.state == .queryCanceled { throw reason.error }
       throw error
     }
+  }
+
+  func startStatementTimer(for number: UInt64) {
+    guard settings.statementTimeoutMilliseconds > 0 else { return }
+    let work = loop.schedule(after: UInt64(settings.statementTimeoutMilliseconds) * 1_000_000) { [running] in
+      running.cancel(.timeout, number: number)
+    }
+    statementTimer = (work, number)
   }
 
   /// Plans a statement and fixes what one execution sees.
@@ -154,6 +156,7 @@ extension SQLSession {
     guard parameters.count >= plan.userParameterCount || plan.explainsGenericPlan else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
+    statement.willRun(in: settings.format.timeZone)
     let execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
     if let frame = routines.frames.last {
       renewSnapshot(of: frame, for: execution)
@@ -178,7 +181,7 @@ extension SQLSession {
     return EvaluationContext(session, parameters: parameters, sources: sources)
   }
 
-  func executor(parameters: [Datum]) -> Executor {
+  func executor(parameters: [Datum], isTimed: Bool = true) -> Executor {
     var limits = self.limits.execution
     limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
     // Without tablespaces no rule forbids any place.
@@ -189,7 +192,7 @@ extension SQLSession {
       session: Executor.Session(
         dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard),
       evaluation: evaluation(parameters: parameters),
-      deadline: statementDeadline(), limits: limits, sequenceValues: sequenceValues)
+      deadline: isTimed ? statementDeadline() : nil, limits: limits, sequenceValues: sequenceValues)
     executor.ownStatistics = transaction?.statistics
     return executor
   }

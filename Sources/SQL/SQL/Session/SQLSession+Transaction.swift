@@ -27,7 +27,7 @@ extension SQLSession {
   func commitTransaction() async throws(SQLError) {
     guard let ending = transaction else { return }
     do throws(SQLError) {
-      try await runDeferred(.all)
+      try await runDeferredAtCommit()
       try await holdCursors()
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }

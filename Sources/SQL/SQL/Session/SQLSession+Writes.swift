@@ -100,9 +100,19 @@ extension SQLSession {
     return events
   }
 
-  func runDeferred(_ which: Executor.DueEvents) async throws(SQLError) {
+  /// As in PostgreSQL, `statement_timeout` stops them only at the `COMMIT` of a procedure. It starts anew for the commit itself.
+  func runDeferredAtCommit() async throws(SQLError) {
+    guard transaction?.deferred?.events.isEmpty == false else { return }
+    guard routines.frames.isEmpty else { return try await runDeferred(.all) }
+    let timer = statementTimer.take()
+    timer?.work.cancel()
+    defer { if let timer { startStatementTimer(for: timer.number) } }
+    try await runDeferred(.all, isTimed: false)
+  }
+
+  func runDeferred(_ which: Executor.DueEvents, isTimed: Bool = true) async throws(SQLError) {
     guard let (events, sink) = transaction?.deferred, !events.isEmpty, let data = transaction?.data else { return }
-    var own = executor(parameters: [])
+    var own = executor(parameters: [], isTimed: isTimed)
     own.transaction = data
     let executor = writing(own, sink: sink)
     let resume = data.suspendStatement()

@@ -27,6 +27,8 @@ package actor SQLSession: Session {
   /// Nil without a cluster.
   let admission: SessionAdmission?
   nonisolated let running = RunningStatement()
+  /// That of `statement_timeout`, with the number of the execution that it stops.
+  var statementTimer: (work: any ScheduledWork, number: UInt64)?
 
   var settings: Settings {
     didSet { routines.doubtEnvironment() }

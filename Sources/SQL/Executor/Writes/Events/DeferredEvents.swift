@@ -36,6 +36,7 @@ package final class DeferredEvents: @unchecked Sendable {
   package init(memory: MemoryBudget?) { self.memory = MemoryShare(of: memory) }
 
   package var isEmpty: Bool { pending.isEmpty }
+  package var hasTriggers: Bool { pending.contains { entries[$0].event.reaction.isTrigger } }
   /// Whether `SET CONSTRAINTS` has run.
   package var hasModes: Bool { modes.areAllDeferred != nil || !modes.named.isEmpty }
 

@@ -111,6 +111,8 @@ extension RoutineMachine {
           if failure.isSnapshotMiss { continue }
           // The whole statement is stopped, so no handler could go on.
           if failure.state == .queryCanceled, Task.isCancelled { continue }
+          // The error is that of the query of a loop around this block. PostgreSQL raises it between the loop's rounds.
+          if session.routines.loopPortals.contains(where: \.hasFailedAhead) { continue }
           let (protection, state) = (frame.routine.code.protections[block], failure.state)
           guard let handler = protection.handlers.first(where: { $0.states.contains(where: state.belongs) }) else {
             continue

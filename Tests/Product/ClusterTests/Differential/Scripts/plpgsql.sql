@@ -28,9 +28,22 @@ RESET statement_timeout
 CREATE TABLE waits (id int PRIMARY KEY, reason text)
 CREATE FUNCTION outwait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(60); EXCEPTION WHEN query_canceled THEN NEW.reason := SQLERRM; RETURN NEW; END $$
 CREATE TRIGGER outwait BEFORE INSERT ON waits FOR EACH ROW EXECUTE FUNCTION outwait()
+CREATE TABLE naps (seconds float8)
+CREATE FUNCTION nap() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(NEW.seconds); RETURN NULL; END $$
+CREATE CONSTRAINT TRIGGER nap AFTER INSERT ON naps INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION nap()
 SET statement_timeout = 2000
 INSERT INTO waits VALUES (1) RETURNING *
+-- A timeout in the query of a loop passes the handlers in its body.
+DO $$ DECLARE r record; BEGIN FOR r IN SELECT n, pg_sleep(n / 5000 * 60) FROM generate_series(1, 5000) n LOOP BEGIN IF r.n = 1 THEN INSERT INTO naps VALUES (0); END IF; EXCEPTION WHEN query_canceled THEN NULL; END; END LOOP; EXCEPTION WHEN query_canceled THEN UPDATE waits SET reason = 'in the query'; END $$
+TABLE waits
+-- It stops deferred triggers only at the commit of a procedure.
+INSERT INTO naps VALUES (2.2)
+BEGIN
+INSERT INTO naps VALUES (2.2)
+COMMIT
+DO $$ BEGIN INSERT INTO naps VALUES (60); COMMIT; END $$ -- fails
 RESET statement_timeout
+TABLE naps
 -- Queries and rows
 CREATE TABLE items (id int PRIMARY KEY, name varchar(5) NOT NULL, price numeric(6,2))
 INSERT INTO items VALUES (1, 'one', 1.5), (2, 'two', 2.5), (3, 'three', NULL)

@@ -31,6 +31,14 @@ EXECUTE dated
 SELECT '01/02/2020'::date
 RESET datestyle
 RESET timezone
+-- The age of two constants stays that of the first execution. That of one follows the time zone.
+PREPARE aged AS SELECT age(timestamptz '2020-03-01 01:00+00', timestamptz '2020-01-31 01:00+00'), extract(hour FROM age(timestamptz '2020-03-01 01:00+00'))
+SET timezone = 'America/New_York'
+EXECUTE aged
+SET timezone = 'UTC'
+EXECUTE aged
+DEALLOCATE aged
+RESET timezone
 -- A raised error ends no session, whatever its state.
 DO $$BEGIN RAISE 'not really' USING errcode = '57P01'; END$$ -- fails
 EXECUTE dated
