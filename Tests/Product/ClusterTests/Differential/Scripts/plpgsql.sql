@@ -34,7 +34,7 @@ CREATE CONSTRAINT TRIGGER nap AFTER INSERT ON naps INITIALLY DEFERRED FOR EACH R
 SET statement_timeout = 2000
 INSERT INTO waits VALUES (1) RETURNING *
 -- A timeout in the query of a loop passes the handlers in its body.
-DO $$ DECLARE r record; BEGIN FOR r IN SELECT n, pg_sleep(n / 5000 * 60) FROM generate_series(1, 5000) n LOOP BEGIN IF r.n = 1 THEN INSERT INTO naps VALUES (0); END IF; EXCEPTION WHEN query_canceled THEN NULL; END; END LOOP; EXCEPTION WHEN query_canceled THEN UPDATE waits SET reason = 'in the query'; END $$
+DO $$ DECLARE r record; BEGIN INSERT INTO naps VALUES (0); FOR r IN SELECT n, pg_sleep(n / 5000 * 60) FROM generate_series(1, 5000) n LOOP BEGIN IF r.n = 1 THEN INSERT INTO naps VALUES (0); END IF; EXCEPTION WHEN query_canceled THEN NULL; END; END LOOP; EXCEPTION WHEN query_canceled THEN UPDATE waits SET reason = 'in the query'; END $$
 TABLE waits
 -- It stops deferred triggers only at the commit of a procedure.
 INSERT INTO naps VALUES (2.2)
