@@ -31,26 +31,28 @@ struct FavoredLeadersTests {
     _ = try planned.table("t", in: "pg_default", sharding: .group(tabletCount: 6))
     let ranges = planned.catalog.tablets.keys.sorted()
     let nodes = planned.catalog.placementNodes
-    let catalogVoters = nodes.shuffled(using: &random).prefix(3).map(\.place)
+    // As after a change of the rule: leaders are wanted where there is no replica yet.
+    let preferred = PlacementBlock(
+      cloud: "c", region: nodes[6].place.region, zone: nodes[6].place.zone, replicasMin: 1, leaderPreference: 1)
+    let any = PlacementBlock(cloud: nil, region: nil, zone: nil, replicasMin: 1)
+    var choice = VoterChoice(rule: PlacementRule(replicaCount: 3, blocks: [preferred, any]), nodes: nodes)
+    choice.evensOutLeaders = false
     for range in ranges {
-      let holders = nodes.prefix(4).shuffled(using: &random).prefix(3)
+      let holders = [nodes[0]] + nodes[1...4].shuffled(using: &random).prefix(2)
       planned.record(holders.map { ReplicaDescriptor(number: 1, on: $0.id) }, of: range)
     }
     for _ in 0..<100 {
       let version = planned.catalog.version
-      for range in ranges { try step(range, of: &planned, catalogVoters: catalogVoters) }
+      for range in ranges { try step(range, of: &planned, by: choice) }
       if planned.catalog.version == version { return }
     }
     Issue.record("\(seed): the replicas still move")
   }
 
   /// One step of `ReplicaMover`, for a group that admits and fills its learners at once.
-  private func step(_ id: TabletID, of planned: inout PlannedCatalog, catalogVoters: [Place]) throws {
+  private func step(_ id: TabletID, of planned: inout PlannedCatalog, by plain: VoterChoice) throws {
     let tablet = try #require(planned.catalog.tablets[id])
-    var choice = VoterChoice(rule: .anywhere(replicationFactor: 3, nodeCount: 7), nodes: planned.catalog.placementNodes)
-    choice.catalogVoters = catalogVoters
-    choice.evensOutLeaders = false
-    choice = FavoredLeaders(planned.catalog).choice(choice, for: tablet)
+    let choice = FavoredLeaders(planned.catalog).choice(plain, for: tablet)
     let learners = Set(tablet.replicas.filter(\.isJoining).map(\.replica))
     let voters = Set(tablet.replicas.filter(\.isVoter).map(\.replica))
     let members = Membership(voters: voters, learners: learners, caughtUp: learners, isSettled: true)
