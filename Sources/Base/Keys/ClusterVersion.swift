@@ -21,6 +21,8 @@ package enum ClusterVersion {
   package static let backups: UInt32 = 11
   /// From here on a gateway sends whole statements that write to leaders, with their programs.
   package static let writePrograms: UInt32 = 12
+  /// Redis keys have consumer groups, rank indexes, chunks and origins. Leaders run scripts, and messages keep their order.
+  package static let redisFamilies: UInt32 = 13
   /// From here on a gateway may have another node run a statement of its transaction, and a commit may log that statement's answer.
   package static let homes: UInt32 = 13
   /// From here on a node that has plain data may be given a key.

@@ -67,11 +67,13 @@ extension ClusterTests {
         "ALTER TABLE orders ALTER code TYPE bigint",
       ] { try a.sql.execute(statement) }
       _ = try a.redis.call("SET", "key", "second")
+      try a.redis.storeSpreadKeys()
       _ = try a.redis.call("SET", "expired", "x", "PX", "1")
       try a.sql.execute("INSERT INTO orders (code) VALUES (4)")
       try b.awaitRows(of: a)
       #expect(try b.redis.call("GET", "key").brief == a.redis.call("GET", "key").brief)
-      try b.redis.expect("EXISTS expired key => 1\nDBSIZE => 1")
+      try b.redis.expect("EXISTS expired key => 1\nDBSIZE => 3")
+      try b.redis.expectSpreadKeys()
       #expect(try b.redis.call("DEL", "key").errorCode == "READONLY")
       for write in ["DELETE FROM orders", "DROP ROLE reader", "LISTEN news", "SELECT nextval('orders_id_seq')"] {
         #expect(b.state(of: write) == "25006", "\(write)")

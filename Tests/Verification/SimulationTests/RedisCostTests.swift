@@ -3,6 +3,7 @@ import Node
 import RedisWire
 import Simulation
 import Testing
+import Values
 
 @Suite("What Redis commands read of large values")
 struct RedisCostTests {
@@ -103,6 +104,64 @@ struct RedisCostTests {
     #expect(try scene.sql("SELECT count(*) FROM kv0.data WHERE key = 'published'") == "1")
     try scene.sql("DELETE FROM kv0.data WHERE position = 8192")
     #expect(try scene.run("GET t")[0].contains("do not fit together"))
+  }
+
+  @Test("RENAME reads no member, and the sweeper spares the rows while a key has them", arguments: [1, 4])
+  func renames(tabletCount: Int) throws {
+    let scene = try Scene()
+    if tabletCount > 1 { try scene.sql("ALTER TABLE kv0.data SPLIT INTO \(tabletCount) TABLETS") }
+    let all = pairs(0..<200)
+    try scene.run("ZADD z \(all); HSET h \(all); RPUSH l \(all); SETRANGE s 199999 z")
+    for key in ["z", "h", "l", "s"] {
+      try scene.run("RENAME \(key) a; RENAME a \(key); RENAMENX \(key) \(key)2", rows: 20)
+    }
+    try scene.run("ZADD z 1 other; ZADD z2 200 200; HDEL h2 0; APPEND s2 !")
+    #expect(try scene.front { try await $0.sweep() } == 0)
+    try scene.expectRanks(of: "z2", Array(0...200))
+    #expect(try scene.run("ZCARD z; HGET h2 7; RPOP l2; GETRANGE s2 -2 -1; DBSIZE") == ["1", "7", "199", "z!", "5"])
+    try scene.sql("UPDATE kv0.keys SET key = key || 'x'")
+    #expect(try scene.front { try await $0.sweep() } == 0)
+    for (rows, count) in [
+      ("sorted_sets WHERE key = 'z2x'", "201"), ("sorted_sets WHERE key = 'zx'", "1"), ("hashes", "199"),
+      ("lists", "399"), ("strings WHERE length(value) = 200001 AND value = kv0.get(key)", "1"),
+    ] { #expect(try scene.sql("SELECT count(*) FROM kv0.\(rows)") == count) }
+    try scene.run("DEL z2x zx; MOVE h2x 1; PEXPIRE l2x 1; SET s2x short")
+    scene.cluster.advance(seconds: 11)
+    for _ in 0..<2 { _ = try scene.front { try await $0.sweep() } }
+    #expect(try scene.sql("SELECT count(*), (SELECT count(*) FROM kv1.hashes) FROM kv0.data") == "1 199")
+  }
+
+  @Test("SQL updates and deletes strings of any length through the view, and loses no other write")
+  func viewWrites() throws {
+    let scene = try Scene()
+    try scene.run("SETRANGE long 39999 z; SET short a EX 900")
+    try scene.sql("CREATE ROLE editor; GRANT USAGE ON SCHEMA kv0 TO editor; GRANT ALL ON kv0.strings TO editor")
+    let editor = try OpenSession(on: 1, of: scene.cluster)
+    try editor.run("SET ROLE editor")
+    let size = "RETURNING length(value)::int8"
+    #expect(try editor.run("UPDATE kv0.strings SET key = 'moved' WHERE length(value) > 1 \(size)") == "40000")
+    #expect(try scene.run("GETRANGE moved -1 -1; COPY moved copy; DBSIZE") == ["z", "1", "3"])
+    #expect(try editor.run("DELETE FROM kv0.strings WHERE key = 'copy' \(size)") == "40000")
+    let watched = try scene.front { await $0.watch("short") }
+    try editor.run("BEGIN; UPDATE kv0.strings SET value = value || '1' FROM generate_series(1, 2)")
+    let rival = try OpenSession(on: 1, of: scene.cluster).start("UPDATE kv0.strings SET value = value || '2'")
+    scene.cluster.advance(seconds: 1)
+    try editor.run("COMMIT")
+    _ = try rival()
+    #expect(try scene.front { await $0.watch("short") } != watched)
+    #expect(try scene.run("GETRANGE moved -3 -1; GET short; PERSIST short; DBSIZE") == ["z12", "a12", "1", "2"])
+    for (statement, state) in [
+      ("UPDATE kv0.strings SET key = 'short'", "23505"), ("UPDATE kv0.strings SET expires_at = now()", "0A000"),
+      (
+        """
+        CREATE TEMP VIEW strings AS SELECT * FROM kv0.strings;
+        CREATE TRIGGER own INSTEAD OF DELETE ON strings FOR EACH ROW EXECUTE FUNCTION kv0.write_key(); DELETE FROM strings
+        """, "42501"
+      ),
+    ] {
+      let error = #expect(throws: SQLError.self) { try editor.run(statement) }
+      #expect(error?.state.code == state)
+    }
   }
 
   @Test("DBSIZE reads what has changed or expired, and a page of SCAN ends among expired keys")

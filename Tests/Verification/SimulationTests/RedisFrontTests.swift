@@ -146,7 +146,7 @@ struct RedisFrontTests {
     "leave a schema to a restore only while no user has changed it",
     arguments: [
       "GRANT USAGE ON SCHEMA kv0 TO PUBLIC", "GRANT SELECT (key) ON kv0.data TO PUBLIC",
-      "COMMENT ON TABLE kv0.data IS 'ours'", "ALTER VIEW kv0.sets RENAME TO bags",
+      "COMMENT ON TABLE kv0.data IS 'ours'", "ALTER VIEW kv0.strings RENAME TO bags",
       "CREATE OR REPLACE FUNCTION kv0.get(key text) RETURNS text LANGUAGE sql AS 'SELECT $1'",
       "DROP VIEW kv0.sets; CREATE VIEW kv0.sets AS SELECT 1",
       "DROP FUNCTION kv0.delete(text); CREATE FUNCTION kv0.delete(text) RETURNS text LANGUAGE sql AS 'SELECT $1'",

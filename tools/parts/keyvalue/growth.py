@@ -48,8 +48,8 @@ LINEAR = """
     LINSERT l BEFORE $n x | LREM l 1 $n | SMEMBERS t | SUNION t few | SDIFF t few | ZUNION 2 z few | ZDIFF 2 z few
     SORT t | SORT_RO t | DUMP t | DUMP t; RESTORE restored$n 0 $dump | COPY t copy$n | SUNIONSTORE a$n t few
     SDIFFSTORE b$n t few | ZUNIONSTORE c$n 2 z few | ZDIFFSTORE d$n 2 z few"""
-# Redis takes constant time. Each row of Apus begins with its key, so these copy the value.
-KNOWN_MISSES = "RENAME a$n e$n | RENAMENX b$n f$n | MOVE copy$n 0"
+# These use the results of the linear commands. Redis takes constant time, and MOVE copies the value into another table.
+RENAMES = "RENAME a$n e$n | RENAMENX b$n f$n | COPY s s$n; RENAME s$n g$n | COPY t gone$n; UNLINK gone$n | MOVE copy$n 0"
 
 
 def cases(table: str) -> list[str]:
@@ -98,7 +98,7 @@ def microseconds(client: Client, pids: Sequence[int], case: str, number: int) ->
 
 
 def measure(client: Client, pids: Sequence[int], size: int) -> None:
-    tables = [(CONSTANT, 1, ROUNDS), (LINEAR, FACTOR, 2), (KNOWN_MISSES, 1, 2)]
+    tables = [(CONSTANT, 1, ROUNDS), (LINEAR, FACTOR, 2), (RENAMES, 1, 2)]
     sizes = {1: size, 2: size * FACTOR}
     client.ask("EXISTS", "creates the database for MOVE")
     for database, count in sizes.items():

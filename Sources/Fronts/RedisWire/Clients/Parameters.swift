@@ -19,6 +19,8 @@ final class Parameters: Sendable {
   ]
 
   private static let events = "notify-keyspace-events"
+  /// Setting it to the number of a database gives that the views and functions of this release.
+  private static let renewal = "apus-renew-database"
   private static let slowTime = "slowlog-log-slower-than"
   private static let slowLength = "slowlog-max-len"
 
@@ -44,10 +46,14 @@ final class Parameters: Sendable {
       }
       guard let number = Numbers.integer(value),
         Self.layouts[name] != nil || name == Self.slowTime || name == Self.slowLength && (0...100_000).contains(number)
+          || name == Self.renewal && (0..<RedisLimits.databaseCount).contains(number)
       else {
         throw CommandError.unsupported("CONFIG SET \(given.quoted) \(value.quoted)")
       }
       changes[name] = value.text
+    }
+    if let database = changes.removeValue(forKey: Self.renewal).flatMap({ Int($0) }) {
+      try await server.services.define(DatabaseDefinition(of: database).renewal)
     }
     if let letters = changes.removeValue(forKey: Self.events) { try await store(events: letters, server.services) }
     if let time = changes[Self.slowTime].flatMap({ Int($0) }) {

@@ -73,7 +73,7 @@ final class Sentinel: Sendable {
 
   /// The Redis ports of the other nodes that answer.
   private func others() async -> [Address] {
-    guard services.plane.catalog.clusterVersion >= 13 else { return [] }
+    guard services.plane.catalog.hasRedisVersion13 else { return [] }
     return ((try? await services.peers.ask(.address)) ?? []).map(\.text).sorted().compactMap { Address($0) }
   }
 

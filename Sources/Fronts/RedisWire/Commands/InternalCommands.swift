@@ -52,15 +52,32 @@ enum InternalCommands {
     return .array([.integer(0)] + (RankIndex.isUnfinished(set.head) ? [.bulk(set.head.key)] : []))
   }
 
+  /// Whether a renamed key may still use a generation. One that has expired counts until its head is deleted.
+  private static func hasOwner(_ origin: Origin, in space: Keyspace) throws -> Bool {
+    let table = try space.table()
+    let key = try origin.documentKeyOfOwner(in: table)
+    guard let name = try space.members(at: [key], in: table)[0]?.value else { return false }
+    let owner = try space.head(name)
+    if owner.generation == origin.generation || owner.isExpired { return true }
+    // It may have been renamed again while this command waited for its lock. Only a walk reads the owner row anew.
+    let first = PageQuery(table: table, range: try table.range(of: origin.key, generation: origin.generation), limit: 1)
+    return try space.steps.walk(first, false) { hasMoved, row in
+      hasMoved = row.bytes(.value) != name
+      return false
+    }
+  }
+
   private static func deleteDead(_ args: inout Arguments, _ space: Keyspace) throws -> Reply {
     var head = try space.head(try args.next())
     let generation = try args.integer()
     guard generation != head.generation, generation != 0 else { return .array([.integer(0)]) }
+    if try hasOwner(Origin(key: head.key, generation: generation), in: space) { return .array([.integer(0)]) }
     // A script's clock stands still, so it could take the head for alive.
     if head.isExpired { space.remove(head) }
     head.generation = generation
+    head.formerKey = nil
     var range = try head.table.range(of: head.key, generation: generation)
-    range.lower = try head.table.documentKey(of: head.key, generation: generation, member: try args.next())
+    range.lower = try space.documentKey(of: try args.next(), in: head)
     let query = PageQuery(table: head.table, range: range, withValues: false, limit: purgedRowsMax)
     let end = try space.steps.walk(query, (count: 0, last: Bytes())) { state, row in
       state = (state.count + 1, row.bytes(.member))

@@ -31,7 +31,7 @@ enum KeyCommands {
     guard heads[0].exists else { throw CommandError.noSuchKey }
     if isConditional, heads[1].exists { return .integer(0) }
     if heads[0].key != heads[1].key {
-      try copy(heads[0], to: heads[1], in: space)
+      try hand(heads[0], to: heads[1], in: space)
       space.remove(heads[0])
     }
     return isConditional ? .integer(1) : .ok
@@ -66,11 +66,29 @@ enum KeyCommands {
     return .integer(1)
   }
 
-  /// A member's row begins with its key, so all members are written again.
-  private static func copy(_ source: Head, to old: Head, in space: Keyspace) throws {
+  /// Gives a value to another key of its database. The rows of a large one stay where they are.
+  private static func hand(_ source: Head, to old: Head, in space: Keyspace) throws {
+    // Removing the source deletes the chunks of a shorter string.
+    let copiedMax = source.kind == .string ? StoredString.deletedBytesMax : Origin.copiedMembersMax
+    guard source.size > copiedMax, source.table.spreadsKeys else { return try copy(source, to: old, in: space) }
+    var target = replacing(old, like: source, in: space)
+    target.formerKey = source.keyOfMembers
+    target.generation = source.generation
+    try space.put(Member(id: Origin.ownerID, value: target.key), in: target)
+    space.save(target)
+  }
+
+  private static func replacing(_ old: Head, like source: Head, in space: Keyspace) -> Head {
     var target = space.replacing(old, by: source.kind)
-    (target.expiry, target.size, target.position) = (source.expiry, source.size, source.position)
+    target.expiry = source.expiry
+    target.size = source.size
+    target.position = source.position
     target.value = source.value
+    return target
+  }
+
+  private static func copy(_ source: Head, to old: Head, in space: Keyspace) throws {
+    var target = replacing(old, like: source, in: space)
     if source.kind == .string {
       target.set(try space.string(of: source), expiry: source.expiry)
     } else {

@@ -104,9 +104,9 @@ struct Sort {
     try space.steps.reserve(bytes: elements.count * (pattern.count + RedisLimits.overheadBytes))
     return try space.steps.loop([Bytes?]()) { found in
       let names = elements[found.count...].prefix(1_000)
-      try space.source.reserve(bytes: names.reduce(0) { $0 + $1.count })
+      try space.source.hold(bytes: names.reduce(0) { $0 + $1.count })
       let part = try lookUp(pattern, names)
-      if !pattern.isKeyword("#") { try space.source.reserve(bytes: part.reduce(0) { $0 + ($1?.count ?? 0) }) }
+      if !pattern.isKeyword("#") { try space.source.hold(bytes: part.reduce(0) { $0 + ($1?.count ?? 0) }) }
       found += part
       return found.count < elements.count
     }

@@ -52,12 +52,7 @@ enum DumpCommands {
   }
 
   private static func value(in payload: Bytes, for key: Bytes, _ space: Keyspace) throws -> RDBValue {
-    // A leader declines only a large amount, and adds up no small ones.
-    var unreported = 0
-    let value = try read(payload, { try $0.value() }) { count in
-      unreported += count
-      if unreported > 1 << 20 { try space.source.hold(bytes: 2 * exchange(&unreported, with: 0)) }
-    }
+    let value = try read(payload, { try $0.value() }) { try space.source.hold(bytes: 2 * $0) }
     if let reason = RedisLimits.refusal(of: value, key: key) { throw CommandError(reason) }
     return value
   }

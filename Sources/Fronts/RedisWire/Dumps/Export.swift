@@ -112,28 +112,23 @@ final class Export {
     }
   }
 
-  /// Starts work again until it has all its rows, as a transaction does with a command.
+  /// The file's bytes leave between the work's starts.
   private func perform<Value>(in table: KeyTable, _ work: () throws -> Value) async throws -> Value {
     space.database = table.database
     space.steps.beginCommand()
-    rows.beginCommand()
-    rows.tables[table.database] = table
-    while true {
+    return try await rows.complete(in: space, work) { miss in
       if writer.byteCount > 64 << 10 {
         socket.write(raw: writer.take())
         await socket.awaitRoom()
       }
       guard socket.isOpen, !socket.isAborted else { throw CancellationError() }
-      do { return try work() } catch let miss as FetchedRows.Miss {
-        space.rewind()
-        rows.rewind()
-        switch miss {
-        case .heads(let keys, _): try await fetcher.fetch(heads: keys, in: table)
-        case .members(let keys, _): try await fetcher.fetch(members: keys, in: table)
-        case .page(let query): try await fetcher.fetch(query)
-        case .thread: break
-        case .table, .room: throw SQLError(.internalError, "an export only reads rows of one table")
-        }
+      switch miss {
+      case .table: rows.tables[table.database] = table
+      case .heads(let keys, _): try await fetcher.fetch(heads: keys, in: table)
+      case .members(let keys, _): try await fetcher.fetch(members: keys, in: table)
+      case .page(let query): try await fetcher.fetch(query)
+      case .thread: break
+      case .room: throw SQLError(.internalError, "an export only reads")
       }
     }
   }

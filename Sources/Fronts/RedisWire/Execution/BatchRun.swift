@@ -47,8 +47,8 @@ final class BatchRun {
     effects = Effects()
     audiences = requests.first?.audiences ?? []
     for request in requests {
-      guard rows.rowCount < TabletRows.rowsMax, rows.byteCount < TabletRows.bytesMax,
-        space.buffer.byteCount < TabletRows.changedBytesMax, scriptNanoseconds < Self.scriptNanosecondsMax
+      guard rows.hasRoomForRequest, space.buffer.byteCount < TabletRows.changedBytesMax,
+        scriptNanoseconds < Self.scriptNanosecondsMax
       else { break }
       let mark = space.buffer.mark
       let messageCount = effects.messages.count

@@ -40,9 +40,24 @@ final class FetchedRows: RowSource {
 
   // MARK: For the transaction
 
-  func beginCommand() { (tables, nextPage, members, commandBytes) = ([:], nil, [:], (0, 0)) }
-
-  func rewind() { commandBytes.now = commandBytes.atStep }
+  /// Starts a command's work again and again, until it has all its rows. The first miss is the table of the keyspace's database.
+  func complete<Value>(in space: Keyspace, _ work: () async throws -> Value, supply: (Miss) async throws -> Void)
+    async throws -> Value
+  {
+    defer {
+      tables = [:]
+      nextPage = nil
+      members = [:]
+      commandBytes = (0, 0)
+    }
+    var miss = Miss.table(space.database)
+    while true {
+      try await supply(miss)
+      do { return try await work() } catch let next as Miss { miss = next }
+      space.rewind()
+      commandBytes.now = commandBytes.atStep
+    }
+  }
 
   func hasHead(at key: Bytes) -> Bool { heads[key] != nil }
 
@@ -106,8 +121,6 @@ final class FetchedRows: RowSource {
     let limit = memory.refusing == nil ? "\(RedisLimits.heldBytesMax >> 20) MiB" : "what memory_mib has left"
     throw SQLError(.outOfMemory, "the request needs more memory than \(limit)")
   }
-
-  func reserve(bytes: Int) throws { try hold(bytes: bytes) }
 
   func stepEnded(changedBytes: Int) throws {
     let wasHeavy = commandBytes.atStep > Self.lightBytesMax

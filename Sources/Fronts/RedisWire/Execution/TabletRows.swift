@@ -26,7 +26,10 @@ final class TabletRows: RowSource {
   private let access: Access
   private(set) var rowCount = 0
   private(set) var byteCount = 0
-  private var start = (rowCount: 0, byteCount: 0, changedBytes: 0)
+  private var heldBytes = 0
+  /// What a batch of writes has locked and read. Scripts ask for the same rows again and again.
+  private var locked: [Bytes: Row?] = [:]
+  private var start = (rowCount: 0, byteCount: 0, heldBytes: 0, changedBytes: 0)
 
   private static let locking = RowLocking(strength: .update, policy: .wait)
 
@@ -34,7 +37,9 @@ final class TabletRows: RowSource {
 
   var locks: Bool { if case .writes = access { true } else { false } }
 
-  func beginRequest(changedBytes: Int) { start = (rowCount, byteCount, changedBytes) }
+  var hasRoomForRequest: Bool { rowCount < Self.rowsMax && max(byteCount, heldBytes) < Self.bytesMax }
+
+  func beginRequest(changedBytes: Int) { start = (rowCount, byteCount, heldBytes, changedBytes) }
 
   func table(of database: Int) throws -> KeyTable {
     guard database == table.database else { throw Declined(stop: .needsTransaction) }
@@ -42,28 +47,34 @@ final class TabletRows: RowSource {
   }
 
   func head(of key: Bytes, at documentKey: Bytes, in table: KeyTable) throws -> Row? {
-    do { return try row(at: documentKey, table.withoutKey, orStop: .busy) } catch let error as Declined
-      where error.stop == .busy
-    {
-      throw Declined(stop: .busy, lack: .lock(key: key))
+    let head = try row(at: documentKey, table.withoutKey, ifLocked: Declined(stop: .busy, lack: .lock(key: key)))
+    if let origin = head.flatMap(Origin.init) {
+      // This declines where the members lie in another tablet.
+      _ = try members(at: [try origin.documentKeyOfOwner(in: table)], in: table)
     }
+    return head
   }
 
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
-    try documentKeys.map { try row(at: $0, table.whole, orStop: .needsTransaction) }
+    try documentKeys.map { try row(at: $0, table.whole, ifLocked: Declined(stop: .needsTransaction)) }
   }
 
-  private func row(at key: Bytes, _ use: RelationUse, orStop stop: Outcome.Stop) throws -> Row? {
+  private func row(at key: Bytes, _ use: RelationUse, ifLocked declined: @autoclosure () -> Declined) throws -> Row? {
     let found: Row?
     switch access {
     case .reads(let tablet):
       var row = table.padded(KeyTable.nulls)
       found = try tablet.read(use, at: key, into: &row) ? row : nil
     case .writes(let tablet):
+      if let known = locked[key] {
+        try spend(rows: 0, bytes: known?.storedBytes ?? 0)
+        return known
+      }
       guard let rows = try? tablet.base.lock([key], in: table.relation, Self.locking, columns: use.columns) else {
-        throw Declined(stop: stop)
+        throw declined()
       }
       found = rows[0]
+      locked.updateValue(found, forKey: key)
     }
     try spend(rows: 1, bytes: found?.storedBytes ?? 0)
     return found
@@ -95,11 +106,12 @@ final class TabletRows: RowSource {
     if !locks { throw Declined(stop: .busy) }
   }
 
-  func hold(bytes: Int) throws { if bytes > Self.bytesMax { throw Declined(stop: .needsTransaction) } }
+  func hold(bytes: Int) throws {
+    guard bytes <= Self.bytesMax - (heldBytes - start.heldBytes) else { throw Declined(stop: .needsTransaction) }
+    heldBytes += bytes
+  }
 
   func prefetch(heads keys: [Bytes], in table: KeyTable) {}
-
-  func reserve(bytes: Int) throws { try spend(rows: 0, bytes: bytes) }
 
   func stepEnded(changedBytes: Int) throws {
     if changedBytes - start.changedBytes > Self.changedBytesMax { throw Declined(stop: .needsTransaction) }

@@ -179,7 +179,6 @@ final class TransactionRun: @unchecked Sendable {
     return reply
   }
 
-  /// Starts a command again and again, until it has all its rows.
   private func complete(_ call: Call, mode: Request.Mode) async throws -> Reply {
     try Task.checkCancellation()
     if space.buffer.byteCount > FetchedRows.changedBytesMax {
@@ -188,33 +187,20 @@ final class TransactionRun: @unchecked Sendable {
     space.mode = mode
     effects.begin(call, in: space)
     let messageCount = effects.messages.count
-    rows.beginCommand()
-    defer { rows.beginCommand() }
-    var miss = FetchedRows.Miss.table(call.database)
-    while true {
-      do {
-        try await perform { [miss] in try await self.supply(miss, for: call) }
-      } catch let error as CommandError {
-        return error.reply
+    let reply: Reply
+    do {
+      reply = try await rows.complete(in: space) {
+        try await perform { try self.effects.reply(to: call, in: self.space) }
+      } supply: { miss in
+        try await confirmExpiries()
+        try await perform { try await self.supply(miss, for: call) }
       }
-      if call.command.walksKeys, tables[call.database].map(fetcher.locks) == true,
-        !fetcher.heldDatabases.contains(call.database)
-      {
-        throw NotHeld(database: call.database)
-      }
-      var reply: Reply?
-      do {
-        reply = try await perform { try self.effects.reply(to: call, in: self.space) }
-      } catch let next as FetchedRows.Miss {
-        space.rewind()
-        rows.rewind()
-        miss = next
-      }
-      try await confirmExpiries()
-      guard let reply else { continue }
-      try rows.keep(bytes: effects.messages[messageCount...].reduce(0) { $0 + $1.byteCount })
-      return reply
+    } catch let error as CommandError {
+      return error.reply
     }
+    try await confirmExpiries()
+    try rows.keep(bytes: effects.messages[messageCount...].reduce(0) { $0 + $1.byteCount })
+    return reply
   }
 
   private func confirmExpiries() async throws {
@@ -255,7 +241,11 @@ final class TransactionRun: @unchecked Sendable {
         guard fetcher.locks else { throw NotLocking() }
         throw SQLError(.serializationFailure, "the role's privileges have changed")
       }
-      (tables[database], rows.tables[database]) = (table, table)
+      if call.command.walksKeys, fetcher.locks(in: table), !fetcher.heldDatabases.contains(database) {
+        throw NotHeld(database: database)
+      }
+      tables[database] = table
+      rows.tables[database] = table
     case .thread: break
     case .heads(let keys, let table):
       try await fetch(found: keys + (table.database == call.database ? call.keys : []), in: table)

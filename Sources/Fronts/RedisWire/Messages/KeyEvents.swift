@@ -35,8 +35,3 @@ struct KeyEvents {
     }
   }
 }
-
-extension CatalogSnapshot {
-  /// Whether all nodes know the commands, batches and questions that came with cluster version 13.
-  var hasRedisVersion13: Bool { clusterVersion >= 13 }
-}

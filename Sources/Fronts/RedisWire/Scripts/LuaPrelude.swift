@@ -1,9 +1,11 @@
-/// The Lua code around a script: it takes away what reaches beyond the interpreter, provides `redis`, and runs the script.
+/// The Lua code around a script: it takes away what reaches beyond the interpreter, and provides `redis`.
+/// That happens once for a saved state. It returns the function that runs the script.
 enum LuaPrelude {
   static let source = Bytes(text: [start, guards, library, run].joined(separator: "\n"))
 
   private static let start = """
-    local script, command, raising, digest, keys, arguments, name, seed, host = ...
+    local script, command, raising, digest, host = ...
+    local keys, arguments, name, seed
     local open_cjson, openers = debug.cjson, {cmsgpack = debug.cmsgpack, struct = debug.struct}
     local getinfo, error, type, next, select, rawget, tostring, xpcall, pcall =
       debug.getinfo, error, type, next, select, rawget, tostring, xpcall, pcall
@@ -103,7 +105,6 @@ enum LuaPrelude {
     end
     local floor = math.floor
     function math.randomseed(number) seed = (floor(number) < 0 and -floor(-number) or floor(number)) % 2^32 * 2^16 + 0x330e end
-    math.randomseed(seed)
     function math.random(low, high)
       -- As lrand48. A product of two halves fits a double.
       local upper, lower = floor(seed / 2^24), seed % 2^24
@@ -158,7 +159,7 @@ enum LuaPrelude {
       local library = script
       script = function() return host(library, name, keys, arguments, spend) end
     else
-      KEYS, ARGV = keys, arguments
+      KEYS, ARGV = false, false
     end
     setmetatable(_G, {
       __metatable = false,
@@ -169,7 +170,7 @@ enum LuaPrelude {
       __newindex = function() error("Attempt to modify a readonly table", 2) end,
     })
     -- No code of the script may run in this handler.
-    local ok, result = xpcall(script, function(problem)
+    local function describe(problem)
       local text = type(problem) == "table" and rawget(problem, "err")
       if type(text) ~= "string" then
         text = "ERR " .. ((type(problem) == "string" or type(problem) == "number") and problem or "unknown error")
@@ -182,8 +183,14 @@ enum LuaPrelude {
         end
       end
       return {err = text .. " script: " .. name}
-    end)
-    if ok or type(result) == "table" then return result end
-    error(result)
+    end
+    return function(...)
+      keys, arguments, name, seed = ...
+      math.randomseed(seed)
+      if not host then KEYS, ARGV = keys, arguments end
+      local ok, result = xpcall(script, describe)
+      if ok or type(result) == "table" then return result end
+      error(result)
+    end
     """
 }

@@ -80,6 +80,9 @@ final class LuaState: @unchecked Sendable {
   private func loadAndSave(_ script: Script) throws -> Bool {
     guard load(try Self.prelude.get(), as: "@redis") == 0 else { throw Self.outOfMemory }
     guard load(script.code, as: "@user_script") == 0 else { throw Self.outOfMemory }
+    for function in [Self.command, Self.raising, Self.digest] { lua_pushcclosure(state, function, 0) }
+    if script.isLibrary, load(try Self.libraryHost.get(), as: "@redis") != 0 { throw Self.outOfMemory }
+    guard lua_pcall(state, lua_gettop(state) - 1, 1, 0) == 0 else { throw Self.outOfMemory }
     return apus_lua_save(state)
   }
 
@@ -95,12 +98,10 @@ final class LuaState: @unchecked Sendable {
 
   private func run(_ script: Script, keys: [Bytes], arguments: [Bytes], seed: UInt64) throws -> Reply {
     let stack = LuaStack(state)
-    for function in [Self.command, Self.raising, Self.digest] { lua_pushcclosure(state, function, 0) }
     let name = script.isLibrary ? script.function : script.digest
     for reply in [.bulks(keys), .bulks(arguments), name.map(Reply.text) ?? .null, Reply.integer(Int(seed >> 34))] {
       stack.push(reply, isRESP3: false)
     }
-    if script.isLibrary, load(try Self.libraryHost.get(), as: "@redis") != 0 { throw Self.outOfMemory }
     apus_lua_enforce(state, true)
     let status = lua_pcall(state, lua_gettop(state) - 1, 1, 0)
     apus_lua_enforce(state, false)

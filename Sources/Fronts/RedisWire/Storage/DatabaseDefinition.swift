@@ -2,57 +2,68 @@ import Schema
 
 /// The SQL that creates a numbered database: its schema, its table, and the views and functions for SQL clients.
 struct DatabaseDefinition {
-  private typealias Function = (signature: String, body: String)
+  typealias Function = (signature: String, body: String)
 
   private let schema: String
 
   init(of database: Int) { schema = KeyTable.schema(of: database) }
 
   /// One simple query, so one transaction.
-  var text: String { ([table, lockedReadersText] + views + functions.map(text)).joined(separator: ";\n") }
+  var text: String { table + ";\n" + renewal }
+
+  /// Creates or replaces the views and functions. Their grants stay.
+  var renewal: String {
+    ([lockedReadersText] + views + (functions + [writes.function]).map(text) + writes.triggers).joined(separator: ";\n")
+  }
+
+  private var writes: ViewWrites { ViewWrites(schema: schema) }
 
   /// Whether a schema is as the text has left it, so that dropping it loses nothing of a user's.
   func isUntouched(_ schema: TableDescriptor, with objects: [TableDescriptor]) -> Bool {
     // Ids ascend, so an object that a user has created, also in the place of a dropped one, comes last.
     let objects = objects.sorted { $0.id < $1.id }
-    let bodies = objects.map(\.function?.body).filter { body in !lockedReaders.contains { $0.body == body } }.dropFirst(
-      1 + views.count)
+    let later: [String?] = (lockedReaders + [writes.function]).map(\.body)
+    let bodies = objects.map(\.function?.body).filter { !later.contains($0) }.dropFirst(1 + views.count)
     guard let table = objects.first, table.name == KeyTable.name,
       bodies.map({ $0 == getter(of: Self.headValue) ? getter(of: string) : $0 }) == functions.map(\.body)
     else { return false }
     // The table's version tells nothing: `FLUSHDB` and table locks raise it.
     return ([schema] + objects).allSatisfy { $0.access == .standard && $0.comments.isEmpty }
-      && ([schema] + objects.dropFirst()).allSatisfy { $0.version == 1 }
+      && ([schema] + objects.dropFirst()).allSatisfy {
+        $0.version == 1 + $0.triggers.count { $0.name == ViewWrites.name }
+      }
       && table.traits.policies.isEmpty && table.columns.allSatisfy { $0.defaultValue == nil }
       && table.tablespace == schema.tablespace
   }
 
-  // MARK: Chunks of strings
+  // MARK: Chunks and origins
 
-  /// False for a schema of an earlier release. Its users' views and queries rely on whole strings, so it keeps them.
-  func readsChunks(in catalog: CatalogSnapshot) -> Bool {
+  /// Whether the views and `get` read them. A schema of an earlier release stays as it is, since its users may read `data`.
+  func isCurrent(in catalog: CatalogSnapshot) -> Bool {
     let objects = catalog.objects(in: schema)
     let body = getter(of: string)
     return objects.contains { $0.function?.body == body }
-      && objects.contains { $0.name == "strings" && $0.view?.sql.contains("string_agg") == true }
+      && ["strings", "hashes", "lists", "sets", "sorted_sets"].allSatisfy { name in
+        objects.contains { $0.name == name && $0.view?.sql.contains("abs(") == true }
+      }
   }
 
   private static let headValue = "h.value"
 
   private var chunks: String {
     """
-    SELECT string_agg(m.value, ''::bytea ORDER BY m.member) FROM \(schema).data m WHERE m.key = h.key AND m.generation = h.members
+    SELECT string_agg(m.value, ''::bytea ORDER BY m.member) FROM \(schema).data m WHERE \(Origin.joinCondition)
     """
   }
 
-  private var string: String { "coalesce(h.value, (\(chunks)))" }
+  private var string: String { "CASE WHEN h.size IS NULL THEN h.value ELSE (\(chunks)) END" }
 
   /// A `SELECT FOR UPDATE` that has waited has a newer head than its snapshot, and needs the chunks of that head.
   private var lockableString: String {
     """
-    coalesce(h.value, (\(chunks)
+    CASE WHEN h.size IS NULL THEN h.value ELSE coalesce((\(chunks)
       AND h.version = (SELECT s.version FROM \(schema).data s WHERE s.key = h.key AND s.generation = 0 AND s.member = ''::bytea)),
-      \(schema).locked_string(h.key))
+      \(schema).locked_string(h.key)) END
     """
   }
 
@@ -104,7 +115,7 @@ struct DatabaseDefinition {
 
   private static let now = "(extract(epoch FROM statement_timestamp()) * 1000)::int8"
   /// Not by `random()`, which repeats itself after `setseed`.
-  private static let newVersion = "('x' || left(md5(gen_random_uuid()::text), 15))::bit(60)::int8 + 1"
+  static let newVersion = "('x' || left(md5(gen_random_uuid()::text), 15))::bit(60)::int8 + 1"
   private static let isHead = "h.generation = 0 AND h.member = ''::bytea"
   private static let isLive = "(h.expires_at IS NULL OR h.expires_at >= \(now))"
 
@@ -116,12 +127,12 @@ struct DatabaseDefinition {
     let name = "substr(m.member, \(Member.namedHeaderBytes + 1))"
     return [
       """
-      CREATE VIEW \(schema).keys AS
+      CREATE OR REPLACE VIEW \(schema).keys AS
       SELECT h.key, CASE h.type \(names) END AS type, coalesce(h.size, length(h.value)) AS size, \(expiry)
       FROM \(schema).data h WHERE \(Self.isHead) AND h.type > 0 AND \(Self.isLive)
       """,
       """
-      CREATE VIEW \(schema).strings AS SELECT h.key, \(lockableString) AS value, \(expiry)
+      CREATE OR REPLACE VIEW \(schema).strings AS SELECT h.key, \(lockableString) AS value, \(expiry)
       FROM \(schema).data h WHERE \(Self.isHead) AND h.type = \(Head.Kind.string.rawValue) AND \(Self.isLive)
       """,
       view("hashes", of: .hash, "\(name) AS field, m.value"),
@@ -133,8 +144,8 @@ struct DatabaseDefinition {
 
   private func view(_ name: String, of kind: Head.Kind, _ columns: String) -> String {
     """
-    CREATE VIEW \(schema).\(name) AS SELECT h.key, \(columns)
-    FROM \(schema).data h JOIN \(schema).data m ON m.key = h.key AND m.generation = h.members
+    CREATE OR REPLACE VIEW \(schema).\(name) AS SELECT h.key, \(columns)
+    FROM \(schema).data h JOIN \(schema).data m ON \(Origin.joinCondition)
     WHERE \(Self.isHead) AND h.type = \(kind.rawValue) AND \(Self.isLive)
     """
   }

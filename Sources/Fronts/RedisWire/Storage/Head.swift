@@ -31,6 +31,8 @@ package struct Head {
   var expiry: Int?
   /// Of a collection's rows. It is random and never used again, so a collection is deleted with its head.
   var generation = 0
+  /// The name in its `Origin`, if it has one.
+  var formerKey: Bytes?
   /// The members of a collection; the bytes in the chunks of a string.
   var size = 0
   /// A list's first position; a hash's next field number; a bound below the first entry of a stream; the form of a `RankIndex`.
@@ -43,10 +45,11 @@ package struct Head {
   private(set) var versionAfterExpiry: Int?
   /// Whether this command has created the collection.
   var isNew = false
-  /// The chunks that the key had when the command read it.
+  /// The chunks that the key had under its own name when the command read it.
   private(set) var storedChunks: (generation: Int, length: Int)?
 
   var exists: Bool { kind != .none }
+  var keyOfMembers: Bytes { formerKey ?? key }
   var hasChunks: Bool { kind == .string && size > 0 }
   /// Of a string.
   var length: Int { hasChunks ? size : value.count }
@@ -65,10 +68,15 @@ package struct Head {
     (kind, version, expiry) = (stored, row.integer(.version) ?? 0, row.integer(.expiresAt))
     (generation, size, position) = (row.integer(.members) ?? 0, row.integer(.size) ?? 0, row.integer(.position) ?? 0)
     value = row.bytes(.value)
+    if let origin = Origin(ofHead: row) {
+      formerKey = origin.key
+      generation = origin.generation
+      value = Bytes(value.dropFirst(origin.encoded.count))
+    }
     guard hasChunks else { return }
     // SQL can write any size.
     size = min(size, RedisLimits.valueBytesMax)
-    storedChunks = (generation, size)
+    if formerKey == nil { storedChunks = (generation, size) }
   }
 
   /// Makes it a string, whatever it was.
@@ -76,6 +84,7 @@ package struct Head {
     kind = .string
     value = string
     size = 0
+    formerKey = nil
     self.expiry = expiry
   }
 
@@ -89,6 +98,10 @@ package struct Head {
     if kind != .none, !isWhole {
       (row[.members], row[.size]) = (.int8(Int64(generation)), .int8(Int64(size)))
       row[.position] = .int8(Int64(position))
+      if let formerKey {
+        row[.members] = .int8(0 &- Int64(generation))
+        row[.value] = .bytes(Origin(key: formerKey, generation: generation).encoded + value)
+      }
     }
     return row
   }

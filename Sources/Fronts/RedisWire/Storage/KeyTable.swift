@@ -34,8 +34,8 @@ final class KeyTable: Sendable {
   let soleTablet: TabletID?
   /// Whether commands may store the forms of cluster version 13.
   let hasVersion13: Bool
-  /// Whether long strings get chunks. The schema's view and function have to read them, and a publication's consumers would not.
-  let splitsStrings: Bool
+  /// Whether keys get chunks and origins. The schema's views have to read them, and a publication's consumers would not.
+  let spreadsKeys: Bool
   /// Nil where no keyspace events are published.
   let keyEvents: KeyEvents?
   /// The columns that a leader reads.
@@ -74,9 +74,9 @@ final class KeyTable: Sendable {
     (self.relation, self.database, tablets) = (relation, database, catalog.map)
     let parts = catalog.map.parts(of: relation.wholeRange)
     soleTablet = parts.count == 1 ? parts[0].tablet : nil
-    hasVersion13 = catalog.clusterVersion >= 13
-    splitsStrings =
-      hasVersion13 && DatabaseDefinition(of: database).readsChunks(in: catalog)
+    hasVersion13 = catalog.hasRedisVersion13
+    spreadsKeys =
+      hasVersion13 && DatabaseDefinition(of: database).isCurrent(in: catalog)
       && !catalog.publications.contains { catalog.published(relation, by: $0) != nil }
     let events = KeyEvents(of: catalog)
     keyEvents = events.isOn && database < RedisLimits.databaseCount ? events : nil

@@ -135,6 +135,7 @@ final class Keyspace {
     var head = old
     (head.kind, head.generation, head.expiry, head.isNew) = (kind, random(), nil, true)
     (head.size, head.position, head.value) = (0, 0, [])
+    head.formerKey = nil
     return head
   }
 
@@ -254,6 +255,6 @@ final class Keyspace {
   }
 
   func documentKey(of id: Bytes, in head: Head) throws -> Bytes {
-    try head.table.documentKey(of: head.key, generation: head.generation, member: id)
+    try head.table.documentKey(of: head.keyOfMembers, generation: head.generation, member: id)
   }
 }

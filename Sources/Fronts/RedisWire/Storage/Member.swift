@@ -47,7 +47,9 @@ struct Member {
 
   func row(in head: Head) -> Row {
     var row = KeyTable.nulls
-    (row[.key], row[.generation], row[.member]) = (.bytes(head.key), .int8(Int64(head.generation)), .bytes(id))
+    row[.key] = .bytes(head.keyOfMembers)
+    row[.generation] = .int8(Int64(head.generation))
+    row[.member] = .bytes(id)
     if let value { row[.value] = .bytes(value) }
     if let score { row[.score] = .float8(score) }
     if let position { row[.position] = .int8(Int64(position)) }

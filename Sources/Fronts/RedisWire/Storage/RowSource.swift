@@ -23,11 +23,8 @@ protocol RowSource: AnyObject {
   /// The command has taken a head for expired. That is only final under the key's lock: a writer that began in time may keep the key.
   func met(expired head: Row, in table: KeyTable) throws
 
-  /// The command keeps so many more bytes in memory.
+  /// The command keeps so many more bytes in memory, or computes over them.
   func hold(bytes: Int) throws
-
-  /// The command is about to compute over so many bytes.
-  func reserve(bytes: Int) throws
 
   /// A step of a long command is over, and the request has so many bytes of unwritten changes.
   func stepEnded(changedBytes: Int) throws

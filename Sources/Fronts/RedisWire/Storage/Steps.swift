@@ -63,10 +63,10 @@ final class Steps {
     }
   }
 
-  /// Comes before a computation over so many bytes. A large one then runs on a thread, and not on an event loop.
+  /// Holds bytes in a step of its own, before a computation over them. A large one then runs on a thread, and not on an event loop.
   func reserve(bytes: Int) throws {
     try loop(()) { _ in
-      try source.reserve(bytes: bytes)
+      try source.hold(bytes: bytes)
       return false
     }
   }

@@ -17,7 +17,7 @@ struct StoredString {
   /// Each chunk repeats the key.
   private static var keyBytesMax: Int { 4 << 10 }
   /// The sweeper deletes the chunks of a longer string, so that `DEL` takes constant time.
-  private static var deletedChunksMax: Int { 16 }
+  static var deletedBytesMax: Int { 16 * chunkBytes }
 
   /// - Parameter parts: all that the caller will read or write. They may reach beyond the end.
   init(_ head: Head, parts: [Range<Int>], in space: Keyspace) throws {
@@ -87,7 +87,7 @@ struct StoredString {
 
   /// Moves a long value out of a head that has its new version. It overwrites the chunks of the former value.
   static func split(_ head: inout Head, in space: Keyspace) {
-    guard head.value.count > shortBytesMax, head.table.splitsStrings, head.key.count <= keyBytesMax else { return }
+    guard head.value.count > shortBytesMax, head.table.spreadsKeys, head.key.count <= keyBytesMax else { return }
     let value = exchange(&head.value, with: [])
     head.size = value.count
     head.generation = head.storedChunks?.generation ?? Keyspace.mix(~UInt64(truncatingIfNeeded: head.version))
@@ -101,9 +101,10 @@ struct StoredString {
     guard let stored = head.storedChunks else { return }
     let all = numbers(of: 0..<stored.length)
     let keptCount = !isRemoved && head.generation == stored.generation ? numbers(of: 0..<head.size).count : 0
-    guard keptCount > 0 || all.count <= deletedChunksMax else { return }
+    guard keptCount > 0 || stored.length <= deletedBytesMax else { return }
     var former = head
     former.generation = stored.generation
+    former.formerKey = nil
     for number in all.dropFirst(keptCount) { set(nil, at: number, of: former, in: space) }
   }
 

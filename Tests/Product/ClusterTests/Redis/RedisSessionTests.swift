@@ -28,7 +28,22 @@ extension ClusterTests {
       try redis.sql.execute("BEGIN; SELECT kv0.set('a', 'held')")
       try viewer.expect("EVAL return{redis.call('get','a'),redis.call('dbsize')} 1 a => [1 1]")
       try redis.client().expect("AUTH hasty x => OK\nINCR a => !TRYAGAIN")
-      #expect(try admin.call("SLOWLOG", "GET").brief.contains("[incr a]"))
+      let endless = "redis.call('set','b',1) while true do redis.call('get','b') end"
+      let hasty = try redis.client()
+      try hasty.require("AUTH", "hasty", "x")
+      #expect(try "\(hasty.call("EVAL", endless, "0"))".contains("statement timeout"))
+      try PostgresConnection(redis.cluster.targets[0]).execute(
+        "ALTER ROLE hasty RESET statement_timeout; ALTER ROLE hasty SET default_transaction_read_only = on")
+      try hasty.expect(
+        """
+        AUTH hasty x => OK
+        SET b 1 => !NOPERM
+        EVAL redis.call('set','b',1) 0 => !NOPERM
+        FLUSHDB => !NOPERM
+        PUBLISH news x => !NOPERM
+        MGET a b => [1 nil]
+        """)
+      #expect(try admin.call("SLOWLOG", "GET", "-1").brief.contains("[incr a]"))
       // These scripts find the key only on their threads, and wait without them.
       let waiting = try (0..<9).map { _ in try redis.client(3) }
       let id = try waiting[0].call("CLIENT", "ID").brief
