@@ -81,7 +81,10 @@ package final class RedisFront: Sendable {
     let calls = try guards + commands.map { try Call($0, in: database) }
     if !atomically, calls.count == 1, calls[0].mayBlock {
       let client = LocalClient(on: dispatchers[0].loop)
-      return [await services.blocked.run(calls[0], as: .superuser, for: client, dispatchers[0], services) ?? .nullArray]
+      var reply =
+        await services.blocked.run(calls[0], as: .superuser, for: client, dispatchers[0], services) ?? .nullArray
+      Receipt(from: &reply, to: calls[0])?.confirm(by: dispatchers[0])
+      return [reply]
     }
     var pipeline = Pipeline()
     for request in atomically ? [Request(calls, mode: .atomic, guardCount: guards.count)] : calls.map({ Request([$0]) })

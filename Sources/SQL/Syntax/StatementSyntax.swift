@@ -165,6 +165,8 @@ package struct LockingSyntax: Sendable {
   package var policy: LockWaitPolicy
   /// None: all.
   package var relations: [RelationSyntax]
+
+  package static var forUpdate: Self { Self(strength: .update, policy: .wait, relations: []) }
 }
 
 /// The name of a table or view.

@@ -144,12 +144,14 @@ struct RedisCostTests {
     #expect(try editor.run("DELETE FROM kv0.strings WHERE key = 'copy' \(size)") == "40000")
     let watched = try scene.front { await $0.watch("short") }
     try editor.run("BEGIN; UPDATE kv0.strings SET value = value || '1' FROM generate_series(1, 2)")
-    let rival = try OpenSession(on: 1, of: scene.cluster).start("UPDATE kv0.strings SET value = value || '2'")
+    let rivals = try (["FROM (SELECT) AS joined"] + Array(repeating: "WHERE key = 'short'", count: 2)).map {
+      try OpenSession(on: 1, of: scene.cluster).start("UPDATE kv0.strings SET value = kv0.strings.value || '2' \($0)")
+    }
     scene.cluster.advance(seconds: 1)
     try editor.run("COMMIT")
-    _ = try rival()
+    for rival in rivals { _ = try rival() }
     #expect(try scene.front { await $0.watch("short") } != watched)
-    #expect(try scene.run("GETRANGE moved -3 -1; GET short; PERSIST short; DBSIZE") == ["z12", "a12", "1", "2"])
+    #expect(try scene.run("GETRANGE moved -3 -1; GET short; PERSIST short; DBSIZE") == ["z12", "a1222", "1", "2"])
     for (statement, state) in [
       ("UPDATE kv0.strings SET key = 'short'", "23505"), ("UPDATE kv0.strings SET expires_at = now()", "0A000"),
       (

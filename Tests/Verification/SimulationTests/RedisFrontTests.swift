@@ -40,6 +40,33 @@ struct RedisFrontTests {
     }
   }
 
+  @Test("lose no element of a redelivered list when the popping node dies, and repeat none otherwise")
+  func redelivery() throws {
+    try OpenSession(on: 1, of: cluster).run("ALTER DATABASE apus SET redis.apus_redelivered_lists = 'queue:*'")
+    let pop = [["BRPOP", "queue:a", "1"]]
+    try execute([["LPUSH", "queue:a", "x"]])
+    #expect(try execute(pop, on: 2) == [.aggregate(.array, [.bulk(Array("queue:a".utf8)), .bulk([120])])])
+    cluster.advance(seconds: 1)
+    #expect(try rowCount() == 0)
+    var savedCount = 0
+    for node in cluster.members {
+      try execute([["DEL", "queue:a"], ["LPUSH", "queue:a", "a", "b"]])
+      let before = recordCount
+      try cluster.run(on: node) { [registry = cluster.registry] core in
+        _ = core.runtime.loops[0].spawn { _ = try? await registry.front(of: core)?.execute(pop) }
+      }
+      for _ in 0..<100_000 where recordCount == before { cluster.world.advance(nanoseconds: 10_000) }
+      cluster.crash(node)
+      try cluster.start(node)
+      cluster.advance(seconds: 6)
+      if try execute([["LLEN", "queue:a"]]) == [.integer(1)] { savedCount += 1 }
+      cluster.advance(seconds: 6)
+      try sweep()
+      #expect(try execute([["LRANGE", "queue:a", "0", "-1"]]) == [.aggregate(.array, [.bulk([98]), .bulk([97])])])
+    }
+    #expect(savedCount > 0)
+  }
+
   @Test("share one record of the log, in a pipeline and among the clients of a node")
   func batches() throws {
     for node in cluster.members {

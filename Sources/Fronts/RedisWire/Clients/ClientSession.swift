@@ -120,8 +120,13 @@ final class ClientSession: @unchecked Sendable {
       let reply = await monitored(call) {
         await services.blocked.run(call, as: identity.caller, for: socket, dispatcher, services)
       }
-      guard let reply else { return isLeaving = true }
-      return send(reply)
+      guard var reply else { return isLeaving = true }
+      let receipt = Receipt(from: &reply, to: call)
+      send(reply)
+      guard let receipt else { return }
+      await socket.awaitRoom()
+      if !socket.isInputOver, !socket.isAborted { receipt.confirm(by: dispatcher) }
+      return
     }
     switch command {
     case .multi:

@@ -2,7 +2,7 @@ import Operations
 import Schema
 import Synchronization
 
-/// `CONFIG`. A node's settings come from its file, so few parameters can be set: keyspace events, the slow log, and how Redis
+/// `CONFIG`. A node's settings come from its file, so few parameters can be set: each `ClusterParameter`, the slow log, and how Redis
 /// lays values out in memory. The last change no reply, and Apus only remembers them.
 final class Parameters: Sendable {
   private static let fixed = [
@@ -18,7 +18,6 @@ final class Parameters: Sendable {
     "stream-node-max-entries": "100", "zset-max-listpack-entries": "128", "zset-max-listpack-value": "64",
   ]
 
-  private static let events = "notify-keyspace-events"
   /// Setting it to the number of a database gives that the views and functions of this release.
   private static let renewal = "apus-renew-database"
   private static let slowTime = "slowlog-log-slower-than"
@@ -35,7 +34,11 @@ final class Parameters: Sendable {
       let (given, value) = (try args.next(), try args.next())
       let name = given.keyword.replacing("ziplist", with: "listpack")
       if Self.fixed[name] == value.text { continue }
-      if name == Self.events {
+      if name == ClusterParameter.redeliveredLists.rawValue, value.allSatisfy({ (32...126).contains($0) }) {
+        changes[name] = try Glob(value).pattern.text
+        continue
+      }
+      if name == ClusterParameter.keyEvents.rawValue {
         guard let events = KeyEvents(value.text) else {
           throw CommandError(
             "CONFIG SET failed (possibly related to argument '\(name)') - Invalid event class character. Use 'Ag$lshzxeKEtmdn'."
@@ -55,7 +58,11 @@ final class Parameters: Sendable {
     if let database = changes.removeValue(forKey: Self.renewal).flatMap({ Int($0) }) {
       try await server.services.define(DatabaseDefinition(of: database).renewal)
     }
-    if let letters = changes.removeValue(forKey: Self.events) { try await store(events: letters, server.services) }
+    for parameter in ClusterParameter.allCases {
+      if let value = changes.removeValue(forKey: parameter.rawValue) {
+        try await store(value, as: parameter, server.services)
+      }
+    }
     if let time = changes[Self.slowTime].flatMap({ Int($0) }) {
       server.slowLog.thresholdMicroseconds.store(time, ordering: .relaxed)
     }
@@ -66,14 +73,13 @@ final class Parameters: Sendable {
     return .ok
   }
 
-  private func store(events letters: String, _ services: RedisServices) async throws {
-    let change = letters.isEmpty ? "RESET \(KeyEvents.settingName)" : "SET \(KeyEvents.settingName) = '\(letters)'"
+  private func store(_ value: String, as parameter: ClusterParameter, _ services: RedisServices) async throws {
     // The workers of a program all set it when they start, and conflict with each other.
     for attempt in 1... {
       try await services.plane.requireCurrentCatalog(deadline: nil)
-      if KeyEvents(of: services.plane.catalog).text == letters { return }
+      if parameter.value(in: services.plane.catalog) == value { return }
       guard services.plane.catalog.hasRedisVersion13 else { throw CommandError.needsVersion13 }
-      do { return try await services.define("ALTER DATABASE \(DatabaseDescriptor.ownName) \(change)") } catch
+      do { return try await services.define(parameter.statement(for: value)) } catch
         where attempt < 3
       {}
     }
@@ -82,7 +88,9 @@ final class Parameters: Sendable {
   private func get(_ patterns: [Glob], _ server: ServerState) -> Reply {
     var all = Self.fixed
     all["maxclients"] = "\(server.settings.connectionsMax)"
-    all[Self.events] = KeyEvents(of: server.services.plane.catalog).text
+    for parameter in ClusterParameter.allCases {
+      all[parameter.rawValue] = parameter.value(in: server.services.plane.catalog)
+    }
     all[Self.slowTime] = "\(server.slowLog.thresholdMicroseconds.load(ordering: .relaxed))"
     all[Self.slowLength] = "\(server.slowLog.lengthMax.load(ordering: .relaxed))"
     for (name, value) in values.withLock({ $0 }) {

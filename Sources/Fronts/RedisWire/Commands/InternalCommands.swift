@@ -14,7 +14,9 @@ enum InternalCommands {
   static let index = Command.write("*index", 2, extendIndex)
 
   static func command(named name: Bytes) -> Command? {
-    [watch, unchanged, expire, purge, index].first { $0.name.utf8.elementsEqual(name) }
+    [watch, unchanged, expire, purge, index, Receipt.confirm, Receipt.redeliver].first {
+      $0.name.utf8.elementsEqual(name)
+    }
   }
 
   /// How long a key that does not exist can be watched, at least.

@@ -47,7 +47,9 @@ enum ListCommands {
       guard let head = try Blocking.firstHead(of: keys, kind: .list, in: space) else {
         return blocking.reply(again: args.all, in: space)
       }
-      return .bulks(try [head.key] + pop(1, from: head, atStart: atStart, in: space))
+      let elements = try pop(1, from: head, atStart: atStart, in: space)
+      let receipts = try elements.compactMap { try Receipt.write(for: $0, of: head, atStart: atStart, in: space) }
+      return .bulks([head.key] + elements + receipts)
     }
   }
 

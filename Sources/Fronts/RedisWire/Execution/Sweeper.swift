@@ -7,7 +7,7 @@ import Values
 /// Deletes the heads that have expired and the members of dead generations, in the tablets that this node leads.
 ///
 /// No command sees such rows, so the sweeper only frees space. It deletes through the log like any client, under the key's lock.
-/// On its way it gives the large sorted sets of cluster version 12 a `RankIndex`.
+/// On its way it gives the large sorted sets of cluster version 12 a `RankIndex`, and redelivers the element of each overdue `Receipt`.
 struct Sweeper: Sendable {
   let services: RedisServices
   let dispatcher: Dispatcher
@@ -27,7 +27,8 @@ struct Sweeper: Sendable {
     var slept: UInt64 = 0
     while await dispatcher.loop.sleep(nanoseconds: dispatcher.loop.delay(every: Self.second)) {
       slept += Self.second
-      guard slept >= pause || tellsExpiry else { continue }
+      let redelivers = !ClusterParameter.redeliveredLists.value(in: services.plane.catalog).isEmpty
+      guard slept >= pause || tellsExpiry || redelivers else { continue }
       slept = 0
       var count = 0
       for database in 0...RedisLimits.functionDatabase {
@@ -89,6 +90,9 @@ struct Sweeper: Sendable {
         if let head, head.kind == .sortedSet, table.hasVersion13, RankIndex.isUnfinished(head) {
           calls.append(Call(internal: InternalCommands.index, [key], in: table.database))
         }
+      } else if generation == Receipt.generation {
+        guard Receipt.isOverdue(Member(row), now: services.circumstances.milliseconds) else { continue }
+        calls.append(Call(internal: Receipt.redeliver, [key, row.bytes(.member)], in: table.database))
       } else if generation != lastGeneration, head?.key != key || head?.generation != generation {
         let arguments = [key, Bytes(decimal: generation), row.bytes(.member)]
         calls.append(Call(internal: InternalCommands.purge, arguments, in: table.database))

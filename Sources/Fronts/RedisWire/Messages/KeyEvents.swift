@@ -1,20 +1,12 @@
-import Keys
 import Schema
 
-/// The parameter `notify-keyspace-events`: which events are published. The catalog has it, as a setting of the cluster's database.
+/// The parameter `notify-keyspace-events`: which events are published.
 struct KeyEvents {
-  static var settingName: String { "redis.notify_keyspace_events" }
   private static var classes: String { "g$lshzxetd" }
 
   private var letters = ""
 
-  init(of catalog: CatalogSnapshot) {
-    let settings = catalog.databaseObject(named: DatabaseDescriptor.ownName).database?.settings ?? []
-    guard catalog.hasRedisVersion13,
-      let text = settings.first(where: { $0.role == .everyone && $0.name == Self.settingName })?.value
-    else { return }
-    self = KeyEvents(text) ?? self
-  }
+  init(of catalog: CatalogSnapshot) { self = KeyEvents(ClusterParameter.keyEvents.value(in: catalog)) ?? self }
 
   /// Nil where a letter has no meaning.
   init?(_ text: String) {

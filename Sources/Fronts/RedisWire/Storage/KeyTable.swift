@@ -38,6 +38,8 @@ final class KeyTable: Sendable {
   let spreadsKeys: Bool
   /// Nil where no keyspace events are published.
   let keyEvents: KeyEvents?
+  /// The lists whose blocking pops leave a `Receipt`.
+  let redeliveredLists: Glob?
   /// The columns that a leader reads.
   let whole: RelationUse
   let withoutKey: RelationUse
@@ -80,6 +82,8 @@ final class KeyTable: Sendable {
       && !catalog.publications.contains { catalog.published(relation, by: $0) != nil }
     let events = KeyEvents(of: catalog)
     keyEvents = events.isOn && database < RedisLimits.databaseCount ? events : nil
+    let pattern = ClusterParameter.redeliveredLists.value(in: catalog)
+    redeliveredLists = pattern.isEmpty ? nil : try? Glob(Bytes(text: pattern))
     let all = Column.allCases.map(\.rawValue)
     whole = RelationUse(relation, columns: all, of: relation)
     withoutKey = RelationUse(relation, columns: Array(all.dropFirst(3)), of: relation)

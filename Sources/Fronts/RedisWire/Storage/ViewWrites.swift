@@ -1,3 +1,5 @@
+import Schema
+
 /// The trigger by which `UPDATE` and `DELETE` of the views `strings` and `keys` keep a key's rows together.
 struct ViewWrites {
   let schema: String
@@ -6,13 +8,13 @@ struct ViewWrites {
 
   var triggers: [String] {
     ["UPDATE OR DELETE ON \(schema).strings", "UPDATE ON \(schema).keys"].map {
-      "CREATE OR REPLACE TRIGGER \(Self.name) INSTEAD OF \($0) FOR EACH ROW EXECUTE FUNCTION \(schema).\(Self.name)()"
+      "CREATE OR REPLACE TRIGGER \(Self.name) INSTEAD OF \($0) FOR EACH ROW EXECUTE FUNCTION \(schema).\(Self.name)('\(TriggerDescriptor.lockingArgument)')"
     }
   }
 
   /// It has its owner's rights, as a write through a plain view has. So it serves no other relation.
   ///
-  /// A statement has read its row without a lock. Where the key has changed since, 40001 makes the statement start again.
+  /// A statement may have read its row without a lock. Where the key has changed since, 40001 makes the statement start again.
   /// A join may yield a key twice; the version tells that this transaction has written it.
   var function: DatabaseDefinition.Function {
     (

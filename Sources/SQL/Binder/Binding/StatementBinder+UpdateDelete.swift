@@ -26,14 +26,16 @@ extension StatementBinder {
     context.changedTables.remove(table.id)
     subqueries = []
     context.roles.isTargetNext = table.isStored
-    let (source, scopes) = try bindFrom([.relation(relation)] + others)
+    let locked = others.isEmpty ? lockedRows(of: table, as: relation, where: filter) : nil
+    var (source, scopes) = try bindFrom([locked ?? .relation(relation)] + others)
+    if locked != nil, relation.alias == nil { scopes.list[0].schema = table.schema }
     var binder = self.binder(scopes, clause: "UPDATE")
     binder.rowsAreMany = true
     var assignments: [Assignment]?
     if let items { assignments = try bindAssignments(items, table, &binder) }
     binder.clause = "WHERE"
     var condition: Expression?
-    if let filter { condition = try binder.bindCondition(filter) }
+    if let filter, locked == nil { condition = try binder.bindCondition(filter) }
     absorb(binder)
 
     var search = SelectPlan(allOf: source, [])
@@ -61,6 +63,22 @@ extension StatementBinder {
       plan.direct = direct(ChangePlan.Direct(rows: .keys(.whole), filter: filter, assignments: assignments), plan)
     }
     return (.change(plan), returning?.columns)
+  }
+
+  /// The rows that a change finds in a view whose trigger wants them locked. It then waits for other writers, as on a table.
+  private func lockedRows(of view: TableDescriptor, as relation: RelationSyntax, where filter: ExpressionSyntax?)
+    -> FromSyntax?
+  {
+    guard view.id == triggeredView,
+      view.triggers.contains(where: { $0.arguments == [TriggerDescriptor.lockingArgument] }),
+      filter?.hasSubquery != true, context.readerRights.privileges(on: view).isSuperset(of: [.select, .update])
+    else { return nil }
+    var query = SelectSyntax()
+    query.items = [TargetSyntax(value: .star([], at: nil))]
+    query.from = [.relation(relation)]
+    query.filter = filter
+    query.locking = [.forUpdate]
+    return .subquery(query, alias: relation.alias ?? view.name, columnAliases: [], isLateral: false)
   }
 
   /// The rule that lets the tablets evaluate a change.
