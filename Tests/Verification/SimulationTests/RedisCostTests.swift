@@ -182,6 +182,19 @@ struct RedisCostTests {
     #expect(try scene.run("DBSIZE") == ["0"])
   }
 
+  @Test("a MULTI on many hashes is one batch in one tablet, and sees its own writes in several")
+  func manyHashes() throws {
+    let scene = try Scene()
+    let commands = (0..<600).map { ["HINCRBY", "h\($0 % 300)", "f", "1"] }
+    let counters = try scene.front { $0.counters }
+    let before = counters[.transactions]
+    #expect(try scene.front { try await $0.execute(commands, atomically: true) }.last == .integer(2))
+    #expect(counters[.transactions] == before)
+    try scene.sql("ALTER TABLE kv0.data SPLIT INTO 2 TABLETS")
+    let replies = try scene.front { try await $0.execute(commands, atomically: true) }
+    #expect(replies == (0..<600).map { .integer(3 + $0 / 300) })
+  }
+
   @Test("the members of a draw are no neighbours")
   func draws() throws {
     let scene = try Scene()

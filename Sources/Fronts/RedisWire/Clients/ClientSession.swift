@@ -123,9 +123,7 @@ final class ClientSession: @unchecked Sendable {
       guard var reply else { return isLeaving = true }
       let receipt = Receipt(from: &reply, to: call)
       send(reply)
-      guard let receipt else { return }
-      await socket.awaitRoom()
-      if !socket.isInputOver, !socket.isAborted { receipt.confirm(by: dispatcher) }
+      if let receipt { await socket.whenSent { [dispatcher] in receipt.confirm(by: dispatcher) } }
       return
     }
     switch command {

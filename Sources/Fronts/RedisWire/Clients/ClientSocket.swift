@@ -175,6 +175,12 @@ final class ClientSocket: ChannelInboundHandler, WaitingClient, @unchecked Senda
     }
   }
 
+  /// Runs work once the system has taken all replies so far, unless the client has left by then.
+  func whenSent(_ work: @escaping @Sendable () -> Void) async {
+    await awaitRoom()
+    channel.writeAndFlush(ByteBuffer()).whenSuccess { [self] in if !isInputOver, !isAborted { work() } }
+  }
+
   /// Sends what is left, for ten seconds at most.
   func close() {
     let timer = loop.schedule(after: 10_000_000_000) { self.abort() }

@@ -103,16 +103,27 @@ final class BatchRun {
 
   // MARK: Scripts
 
+  private func script(for call: Call) throws -> Script {
+    let word = call.arguments[1]
+    if let digest = call.scriptDigest {
+      guard let script = services.scripts.own(digest) else { throw Declined(stop: .none, lack: .script) }
+      return script
+    }
+    if call.isFunction {
+      let script = FunctionStore(services: services, loop: services.peers.loop).script(pinnedAs: word)
+      if let script, script.code.count <= 2 * ScriptCache.briefBytesMax { return script }
+    } else {
+      if let script = try services.scripts.loadAtOnce(word) { return script }
+      services.peers.loop.spawn { [services] in _ = try? await services.scripts.load(word) }
+    }
+    throw Declined(stop: .needsTransaction)
+  }
+
   private func reply(toScript call: Call) throws -> Reply {
     let clock = services.runtime.clock
     let began = clock.monotonicNanoseconds()
     defer { scriptNanoseconds += clock.monotonicNanoseconds() - began }
-    guard let found = try call.scriptDigest.map(services.scripts.own) ?? services.scripts.loadAtOnce(call.arguments[1])
-    else {
-      if call.scriptDigest != nil { throw Declined(stop: .none, lack: .script) }
-      services.peers.loop.spawn { [services] in _ = try? await services.scripts.load(call.arguments[1]) }
-      throw Declined(stop: .needsTransaction)
-    }
+    let found = try script(for: call)
     let left = Self.scriptMillisecondsMax - Int(scriptNanoseconds / 1_000_000)
     guard found.source.count <= ScriptCache.briefBytesMax, left > 0 else { throw Declined(stop: .needsTransaction) }
     let script = try ScriptCall(call, of: found)

@@ -170,9 +170,16 @@ final class Dispatcher: Sendable {
     }
     // Both this node and the leader keep a script, so it outlives either.
     for request in requests where request.hasScript {
-      for call in request.calls where call.isScript && call.scriptDigest == nil {
+      for call in request.calls where call.isScript && !call.isFunction && call.scriptDigest == nil {
         _ = try? await services.scripts.load(call.arguments[1])
       }
+    }
+    var sent = requests
+    if requests.contains(where: { $0.hasScript && $0.calls.contains(where: \.isFunction) }) {
+      guard let pinned = try await FunctionStore(services: services, loop: loop).pinning(requests) else {
+        return Outcome(stop: .needsTransaction)
+      }
+      sent = pinned
     }
     var purpose = Lanes.Purpose.reads
     if round.writes || waits {
@@ -183,7 +190,7 @@ final class Dispatcher: Sendable {
         caller.mayWaitInBatch && (isScript && lanes.isContended(key) || lanes.isAwaited(key, place.table, place.tablet))
       purpose = waits || isAwaited ? .writesAfterWaiting(for: key) : .writes
     }
-    let job = Lanes.Job(requests: requests, keyCount: round.keyCount, byteCount: round.byteCount, rank: rank)
+    let job = Lanes.Job(requests: sent, keyCount: round.keyCount, byteCount: round.byteCount, rank: rank)
     return try await lanes.run(job, for: purpose, place.table, in: place.tablet)
   }
 
@@ -216,7 +223,7 @@ final class Dispatcher: Sendable {
       }
       guard let table = checked?.table, let (tablet, keyCount) = try tablet(of: request, in: table) else { break }
       (all.keyCount, all.byteCount) = (all.keyCount + keyCount, all.byteCount + request.byteCount)
-      if all.keyCount > Lanes.keysMax || all.byteCount > Lanes.bytesMax { break }
+      if all.count > 0 && all.keyCount > Lanes.keysMax || all.byteCount > Lanes.bytesMax { break }
       let place = run.place ?? Place(table: table, tablet: tablet)
       let continuesRun = run.count == all.count && place.table.database == database && place.tablet == tablet
       // In a transaction, a script that reaches a limit would undo the other requests.
@@ -240,7 +247,7 @@ final class Dispatcher: Sendable {
     for call in request.calls {
       let keys = request.busyKeys.isEmpty ? call.keys : call.keys + request.busyKeys
       keyCount += keys.count
-      if keyCount > Lanes.keysMax { return nil }
+      if keyCount > TabletRows.rowsMax / 2 { return nil }
       if table.soleTablet != nil { continue }
       for key in keys {
         guard let tablet = table.tablets.tablet(of: try table.documentKey(of: key)), sole ?? tablet == tablet else {

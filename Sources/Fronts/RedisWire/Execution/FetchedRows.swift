@@ -20,6 +20,7 @@ final class FetchedRows: RowSource {
   var nextPage: Page?
   /// By database, the heads that commands have taken for expired since the transaction last looked.
   var expired: [Int: [Row]] = [:]
+  /// With the members that were fetched ahead of their commands.
   private var heads: [Bytes: Row?] = [:]
   private var members: [Bytes: Row?] = [:]
   private let memory: MemoryShare
@@ -101,7 +102,7 @@ final class FetchedRows: RowSource {
   }
 
   func members(at documentKeys: [Bytes], in table: KeyTable) throws -> [Row?] {
-    let rows = documentKeys.compactMap { members[$0] }
+    let rows = documentKeys.compactMap { hasHead(at: $0) ? heads[$0] : members[$0] }
     guard rows.count == documentKeys.count else {
       throw Miss.members(documentKeys.filter { members[$0] == nil }, table)
     }

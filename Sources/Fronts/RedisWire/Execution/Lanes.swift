@@ -33,7 +33,7 @@ final class Lanes: @unchecked Sendable {
     let span = TraceSpan.current
   }
 
-  /// Of a job, and of a batch.
+  /// Of a job, and of a batch. A single request may have more keys, and then waits only for so many.
   static var keysMax: Int { LeaderWrite.rowsMax }
   static var bytesMax: Int { 512 << 10 }
 
@@ -208,7 +208,7 @@ final class Lanes: @unchecked Sendable {
   /// A request finds its tablet by the keys that it holds. One that must not wait holds a key that no other request names.
   private func heldKeys(of batch: LeaderBatch, _ table: KeyTable, waits: Bool) throws -> [Bytes] {
     if waits {
-      let keys = batch.jobs.joined().flatMap { $0.calls.flatMap(\.keys) + $0.busyKeys }
+      let keys = batch.jobs.joined().flatMap { $0.busyKeys + $0.calls.flatMap(\.keys) }.prefix(Self.keysMax)
       if !keys.isEmpty { return try keys.map { try table.documentKey(of: $0) }.sortedOnce }
     }
     var unique = Bytes()

@@ -24,6 +24,7 @@ package struct Call: Sendable {
   var keys: ArraySlice<Bytes> { command.keys(in: arguments) }
   var byteCount: Int { arguments.reduce(0) { $0 + $1.count + RedisLimits.overheadBytes } }
   var isScript: Bool { if case .script = command.action { true } else { false } }
+  var isFunction: Bool { command.name.hasPrefix("fcall") }
   var scriptDigest: String? { command.name.hasPrefix("evalsha") ? arguments[1].keyword : nil }
   var publishes: Bool {
     if case .session(let own) = command.action { own == .publish || own == .spublish } else { false }
@@ -35,7 +36,7 @@ package struct Call: Sendable {
   }
 
   var mayRunAtLeader: Bool {
-    isScript ? command.name.hasPrefix("eval") && arguments[1].count <= ScriptCache.briefBytesMax : !command.walksKeys
+    isScript ? arguments[1].count <= ScriptCache.briefBytesMax : !command.walksKeys
   }
 }
 
@@ -49,7 +50,7 @@ package struct Request: Sendable {
     case atomic
   }
 
-  let calls: [Call]
+  var calls: [Call]
   let mode: Mode
   /// So many first calls check watched keys. Where one fails, nothing runs.
   let guardCount: Int

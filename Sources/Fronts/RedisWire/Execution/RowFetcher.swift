@@ -123,6 +123,23 @@ final class RowFetcher {
     try await get(keys, in: table, rows.add(member:at:))
   }
 
+  /// Commands that read the member which follows their key, and whose reply is as large as that.
+  private static let memberReaders: Set = ["hget", "hincrby", "hincrbyfloat", "sadd", "sismember", "srem", "zscore"]
+
+  /// Fetches at once what many calls would each ask for. Their heads are here.
+  func fetch(membersOf calls: [Call], in table: KeyTable) async throws {
+    var keys: [Bytes] = []
+    for call in calls where call.database == table.database && Self.memberReaders.contains(call.command.name) {
+      let key = call.arguments[1]
+      guard let row = try? rows.head(of: key, at: try table.documentKey(of: key), in: table),
+        let id = try? Member.id(named: call.arguments[2])
+      else { continue }
+      let head = Head(key, at: [], in: table, row: row, now: 0)
+      keys.append(try table.documentKey(of: head.keyOfMembers, generation: head.generation, member: id))
+    }
+    try await get(keys, in: table, rows.add(head:at:))
+  }
+
   /// Batch by batch, so that memory is checked before all rows are here.
   private func get(_ keys: [Bytes], in table: KeyTable, _ add: (Row?, Bytes) throws -> Void) async throws {
     for part in Self.parts(of: keys) {

@@ -120,7 +120,10 @@ final class TransactionRun: @unchecked Sendable {
     // A snapshot's keys expire by its own time, and locked ones by the time of the locks.
     space.now = services.circumstances.milliseconds
     for (database, table) in tables.sorted(by: { $0.key < $1.key }) {
-      try await perform { try await self.fetcher.fetch(heads: keys[database] ?? [], in: table) }
+      try await perform {
+        try await self.fetcher.fetch(heads: keys[database] ?? [], in: table)
+        try await self.fetcher.fetch(membersOf: requests.flatMap(\.calls), in: table)
+      }
     }
     if fetcher.locks { space.now = services.circumstances.milliseconds }
     var all: [Reply] = []

@@ -25,6 +25,18 @@ struct FunctionStore {
       digest = stored ?? (all.isEmpty ? [] : Bytes(text: Script.digest(of: payload)))
     }
 
+    /// The function that an `FCALL` names.
+    func script(for call: Call) throws -> Script {
+      guard let script = functions[call.arguments[1].text.lowercased()] else {
+        throw CommandError("Function not found")
+      }
+      guard Numbers.integer(call.arguments[2]) != nil else { throw CommandError("Bad number of keys provided") }
+      guard script.isReadOnly || call.command.access == .writes else {
+        throw CommandError("Can not execute a script with write flag using *_ro command.")
+      }
+      return script
+    }
+
     var payload: Bytes {
       let writer = RDBWriter()
       for library in libraries { writer.add(library: library.source) }
@@ -88,16 +100,30 @@ struct FunctionStore {
     return contents
   }
 
-  /// The function that an `FCALL` names.
-  func script(for call: Call) async throws -> Script {
-    guard let script = try await current().functions[call.arguments[1].text.lowercased()] else {
-      throw CommandError("Function not found")
+  /// The requests as a batch has them: each function's name stands behind the digest of the current libraries.
+  /// - Returns: nil where a call will fail. A transaction says why.
+  func pinning(_ requests: ArraySlice<Request>) async throws -> ArraySlice<Request>? {
+    let contents = try await current()
+    var pinned = requests
+    for number in requests.indices {
+      for (place, call) in requests[number].calls.enumerated() where call.isFunction {
+        guard (try? contents.script(for: call)) != nil else { return nil }
+        var words = call.arguments
+        words[1] = contents.digest + words[1]
+        pinned[number].calls[place] = Call(call.command, words, in: call.database)
+      }
     }
-    guard Numbers.integer(call.arguments[2]) != nil else { throw CommandError("Bad number of keys provided") }
-    guard script.isReadOnly || call.command.access == .writes else {
-      throw CommandError("Can not execute a script with write flag using *_ro command.")
+    return pinned
+  }
+
+  /// Nil where this node has other libraries. It then reads the current ones in the background.
+  func script(pinnedAs name: Bytes) -> Script? {
+    let known = services.libraries.withLock { $0 }
+    guard !known.digest.isEmpty, name.starts(with: known.digest) else {
+      loop.spawn { _ = try? await current() }
+      return nil
     }
-    return script
+    return known.functions[Bytes(name.dropFirst(known.digest.count)).text.lowercased()]
   }
 
   /// On a thread for queries, since a library's code may run for long.

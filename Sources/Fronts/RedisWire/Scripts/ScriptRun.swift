@@ -24,8 +24,9 @@ struct ScriptRun {
   }
 
   private func script() async throws -> ScriptCall {
-    if call.command.name.hasPrefix("fcall") {
-      return try ScriptCall(call, of: await FunctionStore(services: services, loop: transaction.loop).script(for: call))
+    if call.isFunction {
+      return try ScriptCall(
+        call, of: await FunctionStore(services: services, loop: transaction.loop).current().script(for: call))
     }
     if let digest = call.scriptDigest { return try ScriptCall(call, of: await services.scripts.find(digest)) }
     return try ScriptCall(call, of: await services.scripts.load(call.arguments[1]))

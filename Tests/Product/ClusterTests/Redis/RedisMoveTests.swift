@@ -116,6 +116,11 @@ extension ClusterTests {
           == .error("ERR Function add already exists"))
       try caller.expect(
         "FCALL add 1 n 2 => 2\nFCALL_RO add 1 n 2 => !ERR\nFLUSHALL => OK\nFCALL_RO bytes 0 => [256 ab -3 14]")
+      try Wait.until("a call's only transaction reads the libraries") {
+        let before = try #require(try redis.metric("transactions_total", of: 3))
+        try caller.expect("FCALL add 1 other 0 => 0")
+        return try redis.metric("transactions_total", of: 3) == before + 1
+      }
       try loader.require("FUNCTION", "LOAD", "REPLACE", library.replacing("incrby", with: "decrby"))
       try redis.sql.execute(
         "CREATE ROLE caller LOGIN; GRANT USAGE ON SCHEMA kv0 TO caller; GRANT ALL ON kv0.data TO caller")
