@@ -244,23 +244,28 @@ struct MoveTests {
     #expect(try Self.isWhole(cluster) && Self.homes(in: cluster) == [2, 3, 4])
   }
 
-  @Test("The catalog strikes a voter that has left the group of a merged tablet")
+  @Test("The catalog strikes a voter that has left a group just before its tablet was retired")
   func formerVoter() throws {
-    let (cluster, _) = try Self.make([1, 2, 3, 4, 5], seed: 1)
+    let (cluster, watch) = try Self.make([1, 2, 3, 4, 5], seed: 1)
+    try watch.settle()
+    cluster.advance(seconds: 5)
     let first = try cluster.run(on: 1) { try PairTable("t", at: $0).tablets[0] }
-    try Self.run(["SELECT apus_merge_tablet(\(first.rawValue))"], on: cluster)
     let catalog = try #require(cluster.registry.core(of: 2)).catalog
-    let merged = try #require(catalog.current.tablets[first])
-    try #require(!catalog.current.isCurrent(merged) && merged.replicas.count == 5)
-    // The last step of a move, which the catalog has not recorded.
-    let voters = merged.replicas.dropLast().map(\.replica)
-    for node in cluster.members {
-      try cluster.run(on: node) {
-        _ = await $0.tablets.host(of: first).membership(MembershipRequest(tablet: first, change: .vote(voters)))
+    let voters = try #require(catalog.current.tablets[first]).replicas.dropLast().map(\.replica)
+    // The last step of a move. The mover rests until the catalog changes, so it does not record it.
+    var voterCount = 5
+    for _ in 0..<50 where voterCount == 5 {
+      cluster.world.advance(nanoseconds: 20_000_000)
+      guard let leader = try cluster.servingNodes()[first] else { continue }
+      voterCount = try cluster.run(on: leader) { core in
+        let host = core.tablets.host(of: first)
+        _ = await host.membership(MembershipRequest(tablet: first, change: .vote(voters)))
+        return await host.voters(of: first).count
       }
     }
-    // The mover rests until the catalog changes.
-    try Self.run(["CREATE SCHEMA other"], on: cluster)
+    try #require(voterCount == 4 && catalog.current.tablets[first]?.replicas.count == 5)
+    // A merge retires it, too, but takes several changes of the catalog.
+    try Self.run(["DROP TABLE t"], on: cluster)
     let isStruck = cluster.world.run(
       until: { catalog.current.tablets[first]?.replicas.map(\.replica) == voters }, limitNanoseconds: 10_000_000_000)
     #expect(isStruck)
