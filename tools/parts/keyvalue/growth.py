@@ -44,12 +44,12 @@ CONSTANT = """
     GEORADIUSBYMEMBER geo $n 1 m | GEORADIUSBYMEMBER_RO geo $n 1 m | GEOSEARCH geo FROMMEMBER $n BYRADIUS 1 m
     GEOSEARCHSTORE to geo FROMMEMBER $n BYRADIUS 1 m | PFADD log new$n | PFCOUNT log | PFMERGE logs log"""
 LINEAR = """
-    GET s | BITCOUNT s | BITOP NOT to s | LCS s k1 LEN | KEYS none | HGETALL h | HKEYS h | HVALS h | LPOS l none
+    COPY s s$n | GET s | BITCOUNT s | BITOP NOT to s | LCS s k1 LEN | KEYS none | HGETALL h | HKEYS h | HVALS h | LPOS l none
     LINSERT l BEFORE $n x | LREM l 1 $n | SMEMBERS t | SUNION t few | SDIFF t few | ZUNION 2 z few | ZDIFF 2 z few
     SORT t | SORT_RO t | DUMP t | DUMP t; RESTORE restored$n 0 $dump | COPY t copy$n | SUNIONSTORE a$n t few
     SDIFFSTORE b$n t few | ZUNIONSTORE c$n 2 z few | ZDIFFSTORE d$n 2 z few"""
 # These use the results of the linear commands. Redis takes constant time, and MOVE copies the value into another table.
-RENAMES = "RENAME a$n e$n | RENAMENX b$n f$n | COPY s s$n; RENAME s$n g$n | COPY t gone$n; UNLINK gone$n | MOVE copy$n 0"
+RENAMES = "RENAME a$n e$n | RENAMENX b$n f$n | RENAME s$n g$n | UNLINK restored$n | MOVE copy$n 0"
 
 
 def cases(table: str) -> list[str]:

@@ -15,18 +15,22 @@ protocol WaitingClient: AnyObject, Sendable {
 /// A waiting client holds no lock, and only runs its command again. The node that has filled a key tells all nodes. That message may be
 /// lost, so a client also tries again each second.
 final class BlockedClients: Sendable {
-  private let news: ReadyNews
+  private struct Untold {
+    var keys: [ReadyKey] = []
+    var known: Set<ReadyKey> = []
+    var isTelling = false
+  }
+
+  private let peers: Peers
   private let counters: RedisCounters
   private let queues = Mutex<[ReadyKey: [Waiter]]>([:])
+  private let untold = Mutex(Untold())
 
   private static var pollNanoseconds: UInt64 { 1_000_000_000 }
   /// A pop has so long to get its locks, however short its timeout is.
   private static var attemptNanosecondsMin: UInt64 { 1_000_000_000 }
 
-  init(_ peers: Peers, _ counters: RedisCounters) {
-    news = ReadyNews(peers)
-    self.counters = counters
-  }
+  init(_ peers: Peers, _ counters: RedisCounters) { (self.peers, self.counters) = (peers, counters) }
 
   // MARK: Waiting
 
@@ -113,11 +117,21 @@ final class BlockedClients: Sendable {
 
   /// Tells the other nodes in the background, and serves the clients of this one.
   func announce(_ keys: [ReadyKey]) async {
-    news.tell(keys)
+    let starts = untold.withLock { untold in
+      for key in keys where untold.keys.count < 10_000 && untold.known.insert(key).inserted { untold.keys.append(key) }
+      return !exchange(&untold.isTelling, with: true)
+    }
+    if starts { peers.loop.spawn { await self.tellPeers() } }
     await serve(keys)
   }
 
-  func awaitsAny(of keys: [ReadyKey]) -> Bool { queues.withLock { queues in keys.contains { queues[$0] != nil } } }
+  private func tellPeers() async {
+    while true {
+      let keys = untold.withLock { exchange(&$0, with: Untold(isTelling: !$0.keys.isEmpty)).keys }
+      if keys.isEmpty { return }
+      _ = try? await peers.ask(.ready(keys))
+    }
+  }
 
   /// Gives each key's clients their turn, until one finds nothing. All readers of a stream find the same.
   /// Of a consumer group only the first one wakes, and it wakes the next one when it leaves.

@@ -163,9 +163,7 @@ extension RedisServices {
     case .script(let digest): return scripts.own(digest).map { [1] + $0.source } ?? []
     case .forgetScripts: scripts.forgetOwn()
     case .address: return Bytes(text: advertised.withLock { $0 })
-    case .ready(let keys):
-      guard blocked.awaitsAny(of: keys) else { return ReadyNews.unawaited }
-      peers.loop.spawn { await self.blocked.serve(keys) }
+    case .ready(let keys): peers.loop.spawn { await self.blocked.serve(keys) }
     }
     return []
   }

@@ -135,8 +135,8 @@ final class Lanes: @unchecked Sendable {
       lane.waiting.removeFirst(count)
       lane.sentNanoseconds = services.runtime.clock.monotonicNanoseconds()
       do {
-        let outcomes = try await TraceSpan.$current.withValue(taken.lazy.compactMap(\.job.span).first) {
-          try await send(LeaderBatch(jobs: taken.map(\.job.requests)), lane.table, name)
+        let outcomes = try await TraceSpan.$current.withValue(taken.first { $0.job.span != nil }?.job.span) {
+          try await send(LeaderBatch(jobs: taken.map { $0.job.requests }), lane.table, name)
         }
         for (entry, outcome) in zip(taken, outcomes) where outcome.messages.isEmpty {
           entry.done.resume(returning: .success(outcome))

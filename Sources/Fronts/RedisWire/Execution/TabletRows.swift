@@ -27,8 +27,6 @@ final class TabletRows: RowSource {
   private(set) var rowCount = 0
   private(set) var byteCount = 0
   private var heldBytes = 0
-  /// What a batch of writes has locked and read. Scripts ask for the same rows again and again.
-  private var locked: [Bytes: Row?] = [:]
   private var start = (rowCount: 0, byteCount: 0, heldBytes: 0, changedBytes: 0)
 
   private static let locking = RowLocking(strength: .update, policy: .wait)
@@ -66,15 +64,10 @@ final class TabletRows: RowSource {
       var row = table.padded(KeyTable.nulls)
       found = try tablet.read(use, at: key, into: &row) ? row : nil
     case .writes(let tablet):
-      if let known = locked[key] {
-        try spend(rows: 0, bytes: known?.storedBytes ?? 0)
-        return known
-      }
       guard let rows = try? tablet.base.lock([key], in: table.relation, Self.locking, columns: use.columns) else {
         throw declined()
       }
       found = rows[0]
-      locked.updateValue(found, forKey: key)
     }
     try spend(rows: 1, bytes: found?.storedBytes ?? 0)
     return found
