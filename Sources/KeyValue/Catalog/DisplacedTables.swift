@@ -13,7 +13,7 @@ package final class DisplacedTables: Sendable {
   private struct State {
     /// Each with the version that has displaced it.
     var tables: [TableID: UInt64] = [:]
-    /// The names that relations have given up, each with the version.
+    /// The names that relations and functions have given up, each with the version.
     var names: [BareName: UInt64] = [:]
     /// The newest version that this node has asked about.
     var asked: UInt64 = 0
@@ -25,13 +25,13 @@ package final class DisplacedTables: Sendable {
           continue
         }
         // It may have hidden these on a search path.
-        objects += name.relations(in: catalog)
+        objects += name.objects(in: catalog)
       }
       for case (let old, let new?) in changes {
         if new.hasRowsElsewhere(than: old) {
           objects.append(new)
         } else if old?.fullName != new.fullName, let name = new.bareName,
-          names[name] != nil || name.relations(in: catalog).contains(where: { $0.id != new.id })
+          names[name] != nil || name.objects(in: catalog).contains(where: { $0.id != new.id })
         {
           objects.append(new)
         }
@@ -86,16 +86,6 @@ package final class DisplacedTables: Sendable {
   }
 }
 
-/// A relation's name without its schema. Any relation of that name in the database may be the first on a session's search path.
-private struct BareName: Hashable {
-  var database: String
-  var name: String
-
-  func relations(in catalog: CatalogSnapshot) -> some Sequence<TableDescriptor> {
-    catalog.tables.ids(.named(name)).lazy.compactMap { catalog.tables[$0] }.filter { $0.bareName == self }
-  }
-}
-
 extension CatalogSnapshot {
   /// The objects, with what they read in the place of views and functions.
   fileprivate func sources(of objects: [TableDescriptor]) -> [TableDescriptor] {
@@ -107,7 +97,7 @@ extension CatalogSnapshot {
       if object.isStored || object.partition != nil {
         sources.append(object)
       } else {
-        rest += object.dependencies.compactMap { tables[$0.relation] }
+        rest += self.objects(namedBy: object)
       }
     }
     return sources
@@ -117,17 +107,13 @@ extension CatalogSnapshot {
 extension TableDescriptor {
   fileprivate var fullName: CatalogSnapshot.QualifiedName { .init(schema: schema, name: name) }
 
-  /// Nil unless sessions of other nodes can read rows by it.
-  fileprivate var bareName: BareName? {
-    guard isTable || partition != nil || view != nil, TemporarySchema.processID(of: schema) == nil else { return nil }
-    let end = schema.utf8.firstIndex(of: 0x1f) ?? schema.startIndex
-    return BareName(database: String(schema[..<end]), name: name)
-  }
-
   /// Whether a reader that goes by the earlier state reads keys that writers have left, or omits some that they write.
   fileprivate func hasRowsElsewhere(than old: TableDescriptor?) -> Bool {
     if old?.partition?.number != partition?.number || old?.partition?.table != partition?.table { return true }
     guard let old else { return false }
+    if let function, let former = old.function {
+      return !former.body.utf8.elementsEqual(function.body.utf8) || former.searchPath != function.searchPath
+    }
     guard isStored else { return !(old.view?.sql ?? "").utf8.elementsEqual((view?.sql ?? "").utf8) }
     return old.storage != storage
       || old.indexes.contains { $0.state.isReadable && index(relation: $0.relation)?.state.addsEntries != true }
