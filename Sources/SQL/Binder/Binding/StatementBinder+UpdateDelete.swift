@@ -21,6 +21,11 @@ extension StatementBinder {
     _ returned: [TargetSyntax]
   ) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let table = try self.table(relation)
+    var relation = relation
+    // A table of WITH does not hide the target.
+    if !table.isStored, relation.schema == nil, relation.name == table.name, context.commonTables[table.name] != nil {
+      relation.schema = table.schema
+    }
     // It may lock rows of its own table: it skips those that another part has changed.
     let changed = context.changedTables
     context.changedTables.remove(table.id)
@@ -71,7 +76,8 @@ extension StatementBinder {
   {
     guard view.id == triggeredView,
       view.triggers.contains(where: { $0.arguments == [TriggerDescriptor.lockingArgument] }),
-      filter?.hasSubquery != true, context.readerRights.privileges(on: view).isSuperset(of: [.select, .update])
+      !view.dependencies.contains(where: { context.changedTables.contains($0.relation) }),
+      context.readerRights.privileges(on: view).isSuperset(of: [.select, .update])
     else { return nil }
     var query = SelectSyntax()
     query.items = [TargetSyntax(value: .star([], at: nil))]
