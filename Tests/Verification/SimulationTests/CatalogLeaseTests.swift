@@ -131,6 +131,21 @@ struct CatalogLeaseTests {
     try expectRead(of: name, after: change, "INSERT INTO \(name) VALUES (1)")
   }
 
+  @Test(
+    "misses no acknowledged write by a function that reads other rows now",
+    arguments: [
+      "CREATE OR REPLACE FUNCTION f() RETURNS SETOF int8 LANGUAGE sql STABLE AS 'TABLE W'",
+      "CREATE OR REPLACE FUNCTION f() RETURNS SETOF int8 STABLE BEGIN ATOMIC SELECT k FROM w; END",
+      "CREATE FUNCTION early.f() RETURNS SETOF int8 LANGUAGE sql STABLE AS 'TABLE w'",
+      """
+      DROP FUNCTION f;
+      CREATE FUNCTION f() RETURNS SETOF int8 LANGUAGE plpgsql AS $$BEGIN RETURN QUERY EXECUTE 'TABLE ' || chr(119); END$$
+      """,
+    ])
+  func displacedFunction(change: String) throws {
+    try expectRead(of: "f()", after: change, "INSERT INTO w VALUES (1)")
+  }
+
   /// Writes a row while a change is committed and unanswered, and reads it on a node that lacks the change.
   private func expectRead(of name: String, after change: String, _ write: String) throws {
     let cluster = try begin()
@@ -145,6 +160,7 @@ struct CatalogLeaseTests {
       "CREATE TABLE t (k int8) PARTITION BY LIST (k)", "CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1) TABLESPACE z",
       "CREATE SCHEMA early; CREATE TABLE x (k int8); CREATE VIEW w AS TABLE x",
       "CREATE VIEW v AS TABLE t; CREATE VIEW early.x AS TABLE t",
+      "CREATE FUNCTION f() RETURNS SETOF int8 LANGUAGE sql STABLE AS 'TABLE t'",
       "BEGIN; \(change)",
     ] { try definer.run(sql) }
     let writer = try OpenSession(on: other, of: cluster)

@@ -166,6 +166,22 @@ struct RedisCostTests {
     }
   }
 
+  @Test("writes through the view wait for each other with a subquery, and find their rows beside WITH")
+  func viewWritesWithQueries() throws {
+    let scene = try Scene()
+    try scene.run("MSET a 1 b 1")
+    let append = "UPDATE kv0.strings SET value = value || '1' WHERE key IN (SELECT 'a'::bytea)"
+    let holder = try OpenSession(on: 1, of: scene.cluster)
+    try holder.run("SET search_path = kv0; BEGIN; \(append)")
+    let rivals = try (0..<20).map { _ in try OpenSession(on: 1, of: scene.cluster).start(append) }
+    scene.cluster.advance(seconds: 1)
+    try holder.run("COMMIT")
+    for rival in rivals { _ = try rival() }
+    try holder.run("WITH gone AS (DELETE FROM keys WHERE key = 'b') \(append)")
+    try holder.run("WITH strings AS (SELECT 1) UPDATE strings SET value = value || '1'")
+    #expect(try scene.run("STRLEN a; EXISTS b") == ["24", "0"])
+  }
+
   @Test("DBSIZE reads what has changed or expired, and a page of SCAN ends among expired keys")
   func keys() throws {
     let scene = try Scene()
