@@ -11,7 +11,7 @@ final class Projection: Sendable {
   /// Where the output is columns of the input: their positions.
   let positions: [Int]?
   private let widthMin: Int
-  private let isPrefix: Bool
+  private let keepsOrder: Bool
 
   /// No estimate of memory counts the slots that a shortened row keeps.
   private static let unusedSlotsMax = 2
@@ -25,7 +25,7 @@ final class Projection: Sendable {
     self.positions = positions.count == output.count ? positions : nil
     self.output = positions.count == output.count ? [] : output.map { CompiledExpression($0) }
     widthMin = positions.max().map { $0 + 1 } ?? 0
-    isPrefix = positions.elementsEqual(output.indices)
+    keepsOrder = zip(positions, positions.dropFirst()).allSatisfy(<)
   }
 
   /// Whether its output may be larger than its input.
@@ -44,12 +44,13 @@ final class Projection: Sendable {
   /// Whether the memory of a row suits one of this width.
   static func mayReuse(_ row: Row, for width: Int) -> Bool { (width...width + unusedSlotsMax).contains(row.count) }
 
-  /// The output in the memory of its row, where it is the row's first columns.
+  /// The output in the memory of its row, where it only leaves out a few columns.
   func output(inPlaceOf row: consuming Row, _ context: EvaluationContext) throws(SQLError) -> Row {
-    guard isPrefix, Self.mayReuse(row, for: widthMin) else {
+    guard keepsOrder, let positions, widthMin <= row.count, Self.mayReuse(row, for: positions.count) else {
       return try output(of: row, context)
     }
-    row.removeLast(row.count - widthMin)
+    for place in positions.indices { row.swapAt(place, positions[place]) }
+    row.removeLast(row.count - positions.count)
     return row
   }
 
