@@ -190,7 +190,7 @@ extension StatementBinder {
   }
 
   /// The query of a view. Nothing around it is in its reach.
-  private mutating func bindView(
+  mutating func bindView(
     _ view: TableDescriptor, _ definition: ViewDefinition
   ) throws(SQLError) -> SelectPlan {
     let around = (context, outer)

@@ -30,7 +30,7 @@ extension StatementBinder {
     let changed = context.changedTables
     context.changedTables.remove(table.id)
     subqueries = []
-    context.roles.isTargetNext = table.isStored
+    context.roles.isTargetNext = table.isStored || !written.views.isEmpty
     let locked = others.isEmpty ? lockedRows(of: table, as: relation, where: filter) : nil
     var (source, scopes) = try bindFrom([locked ?? .relation(relation)] + others)
     if locked != nil, relation.alias == nil { scopes.list[0].schema = table.schema }
@@ -74,7 +74,7 @@ extension StatementBinder {
   private func lockedRows(of view: TableDescriptor, as relation: RelationSyntax, where filter: ExpressionSyntax?)
     -> FromSyntax?
   {
-    guard view.id == triggeredView,
+    guard view.id == triggeredView, written.views.isEmpty,
       view.triggers.contains(where: { $0.arguments == [TriggerDescriptor.lockingArgument] }),
       !view.dependencies.contains(where: { context.changedTables.contains($0.relation) }),
       context.readerRights.privileges(on: view).isSuperset(of: [.select, .update])

@@ -117,18 +117,18 @@ extension StatementBinder {
     guard let view = context.object(relation), case .view = view.kind, view.id != triggeredView else { return nil }
     _ = try context.relation(relation)
     written.views = try open(view, in: context, action: action)
-    if let own = written.views.first(where: { !$0.view.triggers.isEmpty && $0.view.id != view.id }) {
-      throw .unsupported("writing through a view over the view \"\(own.view.name)\", which has triggers")
+    if triggeredView != nil, written.views.contains(where: { $0.view.traits.checkOption != nil }) {
+      throw .unsupported("WITH CHECK OPTION over a view that has an INSTEAD OF trigger")
     }
     if let source = written.views.last?.source, source.partition != nil { written.partition = source }
     return written.views.first
   }
 
-  /// - Returns: the view, and those below it.
+  /// - Returns: the view, and those below it, down to one that a trigger writes.
   fileprivate mutating func open(_ view: TableDescriptor, in outer: BindingContext, action: String) throws(SQLError)
     -> [WrittenView]
   {
-    guard let definition = view.view else { return [] }
+    guard let definition = view.view, view.id != triggeredView else { return [] }
     try outer.depth.enter(BindingDepth.levelsOfQuery)
     defer { outer.depth.leave(BindingDepth.levelsOfQuery) }
     var inner = outer.ofStored(definition)
@@ -181,7 +181,13 @@ extension StatementBinder {
   /// That view as an entry of FROM.
   mutating func entryOfWrittenView(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope)? {
     guard let scope = scopeOfWrittenView(relation), let table = tableBelowViews else { return nil }
-    let rows = try writtenRows(.table(table), of: table)
+    var source = RowSource.table(table)
+    if table.id == triggeredView, let definition = table.view {
+      var query = try bindView(table, definition)
+      if table.traits.isSecurityBarrier == true { query.isBarrier = true }
+      source = .subquery(query)
+    }
+    let rows = try writtenRows(source, of: table)
     var plan = SelectPlan(allOf: rows, scope.columns.map { ResultColumn(name: $0.name, type: $0.type) })
     for place in table.columns.count..<scope.columns.count {
       plan.shape.projection[place] = .constant(.null, scope.columns[place].type)

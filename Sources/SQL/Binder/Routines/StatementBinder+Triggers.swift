@@ -104,7 +104,7 @@ extension StatementBinder {
 }
 
 extension BindingContext {
-  /// The view that a statement changes through an `INSTEAD OF` trigger.
+  /// The view that a statement changes through an `INSTEAD OF` trigger: the one that it names, or one below that.
   func triggeredView(of change: StatementSyntax) -> TableID? {
     let (relation, operation): (RelationSyntax, TriggerDescriptor.Operation)
     switch change {
@@ -113,7 +113,14 @@ extension BindingContext {
     case .delete(let delete): (relation, operation) = (delete.relation, .delete)
     default: return nil
     }
-    return object(relation).flatMap { $0.isWrittenByTrigger(operation) ? $0.id : nil }
+    var next = object(relation)
+    var passed: Set<TableID> = []
+    while let view = next, case .view = view.kind, let definition = view.view, passed.insert(view.id).inserted {
+      if view.isWrittenByTrigger(operation) { return view.id }
+      guard case .relation(let source)? = try? StoredQuery.parse(definition.sql).from.first else { break }
+      next = ofStored(definition).object(source)
+    }
+    return nil
   }
 }
 

@@ -149,3 +149,18 @@ CREATE VIEW positive AS SELECT * FROM plain WHERE v > 0 WITH CHECK OPTION
 INSERT INTO positive VALUES (-5) RETURNING v
 INSERT INTO positive VALUES (5) -- fails
 UPDATE positive SET v = 3 -- fails
+-- A plain view writes through the trigger of a view below it
+CREATE TABLE halves (k int PRIMARY KEY, half int)
+CREATE VIEW wholes AS SELECT k, 2 * half AS whole FROM halves
+CREATE FUNCTION halved() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN DELETE FROM halves WHERE k = OLD.k; IF TG_OP = 'DELETE' THEN RETURN OLD; END IF; INSERT INTO halves VALUES (NEW.k, NEW.whole / 2); RETURN NEW; END $$
+CREATE TRIGGER halved INSTEAD OF INSERT OR UPDATE OR DELETE ON wholes FOR EACH ROW EXECUTE FUNCTION halved()
+CREATE VIEW small_wholes AS SELECT whole AS w, k AS id, whole + 1 AS next FROM wholes WHERE k < 4
+CREATE VIEW odd_wholes AS SELECT * FROM small_wholes WHERE id % 2 = 1
+INSERT INTO small_wholes VALUES (10, 1), (20, 2), (30, 3), (50, 5) RETURNING *
+UPDATE odd_wholes SET w = w + next WHERE w > 10 RETURNING *
+UPDATE small_wholes s SET w = v.n FROM (VALUES (2, 8), (5, 8)) v (id, n) WHERE v.id = s.id RETURNING s.w, v.id
+UPDATE small_wholes SET next = 1 -- fails
+DELETE FROM odd_wholes WHERE id <> 3 RETURNING *
+CREATE OR REPLACE TRIGGER halved INSTEAD OF UPDATE ON wholes FOR EACH ROW EXECUTE FUNCTION halved()
+DELETE FROM odd_wholes RETURNING id
+SELECT * FROM halves ORDER BY k
