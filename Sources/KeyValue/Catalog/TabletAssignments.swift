@@ -87,7 +87,11 @@ package actor TabletAssignments {
     for id in open.keys.sorted() where own(catalog.tablets[id])?.replica != own(open[id])?.replica {
       open[id] = nil
       await trash.keepIfDropped(id)
-      await directory.host(of: id).remove(id)
+      let child = await directory.host(of: id).remove(id)
+      // Dropped in the middle of a cut: nobody will ask for the new tablet. Only its own host knows whether it is open.
+      if let child, catalog.tablets[id] == nil, catalog.tablets[child] == nil {
+        await directory.host(of: child).discardFork(child)
+      }
       await discardForks(of: id, in: catalog)
     }
     if isCurrent { await discardForgotten { own(catalog.tablets[$0])?.replica } }

@@ -136,10 +136,14 @@ extension TabletHost {
   }
 
   /// Takes a tablet away from this node, with its data.
-  package func remove(_ tablet: TabletID) async {
+  /// - Returns: the tablet that was last cut out of it. That may be open on another host.
+  package func remove(_ tablet: TabletID) async -> TabletID? {
     fetches[tablet] = nil
-    if rebuilds[tablet] != nil { return await removeDamaged(tablet) }
-    guard let replica = unregister(tablet) else { return }
+    if rebuilds[tablet] != nil {
+      await removeDamaged(tablet)
+      return nil
+    }
+    guard let replica = unregister(tablet) else { return nil }
     replica.close()
     dropBacklog(of: replica)
     let engine = environment.engine
@@ -162,12 +166,7 @@ extension TabletHost {
         done.resume()
       }
     }
-    // Dropped in the middle of a cut: nobody will ask for the new tablet.
-    let catalog = environment.catalog.current
-    guard catalog.tablets[tablet] == nil, let cut = replica.cuts.last, !cut.leavesNothing,
-      catalog.tablets[cut.child] == nil
-    else { return }
-    await discardFork(cut.child)
+    return replica.cuts.last.flatMap { $0.leavesNothing ? nil : $0.child }
   }
 
   static var firstStoreName: String { "store-1" }
