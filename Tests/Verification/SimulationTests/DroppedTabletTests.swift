@@ -88,6 +88,22 @@ struct DroppedTabletTests {
     #expect(try droppedCount() == 0)
   }
 
+  @Test("are each removed by their own loop, also those that a split has made")
+  func ofSeveralLoops() throws {
+    let cluster = SimulatedCluster(seed: 6)
+    cluster.loops = { _ in 3 }
+    cluster.tuneTablets = { $0.historyMicroseconds = 20_000_000 }
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("CREATE TABLE t (k int PRIMARY KEY) SPLIT AT VALUES ((5))")
+    try session.run("ALTER TABLE t SPLIT AT VALUES ((10), (20))")
+    try session.run("DROP TABLE t")
+    cluster.advance(seconds: 45)
+    #expect(try cluster.run(on: 1) { $0.catalog.current.tablets.values.allSatisfy { $0.parent == nil } })
+    #expect(try cluster.run(on: 1) { $0.runtime.faults.probeCount("a discarded tablet's files stay behind") } == 0)
+  }
+
   @Test("go when a node is drained")
   func drain() throws {
     try run("DROP TABLE t")

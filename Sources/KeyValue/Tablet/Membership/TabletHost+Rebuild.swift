@@ -284,6 +284,7 @@ extension TabletHost {
         try files.removeTree(directory)
       }
     } catch {
+      environment.runtime.faults.probe("a discarded tablet's files stay behind")
       environment.logger.warning(
         "a dropped tablet's files stay behind", metadata: ["tablet": "\(tablet)", "error": "\(error)"])
     }
