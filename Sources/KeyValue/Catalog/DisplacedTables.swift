@@ -27,11 +27,13 @@ package final class DisplacedTables: Sendable {
         // It may have hidden these on a search path.
         objects += name.objects(in: catalog)
       }
+      // No node knows one of these without the others.
+      let created = Set(changes.compactMap { $0.old == nil ? $0.new?.id : nil })
       for case (let old, let new?) in changes {
         if new.hasRowsElsewhere(than: old) {
           objects.append(new)
         } else if old?.fullName != new.fullName, let name = new.bareName,
-          names[name] != nil || name.objects(in: catalog).contains(where: { $0.id != new.id })
+          names[name] != nil || name.objects(in: catalog).contains(where: { $0.id != new.id && !created.contains($0.id) })
         {
           objects.append(new)
         }
