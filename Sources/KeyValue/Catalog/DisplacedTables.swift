@@ -33,7 +33,8 @@ package final class DisplacedTables: Sendable {
         if new.hasRowsElsewhere(than: old) {
           objects.append(new)
         } else if old?.fullName != new.fullName, let name = new.bareName,
-          names[name] != nil || name.objects(in: catalog).contains(where: { $0.id != new.id && !created.contains($0.id) })
+          names[name] != nil
+            || name.objects(in: catalog).contains(where: { $0.id != new.id && !created.contains($0.id) })
         {
           objects.append(new)
         }

@@ -88,7 +88,7 @@ package actor TabletAssignments {
       open[id] = nil
       await trash.keepIfDropped(id)
       let child = await directory.host(of: id).remove(id)
-      // Dropped in the middle of a cut: nobody will ask for the new tablet. Only its own host knows whether it is open.
+      // After a drop in the middle of a cut, the catalog never names the child. Only the child's host knows whether it is open.
       if let child, catalog.tablets[id] == nil, catalog.tablets[child] == nil {
         await directory.host(of: child).discardFork(child)
       }
