@@ -240,9 +240,9 @@ let modules: [Target] = [
   module(
     "SQL/SQL",
     [
-      "Binder", "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "Keys", "MVCC",
-      "Mutants", "Operations", "Optimizer", "Plan", "Runtime", "Scheduling", "Schema", "SessionState", "Syntax",
-      "SystemCatalog",
+      "Binder", "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "KeyValueLayer",
+      "Keys", "MVCC", "Mutants", "Operations", "Optimizer", "Plan", "Runtime", "Scheduling", "Schema", "SessionState",
+      "Syntax", "SystemCatalog",
       "Traces", "Values",
     ]),
 
@@ -276,7 +276,8 @@ let modules: [Target] = [
   module(
     "Cluster/Changes",
     [
-      "Binder", "Catalog", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node", "Operations",
+      "Binder", "Catalog", "CatalogChanges", "Coding", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Node",
+      "Operations",
       "PlacementRules", "Plan", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet", "Transactions",
       "Values", logging,
     ], settings: compact),

@@ -31,7 +31,7 @@ struct ChangesCommand: AsyncParsableCommand {
     """#
 
   private static let changes = """
-    SELECT data FROM pg_logical_slot_peek_changes($1, $2, 10000, 'format-version', '2', 'include-lsn', 'on', 'include-timestamp', 'on',
+    SELECT data, lsn FROM pg_logical_slot_peek_changes($1, $2, 10000, 'format-version', '2', 'include-lsn', 'on', 'include-timestamp', 'on',
       'include-types', 'off', 'add-tables', $3)
     """
 
@@ -72,13 +72,13 @@ struct ChangesCommand: AsyncParsableCommand {
     }
     while true {
       let now = try value("SELECT pg_current_wal_lsn()")
-      let lines = try server.execute(Self.changes, [name, now, patterns.joined(separator: ",")]).rows.compactMap {
-        $0[0]
+      let lines = try server.execute(Self.changes, [name, now, patterns.joined(separator: ",")]).rows
+      let changes = lines.compactMap { $0[0] }.filter { line in
+        !"BCM".contains { line.hasPrefix(#"{"action":"\#($0)"#) }
       }
-      let changes = lines.filter { !$0.hasPrefix(#"{"action":"B""#) && !$0.hasPrefix(#"{"action":"C""#) }
       FileHandle.standardOutput.write(Data(changes.map { $0 + "\n" }.joined().utf8))
-      // The last line is a commit, and ends with the position behind it.
-      let end = lines.last?.split(separator: "\"").dropLast().last.map(String.init)
+      // The last line ends a transaction, and has the position behind it.
+      let end = lines.last?[1]
       let isAll = lines.count < 10_000
       _ = try server.execute("SELECT pg_replication_slot_advance($1, $2)", [name, isAll ? now : end])
       if isAll, once { return }

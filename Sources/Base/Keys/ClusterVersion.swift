@@ -69,6 +69,8 @@ package enum ClusterVersion {
   package static let maintainPrivilege: UInt32 = 12
   /// From here on the catalog may hold publications, subscriptions and slots, and an export may ask for the versions before.
   package static let changes: UInt32 = 12
+  /// From here on the writes to a database with a slot record their steps.
+  package static let steps: UInt32 = 13
   /// From here on a stored expression may ask for values of the session and its node, such as `yb_server_region()`.
   package static let sessionValues: UInt32 = 13
   /// From here on the catalog records timelines, which tell a cluster from one that was set back to copies of its disks.

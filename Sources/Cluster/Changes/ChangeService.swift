@@ -38,9 +38,10 @@ package final class ChangeService: ReplicationPlane {
   // MARK: Streams
 
   func stream(
-    of slot: ReplicationSlot, from start: StreamPosition, _ selection: ChangeSelection, for caller: ReplicationCaller
+    of slot: ReplicationSlot, from start: StreamPosition, _ plugin: any OutputPlugin, for caller: ReplicationCaller
   ) -> ChangeStream {
-    var order = ChangeStream.Order(database: slot.database, selection: selection, facts: caller.facts)
+    var order = ChangeStream.Order(database: slot.database, selection: plugin.selection, facts: caller.facts)
+    order.wantsMessage = plugin.wantsMessage
     (order.limits, order.searchPath, order.format) = (caller.limits, caller.settings.searchPath, caller.settings.format)
     return ChangeStream(order, from: start, through: gateway, on: node.configuration.node)
   }
@@ -100,7 +101,7 @@ package final class ChangeService: ReplicationPlane {
         guard current == slot else { throw .slotUsedMeanwhile(name) }
         current.confirmed = max(current.confirmed, end)
       }
-    case .publishedTables: throw SQLError(.internalError, "a function that is not about slots")
+    case .publishedTables, .emit: throw SQLError(.internalError, "a function that is not about slots")
     }
   }
 
@@ -133,17 +134,19 @@ package final class ChangeService: ReplicationPlane {
         "logical decoding output plugin \"\(slot.plugin)\" produces binary output, but this function expects textual data"
       )
     }
-    var limit = try await gateway.timeForBackup()
-    if let last = StreamPosition(arguments[1]), last.rawValue > 0 { limit = min(limit, last.time) }
+    var end = StreamPosition(after: try await gateway.timeForBackup())
+    if let last = StreamPosition(arguments[1]), last.rawValue > 0 { end = min(end, last) }
+    let limit = HybridTime(rawValue: (end.rawValue - 1) | 0xfff)
     var left = if case .int4(let count) = arguments[2], count > 0 { Int(count) } else { Int.max }
-    let stream = stream(of: slot, from: slot.confirmed, plugin.selection, for: caller)
+    let stream = stream(of: slot, from: slot.confirmed, plugin, for: caller)
     var isBehindCommit = false
     func send(_ event: StreamEvent) async throws(SQLError) -> Bool {
+      guard event.transaction.commit < end else { return false }
       isBehindCommit = false
-      let rows = try plugin.messages(of: event).map { message -> Row in
+      let rows = try (event.isHidden ? [] : plugin.messages(of: event)).map { message -> Row in
         [
           event.position.datum, .oid(event.transaction.number),
-          isBinary ? .bytes(message) : .text(String(decoding: message, as: UTF8.self)),
+          isBinary ? .bytes(message) : .text(String(decoding: message.prefix { $0 != 0 }, as: UTF8.self)),
         ]
       }
       left -= rows.count
@@ -155,7 +158,7 @@ package final class ChangeService: ReplicationPlane {
     do throws(SQLError) {
       try await read(stream, of: slot, through: limit, emit: send)
     } catch  where isBehindCommit && error.state == .featureNotSupported {}
-    return StreamPosition(after: stream.time)
+    return min(stream.position, end)
   }
 
   private static func options(in array: Datum) throws(SQLError) -> [PluginOption] {
@@ -186,7 +189,7 @@ package final class ChangeService: ReplicationPlane {
     case .identify:
       let position = try await positions.now()
       try await answer([
-        "systemid": .text("\(node.identity.cluster.high >> 1)"), "timeline": .int4(1), "xlogpos": .text("\(position)"),
+        "systemid": .text("\(SystemID(of: node).value)"), "timeline": .int4(1), "xlogpos": .text("\(position)"),
         "dbname": .text(caller.facts.database),
       ])
       return "IDENTIFY_SYSTEM"

@@ -56,7 +56,7 @@ struct ConsumerPositions: Sendable {
     let ranges = (slot.heldRanges(in: node.gateway.catalog) + [CatalogRecord.definitions]).merged
     let now = try await node.gateway.timeForBackup()
     let end = min(now, position.time.adding(microseconds: Self.commitDistanceMicroseconds))
-    // The end of a transaction lies in the microsecond after its commit.
+    // The end of a transaction may lie in the microsecond after its commit.
     let since = StreamPosition(position.time.rawValue).time
     var isFound = false
     do throws(SQLError) {

@@ -94,12 +94,37 @@ struct SlotStore: Sendable {
       if old.isTemporary, await owner(of: old, caller.registry) == nil { return slot }
       throw SQLError(.duplicateObject, "replication slot \"\(name)\" already exists")
     }
+    guard await awaitWriters(before: slot, caller) else {
+      // The statement's task is cancelled.
+      await caller.loop.spawn { [slot] in _ = try? await replace(name) { $0 == slot ? nil : $0 } }.value
+      throw RunningStatement.Reason.userRequest.error
+    }
     // Until the slot was stored, nothing held the history behind its first position.
     let start = try await ConsumerPositions(node: node).now()
     return try await change(name) { stored throws(SQLError) in
       guard stored == slot else { throw .slotUsedMeanwhile(name) }
       stored.confirmed = start
     }
+  }
+
+  /// Waits for the other sessions' transactions that have written to the database of a new slot, as PostgreSQL does. These may
+  /// have recorded no steps.
+  /// - Returns: false after a cancel.
+  private func awaitWriters(before slot: ReplicationSlot, _ caller: ReplicationCaller) async -> Bool {
+    func writers() async -> [TransactionID] {
+      let open = await node.gateway.openTransactions().filter { $0.processID != caller.facts.processID }
+      let catalog = node.gateway.catalog
+      func isStreamed(_ id: TableID) -> Bool {
+        catalog.anyTable(id).map { catalog.isStreamed($0, with: slot.database) } ?? false
+      }
+      return open.filter { $0.tables.contains { $0.writes && isStreamed($0.table) } }.map(\.id)
+    }
+    var left = Set(await writers())
+    while !left.isEmpty {
+      guard await caller.loop.sleep(nanoseconds: 50_000_000) else { return false }
+      left.formIntersection(await writers())
+    }
+    return true
   }
 
   /// - Parameter waits: for the session that has the slot.

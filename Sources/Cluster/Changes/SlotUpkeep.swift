@@ -26,6 +26,7 @@ package final class SlotUpkeep: Sendable {
     let running = node.runtime.spawn { [self] in
       var ownerless: Set<ReplicationSlot> = []
       while await node.runtime.sleep(nanoseconds: node.runtime.loops[0].delay(every: Self.intervalNanoseconds)) {
+        await SystemID(of: node).keep()
         ownerless = await look(registry, ownerless: ownerless)
       }
     }

@@ -36,6 +36,7 @@ extension CatalogPlanner {
     if id == TablespaceDescriptor.clusterID { return [.tablespace(id)] }
     var plan = Plan()
     if let locks = catalog.advisoryLocks(in: id) { remove(locks, from: &plan) }
+    if let messages = catalog.messages(in: id) { remove(messages, from: &plan) }
     return [.tablespace(id)] + plan.removals + catalog.retiredKeys(in: id).map { .retired($0) }
   }
 

@@ -194,7 +194,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
           table: state.counters.table, storage: state.counters.storage, tablet: state.counters.tablet,
           nodes: state.nodeNumbers, tokens: state.spentTokens),
         statistics: state.statistics, isBalancing: state.isBalancing, clusterVersion: state.clusterVersion,
-        revisions: state.revisions, views: state.views)
+        revisions: state.revisions, views: state.views, slots: Array(state.slots.values))
       displaced.note(state.changes, in: snapshot)
       state.changes = []
       let version = state.version

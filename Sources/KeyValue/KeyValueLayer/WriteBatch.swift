@@ -13,8 +13,11 @@ package struct WriteBatch: Sendable {
   package var isEmpty: Bool { mutations.isEmpty }
 
   /// The batch fails with 23505 if one of the keys has a row.
-  package mutating func insert(_ rows: [Row], into relation: TableDescriptor) {
-    if !rows.isEmpty { add(.insert(rows: rows, onConflict: .fail), to: relation) }
+  /// - Parameter areMoved: whether a delete has named the keys of these rows as its `newKeys`.
+  package mutating func insert(_ rows: [Row], into relation: TableDescriptor, areMoved: Bool = false) {
+    if rows.isEmpty { return }
+    add(.insert(rows: rows, onConflict: .fail), to: relation)
+    mutations[mutations.count - 1].movesRows = areMoved
   }
 
   /// Leaves a key that has a row as it is.
@@ -30,10 +33,14 @@ package struct WriteBatch: Sendable {
 
   /// Deletes rows that the caller knows to be there, unread.
   /// - Parameter areMoved: whether the rows come back under other keys. A transaction that waits for one of them then gets 40001.
-  package mutating func delete(_ keys: [[UInt8]], from relation: TableDescriptor, areMoved: Bool = false) {
+  /// - Parameter newKeys: these keys, for the rows that stay in their partition.
+  package mutating func delete(
+    _ keys: [[UInt8]], from relation: TableDescriptor, areMoved: Bool = false, newKeys: [[UInt8]: [UInt8]] = [:]
+  ) {
     if keys.isEmpty { return }
     add(.delete(.points(keys.sortedOnce), filter: nil), to: relation, isBlind: true)
     mutations[mutations.count - 1].movesRows = areMoved
+    mutations[mutations.count - 1].newKeys = newKeys
   }
 
   /// Leaves no trace at a key that has no row.
@@ -61,6 +68,11 @@ package struct WriteBatch: Sendable {
     for place in mutations.indices where mutations[place].table == table && !mutations[place].isBlind {
       mutations[place].session = session
     }
+  }
+
+  /// Has streams of changes take all its rows as written together.
+  package mutating func number(as step: UInt32) {
+    for place in mutations.indices { mutations[place].stepNumber = step }
   }
 
   package mutating func append(_ other: WriteBatch) { mutations += other.mutations }

@@ -9,6 +9,8 @@ package struct DocumentWrite: Hashable, Sendable {
   package var packedRow: [UInt8]?
   /// That of the row which other transactions have at this key.
   package private(set) var fate: RowFate
+  /// A record of `RowStep`s, while a replication slot wants them.
+  package var steps: [UInt8]?
 
   package init(documentKey: [UInt8], packedRow: [UInt8]?, fate: RowFate = .kept) {
     self.documentKey = documentKey
@@ -28,7 +30,7 @@ package struct DocumentWrite: Hashable, Sendable {
     return [VersionTag.row(after: fate)] + packedRow
   }
 
-  package var byteCount: Int { documentKey.count + (packedRow?.count ?? 0) }
+  package var byteCount: Int { documentKey.count + (packedRow?.count ?? 0) + (steps?.count ?? 0) }
 }
 
 extension WriteBatch {
@@ -44,7 +46,9 @@ extension WriteBatch {
       count: writes.count, byteCount: writes.reduce(0) { $0 + $1.byteCount + VersionedKey.suffixByteCount + 2 })
     for write in writes {
       putVersion(
-        .regular, of: write.documentKey, time: time, writeID: writeID, row: write.packedRow, fate: write.fate)
+        .regular, of: write.documentKey, time: time,
+        writeID: write.steps == nil ? writeID : VersionedKey.writeIDOverSteps, row: write.packedRow, fate: write.fate)
+      if let steps = write.steps { put(steps: steps, of: write.documentKey, time: time, writeID: 0) }
       writeID += 1
     }
     return writeID
@@ -58,6 +62,10 @@ extension ByteWriter {
 
   mutating func write(_ document: DocumentWrite) {
     write(document.documentKey)
+    if let steps = document.steps {
+      write(UInt8(5))
+      write(steps)
+    }
     if let row = document.packedRow {
       write(UInt8(document.fate == .kept ? 1 : document.fate == .moved ? 3 : 4))
       write(row)
@@ -72,23 +80,18 @@ extension ByteReader {
     try readArray(minimumSize: 2) { reader throws(CodingError) in try reader.readDocumentWrite() }
   }
 
-  mutating func readDocumentWrite() throws(CodingError) -> DocumentWrite {
-    let (key, row, fate) = try skipDocumentWrite()
-    return DocumentWrite(documentKey: Array(bytes[key]), packedRow: row.map { Array(bytes[$0]) }, fate: fate)
-  }
+  mutating func readDocumentWrite() throws(CodingError) -> DocumentWrite { try skipDocumentWrite().write(in: bytes) }
 
-  /// - Returns: where its parts lie.
   @inline(__always)
-  mutating func skipDocumentWrite() throws(CodingError) -> (key: Range<Int>, row: Range<Int>?, fate: RowFate) {
+  mutating func skipDocumentWrite() throws(CodingError) -> DocumentPlaces {
     let key = try skipCountedBytes()
-    switch try readByte() {
-    case 0: return (key, nil, .deleted)
-    case 1: return (key, try skipCountedBytes(), .kept)
-    case 2: return (key, nil, .moved)
-    case 3: return (key, try skipCountedBytes(), .moved)
-    case 4: return (key, try skipCountedBytes(), .deleted)
-    default: throw .malformed(what: "document")
-    }
+    var form = try readByte()
+    let steps = form == 5 ? try skipCountedBytes() : nil
+    if steps != nil { form = try readByte() }
+    guard form <= 4 else { throw .malformed(what: "document") }
+    return DocumentPlaces(
+      key: key, row: form == 0 || form == 2 ? nil : try skipCountedBytes(),
+      fate: form == 1 ? .kept : form == 2 || form == 3 ? .moved : .deleted, steps: steps)
   }
 
   @inline(__always) private mutating func skipCountedBytes() throws(CodingError) -> Range<Int> {
@@ -96,5 +99,21 @@ extension ByteReader {
     guard count <= remaining else { throw .malformed(what: "count") }
     position += count
     return position - count..<position
+  }
+}
+
+/// Where the parts of a `DocumentWrite` lie among a reader's bytes.
+struct DocumentPlaces {
+  let key: Range<Int>
+  let row: Range<Int>?
+  let fate: RowFate
+  let steps: Range<Int>?
+
+  var byteCount: Int { key.count + (row?.count ?? 0) + (steps?.count ?? 0) }
+
+  func write(in bytes: [UInt8]) -> DocumentWrite {
+    var write = DocumentWrite(documentKey: Array(bytes[key]), packedRow: row.map { Array(bytes[$0]) }, fate: fate)
+    write.steps = steps.map { Array(bytes[$0]) }
+    return write
   }
 }

@@ -12,11 +12,16 @@ extension WriteBatch {
   ) throws(StorageError) -> WriteTally {
     var committed = WriteTally()
     var last: [UInt8] = []
+    var keepsSteps = false
     var walk = try IntentWalk(store, range, of: writes.mark)
     while walk.isValid {
       if let commitTime, writes.counts(walk.statement), !walk.isAt(last) {
         walk.copyDocumentKey(to: &last)
-        if writes.side?.contains(last) ?? true { try walk.commit(at: commitTime, in: &self, &committed) }
+        let isOwn = writes.side?.contains(last) ?? true
+        if isOwn { try walk.commit(at: commitTime, in: &self, &committed) }
+        keepsSteps = isOwn && walk.hasSteps
+      } else if let commitTime, keepsSteps, writes.counts(walk.statement), walk.hasSteps {
+        try walk.commitSteps(at: commitTime, in: &self)
       }
       walk.delete(in: &self)
       try walk.next()

@@ -27,8 +27,24 @@ struct IntentWalk: ~Copyable {
     }
   }
 
-  /// Puts what the intent writes as a version. Each document has one of this time, so all have the same write id.
+  var hasSteps: Bool { IntentValue.hasSteps(cursor.valueSpan) }
+
+  /// Puts the steps of an intent that a later one has replaced.
+  func commitSteps(at time: HybridTime, in batch: inout WriteBatch) throws(StorageError) {
+    let replaced = try write
+    batch.put(steps: replaced.replacedSteps, of: replaced.documentKey, time: time, writeID: statement)
+  }
+
+  /// Puts what the intent writes as a version. Each document has one of this time, so its write id need not count.
   func commit(at time: HybridTime, in batch: inout WriteBatch, _ tally: inout WriteTally) throws(StorageError) {
+    if hasSteps {
+      let last = try write
+      batch.putVersion(
+        .regular, of: last.documentKey, time: time, writeID: VersionedKey.writeIDOverSteps, row: last.packedRow,
+        fate: last.fate)
+      batch.put(steps: last.steps ?? [], of: last.documentKey, time: time, writeID: statement)
+      return tally.add(last)
+    }
     let (isDeletion, fate) = try IntentValue.form(of: cursor.valueSpan)
     let document = cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount)
     let row = cursor.valueSpan.extracting(2...)

@@ -26,7 +26,7 @@ package struct PackedIntents: Hashable, Sendable {
     let start = reader.position
     for _ in 0..<count {
       let intent = try Places(from: &reader)
-      tally.add(byteCount: intent.key.count + (intent.row?.count ?? 0), isDeletion: intent.row == nil)
+      tally.add(byteCount: intent.document.byteCount, isDeletion: intent.row == nil)
     }
     bytes = Array(reader.bytes[start..<reader.position])
   }
@@ -39,9 +39,7 @@ package struct PackedIntents: Hashable, Sendable {
   package var unpacked: [IntentWrite] {
     var all: [IntentWrite] = []
     visit { intent in
-      let document = DocumentWrite(
-        documentKey: Array(bytes[intent.key]), packedRow: intent.row.map { Array(bytes[$0]) }, fate: intent.fate
-      )
+      let document = intent.document.write(in: bytes)
       all.append(IntentWrite(statement: intent.statement, strength: intent.strength, document: document))
     }
     return all
@@ -67,9 +65,14 @@ package struct PackedIntents: Hashable, Sendable {
     batch.reserve(count: tally.count, byteCount: tally.byteCount + tally.count * (VersionedKey.suffixByteCount + 3))
     visit { intent in
       let all = bytes.span
+      if intent.document.steps != nil {
+        return batch.putVersion(
+          .intents, of: all.extracting(intent.key), time: mark, writeID: intent.statement, tag: VersionTag.steps,
+          body: all.extracting(intent.key.upperBound..<intent.end), lead: intent.strength.rawValue)
+      }
       batch.putVersion(
         .intents, of: all.extracting(intent.key), time: mark, writeID: intent.statement,
-        row: all.extracting(intent.row ?? 0..<0), isDeletion: intent.row == nil, fate: intent.fate,
+        row: all.extracting(intent.row ?? 0..<0), isDeletion: intent.row == nil, fate: intent.document.fate,
         lead: intent.strength.rawValue)
     }
   }
@@ -85,9 +88,11 @@ package struct PackedIntents: Hashable, Sendable {
   private struct Places {
     let statement: UInt32
     let strength: RowLockStrength
-    let key: Range<Int>
-    let row: Range<Int>?
-    let fate: RowFate
+    let document: DocumentPlaces
+    let end: Int
+
+    var key: Range<Int> { document.key }
+    var row: Range<Int>? { document.row }
 
     @inline(__always) init(from reader: inout ByteReader) throws(CodingError) {
       statement = UInt32(try reader.readEntryCount())
@@ -95,7 +100,8 @@ package struct PackedIntents: Hashable, Sendable {
         throw .malformed(what: "lock strength of an intent")
       }
       self.strength = strength
-      (key, row, fate) = try reader.skipDocumentWrite()
+      document = try reader.skipDocumentWrite()
+      end = reader.position
     }
   }
 }

@@ -214,7 +214,21 @@ package struct TransactionOverlay: Sendable {
 
   // MARK: Looking
 
-  /// All documents in key order: what a commit applies.
+  /// What a commit applies: `writes`, each with the steps that it has replaced.
+  package mutating func committedWrites() -> [DocumentWrite] {
+    var all = writes()
+    if all.count == entries.count { return all }
+    for place in all.indices where all[place].steps != nil {
+      var earlier = latest[HashedKey(all[place].documentKey)].flatMap { entries[$0 - firstNumber].previous }
+      while let number = earlier, number >= firstNumber {
+        all[place].steps? += entries[number - firstNumber].write.replacedSteps
+        earlier = entries[number - firstNumber].previous
+      }
+    }
+    return all
+  }
+
+  /// All documents in key order.
   package mutating func writes() -> [DocumentWrite] {
     if let sorted { return sorted }
     let made = inOrder(Array(latest.values) + unhashedNumbers)

@@ -7,6 +7,8 @@ import Keys
 package enum VersionedKey {
   /// Bytes of time and write id.
   package static let suffixByteCount = 12
+  /// That of a version with records of steps behind it.
+  package static let writeIDOverSteps = UInt32.max
 
   package static func encode(document: [UInt8], time: HybridTime, writeID: UInt32) -> [UInt8] {
     var key: [UInt8] = []
@@ -85,6 +87,8 @@ package enum VersionTag {
   package static let rowAfterMove: UInt8 = 2
   /// A packed row follows, which took the place of one that the same transaction has deleted. From cluster version 12.
   package static let rowAfterDelete: UInt8 = 3
+  /// A record of steps follows. A version of the same time always lies before it. From cluster version 13.
+  package static let steps: UInt8 = 4
 
   /// The tag of a version that has a row.
   package static func row(after fate: RowFate) -> UInt8 {

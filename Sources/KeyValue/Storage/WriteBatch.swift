@@ -54,8 +54,22 @@ package struct WriteBatch: Sendable {
     _ family: ColumnFamily, of document: Span<UInt8>, time: HybridTime, writeID: UInt32, row: Span<UInt8>,
     isDeletion: Bool, fate: RowFate, lead: UInt8? = nil
   ) {
+    guard isDeletion else {
+      let tag = VersionTag.row(after: fate)
+      return putVersion(family, of: document, time: time, writeID: writeID, tag: tag, body: row, lead: lead)
+    }
+    let body = fate == .moved ? [VersionTag.moved] : []
+    putVersion(
+      family, of: document, time: time, writeID: writeID, tag: VersionTag.tombstone, body: body.span, lead: lead)
+  }
+
+  /// The same for any tag, and what follows it.
+  package mutating func putVersion(
+    _ family: ColumnFamily, of document: Span<UInt8>, time: HybridTime, writeID: UInt32, tag: UInt8, body: Span<UInt8>,
+    lead: UInt8? = nil
+  ) {
     let (start, keyCount) = (bytes.count, 1 + document.count + VersionedKey.suffixByteCount)
-    let valueCount = (lead == nil ? 1 : 2) + (isDeletion ? (fate == .moved ? 1 : 0) : row.count)
+    let valueCount = (lead == nil ? 1 : 2) + body.count
     changes.append(Change(family: family, isDeletion: false, start: start, keyCount: keyCount, valueCount: valueCount))
     // One append: each has a fixed cost that is greater than that of its bytes.
     unsafe withUnsafeTemporaryAllocation(byteCount: keyCount + valueCount, alignment: 1) { change in
@@ -67,13 +81,8 @@ package struct WriteBatch: Sendable {
       unsafe document.withUnsafeBytes { unsafe put($0, at: 1) }
       unsafe VersionedKey.withSuffix(time: time, writeID: writeID) { unsafe put($0, at: 1 + document.count) }
       if let lead { unsafe change[tagOffset - 1] = lead }
-      if !isDeletion {
-        unsafe change[tagOffset] = VersionTag.row(after: fate)
-        unsafe row.withUnsafeBytes { unsafe put($0, at: tagOffset + 1) }
-      } else {
-        unsafe change[tagOffset] = VersionTag.tombstone
-        if fate == .moved { unsafe change[tagOffset + 1] = VersionTag.moved }
-      }
+      unsafe change[tagOffset] = tag
+      unsafe body.withUnsafeBytes { unsafe put($0, at: tagOffset + 1) }
       unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(change))
     }
   }

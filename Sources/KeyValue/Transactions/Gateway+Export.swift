@@ -43,8 +43,10 @@ extension Gateway {
   /// It does not know relations: the caller has to see afterwards that the catalog still keeps those that it wanted.
   /// - Parameter withFormerRows: each document that has changed ends with its row as of `since`, under the time zero. Such a row may
   ///   stand between its versions, too.
+  /// - Parameter stepsFrom: as in an `ExportRequest`.
   package func export(
-    firstOf ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime, withFormerRows: Bool = false
+    firstOf ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime, withFormerRows: Bool = false,
+    stepsFrom: UInt32? = nil
   ) async throws(SQLError) -> Exported {
     // A query may call a function that makes a whole backup.
     AdmissionPass.current?.endRefusals()
@@ -52,6 +54,7 @@ extension Gateway {
     while let (tablet, share) = firstShare(of: ranges), let end = share.last?.upper {
       var wanted = ExportRequest(tablet: tablet.id, ranges: share, since: since, time: time)
       wanted.hasFormerRows = withFormerRows
+      wanted.stepsFrom = stepsFrom
       let request = wanted
       let version = catalog.version
       let answer = try await router.ask(
@@ -64,7 +67,8 @@ extension Gateway {
       }
       if case .failed(let error) = answer {
         guard error.state == .programLimitExceeded, let since, since.rawValue + 1 < time.rawValue else { throw error }
-        return try await exportInHalves(firstOf: &ranges, since: since, at: time, withFormerRows: withFormerRows)
+        return try await exportInHalves(
+          firstOf: &ranges, since: since, at: time, withFormerRows: withFormerRows, stepsFrom: stepsFrom)
       }
       if case .done(let batch) = answer {
         let end = batch.resume ?? end
@@ -83,17 +87,19 @@ extension Gateway {
 
   /// The same where the versions of one row are too many for one answer: asks for each half of the time, and merges them.
   private func exportInHalves(
-    firstOf ranges: inout [KeyRange], since: HybridTime, at time: HybridTime, withFormerRows: Bool
+    firstOf ranges: inout [KeyRange], since: HybridTime, at time: HybridTime, withFormerRows: Bool, stepsFrom: UInt32?
   ) async throws(SQLError) -> Exported {
     router.runtime.faults.probe("an export asks for each half of its time")
     let middle = HybridTime(rawValue: since.rawValue + (time.rawValue - since.rawValue) / 2)
     var rest = ranges
-    var newer = try await export(firstOf: &rest, since: middle, at: time, withFormerRows: withFormerRows)
+    var newer = try await export(
+      firstOf: &rest, since: middle, at: time, withFormerRows: withFormerRows, stepsFrom: stepsFrom)
     var (missing, older): ([KeyRange], [UInt8]) = (newer.isWhole ? [] : newer.ranges, [])
     while !missing.isEmpty {
       let batch: Exported?
       do throws(SQLError) {
-        batch = try await export(firstOf: &missing, since: since, at: middle, withFormerRows: withFormerRows)
+        batch = try await export(
+          firstOf: &missing, since: since, at: middle, withFormerRows: withFormerRows, stepsFrom: stepsFrom)
       } catch {
         guard error.state == SQLError.snapshotTooOld.state else { throw error }
         batch = nil

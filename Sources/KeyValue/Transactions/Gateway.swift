@@ -157,9 +157,12 @@ package final class Gateway: DataPlane, Sendable {
     router.tablets.acceptPrograms(decodedBy: decoder)
   }
 
-  /// A mutation in a form that all nodes know.
+  /// A mutation in a form that all nodes know, and with steps where a slot wants them.
   func sendable(_ mutation: TableMutation, of relation: TableDescriptor) -> TableMutation {
-    catalog.clusterVersion < ClusterVersion.blindWrites ? mutation.forVersion11(of: relation) : mutation
+    let catalog = catalog
+    var sent = catalog.clusterVersion < ClusterVersion.blindWrites ? mutation.forVersion11(of: relation) : mutation
+    sent.recordsSteps = catalog.recordsSteps(of: relation)
+    return sent
   }
 
   /// - Returns: nil where another tablet has some of the rows by now. Nothing was done then.

@@ -48,6 +48,10 @@ extension GatewayTransaction {
     var (placed, rowCount): ([Placed], Int) = ([], 0)
     for mutation in mutations {
       let relation = try table(of: mutation)
+      // A statement has one intent for each key, so a second step at the same key needs another statement.
+      if placed.contains(where: { $0.mutation.table == mutation.table }), gateway.catalog.recordsSteps(of: relation) {
+        break
+      }
       guard let count = mutation.mutation.namedRowCount, rowCount + count <= Self.insertedRowsMax,
         let tablet = try TabletShares(of: relation, in: catalog).soleTablet(of: mutation.mutation)
       else { break }

@@ -26,7 +26,7 @@ extension GatewayTransaction {
         if let time { newest.asOf(time, isReadOnly: isReadOnly, isPast: options.readTime != nil) } else {
           newest.view(of: id)
         }
-      if let past = options.readTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
+      if let past = options.chosenTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
       let avoided = newer + state.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
       if !avoided.isEmpty { view = view.avoiding(avoided) }
       state.view = view
@@ -44,14 +44,14 @@ extension GatewayTransaction {
     guard options.readTime != nil || options.isolation > .readCommitted && newest.version != firstCatalogVersion else {
       return []
     }
-    return IndexTimes.indexes(of: newest, after: options.readTime ?? id.start)
+    return IndexTimes.indexes(of: newest, after: earliestRead)
   }
 
   /// The time that relations are looked up at which were dropped or emptied since: that of the snapshot. Not where the
   /// transaction has to be as if it ran when it commits, nor where there are none. A read of the past also needs it where rights have changed.
   private func catalogTime(_ state: State, _ newest: CatalogSnapshot) -> HybridTime? {
     if state.changesSchema || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
-    if let past = options.readTime, past < newest.revisions.rights.lastChange { return past }
+    if let past = options.chosenTime, past < newest.revisions.rights.lastChange { return past }
     let isFixed =
       options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
     return (options.readTime ?? (isFixed ? state.snapshot : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }
@@ -141,12 +141,24 @@ extension GatewayTransaction {
       }
       if case .aborted = status { throw .transactionLost }
     }
+    try requireCurrentRights()
     try await fenceOwn(in: after, deadline: deadline)
     if case .inheritIDs(let ids) = change.unwrapped { inheritWrites(ids) }
     if case .transferStorage(let transfers) = change.unwrapped {
       for transfer in transfers { inheritWrites([transfer.source: transfer.target]) }
     }
     return outcome.result
+  }
+
+  /// The catalog of an imported snapshot lacks later grants, and a change that was made from it would undo them.
+  private func requireCurrentRights() throws(SQLError) {
+    guard let snapshot = options.snapshot else { return }
+    let newest = gateway.catalog
+    for (object, pending) in newest.pending where pending.owner == id {
+      if let known = newest.tables[object], newest.revisions.rights.hasChanged(object, since: snapshot) {
+        throw Self.tooNew(known)
+      }
+    }
   }
 
   /// A bulk write has to know that the transaction has rows in a table, whatever id that had then.
@@ -319,7 +331,7 @@ extension GatewayTransaction {
       throw Gateway.changed(table.name)
     }
     if options.isolation > .readCommitted || options.readTime != nil,
-      options.readTime ?? self.id.start < table.readableFrom,
+      earliestRead < table.readableFrom,
       // No plan reads such an index at the snapshot, and writers have to keep it up.
       !table.isIndex || !catalog.incomplete.contains(id)
     {
@@ -393,7 +405,7 @@ extension GatewayTransaction {
 
   func requireSnapshot(has columns: @autoclosure () -> [Int], of table: TableDescriptor) throws(SQLError) {
     guard options.isolation > .readCommitted || options.readTime != nil else { return }
-    let time = options.readTime ?? id.start
+    let time = earliestRead
     guard table.columns.contains(where: { time < $0.readableFrom }) else { return }
     let used = columns()
     for (position, column) in table.columns.enumerated() where time < column.readableFrom && used.contains(position) {

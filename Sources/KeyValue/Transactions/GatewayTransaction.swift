@@ -168,7 +168,8 @@ package final class GatewayTransaction: Transaction {
   let gateway: Gateway
   /// Monotonic nanoseconds.
   let started: UInt64
-  /// Of the catalog when it began. Its snapshot can read all indexes of that one, unless it is of the past.
+  /// Of the catalog when it began. Its snapshot can read all indexes of that one, unless it is of the past. Zero
+  /// with an imported snapshot.
   let firstCatalogVersion: UInt64
   let state: Mutex<State>
   /// Set where it is another node's, and this one runs a statement of it.
@@ -180,8 +181,9 @@ package final class GatewayTransaction: Transaction {
     self.options = options
     self.gateway = gateway
     started = gateway.router.now
-    firstCatalogVersion = options.isolation > .readCommitted ? gateway.catalog.version : 0
-    state = Mutex(State(lockTimeoutMilliseconds: options.lockTimeoutMilliseconds))
+    firstCatalogVersion = options.isolation > .readCommitted && options.snapshot == nil ? gateway.catalog.version : 0
+    if let imported = options.snapshot { gateway.clock.raise(to: imported) }
+    state = Mutex(State(snapshot: options.snapshot, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds))
   }
 
   var router: Router { gateway.router }

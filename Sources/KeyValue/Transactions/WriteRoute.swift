@@ -25,8 +25,9 @@ struct WriteRoute {
   init?(_ write: LeaderWrite, in catalog: CatalogSnapshot) {
     let (id, version): (TableID, UInt32)
     switch write.step {
-    case .change(let mutation):
+    case .change(var mutation):
       if mutation.movesRows || mutation.needsCatalog { return nil }
+      mutation.recordsSteps = catalog.recordsSteps(of: catalog.placed(mutation.table)?.relation)
       (payload, id, version) = (.rows(mutation), mutation.table, mutation.schemaVersion)
     case .lock(let read, let locking):
       if read.needsCatalog { return nil }

@@ -34,6 +34,8 @@ package enum BackupNote: UInt8, Sendable {
   case takeover = 5
   /// When the cluster has run. A change adds its span to the stored ones. It needs `ClusterVersion.timelines`.
   case timeline = 6
+  /// That of a cluster without an id of its own, in decimal. It needs `ClusterVersion.steps`.
+  case systemID = 9
 }
 
 extension TableDescriptor {

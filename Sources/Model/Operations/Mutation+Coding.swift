@@ -13,6 +13,7 @@ extension ByteWriter {
       write(TableMutation.sessionMark)
       PlanArguments(parameters: [], session: session).write(to: &self)
     }
+    if mutation.recordsSteps { writeSteps(of: mutation) }
     if mutation.followsRows { write(TableMutation.followsRowsMark) }
     if mutation.isBlind { write(TableMutation.blindMark) }
     switch mutation.mutation {
@@ -36,6 +37,18 @@ extension ByteWriter {
     write(mutation.wantsChanges)
     write(mutation.movesRows)
     write(mutation.hasFoundKeys)
+  }
+
+  private mutating func writeSteps(of mutation: TableMutation) {
+    write(TableMutation.stepsMark)
+    writeOptional(mutation.stepNumber) { $0.writeFixed($1) }
+    // A tablet gets only those of its own rows: a rule may keep the others from its nodes.
+    var moved: [[UInt8]] = []
+    if case .delete(.points(let keys), _) = mutation.mutation { moved = keys.filter { mutation.newKeys[$0] != nil } }
+    writeArray(moved) { writer, key in
+      writer.write(key)
+      writer.write(mutation.newKeys[key] ?? [])
+    }
   }
 
   private mutating func write(_ action: ConflictAction) {
@@ -75,6 +88,17 @@ extension ByteReader {
     if first == TableMutation.sessionMark {
       (session, first) = (try PlanArguments(from: &self).session, try readByte())
     }
+    let recordsSteps = first == TableMutation.stepsMark
+    var stepNumber: UInt32?
+    var newKeys: [[UInt8]: [UInt8]] = [:]
+    if recordsSteps {
+      if try readBool() { stepNumber = try readFixed() as UInt32 }
+      for _ in 0..<(try readCount(minimumSize: 2)) {
+        let key = try readBytes()
+        newKeys[key] = try readBytes()
+      }
+      first = try readByte()
+    }
     let followsRows = first == TableMutation.followsRowsMark
     if followsRows { first = try readByte() }
     let isBlind = first == TableMutation.blindMark
@@ -84,6 +108,9 @@ extension ByteReader {
         try reader.readArray { reader throws(CodingError) in try reader.readExpression() }
       }, wantsChanges: try readBool())
     (mutation.isBlind, mutation.followsRows, mutation.session) = (isBlind, followsRows, session)
+    mutation.recordsSteps = recordsSteps
+    mutation.stepNumber = stepNumber
+    mutation.newKeys = newKeys
     mutation.movesRows = try readBool()
     mutation.hasFoundKeys = try readBool()
     return mutation
@@ -141,4 +168,6 @@ extension TableMutation {
   fileprivate static let sessionMark: UInt8 = 5
   /// Comes behind the session.
   fileprivate static let followsRowsMark: UInt8 = 6
+  /// Comes between these two.
+  fileprivate static let stepsMark: UInt8 = 7
 }

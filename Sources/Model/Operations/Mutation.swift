@@ -61,7 +61,8 @@ package struct TableMutation: Sendable {
   package var returning: [Expression]?
   /// Whether the answer is to say what became of each row: for indexes and foreign keys.
   package var wantsChanges: Bool
-  /// Whether the rows that it deletes come back under other keys: statements that wait for them look for them again.
+  /// Whether the rows that it deletes come back under other keys: statements that wait for them look for them again. Of an
+  /// insert: whether these are such rows.
   package var movesRows = false
   /// Whether the keys that it names were found, in an index, where the condition was true of their rows.
   package var hasFoundKeys = false
@@ -72,6 +73,13 @@ package struct TableMutation: Sendable {
   package var isBlind = false
   /// For a table with `hasStableChecks`: the times and settings under which they hold. From cluster version 12.
   package var session: SessionContext?
+  /// Whether the leader records each write as a `RowStep`. Only then do the next two travel. From cluster version 13.
+  package var recordsSteps = false
+  /// Nil for the number of the request's statement.
+  package var stepNumber: UInt32?
+  /// With `movesRows`: where the deleted rows go, by their present keys.
+  package var newKeys: [[UInt8]: [UInt8]] = [:]
+
   package init(
     table: TableID, schemaVersion: UInt32, mutation: Mutation, returning: [Expression]?, wantsChanges: Bool = false
   ) {

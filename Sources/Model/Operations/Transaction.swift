@@ -11,6 +11,10 @@ package struct TransactionOptions: Hashable, Sendable {
   package var lockTimeoutMilliseconds: UInt64
   /// Reads see the database as of this time (`AS OF SYSTEM TIME`); read-only transactions only.
   package var readTime: HybridTime?
+  /// The snapshot of a transaction that has imported one, and may write.
+  package var snapshot: HybridTime?
+  /// The time that the client has named for its reads. It gets no rows that it could not have read then.
+  package var chosenTime: HybridTime? { readTime ?? snapshot }
   /// The session that runs it, for those who ask who waits for whom; nil where it is no client's.
   package var processID: Int32?
   /// Whether it may only touch tablets whose voters are all in its coordinator's region (`apus.home_region_only`).
@@ -227,4 +231,9 @@ extension Transaction {
   package func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     try await mutateAlone(mutation, early: nil, deadline: deadline)
   }
+}
+
+extension Transaction {
+  /// None of its snapshots is earlier.
+  package var earliestRead: HybridTime { options.chosenTime ?? id.start }
 }

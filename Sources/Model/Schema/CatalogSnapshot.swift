@@ -29,6 +29,8 @@ package final class CatalogSnapshot: Sendable {
   package let isBalancing: Bool
   /// Which formats the nodes may write and send.
   package let clusterVersion: UInt32
+  /// In the snapshots of a replica: `ReplicationSlot.database` of the slots that consumers can read.
+  let streamedDatabases: [TableID?]
   /// Set for the snapshots of a replica.
   let views: TransactionViews?
   /// Set in a copy that logs its look-ups: the catalog whose derived partitions it shares.
@@ -64,8 +66,9 @@ package final class CatalogSnapshot: Sendable {
     pending: [TableID: PendingTable] = [:], retired: [StorageID: RetiredRelation] = [:],
     drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true,
     clusterVersion: UInt32 = ClusterVersion.initial, revisions: Revisions = Revisions(), incomplete: Set<TableID> = [],
-    views: TransactionViews? = nil
+    views: TransactionViews? = nil, slots: [ReplicationSlot] = []
   ) {
+    streamedDatabases = Array(Set(slots.filter(\.wantsSteps).map(\.database)))
     original = nil
     self.views = views
     self.incomplete = incomplete
@@ -99,6 +102,7 @@ package final class CatalogSnapshot: Sendable {
     self.tables = tables
     self.original = original
     views = nil
+    streamedDatabases = original.streamedDatabases
     version = original.version
     tablets = original.tablets
     nodes = original.nodes

@@ -62,7 +62,7 @@ extension CatalogSnapshot {
   /// Whether a database, table or index lies in a tablespace, also one that only an open transaction sees.
   fileprivate func isUsed(_ tablespace: TableID) -> Bool {
     let locks = advisoryLocks(in: tablespace)?.id
-    return tables.values.contains { $0.tablespace == tablespace && $0.id != locks }
+    return tables.values.contains { $0.tablespace == tablespace && $0.id != locks && !$0.holdsMessages }
       || pending.values.contains { $0.states.contains { $0.table?.tablespace == tablespace } }
   }
 }

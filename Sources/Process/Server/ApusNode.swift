@@ -201,7 +201,7 @@ package final class ApusNode: Sendable {
     limits.backups = backups
     let changes = ChangeService(on: node, logger: logger)
     limits.replication = changes
-    limits.clusterNumber = node.identity.cluster.high
+    limits.systemID = { [id = SystemID(of: node)] in id.value }
     let sessions = SQLSessionFactory(
       dataPlane: node.gateway, runtime: node.runtime, scheduler: node.scheduler, limits: limits)
     StandIns.accept(on: node.gateway, runtime: node.runtime, by: sessions)

@@ -60,7 +60,7 @@ extension Executor {
 
   /// The same execution, if it reads the present. A policy judges so, also where its statement reads the past.
   var inPresent: Executor {
-    guard transaction?.options.readTime != nil else { return self }
+    guard transaction?.options.chosenTime != nil else { return self }
     var present = self
     present.transaction = nil
     present.commonRows = CommonRows()

@@ -87,7 +87,7 @@ package final class LeaderProgram: LeaderPlan {
 
   /// Whether the snapshot of a transaction is too old for the plan.
   func isTooNew(for transaction: any Transaction) -> Bool {
-    transaction.options.isolation > .readCommitted && transaction.id.start < readableFrom
+    transaction.options.isolation > .readCommitted && transaction.earliestRead < readableFrom
   }
 }
 

@@ -11,6 +11,7 @@ package enum ReplicationFunction: String, Sendable {
   case peek = "pg_logical_slot_peek_changes"
   case getBinary = "pg_logical_slot_get_binary_changes"
   case peekBinary = "pg_logical_slot_peek_binary_changes"
+  case emit = "pg_logical_emit_message"
   case position = "pg_current_wal_lsn"
   case insertPosition = "pg_current_wal_insert_lsn"
   case flushPosition = "pg_current_wal_flush_lsn"
@@ -27,6 +28,7 @@ package enum ReplicationFunction: String, Sendable {
     switch self {
     case .create: ["slot_name", "plugin", "temporary", "twophase"]
     case .drop: [""]
+    case .emit: ["transactional", "prefix", "message"]
     case .advance: ["slot_name", "upto_lsn"]
     case .get, .peek, .getBinary, .peekBinary: ["slot_name", "upto_lsn", "upto_nchanges", "options"]
     case .position, .insertPosition, .flushPosition: []

@@ -24,6 +24,15 @@ struct ChangeTests {
     #expect(reports.hits("changes are compared at a commit") >= 4)
   }
 
+  @Test("a stream has each step, also where a row moves to another tablet")
+  func steps() throws {
+    let slot = try Slot(after: "CREATE TABLE t (k int, PRIMARY KEY (k ASC)) SPLIT AT VALUES ((5))")
+    try slot.run(
+      "INSERT INTO t VALUES (9); INSERT INTO t VALUES (2); UPDATE t SET k = 1 WHERE k = 9; DELETE FROM t WHERE k = 2")
+    try slot.run("UPDATE t SET k = k")
+    #expect(try slot.changes() == ["insert 9", "insert 2", "update 9 to 1", "delete 2", "update 1 to 1"])
+  }
+
   @Test("a rule that comes right after a slot takes no history from it, and bars the nodes that it forbids")
   func placement() throws {
     let slot = try Slot(nodes: 4, after: "CREATE TABLE t (k int PRIMARY KEY)")
@@ -168,6 +177,7 @@ private struct Slot {
     case .update(let table, let old, let new): "update \(text(old, table)) to \(text(new, table))"
     case .delete(let table, let row): "delete \(text(row, table))"
     case .truncate: "truncate"
+    case .message(let message): message.prefix
     }
   }
 }

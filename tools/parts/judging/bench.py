@@ -2,13 +2,14 @@
 
 import hashlib
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from parts.regression.client import Answer, Row, Session
 from parts.regression.schedule import Result, Schedule
 from parts.regression.servers import Server
 
+from . import stream
 from .model import COLUMNS, ROLE, Case, Part, Schema, Step, Values, literal
 from .text import Sharding, render
 
@@ -60,6 +61,7 @@ class Observation:
     results: list[Result] = field(default_factory=list)
     tables: Counter[Row] = field(default_factory=Counter)
     index_faults: list[str] = field(default_factory=list)
+    changes: list[stream.Transaction] = field(default_factory=list)
 
     def rows(self, schema: Schema) -> dict[str, tuple[Values, ...]]:
         """The tables in the form of a schema's rows."""
@@ -100,6 +102,7 @@ class Bench:
     ) -> None:
         self.server, self._settings, self.is_apus = server, settings, is_apus
         self._sharding = sharding
+        self.reads_stream = False
         *self._sessions, self._monitor = (Session(server.port, DATABASE, timeout) for _ in range(3))
         self._configure()
         self._parts: tuple[Part, ...] | None = None
@@ -201,8 +204,10 @@ class Bench:
                 self._must(layout.settings, session)
         layout = layout or Layout()
         self._load(schema, layout)
+        if self.reads_stream:
+            self._must(stream.CREATE)
         if case.isolation:
-            results = Schedule(self._monitor, [(self._sessions[step.session], render(step.text)) for step in case.steps]).run()
+            results = self._run_together(case.steps)
         else:
             results = [Result(answer) for answer in self._run_alone(schema, case.steps, layout)]
         setting, tables = self._end_case(case), self._read(schema)
@@ -212,9 +217,19 @@ class Bench:
         # A write that leaves the same values still moves its row in PostgreSQL.
         self._changed |= set(schema.rows) if self._layout else set()
         self._loaded = (schema.rows, layout.order)
-        return Observation(results, tables, faults)
+        lines = self._must(stream.READ).rows if self.reads_stream else []
+        return Observation(results, tables, faults, stream.transactions(row[0] or "" for row in lines))
 
-    def _run_alone(self, schema: Schema, steps: Iterable[Step], layout: Layout) -> Iterable[Answer]:
+    def _run_together(self, steps: Sequence[Step]) -> list[Result]:
+        turns = []
+        for number, step in enumerate(steps):
+            if self.reads_stream and stream.follows_write(steps, number):
+                turns.append((self._sessions[step.session], stream.NEXT_STATEMENT))
+            turns.append((self._sessions[step.session], render(step.text)))
+        results = Schedule(self._monitor, turns).run()
+        return [result for (_, sql), result in zip(turns, results, strict=True) if sql != stream.NEXT_STATEMENT]
+
+    def _run_alone(self, schema: Schema, steps: Sequence[Step], layout: Layout) -> Iterable[Answer]:
         session, has_gap = self._sessions[0], True
         for number, step in enumerate(steps):
             if session.status != "E":
@@ -224,6 +239,8 @@ class Bench:
                 has_gap = False
                 if layout.rewrites and number and not step.is_control:
                     self._rewrite(schema, layout)
+            if self.reads_stream and session.status == "T" and stream.follows_write(steps, number):
+                self._must(stream.NEXT_STATEMENT, session)
             answer = session.run(render(step.text), render(step.copy_data).encode())
             has_gap = has_gap or bool(answer.state)
             yield answer
@@ -232,4 +249,5 @@ class Bench:
         columns = ", ".join(COLUMNS)
         for table in schema.rows:
             move = f"WITH old AS (DELETE FROM {table} RETURNING *) INSERT INTO {table} ({columns}) SELECT {columns} FROM old"
-            self._must(f"SELECT public.rewrite($${move} ORDER BY {layout.order_by}$$)", self._sessions[0])
+            sql = f"SELECT public.rewrite($${move} ORDER BY {layout.order_by}$$)"
+            self._must(stream.unjudged(sql) if self.reads_stream else sql, self._sessions[0])

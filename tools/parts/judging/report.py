@@ -66,6 +66,10 @@ def script(finding: Finding, prelude: list[str], sharding: Sharding) -> str:
     for table in sorted({row[0] or "" for row in only_ours + only_theirs}):
         lines.append("SHOW judge.n;" if table == "setting" else f"RESET ROLE; TABLE {table};")
         lines += [f"--   only PostgreSQL: {rows_of(table, only_theirs)}", f"--   only Apus:       {rows_of(table, only_ours)}"]
+    if judgment.aspect in (Aspect.STREAM, Aspect.STREAM_ORDER):
+        for name, seen in (("PostgreSQL", judgment.theirs), ("Apus", judgment.ours)):
+            lines.append(f"-- The stream of {name}:")
+            lines += [f"--   {line}" for transaction in seen.changes for changes in transaction for line in (*changes, "")]
     return "\n".join(lines)
 
 

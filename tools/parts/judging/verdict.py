@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
+from . import stream
 from .bench import Bench, Layout, Observation
 from .meant import RULES, Outcomes
 from .model import Case, Schema
@@ -35,13 +36,15 @@ class Aspect(Enum):
     ROWS = "rows"
     CALLS = "calls"
     TABLES = "tables"
+    STREAM = "stream"
+    STREAM_ORDER = "order of a row's changes"
     ROW_ORDER = "order of rows"
     CALL_NAMES = "order of functions"
     CALL_ORDER = "order of calls"
 
     @property
     def is_order(self) -> bool:
-        return self in (Aspect.ROW_ORDER, Aspect.CALL_NAMES, Aspect.CALL_ORDER)
+        return self in (Aspect.STREAM_ORDER, Aspect.ROW_ORDER, Aspect.CALL_NAMES, Aspect.CALL_ORDER)
 
 
 class Verdict(Enum):
@@ -90,6 +93,8 @@ def facts(case: Case, seen: Observation, with_call_order: bool) -> Facts:
                 found[number, Aspect.CALL_NAMES] = [notice.split()[0] for notice in answer.notices]
                 found[number, Aspect.CALL_ORDER] = answer.notices
     found[len(seen.results), Aspect.TABLES] = seen.tables
+    found[len(seen.results), Aspect.STREAM] = stream.by_statement(seen.changes)
+    found[len(seen.results), Aspect.STREAM_ORDER] = stream.by_row(seen.changes)
     return dict(sorted(found.items(), key=lambda item: (item[0][1].is_order, item[0][1] == Aspect.CALLS)))
 
 
@@ -109,6 +114,8 @@ def is_open(case: Case, theirs: Observation) -> bool:
 
 def meant_reason(schema: Schema, case: Case, ours: Observation, theirs: Observation, step: int, aspect: Aspect) -> str | None:
     """What explains the step that differs, or one before it."""
+    if aspect in (Aspect.STREAM, Aspect.STREAM_ORDER):
+        return None
     for number in range(min(step + 1, len(case.steps))):
         is_order_of_calls = number == step and aspect in (Aspect.CALL_NAMES, Aspect.CALL_ORDER)
         outcomes = Outcomes(schema, case, ours, theirs, number, is_order_of_calls)

@@ -66,7 +66,7 @@ def benches(ways: list[Way], directory: Path, port: int, timeout: float) -> Iter
     """PostgreSQL's bench, and that of each way."""
     common = (f"CREATE DATABASE {DATABASE}", f"CREATE ROLE {ROLE}")
     with ExitStack() as stack:
-        postgresql = stack.enter_context(servers.postgresql(directory, port + 10))
+        postgresql = stack.enter_context(servers.postgresql(directory, port + 10, "-c wal_level=logical"))
         administer(postgresql, "postgres", *common)
         administer(postgresql, DATABASE, REWRITE)
         reference = stack.enter_context(closing(Bench(postgresql, timeout, "SET deadlock_timeout = '50ms'")))

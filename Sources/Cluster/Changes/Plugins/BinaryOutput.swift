@@ -8,6 +8,7 @@ import Values
 /// `pgoutput` (PostgreSQL manual, 55.9). It sends only committed transactions, so versions 1 to 3 are the same.
 struct BinaryOutput: OutputPlugin {
   let selection: ChangeSelection
+  private(set) var wantsMessage: (@Sendable (String) -> Bool)?
   let isBinary = true
   private var sendsBinaryValues = false
   private let encoding: ClientEncoding
@@ -31,8 +32,9 @@ struct BinaryOutput: OutputPlugin {
         version = number
       case "publication_names": names = try Self.names(in: option.value ?? "")
       case "binary": sendsBinaryValues = try option.isOn()
+      case "messages": if try option.isOn() { wantsMessage = { _ in true } }
       // They allow kinds of messages that there is never a reason to send.
-      case "messages", "streaming", "two_phase": _ = try option.isOn()
+      case "streaming", "two_phase": _ = try option.isOn()
       default: throw SQLError(.invalidParameterValue, "unrecognized pgoutput option: \(option.name)")
       }
     }
@@ -69,6 +71,12 @@ struct BinaryOutput: OutputPlugin {
       bytes = [UInt8(ascii: "C"), 0]
       for position in [transaction.commit, transaction.end] { bytes.append(network: position.rawValue) }
       bytes.append(network: transaction.timestamp)
+    case .change(.message(let message), let position, _):
+      bytes = [UInt8(ascii: "M"), message.isTransactional ? 1 : 0]
+      bytes.append(network: position.rawValue)
+      bytes += try encoding.encoded(Array(message.prefix.utf8)) + [0]
+      bytes.append(network: UInt32(message.content.count))
+      bytes += message.content
     case .change(.truncate(let tables), _, _):
       bytes.append(kind: "T")
       bytes.append(network: UInt32(tables.count))

@@ -20,6 +20,9 @@ struct JSONOptions: Sendable {
   private var actions = PublicationDescriptor.Actions.all
   private var added: [Pattern] = [(nil, nil)]
   private var excluded: [Pattern] = []
+  /// Of messages. None stands for all.
+  private var addedPrefixes: [String] = []
+  private var excludedPrefixes: [String] = []
 
   subscript(flag: Flag) -> Bool { flags.contains(flag) }
 
@@ -41,17 +44,27 @@ struct JSONOptions: Sendable {
       case "filter-tables": excluded = try Self.patterns(in: option)
       case "actions":
         actions = []
-        for word in (option.value ?? "").split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
-          guard let action = PublicationDescriptor.Actions(named: String(word)) else { throw option.unreadable }
+        for word in Self.words(in: option) {
+          guard let action = PublicationDescriptor.Actions(named: word) else { throw option.unreadable }
           actions.insert(action)
         }
-      // There are no messages, and no other origins.
-      case "filter-origins", "filter-msg-prefixes", "add-msg-prefixes": break
+      case "add-msg-prefixes": addedPrefixes = Self.words(in: option)
+      case "filter-msg-prefixes": excludedPrefixes = Self.words(in: option)
+      // There are no other origins.
+      case "filter-origins": break
       case "include-default": if try option.isOn() { throw .unsupported("the option include-default") }
       default: throw option.unknown
       }
     }
     if version == 1 { actions.remove(.truncate) }
+  }
+
+  private static func words(in option: PluginOption) -> [String] {
+    (option.value ?? "").split { $0 == "," || $0.isWhitespace }.map(String.init)
+  }
+
+  func wants(prefix: String) -> Bool {
+    !excludedPrefixes.contains(prefix) && (addedPrefixes.isEmpty || addedPrefixes.contains(prefix))
   }
 
   var selection: ChangeSelection {

@@ -1,3 +1,4 @@
+import SQL
 import Schema
 import Values
 
@@ -17,6 +18,7 @@ struct JSONOutput: OutputPlugin {
   private static let heldBytesMax = 256 << 20
 
   var selection: ChangeSelection { options.selection }
+  var wantsMessage: (@Sendable (String) -> Bool)? { options.wants }
 
   init(_ given: [PluginOption], zone: TimeZoneRule) throws(SQLError) {
     let options = try JSONOptions(given)
@@ -36,6 +38,11 @@ struct JSONOutput: OutputPlugin {
 
   mutating func messages(of event: StreamEvent) throws(SQLError) -> [[UInt8]] {
     guard options.version == 1 else { return objects(of: event).map { Array(object($0).utf8) } }
+    if event.transaction.isHidden, case .change(.message(let message), _, _) = event {
+      let newline = isPretty ? "\n" : ""
+      let list = ["[", indent(2) + object(members(of: message), depth: 2), indent(1) + "]"].joined(separator: newline)
+      return [Array(object([("change", list)]).utf8)]
+    }
     held += piece(of: event).utf8
     guard held.count <= Self.heldBytesMax else {
       throw SQLError(
@@ -51,7 +58,12 @@ struct JSONOutput: OutputPlugin {
 
   private mutating func piece(of event: StreamEvent) -> String {
     let (newline, isChunk) = (options[.pretty] ? "\n" : "", options[.chunks])
+    func entry(_ members: Members) -> String {
+      defer { hasChange = true }
+      return (isChunk ? "" : newline) + indent(2) + (hasChange ? "," : "") + object(members, depth: 2)
+    }
     switch event {
+    case .change(.message(let message), _, _): return entry(members(of: message))
     case .begin(let transaction):
       hasChange = false
       var members = facts(of: transaction)
@@ -78,8 +90,7 @@ struct JSONOutput: OutputPlugin {
         }
         members.append(("oldkeys", object(lists("key", table, key, old), depth: 3)))
       }
-      defer { hasChange = true }
-      return (isChunk ? "" : newline) + indent(2) + (hasChange ? "," : "") + object(members, depth: 2)
+      return entry(members)
     }
   }
 
@@ -118,6 +129,7 @@ struct JSONOutput: OutputPlugin {
       let end: Members = [("nextlsn", options[.positions] ? "\"\(transaction.end)\"" : nil)]
       return options[.transactions] ? [front(action, at: transaction.commit) + end] : []
     }
+    if case .message(let message) = change { return [front("M", at: position) + members(of: message)] }
     if case .truncate(let tables) = change { return tables.map { front("T", at: position) + names(of: $0) } }
     guard let (kind, table, old, new) = parts(of: change) else { return [] }
     let labels = types.of(table)
@@ -149,16 +161,26 @@ struct JSONOutput: OutputPlugin {
     case .insert(let table, let row): ("insert", table, nil, row)
     case .update(let table, let old, let new): ("update", table, old, new)
     case .delete(let table, let row): ("delete", table, row, nil)
-    case .truncate: nil
+    case .truncate, .message: nil
     }
   }
 
-  private func facts(of transaction: CommittedTransaction) -> Members {
+  /// wal2json ends the content at a zero byte.
+  private func members(of message: LogicalMessage) -> Members {
     [
+      ("kind", options.version == 1 ? "\"message\"" : nil), ("transactional", "\(message.isTransactional)"),
+      ("prefix", Self.string(message.prefix)),
+      ("content", Self.string(String(decoding: message.content.prefix { $0 != 0 }, as: UTF8.self))),
+    ]
+  }
+
+  private func facts(of transaction: CommittedTransaction) -> Members {
+    let facts: Members = [
       ("xid", options[.numbers] ? "\(transaction.number)" : nil),
       ("timestamp", options[.times] ? "\"\(transaction.shownTime(in: zone))\"" : nil),
       ("origin", options[.origin] ? "0" : nil),
     ]
+    return transaction.isHidden ? facts.map { ($0.name, $0.value == nil ? nil : "null") } : facts
   }
 
   private func names(of table: ChangedTable) -> Members {

@@ -7,6 +7,8 @@ import Values
 /// Writes the events of a stream in the format of one of PostgreSQL's output plugins.
 protocol OutputPlugin {
   var selection: ChangeSelection { get }
+  /// As a stream's `Order` has it.
+  var wantsMessage: (@Sendable (String) -> Bool)? { get }
   /// Whether its messages are no text.
   var isBinary: Bool { get }
 
@@ -56,10 +58,12 @@ extension StreamEvent {
     }
   }
 
+  var isHidden: Bool { if case .change = self { false } else { transaction.isHidden } }
+
   /// As in PostgreSQL, a transaction begins where its first change is.
   var position: StreamPosition {
     switch self {
-    case .begin(let transaction): transaction.position(of: 0)
+    case .begin(let transaction): transaction.begin
     case .change(_, let position, _): position
     case .commit(let transaction): transaction.end
     }
@@ -68,7 +72,7 @@ extension StreamEvent {
 
 extension CommittedTransaction {
   /// Microseconds since 2000-01-01 UTC.
-  var timestamp: Int64 { Int64(microseconds) - SystemTime.epochMicroseconds }
+  var timestamp: Int64 { Int64(time.microseconds) - SystemTime.epochMicroseconds }
 
   func shownTime(in zone: TimeZoneRule) -> String {
     TextFormat.text(.timestampTZ(timestamp), as: .timestampTZ, settings: FormatSettings(timeZone: zone))

@@ -5,6 +5,7 @@ import Values
 /// `test_decoding` (PostgreSQL manual, F.45).
 struct TextOutput: OutputPlugin {
   let selection = ChangeSelection.tables(.all) { _ in true }
+  let wantsMessage: (@Sendable (String) -> Bool)? = { _ in true }
   private(set) var isBinary = false
   private var showsNumbers = true
   private var showsTimes = false
@@ -28,7 +29,10 @@ struct TextOutput: OutputPlugin {
     }
   }
 
-  mutating func messages(of event: StreamEvent) -> [[UInt8]] { [Array(line(event).utf8)] }
+  mutating func messages(of event: StreamEvent) -> [[UInt8]] {
+    let content: [UInt8] = if case .change(.message(let message), _, _) = event { message.content } else { [] }
+    return [Array(line(event).utf8) + content]
+  }
 
   private mutating func line(_ event: StreamEvent) -> String {
     let number = showsNumbers ? " \(event.transaction.number)" : ""
@@ -44,6 +48,9 @@ struct TextOutput: OutputPlugin {
     case .change(.delete(let table, let row), _, _):
       return "table \(name(table)): DELETE:"
         + (table.hasIdentity ? values(row, of: table, isKey: true) : " (no-tuple-data)")
+    case .change(.message(let message), _, _):
+      return
+        "message: transactional: \(message.isTransactional ? 1 : 0) prefix: \(message.prefix), sz: \(message.content.count) content:"
     case .change(.truncate(let tables), _, _):
       return "table \(tables.map(name).joined(separator: ", ")): TRUNCATE: (no-flags)"
     }

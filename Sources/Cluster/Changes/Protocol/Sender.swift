@@ -95,7 +95,7 @@ final class Sender: Sendable {
 
   private func send() async throws(SQLError) {
     var plugin = try OutputPlugins.make(slot.plugin, options, settings: caller.settings)
-    let stream = service.stream(of: slot, from: state.withLock(\.progress.sent), plugin.selection, for: caller)
+    let stream = service.stream(of: slot, from: state.withLock(\.progress.sent), plugin, for: caller)
     var (batch, byteCount, rest): ([[UInt8]], Int, UInt64) = ([], 0, Self.pauses.shortest)
     var lastEnd = state.withLock(\.lastEnd)
     func flush() async throws(SQLError) {
@@ -107,14 +107,14 @@ final class Sender: Sendable {
         }
       }
       (batch, byteCount) = ([], 0)
-      state.withLock { $0.progress.sent = max($0.progress.sent, StreamPosition(after: stream.time)) }
+      state.withLock { $0.progress.sent = max($0.progress.sent, stream.position) }
     }
     while true {
       rest = min(2 * rest, Self.pauses.longest)
       do throws(SQLError) {
         let limit = try await service.gateway.timeForBackup()
         try await service.read(stream, of: slot, through: limit) { event throws(SQLError) in
-          let messages = try plugin.messages(of: event)
+          let messages = event.isHidden ? [] : try plugin.messages(of: event)
           for (place, message) in messages.enumerated() {
             let position = place == messages.count - 1 ? event.position : StreamPosition(0)
             batch.append(header("w", [position, position]) + message)
@@ -213,7 +213,7 @@ final class Sender: Sendable {
       }
       if !isLast { try slot.requireValid() }
       // A client cannot confirm what it has not got.
-      slot.confirmed = max(slot.confirmed, StreamPosition(after: min(flushed, progress.sent).time))
+      slot.confirmed = max(slot.confirmed, min(flushed, progress.sent))
       slot.progress = isLast ? nil : progress
       if isLast, !slot.isTemporary { slot.owner = nil }
     }

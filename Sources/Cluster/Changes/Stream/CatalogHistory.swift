@@ -60,6 +60,8 @@ struct CatalogHistory {
   }
 
   private func belongs(_ object: TableDescriptor) -> Bool {
+    // The record of a database says which table has its messages.
+    if object.holdsMessages || object.database != nil { return true }
     guard let database else { return !object.isOfOtherDatabase }
     return objects[database].map { (object.isSchema ? object.name : object.schema).utf8.starts(with: $0.name.utf8) }
       ?? false

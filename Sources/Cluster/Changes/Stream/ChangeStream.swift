@@ -13,6 +13,8 @@ package final class ChangeStream {
     /// The schema that stands for the database; nil for the cluster's own.
     package var database: TableID?
     package var selection: ChangeSelection
+    /// Tests the prefix of a message; nil where none is wanted.
+    package var wantsMessage: (@Sendable (String) -> Bool)?
     package var limits = ExecutionLimits()
     /// For the names and texts of `ChangedTable`.
     package var facts: SessionFacts
@@ -27,8 +29,9 @@ package final class ChangeStream {
   private let order: Order
   private let reader: VersionReader
   private let node: NodeID
-  /// All transactions up to this time have left.
-  package private(set) var time: HybridTime
+  /// All transactions before it have left.
+  package private(set) var position: StreamPosition
+  package var time: HybridTime { position.time }
   private var known: (history: CatalogHistory, epoch: Epoch)?
   /// How long a window may be since one was full; nil for any length.
   private var windowMicroseconds: UInt64?
@@ -38,7 +41,10 @@ package final class ChangeStream {
 
   /// - Parameter node: the gateway's.
   package init(_ order: Order, from position: StreamPosition, through gateway: Gateway, on node: NodeID) {
-    (self.order, reader, self.node, time) = (order, VersionReader(gateway: gateway), node, position.time)
+    self.order = order
+    reader = VersionReader(gateway: gateway)
+    self.node = node
+    self.position = position
   }
 
   /// Yields the next transactions, up to a time at most. It has yielded nothing where it throws an error that `mayPassInStream`.
@@ -66,7 +72,8 @@ package final class ChangeStream {
         try await requireKept(epochs)
         windowMicroseconds = last == limit ? nil : windowMicroseconds.map { $0 + $0 / 4 + 1 }
         guard try await play(window, to: emit) else { return }
-        (time, self.known) = (last, (history, epochs[epochs.count - 1]))
+        position = StreamPosition(after: last)
+        self.known = (history, epochs[epochs.count - 1])
         return
       }
       if let (commit, error) = window.obstacle {
@@ -87,8 +94,11 @@ package final class ChangeStream {
     -> Bool
   {
     if window.isEmpty { return true }
-    return try await window.play { event throws(SQLError) in
-      if case .commit(let transaction) = event { time = transaction.end.time }
+    var playback = try await Playback(of: window)
+    return try await playback.play { event throws(SQLError) in
+      // The stream may begin between the commits of one microsecond.
+      guard event.transaction.commit >= position else { return true }
+      if case .commit(let transaction) = event { position = transaction.end }
       return try await emit(event)
     }
   }
@@ -138,7 +148,7 @@ package final class ChangeStream {
           return catalog.tables[later.id]?.auxiliary?.name ?? name
         })
     }
-    let epoch = try Epoch(from: start, catalog, order)
+    let epoch = try Epoch(from: start, catalog, order, database: order.facts.databaseObject(in: live))
     try requirePlace(for: epoch)
     return epoch
   }
@@ -166,20 +176,13 @@ package final class ChangeStream {
     }
     func take(_ version: VersionReader.Version) async throws(SQLError) -> Bool {
       let place = window.place(of: version.time)
-      guard version.row != version.former, let leaf = window.epochs[place].wantedLeaf(with: version.key) else {
-        return true
-      }
-      let old: Row?
+      guard let leaf = window.epochs[place].wantedLeaf(with: version.key) else { return true }
+      var history = RowHistory(leaf: leaf, reader: reader)
       if place > 0, version.time == window.epochs[place].start {
-        guard let before = window.epochs[place - 1].leaves[leaf.object.id], before.range == leaf.range else {
-          return true
-        }
-        let conversion = RowConversion(from: before, to: leaf)
-        old = try conversion.row(version.former) { window.stop(at: version.time, by: $0) }
-      } else {
-        old = try leaf.row(version.former)
+        guard transitions[place - 1].keepsKeys(leaf) else { return true }
+        history = try await transitions[place - 1].history(ofKept: leaf)
       }
-      try await window.add(old: old, new: try leaf.row(version.row), of: leaf, key: version.key, at: version.time)
+      try await history.add(version, to: window)
       return !window.isFull
     }
     var seen: Set<KeyRange> = []
@@ -187,9 +190,10 @@ package final class ChangeStream {
       // No tablet has had to keep the history of a table from before it was wanted.
       let added = epoch.wanted.filter { seen.insert($0.range).inserted }
       let kept = added.filter { place > 0 && transitions[place - 1].keepsKeys($0) }.map(\.range).merged
-      try await reader.read(kept, since: max(time, epoch.start.previous), at: window.end, take: take)
+      try await reader.read(kept, since: max(time, epoch.start.previous), at: window.end, stepsFrom: .max, take: take)
       try await reader.read(
-        added.map(\.range).merged.subtracting(kept), since: max(time, epoch.start), at: window.end, take: take)
+        added.map(\.range).merged.subtracting(kept), since: max(time, epoch.start), at: window.end, stepsFrom: .max,
+        take: take)
       if place > 0, !window.isFull { try await transitions[place - 1].addChanges(to: window) }
     }
   }

@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import SQL
 import Schema
 import SessionState
 import SystemCatalog
@@ -14,7 +15,10 @@ final class Epoch {
   /// Those whose changes are wanted, in key order.
   private(set) var wanted: [Leaf] = []
 
-  init(from start: HybridTime, _ catalog: CatalogSnapshot, _ order: ChangeStream.Order) throws(SQLError) {
+  /// - Parameter database: its record of today.
+  init(from start: HybridTime, _ catalog: CatalogSnapshot, _ order: ChangeStream.Order, database: TableDescriptor)
+    throws(SQLError)
+  {
     (self.start, self.catalog) = (start, catalog)
     let names = CatalogNames(catalog: catalog, searchPath: order.searchPath, facts: order.facts)
     var format = order.format
@@ -24,6 +28,14 @@ final class Epoch {
         object, route: try order.selection.route(of: object, in: catalog), names: names, format: format)
       leaves[object.id] = leaf
       if leaf.route != nil { wanted.append(leaf) }
+    }
+    let tablespace = (catalog.tables[database.id] ?? database).tablespace
+    if let isWanted = order.wantsMessage, let table = catalog.messages(in: tablespace) {
+      let route = Route(target: table, actions: .insert, columns: nil, filters: [])
+      let leaf = try Leaf(table, route: route, names: names, format: format)
+      leaf.wantsMessage = { $0.database == database.id && isWanted($0.prefix) }
+      leaves[table.id] = leaf
+      wanted.append(leaf)
     }
     wanted.sort { KeyRange.isLess($0.range.lower, $1.range.lower) }
   }
@@ -48,6 +60,8 @@ final class Leaf {
   let route: Route?
   let names: CatalogNames
   let format: FormatSettings
+  /// Set where its rows are messages.
+  fileprivate(set) var wantsMessage: ((LogicalMessage) -> Bool)?
   private let filter: RowFilter?
 
   private(set) lazy var table = route.map { ChangedTable($0, rowsOf: root, names: names, format: format) }
@@ -74,16 +88,22 @@ final class Leaf {
     }
   }
 
+  /// Whether no consumer could tell two rows apart.
+  func areAlike(_ old: Row, _ new: Row) -> Bool {
+    root.columns.indices.allSatisfy { old[$0].isIdentical(to: new[$0]) || root.columns[$0].isHidden }
+  }
+
+  func change(old: Row?, new: Row?) -> Change? {
+    guard let table else { return nil }
+    guard let old else { return new.map { .insert(table, $0) } }
+    return new.map { .update(table, old: old, new: $0) } ?? .delete(table, old)
+  }
+
   /// What the consumer gets of a change. An update across a filter is an insert or a delete for it.
   func filtered(old: Row?, new: Row?) throws(SQLError) -> (old: Row?, new: Row?) {
     let action: PublicationDescriptor.Actions = old == nil ? .insert : new == nil ? .delete : .update
     guard let filter, route?.actions.contains(action) == true else { return (nil, nil) }
-    // The checks of foreign keys write some rows again as they are.
-    if let old, let new,
-      root.columns.indices.allSatisfy({ old[$0].isIdentical(to: new[$0]) || root.columns[$0].isHidden })
-    {
-      return (nil, nil)
-    }
+    if let wantsMessage, new.flatMap(LogicalMessage.init).map(wantsMessage) != true { return (nil, nil) }
     func passing(_ row: Row?) throws(SQLError) -> Row? {
       guard let row, try filter.passes(row, for: action) else { return nil }
       return row

@@ -6,43 +6,101 @@ import Schema
 import Values
 
 /// Derives the changes of leaves that a change of definitions has made, or has given other keys ("New keys" on the module's page).
-struct Transition {
-  let before: Epoch
-  let after: Epoch
-  let reader: VersionReader
-  let limits: ExecutionLimits
+final class Transition {
+  private let before: Epoch
+  private let after: Epoch
+  private let reader: VersionReader
+  private let limits: ExecutionLimits
+  private var knownPending: [TableID: PendingTable?] = [:]
+
+  init(before: Epoch, after: Epoch, reader: VersionReader, limits: ExecutionLimits) {
+    self.before = before
+    self.after = after
+    self.reader = reader
+    self.limits = limits
+  }
 
   private var time: HybridTime { after.start }
 
   /// Whether the rows of a later leaf are where they were, so that their versions tell the changes.
   func keepsKeys(_ leaf: Leaf) -> Bool { before.leaves[leaf.object.id]?.range == leaf.range }
 
+  /// For the commit's own versions in a leaf that `keepsKeys`.
+  func history(ofKept leaf: Leaf) async throws(SQLError) -> RowHistory {
+    guard let old = before.leaves[leaf.object.id], !Self.haveSameColumns(old.root, leaf.root) else {
+      return RowHistory(leaf: leaf, reader: reader)
+    }
+    return RowHistory(
+      leaf: leaf, reader: reader, floor: try await changesOfColumns(of: leaf).last,
+      conversion: RowConversion(from: old, to: leaf))
+  }
+
   func addChanges(to window: Window) async throws(SQLError) {
     guard !after.wanted.allSatisfy(keepsKeys) else { return }
     var emptied: [Leaf] = []
-    for (id, leaf) in after.leaves.sorted(by: { $0.key < $1.key }) where !keepsKeys(leaf) {
-      if let old = before.leaves[id] {
+    for leaf in after.wanted.sorted(by: { $0.object.id < $1.object.id }) where !keepsKeys(leaf) {
+      if let old = before.leaves[leaf.object.id] {
         guard try await isEmptied(old, to: leaf) else {
-          if leaf.route != nil, try await !isOnlyMoved(leaf) {
-            try await addDifference(from: old, to: leaf, to: window)
-          }
+          if try await !isOnlyMoved(leaf) { try await addDifference(from: old, to: leaf, to: window) }
           continue
         }
         emptied.append(leaf)
       }
-      guard leaf.route != nil else { continue }
-      try await reader.read([leaf.range], since: nil, at: time) { version throws(SQLError) in
-        try await window.add(old: nil, new: try leaf.row(version.row), of: leaf, key: version.key, at: time)
-        return !window.isFull
-      }
+      try await addRows(of: leaf, to: window)
     }
-    if try await isLoad(of: emptied.filter { $0.route != nil }) { return }
-    let ids = Set(emptied.map(\.object.id))
-    // As in PostgreSQL, the consumer of a partitioned table does not hear that some of its partitions were emptied.
-    let partial = Set(after.wanted.filter { !ids.contains($0.object.id) }.compactMap(\.route?.target.id))
-    var told = partial
-    let tables = emptied.filter { $0.route?.actions.contains(.truncate) == true }.compactMap(\.table)
-    try await window.add(truncationOf: tables.filter { told.insert($0.id).inserted }, at: time)
+    var wasWritten = false
+    for leaf in emptied where try await addSteps(beforeTruncationOf: leaf, to: window) { wasWritten = true }
+    if !wasWritten, try await isLoad(of: emptied) { return }
+    try await addTruncations(of: emptied.filter { $0.route?.actions.contains(.truncate) == true }, to: window)
+  }
+
+  /// Of a leaf whose keys are new. A load has written its rows before the commit, and without steps.
+  private func addRows(of leaf: Leaf, to window: Window) async throws(SQLError) {
+    let place = try await lastChangeOfKeys(of: leaf)
+    let later = try await changesOfColumns(of: leaf).last { $0.number > place.number }
+    try await reader.read([leaf.range], since: nil, at: later == nil ? time.previous : time) {
+      version throws(SQLError) in
+      try await window.add(old: nil, new: try leaf.row(version.row), of: leaf, key: version.key, at: later ?? place)
+      return !window.isFull
+    }
+    guard later == nil else { return }
+    try await reader.read([leaf.range], since: time.previous, at: time, stepsFrom: .max) { version throws(SQLError) in
+      try await RowHistory(leaf: leaf, reader: reader, floor: place).add(version, to: window)
+      return !window.isFull
+    }
+  }
+
+  /// - Returns: whether there are any.
+  private func addSteps(beforeTruncationOf leaf: Leaf, to window: Window) async throws(SQLError) -> Bool {
+    guard let old = before.leaves[leaf.object.id], old.route != nil, try await changesOfColumns(of: leaf).isEmpty else {
+      return false
+    }
+    var isFound = false
+    try await reader.read([old.range], since: time.previous, at: time, stepsFrom: .max) { version throws(SQLError) in
+      if version.steps.isEmpty { return true }
+      isFound = true
+      try await RowHistory(leaf: old, reader: reader).add(version, to: window)
+      return !window.isFull
+    }
+    return isFound
+  }
+
+  private func addTruncations(of emptied: [Leaf], to window: Window) async throws(SQLError) {
+    var leaves: [StepPlace: [Leaf]] = [:]
+    for leaf in emptied {
+      for place in try await changesOfKeys(of: leaf, withCopies: false) { leaves[place, default: []].append(leaf) }
+    }
+    var truncated: Set<TableID> = []
+    for (place, together) in leaves.sorted(by: { $0.key.number < $1.key.number }) {
+      let ids = Set(together.map(\.object.id))
+      // As in PostgreSQL, the consumer of a partitioned table does not hear that some of its partitions were emptied.
+      var told = Set(after.wanted.filter { !ids.contains($0.object.id) }.compactMap(\.route?.target.id))
+      let tables = together.compactMap(\.table).filter { told.insert($0.id).inserted }
+      // A load empties its table again.
+      if truncated.isSuperset(of: tables.map(\.id)) { continue }
+      truncated.formUnion(tables.map(\.id))
+      try await window.add(truncationOf: tables, at: place)
+    }
   }
 
   // MARK: What has happened
@@ -60,15 +118,56 @@ struct Transition {
   }
 
   /// What the committing transaction has made of an object, step by step.
-  private func pendingStates(of id: TableID) async throws(SQLError) -> [TableDescriptor?] {
+  private func pending(_ id: TableID) async throws(SQLError) -> PendingTable? {
+    if let known = knownPending[id] { return known }
     let key = CatalogRecord.Key.pending(id)
-    var states: [TableDescriptor?] = []
+    var found: PendingTable?
     try await reader.read([KeyRange(prefix: key.encoded)].compactMap(\.self), since: nil, at: time.previous) {
       version throws(SQLError) in
-      if case .pending(_, let pending)? = try CatalogRecord(key, version.row) { states = pending.states.map(\.table) }
+      if case .pending(_, let pending)? = try CatalogRecord(key, version.row) { found = pending }
       return false
     }
-    return states
+    knownPending.updateValue(found, forKey: id)
+    return found
+  }
+
+  private func pendingStates(of id: TableID) async throws(SQLError) -> [TableDescriptor?] {
+    try await pending(id)?.states.map(\.table) ?? []
+  }
+
+  /// The statements that have made an object, or have changed it in some way.
+  private func changes(of object: TableDescriptor, where differ: (TableDescriptor, TableDescriptor) -> Bool)
+    async throws(SQLError) -> [StepPlace]
+  {
+    let pending = try await pending(object.id)
+    var earlier = before.catalog.tables[object.id]
+    var places: [StepPlace] = []
+    for state in pending?.states ?? [PendingTable.State(statement: 0, table: object)] {
+      if let table = state.table, earlier.map({ differ($0, table) }) ?? true {
+        places.append(StepPlace(time: time, transaction: pending?.owner.start.rawValue ?? 0, number: state.statement))
+      }
+      earlier = state.table
+    }
+    return places
+  }
+
+  private func changesOfKeys(of leaf: Leaf, withCopies: Bool) async throws(SQLError) -> [StepPlace] {
+    let ofTable = try await changes(of: leaf.root) { $0.storage != $1.storage && (withCopies || !$0.isFrozen) }
+    if leaf.object.partition == nil { return ofTable }
+    return ofTable + (try await changes(of: leaf.object) { $0.partition?.number != $1.partition?.number })
+  }
+
+  private func lastChangeOfKeys(of leaf: Leaf) async throws(SQLError) -> StepPlace {
+    try await changesOfKeys(of: leaf, withCopies: true).max { $0.number < $1.number } ?? StepPlace(time: time)
+  }
+
+  private func changesOfColumns(of leaf: Leaf) async throws(SQLError) -> [StepPlace] {
+    try await changes(of: leaf.root) { !Self.haveSameColumns($0, $1) }
+  }
+
+  private static func haveSameColumns(_ old: TableDescriptor, _ new: TableDescriptor) -> Bool {
+    old.id == new.id
+      && old.columns.elementsEqual(new.columns) { $0.id == $1.id && $0.type == $1.type && $0.isHidden == $1.isHidden }
   }
 
   /// A load gives empty tables new keys, as `TRUNCATE` does, and writes its rows before it commits.
@@ -115,6 +214,7 @@ struct Transition {
   /// Compares the rows before with those after. Most often they are the same.
   private func addDifference(from old: Leaf, to new: Leaf, to window: Window) async throws(SQLError) {
     let conversion = RowConversion(from: old, to: new)
+    let place = try await lastChangeOfKeys(of: new)
     let common = new.root.columns.indices.filter { conversion.sources[$0] != nil }
     let identity =
       new.table.flatMap { $0.identity == .full ? nil : $0.columns.filter(\.isInIdentity).map(\.position) } ?? []
@@ -131,7 +231,7 @@ struct Transition {
       number += 1
       try await window.add(
         old: takesOld ? gone?.row : nil, new: takesNew ? come?.row : nil, of: new,
-        key: withUnsafeBytes(of: number.bigEndian) { Array($0) }, at: time)
+        key: withUnsafeBytes(of: number.bigEndian) { Array($0) }, at: place)
       if takesOld { gone = try await olds.next() }
       if takesNew { come = try await news.next() }
     }

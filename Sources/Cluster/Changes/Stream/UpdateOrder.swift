@@ -1,15 +1,30 @@
 import Executor
 import Expressions
 import Keys
+import Operations
 import Schema
 import Values
 
-/// The values of a table's unique indexes and exclusion constraints that an update gives up and takes, as hashes.
+/// The values of a table's keys and exclusion constraints that an update gives up and takes, as hashes. A consumer checks no
+/// deferrable constraint row by row.
 struct UniqueKeys {
   private let indexes: [(entries: IndexEntries, relation: TableDescriptor, columns: [Int], global: GlobalKey?)]
+  private let table: TableDescriptor
+  private let keyPositions: [Int]
+  /// Each with the one hash that stands for all of its values.
+  fileprivate let exclusions: [(hash: UInt64, constraint: Exclusion)]
 
   init(of table: TableDescriptor, in catalog: CatalogSnapshot) {
-    indexes = table.indexes.filter { $0.isUnique || $0.isExclusion }.compactMap { index in
+    let immediate = table.indexes.filter { !$0.deferral.isDeferrable }
+    self.table = table
+    keyPositions = table.keyPositions
+    exclusions = immediate.filter(\.isExclusion).compactMap { index in
+      guard let relation = catalog.tables[index.relation],
+        let constraint = try? Exclusion(index, of: table, in: catalog)
+      else { return nil }
+      return (Self.hash(relation.storage.keyPrefix), constraint)
+    }
+    indexes = immediate.filter { $0.isUnique || $0.isExclusion }.compactMap { index in
       let columns = index.columnsUsed(of: table).filter { !table.columns[$0].isHidden }.sorted()
       let global = GlobalKey(index, of: table, in: catalog)
       return catalog.tables[index.relation].map { (IndexEntries(of: index, on: table), $0, columns, global) }
@@ -30,6 +45,12 @@ struct UniqueKeys {
       if let before { freed.append(Self.hash(before)) }
       if let after { taken.append(Self.hash(after)) }
     }
+    if !keyPositions.allSatisfy({ old[$0].isIdentical(to: new[$0]) || table.columns[$0].isHidden }),
+      let before = try? table.documentKey(for: old), let after = try? table.documentKey(for: new)
+    {
+      freed.append(Self.hash(before))
+      taken.append(Self.hash(after))
+    }
     return (freed, taken)
   }
 
@@ -39,7 +60,8 @@ struct UniqueKeys {
   }
 }
 
-/// Orders the updates of one commit that change unique values, so that none takes a value which another row still has.
+/// Orders updates that were written together, so that none takes a unique value which another row still has. A statement checks its
+/// keys behind its last row, and a consumer at each one.
 ///
 /// An update in a cycle becomes a delete, and an insert behind all other updates. So does one for which memory has no room.
 struct UpdateOrder {
@@ -54,15 +76,19 @@ struct UpdateOrder {
   private let limits: ExecutionLimits
   /// Each is the id of its leaf, the old row and the new one.
   private var updates: RowKeeper
+  /// They go behind all updates. Each is the id of its leaf and the row.
+  private var inserts: RowKeeper
   /// One bit for each freed value, in 2²⁰ words at most. A wrong hit only makes an update wait.
   private var freed: [UInt32: UInt64] = [:]
 
   /// Fixed, since a replay under other settings has to give the same order.
   private static let waitingBytesMax = 16 << 20
+  private static let comparedUpdatesMax = 500
   private static let work = "A transaction that changes unique values"
 
   init(in epoch: Epoch, _ limits: ExecutionLimits) {
     (self.epoch, self.limits, updates) = (epoch, limits, RowKeeper(Self.work, limits))
+    inserts = RowKeeper(Self.work, limits)
   }
 
   private static func bit(_ hash: UInt64) -> (word: UInt32, mask: UInt64) {
@@ -76,8 +102,12 @@ struct UpdateOrder {
     try await updates.append([[.oid(leaf.object.id.rawValue)] + old + new])
   }
 
+  mutating func add(_ leaf: Leaf, inserted row: Row) async throws(SQLError) {
+    try await inserts.append([[.oid(leaf.object.id.rawValue)] + row])
+  }
+
   func finish(emit: (Change) async throws(SQLError) -> Void) async throws(SQLError) {
-    var inserts = RowKeeper(Self.work, limits)
+    var inserts = inserts
     func send(_ update: Update, isSplit: Bool) async throws(SQLError) {
       guard let table = update.leaf.table else { return }
       // A consumer that gets no inserts or no deletes has no copy of the table that a split could keep right.
@@ -96,7 +126,7 @@ struct UpdateOrder {
       waiting.append(update)
       bytes += old.sizeEstimate + new.sizeEstimate
     }
-    for (place, isSplit) in Self.order(waiting.map(\.keys)) { try await send(waiting[place], isSplit: isSplit) }
+    for (place, isSplit) in Self.order(Self.exactKeys(of: waiting)) { try await send(waiting[place], isSplit: isSplit) }
     try await each(of: inserts) { leaf, values throws(SQLError) in
       if let table = leaf.table { try await emit(.insert(table, Array(values))) }
     }
@@ -111,6 +141,21 @@ struct UpdateOrder {
         if case .oid(let id) = row[0], let leaf = epoch.leaves[TableID(id)] { try await body(leaf, row.dropFirst()) }
       }
     }
+  }
+
+  /// Among few updates, one waits only for those whose old rows do exclude its new one.
+  private static func exactKeys(of updates: [Update]) -> [(freed: [UInt64], taken: [UInt64])] {
+    var keys = updates.map(\.keys)
+    for (place, update) in updates.enumerated() where updates.count <= comparedUpdatesMax {
+      for (hash, constraint) in update.leaf.uniqueKeys.exclusions where update.keys.taken.contains(hash) {
+        let others = updates.indices.filter { updates[$0].keys.taken.contains(hash) }
+        let obstacles = try? constraint.obstacles(to: others.map { updates[$0].old }, among: [update.new])
+        keys[place].freed.replace([hash], with: [hash &+ UInt64(place)])
+        let awaited = others.indices.filter { obstacles == nil || obstacles?[$0] != nil }
+        keys[place].taken.replace([hash], with: awaited.map { hash &+ UInt64(others[$0]) })
+      }
+    }
+    return keys
   }
 
   /// A depth-first search from each update to those whose values it takes. One that is met again on its own path is in a cycle.

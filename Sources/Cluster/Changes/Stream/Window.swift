@@ -1,13 +1,15 @@
 import Coding
 import Executor
 import Keys
+import MVCC
+import SQL
 import Schema
 import Values
 
-/// The changes of an interval of time. They come in key order, and leave in commit order.
+/// The changes of an interval of time. They come in key order, and leave in the order of their commits and steps.
 final class Window {
-  /// In this order a consumer with unique keys can apply the changes of one commit.
-  private enum Phase: UInt8 {
+  /// In this order a consumer with unique keys can apply the changes that were written together.
+  enum Phase: UInt8 {
     case truncate, delete, update
     /// An update that changes a unique value.
     case move
@@ -18,11 +20,10 @@ final class Window {
   let epochs: [Epoch]
   /// Inclusive; it ends a microsecond.
   let end: HybridTime
-  private let limits: ExecutionLimits
+  let limits: ExecutionLimits
   private let sorter: KeySorter
-  private var truncated: [HybridTime: [ChangedTable]] = [:]
-  /// The positions that the changes of each microsecond need.
-  private var counts: [UInt64: Int] = [:]
+  private(set) var truncated: [StepPlace: [ChangedTable]] = [:]
+  private(set) var microseconds: [UInt64: Microsecond] = [:]
   private var byteCount = 0
   private var hasRoom = true
   /// A commit whose changes cannot be sent.
@@ -36,15 +37,16 @@ final class Window {
     (self.epochs, self.end, self.limits, sorter) = (epochs, end, limits, KeySorter(limits))
   }
 
-  var isEmpty: Bool { counts.isEmpty }
+  var isEmpty: Bool { microseconds.isEmpty }
 
   /// Whether it has to be read again with an earlier end.
   var isFull: Bool {
-    !hasRoom || obstacle != nil || counts.count > Self.transactionsMax || byteCount > Self.bytesMax && counts.count > 1
+    !hasRoom || obstacle != nil || microseconds.count > Self.transactionsMax
+      || byteCount > Self.bytesMax && microseconds.count > 1
   }
 
   func stop(at commit: HybridTime, by misfit: RowConversion.Misfit) {
-    let behind = CommittedTransaction(microseconds: commit.microseconds, count: 1).end
+    let behind = StreamPosition(after: commit)
     let error = SQLError(
       .featureNotSupported,
       "cannot send the conversion of column \"\(misfit.column)\" of table \"\(misfit.table)\"",
@@ -58,100 +60,85 @@ final class Window {
 
   /// An end that leaves about half of its transactions; nil where it has only one.
   var middle: HybridTime? {
-    counts.count > 1 ? HybridTime(microseconds: counts.keys.sorted()[(counts.count - 1) / 2], logical: 0xfff) : nil
+    microseconds.count > 1
+      ? HybridTime(microseconds: microseconds.keys.sorted()[(microseconds.count - 1) / 2], logical: 0xfff) : nil
   }
 
   /// The place in `epochs` of the one that a time belongs to.
   func place(of time: HybridTime) -> Int { epochs.lastIndex { $0.start <= time } ?? 0 }
 
-  /// - Parameter key: orders the changes that one commit has made of the leaf.
-  func add(old: Row?, new: Row?, of leaf: Leaf, key: [UInt8], at time: HybridTime) async throws(SQLError) {
+  /// - Parameters:
+  ///   - key: orders the changes of the leaf at one place.
+  ///   - age: how many later steps the commit has at that key.
+  func add(
+    old: Row?, new: Row?, of leaf: Leaf, key: [UInt8], at place: StepPlace, _ step: RowStep? = nil, age: UInt32 = 0
+  )
+    async throws(SQLError)
+  {
+    if step?.isInternal ?? true, let old, let new, leaf.areAlike(old, new) { return }
+    // A filter needs both halves of a change of the key.
+    let isHalf = step?.newKey != nil || step?.isArrival == true && old == nil
+    let (old, new) = isHalf ? (old, new) : try leaf.filtered(old: old, new: new)
     let phase: Phase
-    var value = ByteWriter()
-    let (old, new) = try leaf.filtered(old: old, new: new)
     switch (old, new) {
     case (nil, nil): return
-    case (_, nil): phase = .delete
-    case (nil, _): phase = .insert
+    case (_, nil): phase = isHalf ? .move : .delete
+    case (nil, _): phase = isHalf ? .move : .insert
     case (let old?, let new?):
       let (freed, taken) = leaf.uniqueKeys.moved(from: old, to: new)
       phase = freed.isEmpty && taken.isEmpty ? .update : .move
     }
+    var value = ByteWriter(reservingCapacity: 256)
     value.writeFixed(leaf.object.id.rawValue)
     for row in [old, new] { value.writeArray(row ?? []) { $0.write($1) } }
+    var order = place.key
+    order.append(phase.rawValue)
+    order.append(network: phase == .insert ? step?.place ?? 0 : 0)
     // A table is mostly older than those that refer to it.
-    let rank = phase == .delete ? ~leaf.object.id.rawValue : leaf.object.id.rawValue
-    try await add(value.bytes, phase, at: time, key: withUnsafeBytes(of: rank.bigEndian) { $0 + key })
+    order.append(network: phase == .delete ? ~leaf.object.id.rawValue : leaf.object.id.rawValue)
+    order += step?.newKey ?? key
+    order.append(network: step?.newKey == nil ? ~age : 0)
+    try await add(value.bytes, at: place, under: order, positions: phase == .move && !isHalf ? 2 : 1)
   }
 
-  func add(truncationOf tables: [ChangedTable], at time: HybridTime) async throws(SQLError) {
-    if tables.isEmpty { return }
-    truncated[time] = tables
-    try await add([], .truncate, at: time, key: [])
+  func add(truncationOf tables: [ChangedTable], at place: StepPlace) async throws(SQLError) {
+    truncated[place] = tables
+    try await add([], at: place, under: place.key + [Phase.truncate.rawValue], positions: 1)
   }
 
-  private func add(_ value: [UInt8], _ phase: Phase, at time: HybridTime, key: [UInt8]) async throws(SQLError) {
-    counts[time.microseconds, default: 0] += phase == .move ? 2 : 1
+  private func add(_ value: [UInt8], at place: StepPlace, under key: [UInt8], positions: Int) async throws(SQLError) {
+    microseconds[place.time.microseconds, default: Microsecond(of: place.time)].add(place, positions: positions)
     byteCount += value.count + key.count
-    let front = withUnsafeBytes(of: time.rawValue.bigEndian) { Array($0) + [phase.rawValue] }
-    if try await !sorter.add(value, under: front + key) { hasRoom = false }
+    if try await !sorter.add(value, under: key) { hasRoom = false }
   }
 
-  /// - Parameter emit: returns whether more is wanted. That counts at the end of a transaction.
-  /// - Returns: whether all was wanted.
-  func play(to emit: (StreamEvent) async throws(SQLError) -> Bool) async throws(SQLError) -> Bool {
-    var next = try await nextRecord()
-    while let first = next {
-      let transaction = CommittedTransaction(
-        microseconds: first.time.microseconds, count: counts[first.time.microseconds] ?? 1)
-      var number = 0
-      func send(_ change: Change) async throws(SQLError) {
-        _ = try await emit(.change(change, at: transaction.position(of: number), in: transaction))
-        number += 1
-      }
-      _ = try await emit(.begin(transaction))
-      while let record = next, record.time.microseconds == transaction.microseconds {
-        let epoch = epochs[place(of: record.time)]
-        guard record.phase == .move else {
-          try await send(try change(record, in: epoch))
-          next = try await nextRecord()
-          continue
-        }
-        var order = UpdateOrder(in: epoch, limits)
-        while let move = next, move.phase == .move, move.time == record.time {
-          let (leaf, old, new) = try rows(of: move, in: epoch)
-          try await order.add(leaf, old: old, new: new)
-          next = try await nextRecord()
-        }
-        try await order.finish(emit: send)
-      }
-      guard try await emit(.commit(transaction)) else { return false }
-    }
-    return true
+  struct Record {
+    let place: StepPlace
+    let phase: Phase
+    /// The same for the two halves of a change of the key.
+    let subject: ArraySlice<UInt8>
+    /// Nil for `TRUNCATE`.
+    var leaf: Leaf?
+    var old: Row?
+    var new: Row?
+
+    var message: LogicalMessage? { leaf?.wantsMessage == nil ? nil : new.flatMap(LogicalMessage.init) }
   }
 
-  private typealias Record = (time: HybridTime, phase: Phase?, value: [UInt8])
-
-  private func nextRecord() async throws(SQLError) -> Record? {
+  /// The first call ends the adding.
+  func nextRecord() async throws(SQLError) -> Record? {
     guard let (key, value) = try await sorter.next() else { return nil }
-    return (HybridTime(rawValue: key.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }), Phase(rawValue: key[8]), value)
-  }
-
-  private func change(_ record: Record, in epoch: Epoch) throws(SQLError) -> Change {
-    if record.phase == .truncate { return .truncate(truncated[record.time] ?? []) }
-    let (leaf, old, new) = try rows(of: record, in: epoch)
-    guard let table = leaf.table else { throw Self.damage }
-    return record.phase == .delete
-      ? .delete(table, old) : record.phase == .insert ? .insert(table, new) : .update(table, old: old, new: new)
-  }
-
-  private func rows(of record: Record, in epoch: Epoch) throws(SQLError) -> (Leaf, old: Row, new: Row) {
-    var reader = ByteReader(record.value)
-    guard let id: UInt32 = try? reader.readFixed(), let leaf = epoch.leaves[TableID(id)],
-      let old = try? reader.readValues(),
-      let new = try? reader.readValues()
+    guard let phase = Phase(rawValue: key[StepPlace.keyCount]) else { throw Self.damage }
+    var record = Record(place: StepPlace(key: key), phase: phase, subject: key.dropLast(4))
+    if phase == .truncate { return record }
+    var reader = ByteReader(value)
+    guard let id: UInt32 = try? reader.readFixed(), let leaf = epochs[place(of: record.place.time)].leaves[TableID(id)],
+      let old = try? reader.readValues(), let new = try? reader.readValues()
     else { throw Self.damage }
-    return (leaf, old, new)
+    record.leaf = leaf
+    record.old = old.isEmpty ? nil : old
+    record.new = new.isEmpty ? nil : new
+    return record
   }
 
   static let damage = SQLError(.dataCorrupted, "a sorted change cannot be read")

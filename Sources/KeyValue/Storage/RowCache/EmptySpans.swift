@@ -202,7 +202,7 @@ extension EmptySpans.State {
     let bytes = batch.bytes
     for change in batch.changes where change.family == .regular {
       let keyEnd = change.start + change.keyCount
-      if change.valueCount > 0, bytes[keyEnd] == VersionTag.tombstone { continue }
+      if change.valueCount > 0, bytes[keyEnd] == VersionTag.tombstone || bytes[keyEnd] == VersionTag.steps { continue }
       let key = bytes.span.extracting(change.start + 1..<keyEnd)
       if VersionedKey.isReserved(key) || index(around: key) == nil { continue }
       let document = Array(copying: key.extracting(droppingLast: VersionedKey.suffixByteCount))

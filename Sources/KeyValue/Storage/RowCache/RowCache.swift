@@ -120,6 +120,7 @@ package final class RowCache: Sendable {
         let document = stored.extracting(droppingLast: VersionedKey.suffixByteCount)
         let key = CacheTable.Key(document, of: number)
         let value = bytes.span.extracting(keyEnd..<keyEnd + change.valueCount)
+        if !value.isEmpty, value[0] == VersionTag.steps { continue }
         cache.withStripe(of: key) { $0.wrote(key, document, time, writeID, value) }
       }
     }

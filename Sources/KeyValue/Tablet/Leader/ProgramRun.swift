@@ -103,6 +103,7 @@ final class ProgramRun: LocalTransaction {
     if mutation.table == operation.request.table?.id { try require(operation.documents.isEmpty) }
     let mayRepeat = written.contains { $0.table.id == mutation.table }
     if !mayRepeat, !documents.isEmpty { written.append(target.codec) }
+    if catalog.recordsSteps(of: target.codec.table) { operation.request.recordSteps(of: mutation, in: &documents) }
     for document in documents { add(document, mayRepeat: mayRepeat) }
     try require(byteCount <= Self.bytesMax && writes.count <= Self.writesMax)
   }

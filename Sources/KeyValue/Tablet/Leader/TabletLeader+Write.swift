@@ -337,6 +337,9 @@ extension TabletLeader {
     operation.evaluatedKeys = keys
     operation.storage = target.codec.table.storage
     operation.documents = evaluated.writes
+    if case .rows(let mutation) = operation.request.payload, mutation.recordsSteps {
+      operation.request.recordSteps(of: mutation, in: &operation.documents)
+    }
     operation.add(evaluated.result)
     let missesRows =
       if case .lock = operation.request.payload {

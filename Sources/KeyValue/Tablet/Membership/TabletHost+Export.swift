@@ -15,6 +15,8 @@ package struct ExportRequest: Sendable {
   package var time: HybridTime
   /// Whether each document that has changed also brings its row as of `since`. Needs `ClusterVersion.changes`.
   package var hasFormerRows = false
+  /// With former rows: each version also brings its records of steps, from this write id down. Earlier releases ignore it.
+  package var stepsFrom: UInt32?
 
   package init(tablet: TabletID, ranges: [KeyRange], since: HybridTime?, time: HybridTime) {
     (self.tablet, self.ranges, self.since, self.time) = (tablet, ranges, since, time)
@@ -27,6 +29,7 @@ package struct ExportRequest: Sendable {
     writer.writeOptional(since) { $0.writeFixed($1.rawValue) }
     writer.writeFixed(time.rawValue)
     if hasFormerRows { writer.write(true) }
+    if hasFormerRows, let stepsFrom { writer.writeFixed(stepsFrom) }
     return writer.bytes
   }
 
@@ -37,6 +40,7 @@ package struct ExportRequest: Sendable {
       ranges: try reader.readArray { reader throws(CodingError) in try reader.readKeyRange() },
       since: try reader.readOptionalTime(), time: try reader.readTime())
     hasFormerRows = reader.isAtEnd ? false : try reader.readBool()
+    if !reader.isAtEnd { stepsFrom = try reader.readFixed() as UInt32 }
   }
 }
 
@@ -89,7 +93,8 @@ extension TabletHost {
       let (run, resume) = try await workOnReader { [recent = replica.recentWrites] in
         let ranges = since.flatMap { recent?.narrowing(request.ranges, since: $0) } ?? request.ranges
         return try store.export(
-          ranges, since: since, at: time, withFormerRows: request.hasFormerRows, bytesMax: bytesMax)
+          ranges, since: since, at: time, withFormerRows: request.hasFormerRows, stepsFrom: request.stepsFrom,
+          bytesMax: bytesMax)
       }
       // History may have been collected meanwhile, or the rows given away.
       if store.historyCutoff > since ?? time { return .notReady }

@@ -46,6 +46,8 @@ package struct RightsHistory: Sendable {
     lastChange = max(lastChange, time)
   }
 
+  package func hasChanged(_ id: TableID, since time: HybridTime) -> Bool { earlier[id]?.last?.until ?? .zero > time }
+
   /// The objects with only those of their grants and memberships that they also had at a time.
   package func limiting(_ objects: ObjectTable, to time: HybridTime) -> ObjectTable {
     var limited = objects

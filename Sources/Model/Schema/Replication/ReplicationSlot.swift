@@ -49,16 +49,16 @@ package struct ReplicationSlot: Hashable, Sendable {
   /// What the catalog files it under: the FNV-1a hash of its name.
   package var key: UInt64 { name.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 } }
 
+  /// Whether the writes to its database have to record their steps.
+  package var wantsSteps: Bool { loss == nil && plugin != Self.standbyPlugin }
+
   /// A slot ends with its database.
   package func isOrphan(in catalog: CatalogSnapshot) -> Bool { database.map { catalog.tables[$0] == nil } ?? false }
 
   /// The keys whose history it needs.
   package func heldRanges(in catalog: CatalogSnapshot) -> [KeyRange] {
     if plugin == Self.standbyPlugin { return [.everything] }
-    let prefix = (database.flatMap { catalog.tables[$0]?.name } ?? "").utf8
-    func isOwn(_ object: TableDescriptor) -> Bool {
-      prefix.isEmpty ? !object.schema.utf8.contains(0x1f) : object.schema.utf8.starts(with: prefix)
-    }
+    func isOwn(_ object: TableDescriptor) -> Bool { catalog.isStreamed(object, with: database) }
     // A publication or a table that has changed since the slot's position may have had other members or another schema then.
     let publications = catalog.tables.objects(.publication).filter(isOwn)
     func hasChanged(_ object: TableDescriptor) -> Bool {
@@ -66,12 +66,28 @@ package struct ReplicationSlot: Hashable, Sendable {
     }
     let isNarrow = plugin == Self.publishingPlugin && !publications.contains(where: hasChanged)
     func isRead(_ table: TableDescriptor) -> Bool {
-      !isNarrow || publications.contains { $0.publication?.hasAllTables == true }
+      !isNarrow || table.holdsMessages || publications.contains { $0.publication?.hasAllTables == true }
         || ([table] + catalog.partitions(of: table)).contains { hasChanged($0) || !catalog.memberships(of: $0).isEmpty }
     }
     let current = catalog.tables.values.filter { $0.isTable && isOwn($0) && isRead($0) }
     let retired = catalog.retired.values.filter { $0.until > confirmed.time }.map(\.relation).filter(isOwn)
     return (current + retired).flatMap(\.storages).map(\.wholeRange).merged
+  }
+}
+
+extension CatalogSnapshot {
+  /// Whether the slots of a database may need an object.
+  package func isStreamed(_ object: TableDescriptor, with database: TableID?) -> Bool {
+    if object.holdsMessages { return true }
+    guard let database else { return !object.schema.utf8.contains(0x1f) }
+    return tables[database].map { object.schema.utf8.starts(with: $0.name.utf8) } ?? false
+  }
+
+  /// Whether the writes to a relation record their steps. Only the catalog of a node knows, and no view of it.
+  package func recordsSteps(of relation: @autoclosure () -> TableDescriptor?) -> Bool {
+    guard !streamedDatabases.isEmpty, clusterVersion >= ClusterVersion.steps, let table = relation(), table.isTable
+    else { return false }
+    return streamedDatabases.contains { isStreamed(table, with: $0) }
   }
 }
 

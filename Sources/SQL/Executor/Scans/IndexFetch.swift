@@ -146,7 +146,7 @@ extension Executor {
 
   private func requireSnapshot(from time: HybridTime, _ kind: String, _ name: String) throws(SQLError) {
     guard let transaction, transaction.options.isolation > .readCommitted || transaction.options.readTime != nil,
-      transaction.options.readTime ?? transaction.id.start < time, time < .max
+      transaction.earliestRead < time, time < .max
     else { return }
     throw SQLError(
       .serializationFailure, "\(kind) \"\(name)\" is newer than the snapshot of the transaction",

@@ -19,14 +19,18 @@ struct RowStore: Sendable {
     (writes, self.keyValues) = (try TableWrites.of(table, in: keyValues.base.catalog), keyValues)
   }
 
+  /// - Parameter mark: where streams of changes are to place the rows, if that is earlier than now.
   /// - Throws: 23505 or 23P01 for a claim that is refused.
-  func write(_ changes: [RowChange], _ parts: Parts = .all, in session: SessionContext? = nil) async throws(SQLError) {
+  func write(
+    _ changes: [RowChange], _ parts: Parts = .all, behind mark: SavepointMark? = nil, in session: SessionContext? = nil
+  ) async throws(SQLError) {
     var models: [TableID: IndexModels] = [:]
     for index in writes.indexes where index.entries.hasModels && !parts.isDisjoint(with: .indexes) {
       let rows = changes.filter { !$0.keeps(index.columns) }.flatMap { [$0.old, $0.new].compactMap { $0 } }
       if !rows.isEmpty { models[index.relation.id] = try await keyValues.models(of: index.entries, for: rows) }
     }
     var own = try writes.writes(of: changes, parts, models: models)
+    own.batch.number(as: (mark ?? keyValues.mark()).sequence + 1)
     if let session { own.batch.check(table.id, in: session) }
     _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     do throws(SQLError) {

@@ -50,6 +50,8 @@ final class RowWriter {
   private var window: [Entry] = []
   private var windowBytes = 0
   private var held: HeldClaims?
+  /// Where it began to hold claims. Until it has made them, no order of its windows need keep the unique keys.
+  private var heldSince: SavepointMark?
   private var lastWrite: SavepointMark
   private var foreignWrites = 0
   private var writtenCount = 0
@@ -226,6 +228,7 @@ final class RowWriter {
       held = HeldClaims(
         rows: RowKeeper("The rows that change a unique key", executor.limits), refusal: refusal,
         foreignWriteCount: foreignWriteCount, laterEvents: mayPassKeys ? AfterQueue(executor.limits) : nil)
+      heldSince = lastWrite
     }
     try requireUndisturbed()
     try await send(changes, parts.subtracting(.claims))
@@ -244,6 +247,7 @@ final class RowWriter {
 
   func makeHeldClaims() async throws(SQLError) {
     try requireUndisturbed()
+    defer { heldSince = nil }
     if let later = held?.laterEvents { try await statement.queue.append(all: later) }
     guard let cursor = try await held.take()?.rows.finish().reader else { return }
     let width = table.columns.count
@@ -303,7 +307,8 @@ final class RowWriter {
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
     }
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
-    try await store.write(changes, parts, in: table.hasStableChecks ? executor.evaluation.session : nil)
+    try await store.write(
+      changes, parts, behind: heldSince, in: table.hasStableChecks ? executor.evaluation.session : nil)
     lastWrite = store.keyValues.mark()
   }
 

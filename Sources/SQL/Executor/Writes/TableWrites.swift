@@ -101,6 +101,11 @@ final class TableWrites: Sendable {
   /// Whether the row gets another key, or another spelling of it.
   func moves(_ change: RowChange) -> Bool { change.old != nil && change.new != nil && !change.keeps(keyPositions) }
 
+  /// Streams send such a move as an update, and any other one as a delete and an insert.
+  private func movesInPartition(_ change: RowChange) -> Bool {
+    moves(change) && table.partitionPosition.map { change.keeps([$0]) } ?? true
+  }
+
   /// Whether an update conflicts with `FOR KEY SHARE`.
   func changesKey(_ change: RowChange) -> Bool { moves(change) || changesReferable(change) }
 
@@ -133,7 +138,10 @@ final class TableWrites: Sendable {
     if parts.contains(.rows) { try addRows(of: changes, areLeaving: parts.contains(.leaving), to: &writes.batch) }
     // A row that moves to another tablet gets there in one request with its entries.
     var additions = WriteBatch()
-    if parts.contains(.rowClaims) { additions.insert(changes.compactMap { takesKey($0) ? $0.new : nil }, into: table) }
+    if parts.contains(.rowClaims) {
+      additions.insert(changes.compactMap { movesInPartition($0) ? $0.new : nil }, into: table, areMoved: true)
+      additions.insert(changes.compactMap { takesKey($0) && !movesInPartition($0) ? $0.new : nil }, into: table)
+    }
     for index in indexes {
       let concernedCount = changes.count { !$0.keeps(index.columns) }
       if concernedCount == 0 || parts.isDisjoint(with: .indexes) { continue }
@@ -175,6 +183,7 @@ final class TableWrites: Sendable {
 
   private func addRows(of changes: [RowChange], areLeaving: Bool, to batch: inout WriteBatch) throws(SQLError) {
     var (deleted, moved, replaced): ([[UInt8]], [[UInt8]], [Row]) = ([], [], [])
+    var newKeys: [[UInt8]: [UInt8]] = [:]
     for change in changes {
       guard let old = change.old else { continue }
       guard let new = change.new else {
@@ -182,9 +191,11 @@ final class TableWrites: Sendable {
         continue
       }
       if change.keeps(keyPositions) { replaced.append(new) } else { moved.append(try table.documentKey(for: old)) }
+      // The insert reports a new key that is too long.
+      if movesInPartition(change) { newKeys[moved[moved.count - 1]] = try? table.documentKey(for: new) }
     }
     batch.delete(deleted, from: table, areMoved: areLeaving)
-    batch.delete(moved, from: table, areMoved: true)
+    batch.delete(moved, from: table, areMoved: true, newKeys: newKeys)
     batch.put(replaced, into: table)
   }
 }

@@ -22,7 +22,7 @@ extension SQLSession {
     case .clientAddress: return address(activity.status.clientAddress)
     case .clientPort: return activity.status.clientPort.map { .int4(Int32($0)) } ?? .null
     case .schema: return bindingContext().currentSchema
-    case .cluster: return .int8(Int64(limits.clusterNumber >> 1))
+    case .cluster: return .int8(limits.systemID())
     case .processID: return .int4(facts.processID)
     case .serverAddress: return address(server.map { String($0.host) })
     case .serverPort: return server.flatMap { Int32($0.port) }.map { .int4($0) } ?? .null

@@ -37,6 +37,22 @@ extension SQLSession {
     case .publishedTables:
       guard case .text(let name) = arguments[0] else { break }
       try await results.append(try ReplicationCatalog.tables(ofPublication: name, in: catalog))
+    case .emit:
+      let database = facts.databaseObject(in: catalog)
+      guard let message = LogicalMessage([.oid(database.id.rawValue)] + arguments), let plane = limits.replication
+      else {
+        throw .unsupported("a logical message without a cluster")
+      }
+      if message.isTransactional || settings.isOnStandby { try requireWritable("pg_logical_emit_message()") }
+      let table = try await LogicalMessage.table(of: database.tablespace, in: dataPlane)
+      if message.isTransactional {
+        let data = try beginData()
+        try await message.write(to: table, in: data, deadline: statementDeadline())
+        // The message gets its position at the commit, which lies behind this one.
+        return .memory([make(StreamPosition(data.id.start.rawValue & ~0xfff).datum)])
+      }
+      try await message.commit(to: table, in: dataPlane, deadline: statementDeadline())
+      try await plane.call(.position, [], for: caller, yield: results.append)
     case .position, .insertPosition, .flushPosition:
       guard let plane = limits.replication else {
         return .memory([make(StreamPosition(after: HybridTime(microseconds: clock.wallMicroseconds())).datum)])

@@ -20,7 +20,7 @@ extension SQLSession {
     return "\(time.microseconds).\(time.logical)"
   }
 
-  /// `SET TRANSACTION SNAPSHOT`. From here on the transaction only reads.
+  /// `SET TRANSACTION SNAPSHOT`.
   func importSnapshot(_ text: String) async throws(SQLError) {
     guard transaction?.data == nil, transaction?.hasQueried == false, hasNoSavepoint else {
       throw SQLError(.activeTransaction, "SET TRANSACTION SNAPSHOT must be called before any query")

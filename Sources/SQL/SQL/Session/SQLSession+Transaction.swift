@@ -222,7 +222,7 @@ extension SQLSession {
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
     options.isHomeRegionOnly = settings.isHomeRegionOnly
     if let snapshot = transaction?.importedSnapshot {
-      (options.readTime, options.isReadOnly) = (snapshot, true)
+      if staysReadOnly { options.readTime = snapshot } else { options.snapshot = snapshot }
     } else if let readTime {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)
@@ -236,7 +236,7 @@ extension SQLSession {
 
   func requireWritable(_ command: @autoclosure () -> String) throws(SQLError) {
     transaction?.writes.begun += 1
-    guard settings.isReadOnly || readTime != nil else { return }
+    guard settings.isReadOnly || readTime != nil && transaction?.importedSnapshot == nil else { return }
     throw SQLError(SQLState(code: "25006"), "cannot execute \(command()) in a read-only transaction")
   }
 

@@ -36,8 +36,8 @@ package struct SessionLimits: Sendable {
   package var standby: (any StandbyPlane)?
   /// Gives each encrypted node a new key, and returns their number. Nil without a cluster.
   package var rotateKeys: (@Sendable () async throws(SQLError) -> Int)?
-  /// Half of the cluster's id, for `pg_control_system`.
-  package var clusterNumber: UInt64 = 0
+  /// For `pg_control_system`.
+  package var systemID: @Sendable () -> Int64 = { 0 }
   /// Nil without a cluster.
   package var backups: (any BackupPlane)?
   /// Nil without a cluster.

@@ -93,7 +93,11 @@ final class ChangeWatch: Sendable {
   {
     guard after.catalog.revisions.latest <= before.time else { return }
     let commits = events.enumerated().compactMap { place, event -> (place: Int, time: HybridTime)? in
-      if case .commit(let transaction) = event { (place, transaction.end.time) } else { nil }
+      guard case .commit(let transaction) = event else { return nil }
+      // A sample has all commits of its microsecond.
+      let end = StreamPosition(after: transaction.time)
+      if case .begin(let next)? = events.dropFirst(place + 1).first, next.commit < end { return nil }
+      return (place, end.time)
     }
     for (place, time) in stride(from: 0, to: commits.count, by: commits.count / Self.comparedCommitsMax + 1).map({
       commits[$0]
@@ -145,6 +149,7 @@ final class ChangeWatch: Sendable {
     case .update(let table, let old, let new): [(table, text(old, table), text(new, table))]
     case .delete(let table, let row): [(table, text(row, table), nil)]
     case .truncate(let tables): tables.map { ($0, nil, nil) }
+    case .message: []
     }
   }
 

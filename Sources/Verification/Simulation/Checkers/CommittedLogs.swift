@@ -174,9 +174,11 @@ package struct CommittedLogs {
         return isPrepared ? judge(transaction, .aborted) : nil
       }
       guard isPrepared else { return "transaction \(transaction) commits and was not prepared" }
-      for intent in all where part.range.contains(intent.document.documentKey) {
-        // A later one of the same document takes its place.
-        if !dropped.contains(where: { $0.contains(intent.statement) }) { log.commit([intent.document], at: commitTime) }
+      let kept = all.filter { intent in
+        part.range.contains(intent.document.documentKey) && !dropped.contains { $0.contains(intent.statement) }
+      }
+      for intents in Dictionary(grouping: kept, by: \.document.documentKey).values {
+        log.commit(intents: intents, at: commitTime)
       }
       return judge(transaction, .committed(commitTime))
     case .takeOver(let rows): for version in rows.versions { log.versions[version.key] = version.value }
@@ -293,12 +295,26 @@ extension CommittedLogs.Log {
     spilled = spilled.mapValues { $0.filter { span.contains($0.document.documentKey) } }.filter { !$0.value.isEmpty }
   }
 
-  fileprivate mutating func commit(_ documents: ArraySlice<DocumentWrite>, at time: HybridTime) {
+  /// Of one document, oldest first. The last one takes the place of the others, which leave only their steps.
+  fileprivate mutating func commit(intents: [IntentWrite], at time: HybridTime) {
+    guard let last = intents.last else { return }
+    for intent in intents.dropLast() where last.document.steps != nil && intent.document.steps != nil {
+      let key = VersionedKey.encode(document: last.document.documentKey, time: time, writeID: intent.statement)
+      versions[key] = [VersionTag.steps] + intent.document.replacedSteps
+    }
+    commit([last.document], at: time, stepsID: last.statement)
+  }
+
+  fileprivate mutating func commit(_ documents: ArraySlice<DocumentWrite>, at time: HybridTime, stepsID: UInt32 = 0) {
     for (number, document) in documents.enumerated() {
-      let key = VersionedKey.encode(document: document.documentKey, time: time, writeID: UInt32(number))
+      let writeID = document.steps == nil ? UInt32(number) : VersionedKey.writeIDOverSteps
+      let key = VersionedKey.encode(document: document.documentKey, time: time, writeID: writeID)
       // What a tablet keeps for itself is not among the versions of rows.
       if VersionedKey.isReserved(key.span) { continue }
       versions[key] = document.storedValue
+      guard let steps = document.steps else { continue }
+      versions[VersionedKey.encode(document: document.documentKey, time: time, writeID: stepsID)] =
+        [VersionTag.steps] + steps
     }
   }
 }

@@ -27,14 +27,36 @@ extension ClusterTests {
       "host=\(target.host) port=\(target.port) user=apus dbname=\(target.database)"
     }
 
-    @Test("decodes changes as PostgreSQL does")
-    func decoding() throws {
+    @Test("decodes changes as PostgreSQL does", arguments: ["decoding.sql", "steps.sql"])
+    func decoding(script: String) throws {
       try inDatabases { postgres, apus in
         let outputs = try [postgres, apus].map {
           try Program.run(
-            "/usr/bin/psql", ["-XqAt", "-v", "ON_ERROR_STOP=1", "-f", "\(Self.files)/decoding.sql", text(of: $0)])
+            "/usr/bin/psql", ["-XqAt", "-v", "ON_ERROR_STOP=1", "-f", "\(Self.files)/\(script)", text(of: $0)])
         }
         #expect(outputs.map(\.status) == [0, 0] && outputs[0].text == outputs[1].text, "\(outputs[1].text)")
+      }
+    }
+
+    @Test("lets a transaction write at an imported snapshot")
+    func importedSnapshot() throws {
+      try inDatabases { postgres, apus in
+        for target in [postgres, apus] {
+          let sessions = try (0..<3).map { _ in try PostgresConnection(target) }
+          try sessions[0].execute("CREATE TABLE birds (id int PRIMARY KEY); INSERT INTO birds VALUES (1)")
+          let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ"
+          let snapshot = try #require(try sessions[0].execute("\(begin); SELECT pg_export_snapshot()").rows[0][0])
+          try sessions[1].execute("UPDATE birds SET id = 2")
+          for copy in ["one", "two"] {
+            try sessions[2].execute(
+              "\(begin); SET TRANSACTION SNAPSHOT '\(snapshot)'; CREATE TABLE \(copy) AS TABLE birds; COMMIT")
+            #expect(try sessions[1].execute("TABLE \(copy)").rows == [["1"]])
+          }
+          let conflict = #expect(throws: PostgresError.self) {
+            try sessions[2].execute("\(begin); SET TRANSACTION SNAPSHOT '\(snapshot)'; DELETE FROM birds")
+          }
+          #expect(conflict?.sqlState == "40001")
+        }
       }
     }
 

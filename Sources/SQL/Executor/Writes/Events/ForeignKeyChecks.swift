@@ -58,7 +58,7 @@ struct ForeignKeyChecks {
     guard keyValues.base.options.isolation > .readCommitted, let parent = catalog.tables[key.referencedTable] else {
       return false
     }
-    let start = keyValues.base.id.start
+    let start = keyValues.base.earliestRead
     guard parent.partitioning == nil || key.referencedPartition != nil, parent.readableFrom <= start else {
       return false
     }

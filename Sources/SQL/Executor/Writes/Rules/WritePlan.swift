@@ -101,7 +101,7 @@ package final class WritePlan: Sendable {
   /// partitions.
   package func fits(_ transaction: (any Transaction)?) -> Bool {
     guard let transaction, transaction.options.isolation > .readCommitted else { return true }
-    let time = transaction.id.start
+    let time = transaction.earliestRead
     return (table.partitioning == nil || table.readableFrom <= time) && index?.index.readableFrom ?? .zero <= time
   }
 

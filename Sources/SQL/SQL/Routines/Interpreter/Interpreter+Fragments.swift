@@ -109,7 +109,7 @@ extension Interpreter {
     do throws(SQLError) {
       let execution = try session.begin(statement, parameters: parameters)
       if frame.routine.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
-      if frame.isOfPolicy, execution.plan.rowAccess != .none, session.transaction?.data?.options.readTime != nil {
+      if frame.isOfPolicy, execution.plan.rowAccess != .none, session.transaction?.data?.options.chosenTime != nil {
         throw SQLError(
           .insufficientPrivilege, "a policy whose function reads a table cannot judge rows of the past",
           hint: "Read the present, or write the function as one query in SQL.")
