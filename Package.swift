@@ -309,7 +309,7 @@ let modules: [Target] = [
     ], settings: compact),
 
   // Process: settings, sockets and HTTP pages around a node.
-  module("Process/TraceExport", ["CCurl", "Runtime", "Traces", logging]),
+  module("Process/TraceExport", ["CCurl", "Coding", "Runtime", "Traces", logging]),
   module(
     "Process/Console",
     ["CConsoleFiles", "Keys", "Operations", "Runtime", "SQL", "Schema", "SessionState", "Syntax", "Values"],

@@ -73,6 +73,8 @@ package enum ClusterVersion {
   package static let sessionValues: UInt32 = 13
   /// From here on the catalog records timelines, which tell a cluster from one that was set back to copies of its disks.
   package static let timelines: UInt32 = 13
+  /// From here on a traced request may carry a `tracestate`.
+  package static let traceStates: UInt32 = 13
   /// From here on nodes tell each other which tables their sessions have locked.
   package static let tableLocks: UInt32 = 13
   /// From here on nodes tell each other what waits for admission, and a request carries the tag of its database, and whether it may be refused.

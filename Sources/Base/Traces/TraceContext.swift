@@ -15,6 +15,8 @@ package struct TraceContext: Hashable, Sendable {
   package var span: UInt64
   /// Whether the trace is recorded.
   package var isSampled: Bool
+  /// Each span passes it on to its children.
+  package var state = TraceState()
 
   init(trace: TraceID, span: UInt64, isSampled: Bool = true) {
     (self.trace, self.span, self.isSampled) = (trace, span, isSampled)
@@ -55,6 +57,21 @@ package struct TraceContext: Hashable, Sendable {
     guard bytes.count >= Self.byteCount else { return nil }
     func number(at offset: Int) -> UInt64 { bytes[offset..<offset + 8].reduce(0) { $0 << 8 | UInt64($1) } }
     self.init(trace: TraceID(high: number(at: 0), low: number(at: 8)), span: number(at: 16))
+  }
+
+  /// `bytes`, then the state's text and a zero.
+  package var bytesWithState: [UInt8] { bytes + state.text.utf8 + [0] }
+
+  /// Takes either form off the beginning of a payload.
+  package init?(takenFrom payload: inout [UInt8], hasState: Bool) {
+    self.init(bytes: payload)
+    var end = Self.byteCount
+    if hasState {
+      guard let zero = payload[end...].prefix(TraceState.bytesMax + 1).firstIndex(of: 0) else { return nil }
+      state = TraceState(payload[end..<zero]) ?? state
+      end = zero + 1
+    }
+    payload.removeFirst(end)
   }
 }
 

@@ -46,9 +46,9 @@ package final class Tracer: Sendable {
 
   func record(_ name: String, _ kind: SpanRecord.Kind, under parent: TraceContext?, began: UInt64?) -> SpanRecord {
     let trace = parent?.trace ?? TraceContext.TraceID(high: drawID(), low: drawID())
-    return SpanRecord(
-      context: TraceContext(trace: trace, span: drawID()), parent: parent?.span, name: name, kind: kind,
-      began: began ?? now)
+    var context = TraceContext(trace: trace, span: drawID())
+    if let parent { context.state = parent.state }
+    return SpanRecord(context: context, parent: parent?.span, name: name, kind: kind, began: began ?? now)
   }
 
   /// Zero is no valid id.

@@ -98,7 +98,10 @@ private final class BucketDestination: Destination {
     for pair in halves.dropFirst().flatMap({ $0.split(separator: "&") }).map({ $0.split(separator: "=", maxSplits: 1) })
     {
       switch (pair.first, pair.count) {
-      case ("region", 2): own.region = String(pair[1])
+      case ("region", 2):
+        own.region = String(pair[1])
+        // It may say where the rows of a tablespace have to stay.
+        own.isRegionFixed = true
       case ("endpoint", 2): own.endpoint = String(pair[1]).removingPercentEncoding
       default: isKnown = false
       }

@@ -32,7 +32,7 @@ package struct CredentialSource {
     }
     let endpoint =
       profile.value("endpoint_url", or: "AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL")
-      ?? "https://sts.\(profile.region ?? "us-east-1").amazonaws.com"
+      ?? "https://" + BucketAddress.host(of: "sts", in: profile.region ?? "us-east-1")
     let form = [
       ("Action", "AssumeRoleWithWebIdentity"), ("Version", "2011-06-15"), ("RoleArn", role),
       ("RoleSessionName", profile.value("role_session_name", or: "AWS_ROLE_SESSION_NAME") ?? "apus"),

@@ -9,6 +9,10 @@ final class HTTPSession {
     var status: Int
     var body: [UInt8]
     var tag: String?
+    /// `x-amz-bucket-region`.
+    var region: String?
+    /// `Retry-After`.
+    var pause: Duration
 
     /// Why the request has failed, in words.
     var failure: String {
@@ -101,11 +105,16 @@ final class HTTPSession {
       }
       return curl_easy_perform(handle)
     }
-    var tag: UnsafeMutablePointer<curl_header>?
-    _ = curl_easy_header(handle, "etag", 0, UInt32(CURLH_HEADER), -1, &tag)
     return Response(
-      result: result, status: curl_status(handle), body: received.bytes,
-      tag: tag.map { String(cString: $0.pointee.value) })
+      result: result, status: curl_status(handle), body: received.bytes, tag: header("etag"),
+      region: header("x-amz-bucket-region"), pause: .seconds(curl_retry_after(handle)))
+  }
+
+  /// Of the last answer.
+  private func header(_ name: String) -> String? {
+    var found: UnsafeMutablePointer<curl_header>?
+    _ = curl_easy_header(handle, name, 0, UInt32(CURLH_HEADER), -1, &found)
+    return found.map { String(cString: $0.pointee.value) }
   }
 
   private static let unreserved = CharacterSet(

@@ -22,7 +22,7 @@ package struct RetrySchedule {
   private var attempts = 0
 
   private static let firstAttemptsMax = 6
-  private static let outageMax = Duration.seconds(120)
+  static let outageMax = Duration.seconds(120)
 
   /// - Parameter hasAnswered: a store that has never answered is more likely a wrong address than an outage.
   package init(hasAnswered: Bool) { self.hasAnswered = hasAnswered }

@@ -8,7 +8,7 @@ final class S3Connection {
   private let session: HTTPSession
   private let source: CredentialSource
   private var credentials: S3Settings.Credentials
-  private let (base, region): (String, String)
+  private var address: BucketAddress
   private let clock: RetryClock
   private var hasAnswered: Bool
 
@@ -17,19 +17,7 @@ final class S3Connection {
 
   init(bucket: String, _ settings: S3Settings, source: CredentialSource, clock: RetryClock) throws(S3Error) {
     (self.clock, hasAnswered) = (clock, settings.hasAnswered ?? false)
-    region = settings.region ?? "us-east-1"
-    if let endpoint = settings.endpoint {
-      guard endpoint.hasPrefix("http://") || endpoint.hasPrefix("https://"), !endpoint.contains("@") else {
-        throw S3Error(code: "", description: "the endpoint is not http://host:port or https://host")
-      }
-      let root = endpoint.hasSuffix("/") ? String(endpoint.dropLast()) : endpoint
-      base = root.contains("{bucket}") ? root.replacing("{bucket}", with: bucket) : "\(root)/\(bucket)"
-    } else {
-      // AWS's certificate does not cover a name with further dots.
-      base =
-        bucket.contains(".")
-        ? "https://s3.\(region).amazonaws.com/\(bucket)" : "https://\(bucket).s3.\(region).amazonaws.com"
-    }
+    address = try BucketAddress(of: bucket, settings)
     let session = try HTTPSession(authorities: settings.authorities)
     (self.session, self.source) = (session, source)
     var found = settings.credentials
@@ -43,23 +31,26 @@ final class S3Connection {
     credentials = try found.checked()
   }
 
-  /// Repeats a request that fails on its way, that the service is too busy for, or whose credentials have expired.
+  /// Repeats a request that fails on its way, that the service is too busy for, whose credentials have expired, or that went to
+  /// the wrong region.
   func request(
     _ method: String, _ key: String, query: [String: String] = [:], body: [UInt8] = []
   ) throws(S3Error) -> HTTPSession.Response {
     // libcurl before 8.3 signs the query as it stands, so it has to be canonical already.
     let pairs = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(HTTPSession.encoded($0.value))" }
     let path = key.split(separator: "/", omittingEmptySubsequences: false).map { HTTPSession.encoded(String($0)) }
-    let url = "\(base)/\(path.joined(separator: "/"))" + (pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&"))
+    let target = path.joined(separator: "/") + (pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&"))
     var headers = ["x-amz-content-sha256: \(Digest.hex(Digest.sha256(body)))"]
     if method == "PUT" || method == "POST" { headers.append("content-type: application/octet-stream") }
     // A bucket with Object Lock refuses an upload without it.
     if method == "PUT", let digest = Self.md5(of: body) { headers.append("content-md5: \(Base64.encode(digest))") }
     let began = clock.now()
     var (schedule, random, mayRenew) = (RetrySchedule(hasAnswered: hasAnswered), SystemRandomNumberGenerator(), true)
+    var mayMove = true
     while true {
       let token = credentials.token.map { ["x-amz-security-token: \($0)"] } ?? []
-      let response = session.send(method, url, headers: headers + token, body: body, signer: (region, credentials))
+      let response = session.send(
+        method, "\(address.url)/\(target)", headers: headers + token, body: body, signer: (address.region, credentials))
       let result = response.result
       // The completion of an upload may fail behind status 200.
       let mayBeError = response.status >= 300 || method == "POST"
@@ -74,18 +65,18 @@ final class S3Connection {
         credentials = try renewed.checked()
         continue
       }
-      let mayPass =
-        result != CURLE_OK
-        ? result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_URL_MALFORMAT
-        : [200, 408, 429].contains(response.status) || response.status >= 500 || code == "RequestTimeout"
+      let region = response.otherRegion(code: code)
+      if let region, exchange(&mayMove, with: false), address.move(to: region) { continue }
       // An error in S3's own words shows that the address is right. So does the 503 of a load balancer.
       if code != nil || response.status == 503, !exchange(&hasAnswered, with: true) {
         schedule = RetrySchedule(hasAnswered: true)
       }
-      guard mayPass, let pause = schedule.pause(after: clock.now() - began, using: &random) else {
-        throw S3Error(code: code ?? "", description: "\(method) \(base)/\(key): \(response.failure)")
+      guard response.mayPass(code: code), let pause = schedule.pause(after: clock.now() - began, using: &random) else {
+        let place = response.values("Endpoint").first ?? region
+        let hint = place.map { " (the bucket is at \($0): set the region or the endpoint)" } ?? ""
+        throw S3Error(code: code ?? "", description: "\(method) \(address.url)/\(key): \(response.failure)\(hint)")
       }
-      clock.wait(pause)
+      clock.wait(max(pause, min(response.pause, RetrySchedule.outageMax - (clock.now() - began))))
     }
   }
 
@@ -93,6 +84,30 @@ final class S3Connection {
   private static func md5(of bytes: [UInt8]) -> [UInt8]? {
     var digest = [UInt8](repeating: 0, count: 16)
     return EVP_Digest(bytes, bytes.count, &digest, nil, EVP_md5(), nil) == 1 ? digest : nil
+  }
+}
+
+extension HTTPSession.Response {
+  /// Whether the same request may succeed later.
+  fileprivate func mayPass(code: String?) -> Bool {
+    guard result == CURLE_OK else {
+      return ![CURLE_PEER_FAILED_VERIFICATION, CURLE_URL_MALFORMAT, CURLE_SSL_CACERT_BADFILE].contains(result)
+    }
+    // The store lacks the function, or this version of HTTP.
+    if status == 501 || status == 505 { return false }
+    return [200, 408, 429].contains(status) || status >= 500
+      || ["RequestTimeout", "OperationAborted", "TemporaryRedirect"].contains(code)
+  }
+
+  /// The bucket's region, where the answer says that the request was for another one.
+  fileprivate func otherRegion(code: String?) -> String? {
+    let codes = ["AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegion"]
+    guard [301, 302, 307].contains(status) || codes.contains(code ?? "") else { return nil }
+    if let named = region ?? values("Region").first { return named }
+    let host = /s3[.-]([a-z]{2}(?:-[a-z]+)+-[0-9]+)\.amazonaws\.com(?:\.cn)?$/
+    let sentence = /^The ([a-z-]+-[0-9]+) location constraint/
+    let found = values("Endpoint").first?.firstMatch(of: host) ?? values("Message").first?.firstMatch(of: sentence)
+    return found.map { String($0.1) }
   }
 }
 

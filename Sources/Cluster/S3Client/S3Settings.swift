@@ -9,6 +9,8 @@ package struct S3Settings: Codable, Sendable, Equatable {
 
   package var endpoint: String?
   package var region: String?
+  /// True where a bucket in another region is refused.
+  package var isRegionFixed: Bool?
   package var credentials: Credentials?
   /// A file of trusted authorities, in place of the system's.
   package var authorities: String?
@@ -33,6 +35,7 @@ package struct S3Settings: Codable, Sendable, Equatable {
     var all = S3Settings(endpoint: endpoint ?? other.endpoint, region: region ?? other.region)
     (all.credentials, all.authorities) = (credentials ?? other.credentials, authorities ?? other.authorities)
     all.hasAnswered = hasAnswered ?? other.hasAnswered
+    all.isRegionFixed = isRegionFixed ?? other.isRegionFixed
     return all
   }
 }

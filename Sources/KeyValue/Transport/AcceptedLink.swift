@@ -137,11 +137,11 @@ final class AcceptedLink: @unchecked Sendable {
       guard core.admit(frame.time, from: node, meter) else { return }
       core.handlers.post(frame.selector)?.deliver(from: node, frame.payload)
       repeatByChance(frame, from: node)
-    case .request, .tracedRequest:
+    case .request, .tracedRequest, .tracedRequestWithState:
       guard core.admit(frame.time, from: node, meter) else {
         return respond(frame.id, .refused, Array("the clock of \(node) is too far ahead".utf8))
       }
-      if frame.kind == .tracedRequest { return runTraced(frame, from: node) }
+      if frame.kind != .request { return runTraced(frame, from: node) }
       run(frame, from: node)
     case .cancel:
       running.removeValue(forKey: frame.id)?.cancel()
@@ -175,12 +175,11 @@ final class AcceptedLink: @unchecked Sendable {
   }
 
   private func runTraced(_ traced: Frame, from node: NodeID) {
-    guard let caller = TraceContext(bytes: traced.payload) else {
+    var frame = traced
+    guard let caller = TraceContext(takenFrom: &frame.payload, hasState: traced.kind == .tracedRequestWithState) else {
       return stream.close(because: "a traced request has no context")
     }
-    var frame = traced
     frame.kind = .request
-    frame.payload.removeFirst(TraceContext.byteCount)
     if let span = core.settings.tracing?.serverSpan(of: frame.selector, from: node.rawValue, under: caller) {
       span.asCurrent { run(frame, from: node, in: span) }
     } else {

@@ -20,6 +20,8 @@ package struct Frame: Hashable, Sendable {
     case cancel = 19
     /// A request whose payload begins with a `TraceContext`.
     case tracedRequest = 20
+    /// The same with its `TraceState`.
+    case tracedRequestWithState = 21
   }
 
   package var kind: Kind

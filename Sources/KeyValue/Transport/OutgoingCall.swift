@@ -12,8 +12,8 @@ final class OutgoingCall: @unchecked Sendable {
   let deadlineNanoseconds: UInt64
   let isObsolete: (@Sendable () async -> Bool)?
   var payload: [UInt8]
-  /// Set where the context of a trace stands before the payload.
-  var isTraced = false
+  /// Says whether the context of a trace stands before the payload.
+  var kind = Frame.Kind.request
   /// Nil for a call that waits in no admission queue.
   var origin: CallOrigin?
   /// Numbers the calls of one link; 0 before it has one.

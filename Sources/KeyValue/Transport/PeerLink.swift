@@ -216,7 +216,7 @@ final class PeerLink: @unchecked Sendable {
       let reason = String(decoding: frame.payload.prefix(Introduction.bytesMax), as: UTF8.self)
       core.report("\(node)/handshake", "\(node) refused this node", ["reason": "\(reason)"])
       stream.close(because: "\(node) refused: \(reason)")
-    case .hello, .join, .ping, .pong, .post, .request, .tracedRequest, .response, .cancel:
+    case .hello, .join, .ping, .pong, .post, .request, .tracedRequest, .tracedRequestWithState, .response, .cancel:
       stream.close(because: "a \(frame.kind) in place of a handshake")
     }
   }
@@ -252,7 +252,7 @@ final class PeerLink: @unchecked Sendable {
       failures = 0
       _ = core.admit(frame.time, from: node, meter)
       measure(frame, on: stream)
-    case .hello, .join, .welcome, .refusal, .ping, .post, .request, .tracedRequest, .cancel:
+    case .hello, .join, .welcome, .refusal, .ping, .post, .request, .tracedRequest, .tracedRequestWithState, .cancel:
       stream.close(because: "a \(frame.kind) on a connection that this node dialed")
     }
   }
@@ -406,7 +406,7 @@ final class PeerLink: @unchecked Sendable {
     calls[call.id] = call
     stream.send(
       Frame(
-        kind: call.isTraced ? .tracedRequest : .request, selector: call.service, id: call.id, time: core.clock.now(),
+        kind: call.kind, selector: call.service, id: call.id, time: core.clock.now(),
         argument: left,
         payload: call.payload))
     call.payload = []

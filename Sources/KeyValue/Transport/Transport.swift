@@ -182,7 +182,7 @@ package final class Transport: @unchecked Sendable {
       isObsolete: isObsolete)
     call.origin = origin
     let span = core.settings.tracing?.clientSpan(of: service, at: node.rawValue)
-    if let span, carriesContext(call) { (call.payload, call.isTraced) = (span.context.bytes + payload, true) }
+    if let span { add(span.context, to: call) }
     let answer = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         core.onLoop { [self] in begin(call, continuation) }
@@ -195,9 +195,13 @@ package final class Transport: @unchecked Sendable {
     return try answer.get()
   }
 
-  private func carriesContext(_ call: OutgoingCall) -> Bool {
-    call.node != core.identity.node && versions.current >= ClusterVersion.traces
-      && call.payload.count + TraceContext.byteCount <= core.settings.payloadBytesMax
+  private func add(_ context: TraceContext, to call: OutgoingCall) {
+    guard call.node != core.identity.node, versions.current >= ClusterVersion.traces else { return }
+    let hasState = !context.state.text.isEmpty && versions.current >= ClusterVersion.traceStates
+    let prefix = hasState ? context.bytesWithState : context.bytes
+    guard prefix.count + call.payload.count <= core.settings.payloadBytesMax else { return }
+    call.payload = prefix + call.payload
+    call.kind = hasState ? .tracedRequestWithState : .tracedRequest
   }
 
   private func begin(_ call: OutgoingCall, _ continuation: CheckedContinuation<OutgoingCall.Answer, Never>) {

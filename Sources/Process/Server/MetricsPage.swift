@@ -118,6 +118,7 @@ struct MetricsPage {
       page.begin("apus_trace_spans_dropped_total", "Spans that are lost.", "counter")
       page.sample("apus_trace_spans_dropped_total", Double(spans.overflowed), [("reason", "queue_full")])
       page.sample("apus_trace_spans_dropped_total", Double(spans.undelivered), [("reason", "export_failed")])
+      page.sample("apus_trace_spans_dropped_total", Double(spans.rejected), [("reason", "rejected")])
       page.counter(
         "apus_trace_requests_failed_total", "Requests to the collector that failed.", Double(spans.failedRequests))
     }

@@ -26,6 +26,15 @@ package struct Collector: Sendable {
     url = ["", "/"].contains(rest.dropFirst(host.count)) ? scheme + host + "/v1/traces" : endpoint
   }
 
+  /// A message of the collector, as the log may have it: short, on one line, and without the secrets that it may repeat.
+  func loggable(_ message: [UInt8]) -> String {
+    var text = String(decoding: message.map { $0 >= 32 && $0 < 127 ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
+    let values = headers.flatMap { $0.drop { $0 != ":" }.dropFirst().split(separator: " ") }
+    let path = url.split { "/?&=".contains($0) }.dropFirst(2).filter { $0 != "v1" && $0 != "traces" }
+    for secret in (values + path).sorted(by: { $0.count > $1.count }) { text.replace(secret, with: "…") }
+    return String(text.prefix(300))
+  }
+
   /// - Parameter file: a line `Name: value` for each header. Empty lines, and those that begin with `#`, do not count.
   package mutating func setHeaders(from file: [UInt8]) throws(Invalid) {
     headers = []

@@ -23,24 +23,25 @@ struct ExportRequest: Sendable {
   }
 
   private func write(_ span: SpanRecord, to writer: inout ProtobufWriter) {
-    writer.writeIDs(of: span.context)
+    writer.write(span.context)
     if let parent = span.parent { writer.write(4, spanID: parent) }
     writer.write(5, text: span.name)
     writer.write(6, varint: UInt64(span.kind.rawValue))
     writer.write(7, fixed: span.began &+ clockOffset)
     writer.write(8, fixed: span.ended &+ clockOffset)
     for (key, value) in span.attributes { writer.write(9, attribute: key, value) }
-    if let link = span.link { writer.write(13) { $0.writeIDs(of: link) } }
+    if let link = span.link { writer.write(13) { $0.write(link) } }
     // `Status`, with `STATUS_CODE_ERROR`.
     if span.hasFailed { writer.write(15) { $0.write(3, varint: 2) } }
   }
 }
 
 extension ProtobufWriter {
-  /// The first two fields of `Span` and of `Link`.
-  fileprivate mutating func writeIDs(of context: TraceContext) {
+  /// The first three fields of `Span` and of `Link`.
+  fileprivate mutating func write(_ context: TraceContext) {
     write(1, bytes: context.trace.bytes)
     write(2, spanID: context.span)
+    if !context.state.text.isEmpty { write(3, text: context.state.text) }
   }
 
   fileprivate mutating func write(_ field: UInt64, spanID: UInt64) {

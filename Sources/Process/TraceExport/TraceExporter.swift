@@ -12,6 +12,8 @@ package actor TraceExporter {
     package var overflowed = 0
     /// Spans that the collector has not taken.
     package var undelivered = 0
+    /// Spans that it has left out of a request that it has accepted.
+    package var rejected = 0
     package var failedRequests = 0
   }
 
@@ -19,11 +21,14 @@ package actor TraceExporter {
   private let resource: [(key: String, value: String)]
   private let connection: CollectorConnection
   private let clock: any Clock
+  private let random: @Sendable () -> UInt64
   private let loop: any Loop
   private let worker: any BlockingWorker
   private let logger: Logger
   private var sent = Counts()
   private var isFailing = false
+  /// From when on the log may have another partial success, in monotonic nanoseconds.
+  private var nextWarning: UInt64 = 0
   /// Nanoseconds since the Unix epoch, less those of the monotonic clock.
   private var clockOffset: UInt64?
   private var task: Task<Void, Never>?
@@ -35,6 +40,8 @@ package actor TraceExporter {
   /// How long a span waits for others to share its request.
   private static let delayNanoseconds: UInt64 = 1_000_000_000
   private static let retryPausesNanoseconds: [UInt64] = [1_000_000_000, 2_000_000_000, 4_000_000_000]
+  private static let pauseSecondsMax = 3_600
+  private static let warningPeriodNanoseconds: UInt64 = 600_000_000_000
   private static let lastRequestNanoseconds: UInt64 = 100_000_000
 
   package nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
@@ -51,6 +58,7 @@ package actor TraceExporter {
     self.logger = logger
     connection = CollectorConnection(to: collector)
     clock = runtime.clock
+    random = { [random = runtime.random] in random.next() }
     loop = runtime.loops[0]
     worker = runtime.blocking.makeWorker(named: "traces")
   }
@@ -88,18 +96,35 @@ package actor TraceExporter {
   private func sendBatch() async {
     let request = ExportRequest(resource: resource, spans: queue.take(Self.batchSpansMax), clockOffset: currentOffset())
     var pauses = Self.retryPausesNanoseconds[...]
-    while case .failed(let reason, let mayRetry) = await post(request) {
-      sent.failedRequests += 1
-      if !isFailing, !isStopped { logger.warning("spans cannot be exported", metadata: ["reason": "\(reason)"]) }
-      isFailing = true
-      guard mayRetry, let pause = pauses.popFirst(), await loop.sleep(nanoseconds: pause) else {
-        sent.undelivered += request.spans.count
-        return
+    while true {
+      switch await post(request) {
+      case .accepted(let rejectedCount, let message):
+        return noteAccepted(request.spans.count, rejected: min(rejectedCount, request.spans.count), message)
+      case .failed(let reason, let mayRetry, let pauseSeconds):
+        sent.failedRequests += 1
+        if !isFailing, !isStopped { logger.warning("spans cannot be exported", metadata: ["reason": "\(reason)"]) }
+        isFailing = true
+        let backoff = mayRetry ? pauses.popFirst() : nil
+        // The collector's pause also holds for the next batch. The jitter keeps the nodes from coming back together.
+        let pause = max(backoff ?? 0, UInt64(min(pauseSeconds, Self.pauseSecondsMax)) * 1_000_000_000)
+        guard pause > 0, await loop.sleep(nanoseconds: pause + random() % (pause / 4)), backoff != nil else {
+          sent.undelivered += request.spans.count
+          return
+        }
       }
     }
+  }
+
+  private func noteAccepted(_ count: Int, rejected: Int, _ message: String) {
     if isFailing { logger.notice("spans are exported again") }
     isFailing = false
-    sent.exported += request.spans.count
+    sent.exported += count - rejected
+    sent.rejected += rejected
+    guard rejected > 0 || !message.isEmpty, case let now = clock.monotonicNanoseconds(), now >= nextWarning else {
+      return
+    }
+    nextWarning = now + Self.warningPeriodNanoseconds
+    logger.warning("the collector objects to spans", metadata: ["rejected": "\(rejected)", "reason": "\(message)"])
   }
 
   private func post(_ request: ExportRequest) async -> CollectorConnection.Outcome {

@@ -99,6 +99,9 @@ enum SettingCatalog {
       setting(
         "apus.traceparent", .string, "", "Reporting and Logging / What to Log",
         "Sets the application's span, in whose trace the session's statements are recorded."),
+      setting(
+        "apus.tracestate", .string, "", "Reporting and Logging / What to Log",
+        "Sets the tracestate that goes with apus.traceparent."),
       none("autovacuum_max_workers", "Shows the maximum number of simultaneously running autovacuum worker processes."),
       setting(
         "bytea_output", .choice(["escape", "hex"]), "hex", client, "Sets the output format for bytea."),

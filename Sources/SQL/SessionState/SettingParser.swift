@@ -69,6 +69,12 @@ package struct SettingParser {
     case "timezone":
       guard let zone = Self.timeZone(trimmed) else { throw Self.invalid("TimeZone", value) }
       return zone.name
+    case Settings.traceStateKey:
+      guard let state = TraceState(value.utf8) else {
+        throw Self.invalid(
+          definition.name, value, hint: "A W3C tracestate is expected: key=value, separated by commas.")
+      }
+      return state.text
     case Settings.traceKey:
       guard trimmed.isEmpty || TraceContext(traceparent: trimmed.utf8) != nil else {
         throw Self.invalid(

@@ -32,7 +32,7 @@ package struct Settings: Sendable {
   package private(set) var copyRowsPerTransaction = 0
   /// Statements that take so long are logged; negative for none.
   package private(set) var logMinDurationMilliseconds = -1
-  /// `apus.traceparent`.
+  /// `apus.traceparent`, with `apus.tracestate`.
   package private(set) var traceParent: TraceContext?
   /// The time as of which the session reads, as it was written; nil for now.
   package var readTime: String? { box.parts.readTime }
@@ -114,7 +114,7 @@ package struct Settings: Sendable {
   /// Equal for two sessions whose settings give the same plans.
   package var planningValues: [String] {
     let own = values.all.filter { $0.key != "application_name" && !$0.key.contains(".") || $0.key.hasPrefix("apus.") }
-    return own.filter { $0.key != Self.traceKey }.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
+    return own.filter { !Self.isOfTrace($0.key) }.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
   }
 
   package var reported: [(name: String, value: String)] {
@@ -336,11 +336,15 @@ package struct Settings: Sendable {
   private mutating func settle(changed: [String: String].Keys? = nil) {
     changeCount += 1
     if changed?.contains(where: {
-      $0 != Self.traceKey && $0 != Self.pathKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
+      !Self.isOfTrace($0) && $0 != Self.pathKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
     }) ?? true {
       readValues()
     }
-    if changed?.contains(Self.traceKey) ?? true { traceParent = TraceContext(traceparent: current(Self.traceKey).utf8) }
+    if changed?.contains(where: Self.isOfTrace) ?? true {
+      var context = TraceContext(traceparent: current(Self.traceKey).utf8)
+      context?.state = TraceState(current(Self.traceStateKey).utf8) ?? TraceState()
+      traceParent = context
+    }
     sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
     chosenRole = UInt32(current("role id")).map { RoleID($0) }
     let written =
@@ -353,7 +357,10 @@ package struct Settings: Sendable {
         searchPath: searchPath, format: format, planning: planning))
   }
 
+  package static func isOfTrace(_ key: String) -> Bool { key == traceKey || key == traceStateKey }
+
   static let traceKey = "apus.traceparent"
+  static let traceStateKey = "apus.tracestate"
   package static let pathKey = "search_path"
 
   /// A function's `SET search_path`.

@@ -5,6 +5,24 @@ import Traces
 struct TracesTests {
   private static let (trace, span) = ("0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331")
 
+  @Test("a tracestate is read and shortened as W3C Trace Context says, and travels with its context")
+  func tracestate() throws {
+    #expect(TraceState(" ot=th:8;rv:1 ,,\t1@b= x ".utf8)?.text == "ot=th:8;rv:1,1@b= x")
+    let many = (0...32).map { "k\($0)=v" }.joined(separator: ",")
+    for invalid in ["a", "a=", "=b", "A=b", "@a=b", "a=b=c", "a=é", "a=1,a=2", many] {
+      #expect(TraceState(invalid.utf8) == nil, "\(invalid)")
+    }
+    let long = String(repeating: "x", count: 256)
+    #expect(TraceState("a=\(long),b=\(long),c=1".utf8)?.text == "a=\(long),c=1")
+
+    var context = try #require(TraceContext(bytes: Array(1...24)))
+    context.state = try #require(TraceState("a=b".utf8))
+    var payload = context.bytesWithState + [7]
+    #expect(payload == Array(1...24) + [97, 61, 98, 0, 7])
+    let taken = TraceContext(takenFrom: &payload, hasState: true)
+    #expect(taken == context && payload == [7])
+  }
+
   @Test("a traceparent is read as W3C Trace Context says")
   func traceparent() throws {
     let (trace, span) = (Self.trace, Self.span)

@@ -14,13 +14,14 @@ struct OutageTests {
   /// Reads an object from a store that gives another answer at first. No real time passes between the attempts.
   /// - Returns: the object, unless the request has failed, and the time of the last attempt.
   private func get(
-    after outage: Duration, answering failure: String, hasAnswered: Bool? = nil
+    after outage: Duration, answering failure: String, hasAnswered: Bool? = nil, isRegionFixed: Bool? = nil
   ) throws -> (object: String?, time: Duration) {
     let store = try MockStore(answer: failure)
     defer { store.stop() }
     let keys = ["AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"]
     var settings = S3Settings(endpoint: "http://127.0.0.1:\(store.port)")
     settings.hasAnswered = hasAnswered
+    settings.isRegionFixed = isRegionFixed
     var time = Duration.zero
     let clock = RetryClock(
       now: { time },
@@ -47,9 +48,52 @@ struct OutageTests {
     let failed = try get(after: .seconds(60), answering: "")
     #expect(failed.object == nil && failed.time < .seconds(7))
   }
+
+  @Test("is not repeated after 501, and waits as long as Retry-After asks, within its two minutes")
+  func answers() throws {
+    #expect(
+      try get(after: .zero, answering: "HTTP/1.0 501 No\r\n\r\n<Error><Code>NotImplemented</Code></Error>") == (
+        nil, .zero
+      ))
+    #expect(
+      try get(after: .zero, answering: "HTTP/1.0 409 No\r\n\r\n<Error><Code>OperationAborted</Code></Error>").object
+        == "rows")
+    for (asked, waited) in [(30, 30), (9_999, 120)] {
+      #expect(
+        try get(after: .zero, answering: "HTTP/1.0 503 No\r\nRetry-After: \(asked)\r\n\r\n") == (
+          "rows", .seconds(waited)
+        ))
+    }
+  }
+
+  @Test(
+    "is signed for the region that the store names, unless its own is fixed",
+    arguments: [
+      "301 Moved\r\nx-amz-bucket-region: eu-west-1\r\n\r\n<Error><Code>PermanentRedirect</Code></Error>",
+      "307 Moved\r\nx-amz-bucket-region: eu-west-1\r\n\r\n",
+      "400 Bad\r\n\r\n<Error><Code>AuthorizationHeaderMalformed</Code><Region>eu-west-1</Region></Error>",
+      "400 Bad\r\n\r\n<Error><Code>IllegalLocationConstraintException</Code>"
+        + "<Message>The eu-west-1 location constraint is incompatible</Message></Error>",
+    ])
+  func region(answer: String) throws {
+    #expect(try get(after: .seconds(600), answering: "HTTP/1.0 " + answer) == ("european rows", .zero))
+    #expect(try get(after: .seconds(600), answering: "HTTP/1.0 " + answer, isRegionFixed: true).object == nil)
+  }
+
+  @Test("does not go to a host that the store names")
+  func location() throws {
+    let other = try MockStore(answer: "HTTP/1.0 200 OK\r\n\r\nrows")
+    defer { other.stop() }
+    let answer = "HTTP/1.0 301 Moved\r\nLocation: http://127.0.0.1:\(other.port)/\r\n\r\n"
+    #expect(try get(after: .zero, answering: answer) == (nil, .zero))
+
+    var address = try BucketAddress(of: "b", S3Settings())
+    let moves = ["x.invalid/", "eu-west-1"].map { address.move(to: $0) }
+    #expect(moves == [false, true] && address.url == "https://b.s3.eu-west-1.amazonaws.com")
+  }
 }
 
-/// Gives one answer to every request without a body, and closes the connection.
+/// Gives one answer to every request without a body, and closes the connection. A request that is signed for eu-west-1 succeeds.
 private final class MockStore: Sendable {
   let port: UInt16
   let answer: Mutex<String>
@@ -77,7 +121,8 @@ private final class MockStore: Sendable {
     while case let client = accept(listener, nil, nil), client >= 0 {
       var (request, byte) = ([UInt8](), UInt8(0))
       while request.suffix(4) != [13, 10, 13, 10], read(client, &byte, 1) == 1 { request.append(byte) }
-      let bytes = Array(answer.withLock { $0 }.utf8)
+      let isEuropean = String(decoding: request, as: UTF8.self).contains("/eu-west-1/s3/aws4_request")
+      let bytes = Array((isEuropean ? "HTTP/1.0 200 OK\r\n\r\neuropean rows" : answer.withLock { $0 }).utf8)
       _ = send(client, bytes, bytes.count, Int32(MSG_NOSIGNAL))
       close(client)
     }

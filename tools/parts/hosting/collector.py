@@ -17,8 +17,8 @@ class Request:
     body: bytes
 
 
-def status(code: int) -> Callable[[BufferedIOBase], object]:
-    return lambda client: client.write(b"HTTP/1.1 %d Mock\r\nContent-Length: 0\r\n\r\n" % code)
+def status(code: int, body: bytes = b"", headers: bytes = b"") -> Callable[[BufferedIOBase], object]:
+    return lambda client: client.write(b"HTTP/1.1 %d Mock\r\n%sContent-Length: %d\r\n\r\n%s" % (code, headers, len(body), body))
 
 
 class Collector:

@@ -12,3 +12,10 @@ static inline long curl_status(CURL *handle) {
   curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
   return status;
 }
+
+/// The seconds that the header `Retry-After` asks for, as a number or as a date; 0 for none.
+static inline long curl_retry_after(CURL *handle) {
+  curl_off_t seconds = 0;
+  curl_easy_getinfo(handle, CURLINFO_RETRY_AFTER, &seconds);
+  return seconds > 0 ? seconds : 0;
+}

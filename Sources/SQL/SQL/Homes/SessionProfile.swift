@@ -28,7 +28,7 @@ struct SessionProfile {
   }
 
   private static func isOwn(_ name: String) -> Bool {
-    name == "apus.traceparent" || name.utf8.contains(UInt8(ascii: ".")) && !Settings.isBuiltIn(name)
+    Settings.isOfTrace(name) || name.utf8.contains(UInt8(ascii: ".")) && !Settings.isBuiltIn(name)
   }
 
   private static func encoded(_ values: [(name: String, value: String)]) -> [UInt8] {

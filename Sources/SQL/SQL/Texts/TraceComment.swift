@@ -20,7 +20,9 @@ final class TraceComment {
   /// How much of each end of a long text is read.
   private static let endBytes = 4 << 10
   private static let (star, slash, blank) = (UInt8(ascii: "*"), UInt8(ascii: "/"), UInt8(ascii: " "))
-  private static let key = Array("traceparent".utf8)
+  private static let quote = UInt8(ascii: "'")
+  private static let parentKey = Array("traceparent".utf8)
+  private static let stateKey = Array("tracestate".utf8)
 
   /// Nil for a text without such a comment. Where neither end has a comment, that takes a look at a few bytes.
   init?(in sql: String) {
@@ -66,15 +68,46 @@ final class TraceComment {
     return nil
   }
 
-  /// Reads the tag as `traceparent='…'`, or as Rails writes it, `traceparent:…`.
+  /// An invalid `tracestate` does not affect the `traceparent`.
   private static func context(in comment: ArraySlice<UInt8>) -> TraceContext? {
+    guard let parent = value(of: parentKey, in: comment),
+      var context = TraceContext(traceparent: parent.prefix { $0 >= UInt8(ascii: "0") || $0 == UInt8(ascii: "-") })
+    else { return nil }
+    if context.isSampled, let state = value(of: stateKey, in: comment).flatMap({ TraceState(unescaped($0)) }) {
+      context.state = state
+    }
+    return context
+  }
+
+  /// Undoes the encoding of URLs. Python's instrumentation doubles each `%`, which a driver undoes only in a text with parameters.
+  private static func unescaped(_ value: ArraySlice<UInt8>) -> [UInt8] {
+    var rest = value
+    var bytes: [UInt8] = []
+    while let byte = rest.popFirst() {
+      if byte == UInt8(ascii: "%"), rest.first == byte { continue }
+      if byte == UInt8(ascii: "%"), rest.count >= 2,
+        let escaped = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
+      {
+        bytes.append(escaped)
+        rest.removeFirst(2)
+      } else if byte != UInt8(ascii: "\\") || rest.first != quote {
+        bytes.append(byte)
+      }
+    }
+    return bytes
+  }
+
+  /// Reads a tag as `key='…'`, or as Rails writes it, `key:…`.
+  private static func value(of key: [UInt8], in comment: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
     for start in comment.indices.dropFirst(2) where comment[start] == key[0] && comment[start...].starts(with: key) {
       let (before, rest) = (comment[start - 1], comment[(start + key.count)...])
       guard before <= blank || before == star || before == UInt8(ascii: ","),
         rest.first == UInt8(ascii: "=") || rest.first == UInt8(ascii: ":")
       else { continue }
-      let value = rest.dropFirst().drop { $0 == UInt8(ascii: "'") }
-      return TraceContext(traceparent: value.prefix { $0 >= UInt8(ascii: "0") || $0 == UInt8(ascii: "-") })
+      let value = rest.dropFirst().dropLast(2)
+      guard value.first == quote else { return value.prefix { $0 > blank && $0 != UInt8(ascii: ",") } }
+      let end = value.indices.dropFirst().first { value[$0] == quote && value[$0 - 1] != UInt8(ascii: "\\") }
+      return value[..<(end ?? value.endIndex)].dropFirst()
     }
     return nil
   }
