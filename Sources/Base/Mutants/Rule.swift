@@ -45,6 +45,8 @@
     case standbysDeleteRows
     /// A standby copies a new storage whole: a bulk write fills it before its relation can be seen.
     case standbysCopyNewStorages
+    /// An old primary restores the rows that its lost writes have changed or deleted.
+    case rewindsRestoreRows
 
     // MARK: Answers are right
 

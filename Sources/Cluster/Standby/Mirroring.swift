@@ -11,6 +11,7 @@ import Values
 
 extension CatalogImage {
   var objects: [TableDescriptor] { catalog.tables.values.sorted { $0.id < $1.id }.map(\.versionless) }
+  var keys: BackedUpKeys { BackedUpKeys(in: catalog, from: time) { _ in true } }
 
   func position(of object: TableDescriptor) -> SequencePosition? {
     object.sequence.map { positions[object.id] ?? .before($0.start) }
@@ -44,7 +45,7 @@ extension StandbyChange.Mirror {
 
 extension TableDescriptor {
   /// The standby counts its own versions. The first one of a schema `public` stands for a comment.
-  fileprivate var versionless: TableDescriptor {
+  var versionless: TableDescriptor {
     var object = self
     if isSchema, version == 1, comments.isEmpty, name.split(separator: "\u{1f}").last == "public" {
       object.comments[.whole] = "standard public schema"
@@ -53,7 +54,7 @@ extension TableDescriptor {
     return object
   }
 
-  fileprivate var encoded: [UInt8] {
+  var encoded: [UInt8] {
     var writer = ByteWriter()
     writer.write(self)
     return writer.bytes

@@ -12,7 +12,7 @@ import Values
 struct Position: Codable, Sendable, Equatable {
   enum State: Codable, Sendable, Equatable {
     case following
-    /// The cluster was the source, and has ended its writes for a planned switch.
+    /// The cluster was the source, and has ended its writes for a planned switch or a rewind.
     case stopped(id: UInt64)
     /// No follower commits any more.
     case promoted(Takeover?)

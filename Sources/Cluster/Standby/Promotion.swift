@@ -25,7 +25,8 @@ struct Promotion {
     let stop = isPlanned ? try await drain(source) : nil
     let sealed = try await store.change { try await seal($0, after: stop) }
     guard case .promoted(let takeover) = sealed.state else { return }
-    if let takeover, takeover.stop != nil {
+    // A source without a timeline cannot rewind.
+    if let takeover, takeover.stop != nil || sealed.isRecorded == true {
       try await StandbySlot(of: takeover.source, on: node).create(at: HybridTime(rawValue: takeover.ownTime))
     }
     try await node.set(.takeover, to: try takeover?.json)
@@ -33,7 +34,8 @@ struct Promotion {
     try await node.set(.sourceFailure, to: nil)
     try await settings.willPromote()
     let isLossless = takeover == nil || takeover?.stop != nil
-    let end = StandbyChange.end(lastID: takeover?.stop?.lastID ?? 0, skipping: isLossless ? 0 : Self.skippedValues)
+    let lastID = isLossless ? takeover?.stop?.lastID ?? 0 : node.gateway.catalog.drawn.table + settings.skippedIDs
+    let end = StandbyChange.end(lastID: lastID, skipping: isLossless ? 0 : Self.skippedValues)
     _ = try await node.gateway.change(.standby(end), deadline: nil)
   }
 

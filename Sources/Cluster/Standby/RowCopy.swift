@@ -10,6 +10,16 @@ import Schema
 import Transactions
 import Values
 
+/// Has the rows of a window.
+protocol RowSupply: Sendable {
+  /// The node that takes them.
+  var node: NodeCore { get }
+
+  /// Reads the first rows of sorted ranges, and takes what these cover off them.
+  /// - Parameter since: the time whose rows the node has; nil for none.
+  func rows(firstOf ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime) async throws -> Rows
+}
+
 /// Brings the rows of one window into a transaction that has the source's definitions as of its end. It holds one answer of the source
 /// in memory at a time.
 struct RowCopy: Sendable {
@@ -20,8 +30,7 @@ struct RowCopy: Sendable {
     fileprivate let relations: [StorageID: TableDescriptor]
 
     init(of image: CatalogImage) {
-      let keys = BackedUpKeys(in: image.catalog, from: image.time) { _ in true }
-      ranges = keys.byTablespace.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+      ranges = image.keys.byTablespace.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
       let stored = image.catalog.tables.values.filter(\.isStored)
       relations = Dictionary(stored.flatMap { relation in relation.storages.map { ($0, relation) } }) { first, _ in
         first
@@ -44,7 +53,7 @@ struct RowCopy: Sendable {
     var hidden: [KeyRange] = []
   }
 
-  let source: Source
+  let source: any RowSupply
   let layout: Layout
   let transaction: any Transaction
   let job: Job

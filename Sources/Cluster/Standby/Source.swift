@@ -5,7 +5,7 @@ import Runtime
 import Values
 
 /// The source, as a standby asks it.
-struct Source: Sendable {
+struct Source: RowSupply {
   let link: any SourceLink
   let node: NodeCore
   /// Nil until it has introduced itself.
@@ -30,7 +30,6 @@ struct Source: Sendable {
     return try await job.perform { try CatalogImage(at: time, from: [run]) }
   }
 
-  /// Reads the first rows of sorted ranges, and takes what these cover off them.
   func rows(firstOf ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime) async throws -> Rows {
     var attempt = 1
     while true {
@@ -57,6 +56,8 @@ extension SQLError {
       "the source has another history than the standby: \(TimelineRecorder.causeOfGap)",
       hint: "Promote the standby to keep its data, or run apus standby follow --replace to copy the source again.")
   }
+
+  static var standbyChanged: SQLError { .refusal("another command has changed the standby") }
 
   /// Nothing was changed, and another attempt would end alike.
   static func refusal(_ message: String, detail: String? = nil, hint: String? = nil) -> SQLError {

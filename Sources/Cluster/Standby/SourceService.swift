@@ -23,7 +23,6 @@ final class SourceService: Sendable {
   private static let slotStepMicroseconds: UInt64 = 2_000_000
   /// An answer that finds few rows ends before the standby stops waiting for it.
   private static let answerNanoseconds: UInt64 = 5_000_000_000
-  private static let stopPatienceNanoseconds: UInt64 = 20_000_000_000
   private var gateway: Gateway { node.gateway }
 
   init(on node: NodeCore, settings: StandbyService.Settings) { (self.node, self.settings) = (node, settings) }
@@ -38,7 +37,7 @@ final class SourceService: Sendable {
       return try Introduction(
         lineage: node.lineage, clusterVersion: gateway.catalog.clusterVersion, isStandby: gateway.catalog.isStandby,
         time: try await gateway.timeForBackup().rawValue,
-        takeover: node.catalogReplica.note(.takeover).map { try Takeover(json: $0) }
+        takeover: node.takeover
       ).json
     case .register:
       try await StandbySlot(of: request.standby, on: node).create()
@@ -126,53 +125,14 @@ final class SourceService: Sendable {
 
   // MARK: A planned switch
 
-  /// Makes this cluster a standby without a source. A request that comes again goes on where the first one has failed.
   private func stop(for standby: UInt64) async throws -> Stop {
-    // The standby has neither its slot nor its progress, and `fenceWriters` takes them from this cluster, too.
+    // The standby has neither its slot nor its progress, and `WriteStop` takes them from this cluster, too.
     if let busy = gateway.catalog.tables.objects(.subscription).first(where: { $0.subscription?.slot != nil }) {
       throw SQLError.refusal(
         "subscription \"\(busy.plainName)\" of the source would lose its position", detail: "Nothing was changed.",
         hint: "Finish or drop it first.")
     }
-    _ = try await gateway.change(.standby(.begin), deadline: nil)
-    let store = PositionStore(node: node)
-    var position = try await store.read()
-    if position == nil {
-      position = Position(.stopped(id: node.runtime.random.next()), source: standby)
-      try await fenceWriters { try await store.replace(nil, by: position, in: $0) }
-    }
-    guard case .stopped(let id)? = position?.state, position?.source == standby else {
-      throw SQLError.refusal("the source has already given way to another cluster")
-    }
-    let time = try await gateway.timeForBackup()
-    return Stop(id: id, time: time.rawValue, lastID: try await node.catalog(asNewAs: time).drawn.table)
-  }
-
-  /// Gives every relation a new version, so that its tablets refuse the writes that are still on their way. It also drops what the
-  /// standby does not have: temporary tables and unfinished indexes.
-  private func fenceWriters(_ record: (any Transaction) async throws -> Void) async throws {
-    let giveUp = node.runtime.clock.monotonicNanoseconds() + Self.stopPatienceNanoseconds
-    while !gateway.catalog.pending.isEmpty {
-      guard node.runtime.clock.monotonicNanoseconds() < giveUp, await node.runtime.sleep(nanoseconds: 20_000_000) else {
-        throw SQLError.refusal(
-          "the source takes no more writes, but an open transaction there has changed a definition",
-          hint: "End it, and run the command again.")
-      }
-    }
-    let time = try await gateway.timeForBackup()
-    let (run, own) = (try await gateway.exportCatalog(since: nil, at: time).run, try await node.catalog(asNewAs: time))
-    let mirror = try await Job(on: node.runtime).perform {
-      let image = try CatalogImage(at: time, from: [run])
-      var mirror = try StandbyChange.Mirror(from: image, to: image, in: own)
-      mirror.objects = image.objects
-      // New counters: otherwise the nodes would use their cached values after a later promotion.
-      for object in mirror.objects { mirror.positions[object.id] = image.position(of: object) }
-      return mirror
-    }
-    try await node.transact { transaction in
-      if !mirror.isEmpty { _ = try await transaction.change(.standby(.mirror(mirror)), deadline: nil) }
-      try await record(transaction)
-    }
+    return try await WriteStop(node: node).run(for: standby)
   }
 }
 

@@ -2,6 +2,13 @@
 package enum StandbyCommand: Codable, Sendable {
   /// - Parameter replaces: whether the cluster may lose the data that it has.
   case follow(SourceSettings, replaces: Bool)
+  /// After a failover: ends the writes of the old primary. Answers a `fork`, unless the cluster can follow as it is.
+  /// - Parameter rewinds: whether to refuse where the history for `rewind` is gone.
+  case giveWay(SourceSettings, rewinds: Bool)
+  /// Answers a page of `lostWrites`.
+  case report(Fork, from: [UInt8]?)
+  /// Drops these writes, and follows.
+  case rewind(SourceSettings, to: Fork)
   case status
   /// - Parameter isPlanned: whether the source first stops its writes and sends the last ones.
   case promote(isPlanned: Bool)
@@ -27,7 +34,7 @@ package struct SourceSettings: Codable, Sendable, Equatable {
   package init(connection: [String: String]) { self.connection = connection }
 }
 
-/// It has no secret.
+/// It has no secret, but for the rows in `lostWrites`.
 package struct StandbyStatus: Codable, Sendable {
   package enum State: String, Codable, Sendable {
     case primary
@@ -46,4 +53,6 @@ package struct StandbyStatus: Codable, Sendable {
   package var lagSeconds: Double?
   /// Why the last attempt to follow has failed.
   package var failure: String?
+  package var fork: Fork?
+  package var lostWrites: LostWrite.Page?
 }

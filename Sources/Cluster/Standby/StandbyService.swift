@@ -20,6 +20,8 @@ package final class StandbyService: StandbyPlane {
     package var intervalNanoseconds: UInt64 = 250_000_000
     /// An answer ends once it has so many bytes of rows.
     package var answerBytes = 2 << 20
+    /// A failover leaves out so many ids, which the old primary may have given to objects that are lost.
+    package var skippedIDs: UInt32 = 10_000
     /// Finds the schemas that may be unused. Without data they do not keep a cluster from following.
     package var automaticSchemas: @Sendable (CatalogSnapshot) -> [UnusedSchema] = { _ in [] }
     /// Runs before a promoted cluster takes writes.
@@ -65,9 +67,19 @@ package final class StandbyService: StandbyPlane {
     try await requireCatalog()
     switch command {
     case .follow(let given, let replaces):
-      try await Enrollment(Source(link: connect(given.connection), node: node), settings: settings)
-        .follow(given, replaces: replaces)
+      try await enrollment(given).follow(given, replaces: replaces)
       logger.notice("the cluster is a standby, and follows its source")
+    case .giveWay(let given, let rewinds):
+      guard let fork = try await enrollment(given).giveWay(rewinds: rewinds) else { break }
+      return StandbyStatus(state: .stopped, fork: fork)
+    case .report(let fork, let start):
+      let report = LossReport(divergence: try await Divergence(since: fork.time, on: node))
+      try fork.requireCurrent(try await PositionStore(node: node).read())
+      return StandbyStatus(
+        state: .stopped, lostWrites: try await report.page(from: start, bytesMax: settings.answerBytes))
+    case .rewind(let given, let fork):
+      try await enrollment(given).follow(given, replaces: false, rewindingTo: fork)
+      logger.notice("the cluster has dropped the writes that its source lacks, and follows it")
     case .promote(let isPlanned):
       let source = node.sourceSettings.map { Source(link: connect($0.connection), node: node) }
       try await Promotion(node: node, settings: settings).run(stopping: source, isPlanned: isPlanned)
@@ -79,8 +91,7 @@ package final class StandbyService: StandbyPlane {
 
   package func status(deadline: Deadline? = nil) async throws -> StandbyStatus {
     guard node.gateway.catalog.isStandby else {
-      let takeover = try node.catalogReplica.note(.takeover).map { try Takeover(json: $0) }
-      return StandbyStatus(state: .primary, time: takeover?.sourceTime)
+      return StandbyStatus(state: .primary, time: try node.takeover?.sourceTime)
     }
     let position = try await PositionStore(node: node).read(deadline: deadline)
     switch position?.state {
@@ -92,6 +103,10 @@ package final class StandbyService: StandbyPlane {
         state: position?.time == nil ? .copying : hasDiverged ? .stopped : .following, time: position?.time,
         lagSeconds: position?.lagSeconds(on: node), failure: node.sourceFailure)
     }
+  }
+
+  private func enrollment(_ given: SourceSettings) async throws -> Enrollment {
+    try await Enrollment(Source(link: connect(given.connection), node: node), settings: settings)
   }
 
   private func requireCatalog() async throws(SQLError) {
@@ -140,6 +155,8 @@ extension NodeCore {
 
   /// Why the follower's last attempt has failed.
   var sourceFailure: String? { catalogReplica.note(.sourceFailure).map { String(decoding: $0, as: UTF8.self) } }
+
+  var takeover: Takeover? { get throws { try catalogReplica.note(.takeover).map { try Takeover(json: $0) } } }
 
   var sourceSettings: SourceSettings? { catalogReplica.note(.source).flatMap { try? SourceSettings(json: $0) } }
 }

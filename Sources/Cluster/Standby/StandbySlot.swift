@@ -7,7 +7,7 @@ import Values
 
 /// The replication slot by which this cluster holds history for a standby.
 struct StandbySlot {
-  private let name: String
+  let name: String
   private let node: NodeCore
 
   init(of standby: UInt64, on node: NodeCore) { (name, self.node) = ("standby_" + String(standby, radix: 16), node) }
@@ -40,6 +40,10 @@ struct StandbySlot {
     if old != nil { _ = try await node.gateway.change(.slot(from: old, to: nil), deadline: nil) }
     _ = try await node.gateway.change(.slot(from: nil, to: slot), deadline: nil)
     return slot
+  }
+
+  func holdsHistory(from time: HybridTime) async throws(SQLError) -> Bool {
+    try await current().map { $0.loss == nil && $0.confirmed.time <= time } ?? false
   }
 
   func requireValid() async throws(SQLError) -> ReplicationSlot {

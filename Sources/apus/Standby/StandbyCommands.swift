@@ -23,7 +23,11 @@ struct StandbyCommands: ParsableCommand {
         valueName: "name=json"))
     var placement: [String] = []
     @Flag(help: "Follow also where this cluster has data. It loses all of it.") var replace = false
-    @Flag(help: "Return when the first copy has ended.") var wait = false
+    @Option(
+      help: ArgumentHelp(
+        "After a failover: save the writes that the new primary lacks, and drop them.", valueName: "file"))
+    var lostWrites: String?
+    @Flag(help: "Return when the first copy has ended, or an old primary has caught up.") var wait = false
     @OptionGroup var server: ConnectionOptions
 
     func run() throws {
@@ -38,14 +42,38 @@ struct StandbyCommands: ParsableCommand {
         given.tablespaces[halves[0]] = [SourceSettings.Option(name: "replica_placement", value: halves[1])]
       }
       let client = try StandbyClient(server)
-      var status = try client.ask(.follow(given, replaces: replace))
-      while wait, status.state == .copying {
+      let fork = try lostWrites.flatMap { try saveLostWrites(to: $0, given, client) }
+      let rewind = replace ? nil : fork.map { StandbyCommand.rewind(given, to: $0) }
+      let start = Date()
+      var status = try client.ask(rewind ?? .follow(given, replaces: replace))
+      var isBehind: Bool {
+        lostWrites != nil && status.state == .following && status.lagSeconds ?? 0 > -start.timeIntervalSinceNow
+      }
+      while wait, status.state == .copying || isBehind {
         Thread.sleep(forTimeInterval: 0.2)
         let next = try client.ask(.status)
         if let failure = next.failure, failure != status.failure { print("warning: \(failure)") }
         status = next
       }
       status.show()
+    }
+
+    /// - Returns: nil where the cluster has nothing to drop any more.
+    private func saveLostWrites(to path: String, _ given: SourceSettings, _ client: StandbyClient) throws -> Fork? {
+      let file = try LostWritesFile(path)
+      guard let fork = try client.ask(.giveWay(given, rewinds: !replace)).fork else {
+        print("this cluster has no writes that the source lacks; \(path) is left alone")
+        return nil
+      }
+      var resume: [UInt8]?
+      repeat {
+        let page = try client.ask(.report(fork, from: resume)).lostWrites
+        try file.append(page?.lines ?? [])
+        resume = page?.resume
+      } while resume != nil
+      try file.finish()
+      print("lost after \(utc(fork.time)), and saved in \(path):\n\(file.summary)")
+      return fork
     }
   }
 

@@ -39,7 +39,7 @@ struct MutantTests {
     case .inquiriesEndOpenTransactions, .participantsKeepDecisions, .boundAnchorsStayPending, .recoveryTakesLatestTime,
       .bindingPreparesRunOnce:
       .test("BindingPrepareTests")
-    case .standbysDeleteRows: .simulation("index", flags: ["--standby"])
+    case .standbysDeleteRows, .rewindsRestoreRows: .simulation("index", flags: ["--standby"])
     case .standbysCopyNewStorages: .simulation("load", flags: ["--standby"])
     case .splitsEndBinding: .test("CommitCoordinatorTests/splitOfBinding")
     case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")

@@ -43,6 +43,56 @@ extension ClusterTests {
       }
     }
 
+    @Test("has an old primary report its lost writes, drop them and follow, and refuses that without history")
+    func rewind() throws {
+      let a = try Side("old-primary")
+      defer { _ = try? a.cluster.destroy() }
+      let b = try Side("new-primary")
+      defer { _ = try? b.cluster.destroy() }
+      try a.sql.execute(
+        """
+        CREATE TABLE orders (id serial PRIMARY KEY, code int UNIQUE); INSERT INTO orders (code) VALUES (1), (NULL), (3);
+        CREATE TABLE events (day int) PARTITION BY LIST (day); CREATE TABLE day1 PARTITION OF events FOR VALUES IN (1);
+        INSERT INTO events VALUES (1)
+        """)
+      try #require(try b.follow(a).status == 0 && b.apus("standby", "promote").status == 0)
+      try a.sql.execute(
+        """
+        UPDATE orders SET code = 2 WHERE id = 2; DELETE FROM orders WHERE id = 3; INSERT INTO orders VALUES (4, NULL);
+        TRUNCATE day1; ALTER TABLE events ADD note text; INSERT INTO events VALUES (1, 'lost'); CREATE ROLE lost
+        """)
+      try b.sql.execute("INSERT INTO orders (code) VALUES (2); ALTER TABLE events ADD count int DEFAULT 7")
+
+      let file = a.cluster.directory.appendingPathComponent("lost.jsonl")
+      let option = "--lost-writes=\(file.path)"
+      try "other".write(to: file, atomically: false, encoding: .utf8)
+      #expect(try a.follow(b, option).text.contains("has other contents"))
+      #expect(a.state(of: "DELETE FROM orders") == "25006")
+      try FileManager.default.removeItem(at: file)
+      #expect(try a.follow(b, option).text.contains("table apus.public.orders: 1 delete, 1 insert, 1 update"))
+      #expect(try a.follow(b, option).text.contains("is left alone"))
+      let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n").joined(separator: ",")
+      let report = try b.sql.execute(
+        "SELECT concat_ws(' ', l->>'name', l->>'action', l->'old', l->'new') FROM json_array_elements('[\(lines)]') l")
+      #expect(
+        report.rows.compactMap { $0[0] }.sorted() == [
+          #"day1 insert {"day":"1","note":"lost"}"#, "day1 truncate", "events alter", "lost create",
+          #"orders delete {"code":"3","id":"3"}"#, #"orders insert {"code":null,"id":"4"}"#,
+          #"orders update {"code":null,"id":"2"} {"code":"2","id":"2"}"#,
+        ])
+      try a.awaitRows(of: b)
+      #expect(try a.sql.execute("SELECT FROM pg_roles WHERE rolname = 'lost'").rows.isEmpty)
+      #expect(try a.apus("check").status == 0)
+
+      try #require(try a.apus("standby", "promote").status == 0)
+      #expect(try a.follow(b, option).text.contains("has not taken over"))
+      for (side, name) in [(a, "the source"), (b, "this cluster")] {
+        try side.sql.execute("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+        #expect(try b.follow(a, option).text.contains("\(name) lacks its history"))
+      }
+      #expect(b.state(of: "DELETE FROM orders") == nil)
+    }
+
     @Test("follows rows, definitions and keys, refuses writes, switches over and back, and survives its primary")
     func life() throws {
       let a = try Side("primary")

@@ -12,6 +12,7 @@ struct StandbySimulationTests {
       return try SimulationRun.run(seed: seed, settings: settings)
     }
     #expect(reports.hits("a promoted standby or an old primary is compared") >= 2)
+    #expect(reports.hits("a rewound primary is compared") > 0)
     #expect(reports.hits("a standby takes definitions") > 3)
   }
 }

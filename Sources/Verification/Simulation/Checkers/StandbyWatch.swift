@@ -11,17 +11,18 @@ import Values
 /// Has a second cluster follow the workload's, with crashes, splits and merges of its own. While it follows, and once it is promoted, it
 /// has to have the rows that an ordinary read of the source saw at its position.
 ///
-/// Most seeds promote it at some moment, with the link cut. The others switch over at the end, and have the source follow in turn.
+/// Most seeds promote it at some moment, with the link cut. The others switch over at the end. Then the source follows in turn.
 final class StandbyWatch {
-  private let source: SimulatedCluster
-  private let standby: SimulatedCluster
+  let source: SimulatedCluster
+  let standby: SimulatedCluster
   private let shared: Shared
-  private var random: SeededRandom
+  var random: SeededRandom
   private let isPlanned: Bool
   /// Simulated nanoseconds.
   private let failoverTime: UInt64
   private var nextFault: UInt64 = 0
-  private var isOver = false
+  /// Set by a failover.
+  private var fork: (sample: BackupWatch.Sample?, hasHistory: Bool)?
 
   init(_ source: SimulatedCluster) throws {
     self.source = source
@@ -33,18 +34,13 @@ final class StandbyWatch {
       toSource: SimulatedClient(900, of: source), toStandby: SimulatedClient(901, of: standby),
       answerBytes: [300, 4_000, 1 << 20][Int(random.below(3))])
     try standby.startAll()
-    var given = SourceSettings(connection: [:])
-    given.tablespaces[SourceSettings.anyTablespace] = [
-      .init(name: "replica_placement", value: #"{"num_replicas": \#(standby.size)}"#)
-    ]
-    try execute(.follow(given, replaces: false), on: standby)
+    try execute(.follow(SourceSettings(replicas: standby.size), replaces: false), on: standby)
     if !random.oneIn(4) { try awaitFollowing(standby) { _ in true } }
     shared.toStandby.loop.spawn { [shared] in await shared.keepComparing() }
   }
 
   /// Between two slices of the workload.
   func step() throws {
-    if isOver { return }
     try requireNoProblem()
     let now = source.world.nowNanoseconds
     shared.startServices(on: standby.registry)
@@ -68,8 +64,15 @@ final class StandbyWatch {
     try awaitFollowing(standby) { _ in true }
     shared.cutLinkAfterFirstCopy()
     let time = try execute(.promote(isPlanned: false), on: standby).time
-    try check(standby, has: time.flatMap { shared.sample(at: $0) }, "the promoted standby")
-    try end()
+    let common = time.flatMap { shared.sample(at: $0) }
+    try check(standby, has: common, "the promoted standby")
+    try requireNoProblem()
+    shared.end()
+    // The slot would delay what the other checks wait for: that nodes leave, and that rules have rows erased.
+    let hasRules = try insist(on: source) { $0.catalog.current.hasConfiningRule }
+    let hasHistory = !source.changes.isLeaving && !hasRules && !random.oneIn(20)
+    fork = (common, hasHistory)
+    if hasHistory { return }
     try insist(on: source) { core in
       for slot in core.catalogReplica.slots.values where slot.plugin == ReplicationSlot.standbyPlugin {
         _ = try await core.gateway.change(.slot(from: slot, to: nil), deadline: nil)
@@ -79,7 +82,10 @@ final class StandbyWatch {
 
   /// After all other checks: the source takes no writes afterwards.
   func switchOver() throws {
-    if isOver { return }
+    if let fork {
+      try rejoin(from: fork.sample, hasHistory: fork.hasHistory)
+      return try end()
+    }
     try awaitFollowing(standby) { $0.lagSeconds ?? .infinity < 3 }
     try execute(.promote(isPlanned: true), on: standby)
     try check(standby, has: try sample(of: source), "the standby after a planned switch")
@@ -103,7 +109,6 @@ final class StandbyWatch {
 
   private func end() throws {
     try requireNoProblem()
-    isOver = true
     shared.end()
     for node in standby.members { standby.crash(node, .kill) }
   }
@@ -113,7 +118,7 @@ final class StandbyWatch {
   }
 
   /// - Parameter expected: nil where the source could not be read at that time.
-  private func check(_ cluster: SimulatedCluster, has expected: BackupWatch.Sample?, _ what: String) throws {
+  func check(_ cluster: SimulatedCluster, has expected: BackupWatch.Sample?, _ what: String) throws {
     if let expected {
       if let difference = try sample(of: cluster).difference(from: expected) {
         throw source.failed("\(what) as of \(expected.time): \(difference)")
@@ -127,14 +132,14 @@ final class StandbyWatch {
     }
   }
 
-  private func sample(of cluster: SimulatedCluster) throws -> BackupWatch.Sample {
+  func sample(of cluster: SimulatedCluster) throws -> BackupWatch.Sample {
     try insist(on: cluster) { core in
       guard let sample = try await BackupWatch.sample(of: nil, at: core) else { throw SQLError.staleChange }
       return sample
     }
   }
 
-  private func awaitFollowing(_ cluster: SimulatedCluster, until isThere: (StandbyStatus) -> Bool) throws {
+  func awaitFollowing(_ cluster: SimulatedCluster, until isThere: (StandbyStatus) -> Bool) throws {
     var status = try execute(.status, on: cluster)
     for round in 0..<1_200 {
       if status.state == .following, isThere(status) { return shared.noteCopy() }
@@ -149,7 +154,7 @@ final class StandbyWatch {
   }
 
   @discardableResult
-  private func execute(_ command: StandbyCommand, on cluster: SimulatedCluster) throws -> StandbyStatus {
+  func execute(_ command: StandbyCommand, on cluster: SimulatedCluster) throws -> StandbyStatus {
     try insist(on: cluster) { [shared, registry = cluster.registry] core in
       shared.startServices(on: registry)
       // An attempt that has failed may have promoted it all the same.
@@ -160,8 +165,10 @@ final class StandbyWatch {
     }
   }
 
+  func service(on core: NodeCore) -> StandbyService { shared.service(on: core) }
+
   /// Nodes may still be starting, and the link breaks now and then.
-  private func insist<T: Sendable>(
+  func insist<T: Sendable>(
     on cluster: SimulatedCluster, _ work: @escaping @Sendable (NodeCore) async throws -> T
   )
     throws -> T
@@ -169,9 +176,10 @@ final class StandbyWatch {
     let node = cluster.members.first { !cluster.changes.isLeaving($0) } ?? 0
     source.world.run(
       until: { cluster.registry.core(of: node)?.readiness.isReady == true }, limitNanoseconds: 60_000_000_000)
-    for _ in 0..<30 {
+    for attempt in 0..<30 {
+      if attempt == 10 { source.world.faults.set(CommitPoint.ingest.death.description, probability: 0) }
       do { return try cluster.run(on: node, limitNanoseconds: 300_000_000_000, work) } catch let error as SQLError {
-        if error.blamesData { throw error }
+        if error.blamesData || error.isLackOfHistory { throw error }
         source.world.advance(nanoseconds: 1_000_000_000)
       }
     }
@@ -199,7 +207,7 @@ extension StandbyWatch {
 
       func ask(_ request: [UInt8]) async throws(SQLError) -> [UInt8] {
         var failure = SQLError(.cannotConnectNow, "the source does not answer")
-        for _ in 0..<10 where !shared.state.withLock(\.isCut) && !Task.isCancelled {
+        for _ in 0..<10 where !shared.state.withLock({ $0.isCut && !$0.isOver }) && !Task.isCancelled {
           let reply = await client.ask(patienceNanoseconds: 8_000_000_000) { core throws(SQLError) in
             try await shared.service(on: core).answer(request)
           }
@@ -239,6 +247,8 @@ extension StandbyWatch {
       let isOfSource = core.configuration.node.rawValue < SimulatedCluster.firstNodeBeside
       var settings = StandbyService.Settings()
       (settings.intervalNanoseconds, settings.answerBytes) = (400_000_000, answerBytes)
+      // Some seeds have both clusters give the same ids to other objects.
+      if answerBytes < 1_000 { settings.skippedIDs = 0 }
       if isOfSource { settings.endOfWindow = { try await self.endOfWindow(at: $0) } }
       settings.failed = { if $0.blamesData { self.note("\($0.state): \($0.message)") } }
       let link = Link(shared: self, client: isOfSource ? toStandby : toSource)
@@ -280,7 +290,17 @@ extension StandbyWatch {
   }
 }
 
+extension SourceSettings {
+  /// - Parameter replicas: of each tablespace whose rule the cluster cannot keep.
+  init(replicas: Int) {
+    self.init(connection: [:])
+    tablespaces[Self.anyTablespace] = [Option(name: "replica_placement", value: #"{"num_replicas": \#(replicas)}"#)]
+  }
+}
+
 extension SQLError {
+  var isLackOfHistory: Bool { message.hasSuffix("lacks its history since the failover") }
+
   /// Faults may end a window or a command, but never with such an error.
   fileprivate var blamesData: Bool {
     [.dataCorrupted, .internalError, .ioError].contains(state) || message.contains(TimelineRecorder.causeOfGap)

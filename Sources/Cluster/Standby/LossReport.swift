@@ -1,0 +1,128 @@
+import Backups
+import Keys
+import MVCC
+import Schema
+import SessionState
+import Values
+
+/// Lists the net effect of a `Divergence`: first the definitions, then the rows in the order of their keys. The lines do not depend on
+/// where pages end.
+struct LossReport {
+  let divergence: Divergence
+
+  /// - Parameter start: nil for the first page.
+  func page(from start: [UInt8]?, bytesMax: Int) async throws -> LostWrite.Page {
+    let job = divergence.job
+    let before = try await job.perform { try Leaf.all(in: divergence.common.catalog) }
+    let after = try await job.perform { try Leaf.all(in: divergence.latest.catalog) }
+    let former = Dictionary(before.map { ($0.range, $0) }) { first, _ in first }
+    var page = LostWrite.Page()
+    if start == nil {
+      let replaced = after.filter { former[$0.range] == nil && divergence.common.catalog.tables[$0.object.id] != nil }
+      page.lines =
+        try await job.perform { tablespaces() + objects() } + replaced.map { LostWrite(.truncate, $0.object) }
+    }
+    var byteCount = 0
+    for leaf in after {
+      let old = former[leaf.range]
+      var ranges = [leaf.range].intersection(KeyRange(lower: start ?? [], upper: KeyRange.everything.upper))
+      while let next = ranges.first {
+        guard byteCount < bytesMax else {
+          page.resume = next.lower
+          return page
+        }
+        let changes = try await divergence.changes(firstOf: &ranges, areNew: old == nil)
+        byteCount += changes.reduce(0) { $0 + $1.old.count + $1.new.count }
+        page.lines += try await job.perform { try changes.compactMap { try leaf.line(of: $0, formerly: old) } }
+      }
+    }
+    return page
+  }
+
+  /// A standby's tablespaces keep their rules, so a change of one is not lost.
+  private func tablespaces() -> [LostWrite] {
+    func lines(_ action: LostWrite.Action, in image: CatalogImage, notIn other: CatalogImage) -> [LostWrite] {
+      image.catalog.tablespaces.values.filter { !other.catalog.hasTablespace($0.id) }.map(\.name).sorted()
+        .map { LostWrite(action: action, kind: "tablespace", name: $0) }
+    }
+    return lines(.drop, in: divergence.common, notIn: divergence.latest)
+      + lines(.create, in: divergence.latest, notIn: divergence.common)
+  }
+
+  private func objects() -> [LostWrite] {
+    let common = divergence.common
+    let latest = divergence.latest
+    var lines = common.objects.filter { latest.catalog.tables[$0.id] == nil }.map { LostWrite(.drop, $0) }
+    for new in latest.objects {
+      guard var old = common.catalog.tables[new.id]?.versionless else {
+        lines.append(LostWrite(.create, new))
+        continue
+      }
+      old.storage = new.storage
+      if old.encoded != new.encoded { lines.append(LostWrite(.alter, new)) }
+      if let from = common.position(of: old), let to = latest.position(of: new), from != to {
+        lines.append(LostWrite(.setval, new, old: from.values, new: to.values))
+      }
+    }
+    return lines
+  }
+}
+
+/// A table or a partition that has rows of its own.
+private struct Leaf {
+  let object: TableDescriptor
+  let range: KeyRange
+  let codec: RowCodec
+
+  /// In key order.
+  static func all(in catalog: CatalogSnapshot) throws -> [Leaf] {
+    var leaves: [Leaf] = []
+    for table in catalog.tables.values where table.isTable {
+      let codec = RowCodec(table: table)
+      if table.partitioning == nil { leaves.append(Leaf(object: table, range: table.wholeRange, codec: codec)) }
+      for object in catalog.partitions(of: table) where !object.isDivided {
+        guard let number = object.partition?.number else { continue }
+        let range = try table.keyRange(prefix: [.int2(number)], lower: nil, upper: nil)
+        leaves.append(Leaf(object: object, range: range, codec: codec.codec(of: StorageID(startOf: range.lower))))
+      }
+    }
+    return leaves.sorted { KeyRange.isLess($0.range.lower, $1.range.lower) }
+  }
+
+  /// Nil where the row is as it was.
+  func line(of change: Divergence.Change, formerly former: Leaf?) throws -> LostWrite? {
+    let old = try former?.values(of: change.old)
+    let new = try values(of: change.new)
+    // Strings are equal also where only their normal forms are.
+    func bytes(_ values: LostWrite.Values?) -> [String: [UInt8]]? {
+      values?.compactMapValues { $0.map { Array($0.utf8) } }
+    }
+    if bytes(old) == bytes(new) { return nil }
+    return LostWrite(old == nil ? .insert : new == nil ? .delete : .update, object, old: old, new: new)
+  }
+
+  private func values(of packed: ArraySlice<UInt8>) throws -> LostWrite.Values? {
+    if packed.isEmpty { return nil }
+    var values = LostWrite.Values()
+    for (column, value) in zip(codec.table.columns, try codec.decode(packed.span)) where !column.isHidden {
+      values.updateValue(value.isNull ? nil : TextFormat.text(value, as: column.type), forKey: column.name)
+    }
+    return values
+  }
+}
+
+extension SequencePosition {
+  fileprivate var values: LostWrite.Values { ["last_value": "\(value)", "is_called": isCalled ? "t" : "f"] }
+}
+
+extension LostWrite {
+  fileprivate init(_ action: Action, _ object: TableDescriptor, old: Values? = nil, new: Values? = nil) {
+    self.init(action: action, kind: object.kindName, name: object.name, old: old, new: new)
+    if object.isShared { return }
+    let path = (object.isSchema ? object.name : object.schema)
+      .split(separator: DatabaseName.mark, maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+    database = path.count > 1 ? path[0] : DatabaseDescriptor.ownName
+    name = object.isSchema ? path[path.count - 1] : object.plainName
+    if !object.isSchema, !object.isOfNoSchema { schema = path.last }
+  }
+}
