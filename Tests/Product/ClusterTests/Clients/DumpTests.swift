@@ -210,10 +210,10 @@ extension ClusterTests {
         #expect(try session.execute("TABLE exported").rows == [["1"]])
         try session.execute("COMMIT")
       }
-      // It can be taken after its transaction, for reading only.
+      // It can be taken after its transaction.
       try importer.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '\(snapshot)'")
       #expect(try importer.execute("TABLE exported").rows == [["1"]])
-      #expect(Self.state(of: "UPDATE exported SET n = 3", in: importer) == "25006")
+      #expect(Self.state(of: "UPDATE exported SET n = 3", in: importer) == "40001")
       for (level, name, state) in [
         ("READ COMMITTED", snapshot, "0A000"), ("SERIALIZABLE; SELECT 1", snapshot, "25001"),
         ("SERIALIZABLE", "x", "22023"),
