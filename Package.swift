@@ -343,7 +343,7 @@ let modules: [Target] = [
     dependencies: [
       "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations",
       "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell", "Schema", "Security", "Server",
-      "Simulation", "Standby",
+      "Simulation", "Standby", "Subscriptions",
       "CCommit", logging, argumentParser,
     ],
     swiftSettings: cold,
@@ -408,7 +408,7 @@ let suites: [Target] = [
   suite("Fronts/RedisFilesTests", ["RedisFiles", "TestSupport"], exclude: ["Samples"]),
   suite("Fronts/RedisWireTests", ["RedisWire", "Tablet", "TestSupport", nio]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
-  suite("Fronts/SubscriptionsTests", ["Schema", "Subscriptions", "TestSupport", "Values"]),
+  suite("Fronts/SubscriptionsTests", ["Keys", "Schema", "Subscriptions", "TestSupport", "Values"]),
   suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionState"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(

@@ -51,11 +51,22 @@ final class ProgressRow {
     try await update((assignments + (endsError ? [Self.noError] : [])).commas)
   }
 
-  /// In the transaction that has the table's rows.
-  func store(copy number: Int64, at position: StreamPosition) async throws(SQLError) {
+  /// In the transaction that has the tables' rows.
+  func store(copies numbers: [Int64], at position: StreamPosition) async throws(SQLError) {
+    try await requireOwn()
+    let rows = numbers.map { "(\(id), \($0), '\(position)')" }
+    try await session.run("INSERT INTO \(Self.table) (subscription, number, lsn) VALUES \(rows.commas)")
+  }
+
+  func store(warning: String?) async throws(SQLError) {
+    try await session.run("BEGIN")
     try await requireOwn()
     try await session.run(
-      "INSERT INTO \(Self.table) (subscription, number, lsn) VALUES (\(id), \(number), '\(position)')")
+      """
+      INSERT INTO \(Self.table) (subscription, number, error)
+      VALUES (\(id), \(SubscriptionProgress.warningNumber), \(warning.map(SQLText.literal) ?? "NULL"))
+      ON CONFLICT (subscription, number) DO UPDATE SET error = excluded.error; COMMIT
+      """)
   }
 
   /// Within a transaction block. The texts are parameters, which neither a log nor `pg_stat_activity` shows.

@@ -68,12 +68,12 @@ package final class SubscriptionService: PublisherPlane {
     let progress = try? await runtime.loops[0].withDeadline(nanoseconds: Self.intervalNanoseconds) {
       try await SubscriptionProgress.read(from: gateway)
     }
-    return all.compactMap { object in
-      guard let own = object.subscription, own.isEnabled || own.disablesOnError,
-        let error = state.withLock({ $0.refusals[object.id] }) ?? progress?[object.id]?.error
-      else { return nil }
-      let database = object.nameOfDatabase.map { " of database \($0)" } ?? ""
-      return "subscription \(object.plainName)\(database) \(own.isEnabled ? "fails" : "is disabled"): \(error)"
+    return all.flatMap { object -> [String] in
+      guard let own = object.subscription, own.isEnabled || own.disablesOnError else { return [] }
+      let subject = "subscription \(object.plainName)" + (object.nameOfDatabase.map { " of database \($0)" } ?? "")
+      let error = state.withLock { $0.refusals[object.id] } ?? progress?[object.id]?.error
+      let failure = error.map { "\(subject) \(own.isEnabled ? "fails" : "is disabled"): \($0)" }
+      return [failure, progress?[object.id]?.warning.map { "\(subject): \($0)" }].compactMap(\.self)
     }
   }
 
@@ -113,27 +113,18 @@ package final class SubscriptionService: PublisherPlane {
   private func work(
     on object: TableDescriptor, _ own: SubscriptionDescriptor, _ sessions: SQLSessionFactory, _ keys: CancelKeys
   ) async {
-    guard let key = keys.reserve(secret: UInt32(truncatingIfNeeded: runtime.random.next())) else { return }
-    defer { keys.release(key) }
-    let settings = LocalSession.settings.merging(["application_name": "subscription \(object.plainName)"]) { $1 }
-    let session: any Session
+    let sessions = WorkerSessions(subscription: object, factory: sessions, keys: keys, runtime: runtime) { [self] in
+      state.withLock { $0.workers[object.id]?.task }?.cancel()
+    }
+    let plane: any DataPlane =
+      object.nameOfDatabase.map { planes.plane(of: DatabaseName(name: $0), node.gateway) } ?? node.gateway
     do throws(SQLError) {
-      session = try await sessions.makeSession(
-        user: "apus", database: object.nameOfDatabase ?? DatabaseDescriptor.ownName,
-        settings: settings.map { ($0.key, $0.value) }, processID: key.processID,
-        loop: runtime.loops[Int(object.id.rawValue) % runtime.loops.count])
-      state.withLock { $0.refusals[object.id] = nil }
-    } catch {
-      return state.withLock { $0.refusals[object.id] = error.message }
-    }
-    await session.attach(
-      SessionClient(address: nil) { [self] _ in state.withLock { $0.workers[object.id]?.task }?.cancel() })
-    if let status = sessions.registry.statuses.first(where: { $0.processID == key.processID }) {
-      let plane: any DataPlane =
-        object.nameOfDatabase.map { planes.plane(of: DatabaseName(name: $0), node.gateway) } ?? node.gateway
-      await Worker(of: object, own, in: LocalSession(session), as: status, plane, runtime, logger).run()
-    }
-    // This task may be cancelled, and the rollback has to reach the tablets.
-    await runtime.spawn { await session.terminate() }.value
+      try await sessions.withSession { session, status in
+        state.withLock { $0.refusals[object.id] = nil }
+        let context = WorkerContext(
+          object: object, own: own, worker: status, sessions: sessions, dataPlane: plane, logger: logger)
+        await Worker(context, in: session).run()
+      }
+    } catch { state.withLock { $0.refusals[object.id] = error.message } }
   }
 }

@@ -7,13 +7,17 @@ import Values
 /// How far a subscription has got: its rows of `sys.subscription_progress`.
 ///
 /// They are ordinary rows, so a worker commits them together with the changes that it has applied. The row of the number 0 is about
-/// the subscription; each other one says that a table is copied.
+/// the subscription; each one of a greater number says that a table is copied.
 package struct SubscriptionProgress: Sendable {
   /// Behind all transactions that are applied; 0 before the first one.
   package var position = StreamPosition(0)
   /// The snapshot of each copied table, by its number.
   package var copies: [Int64: StreamPosition] = [:]
+  /// What the operator has to know, although the worker goes on. It is the `error` of a row of its own.
+  package var warning: String?
   private var row: Row = []
+
+  package static let warningNumber: Int64 = -1
 
   package init() {}
 
@@ -69,6 +73,10 @@ package struct SubscriptionProgress: Sendable {
         if number == 0 {
           all[id, default: Self()].row = row
           all[id]?.position = position
+        } else if number == warningNumber {
+          var other = Self()
+          other.row = row
+          all[id, default: Self()].warning = other.error
         } else {
           all[id, default: Self()].copies[number] = position
         }

@@ -15,6 +15,8 @@ enum SubscriptionCatalog {
     var database: String
     var progress: SubscriptionProgress?
     var worker: SessionStatus?
+    /// The worker's sessions that copy a table now.
+    var copiers: [SessionStatus] = []
 
     var id: Datum { .oid(object.id.rawValue) }
     var name: Datum { .text(object.plainName) }
@@ -44,8 +46,11 @@ enum SubscriptionCatalog {
     return objects.compactMap { object, database in
       guard let own = object.subscription else { return nil }
       let progress = all.map { $0[object.id] ?? SubscriptionProgress() }
-      return Subject(
-        object: object, own: own, database: database, progress: progress, worker: progress?.worker(among: sessions))
+      let worker = progress?.worker(among: sessions)
+      let copiers = sessions.filter {
+        $0.progress != nil && $0.applicationName == worker?.applicationName && $0.database == worker?.database
+      }
+      return Subject(object: object, own: own, database: database, progress: progress, worker: worker, copiers: copiers)
     }
   }
 
@@ -75,7 +80,9 @@ enum SubscriptionCatalog {
   private static let relations = view("pg_subscription_rel") { subject, input in
     guard subject.database == input.facts.database else { return [] }
     return subject.own.tables.filter { input.catalog.tables[$0.id] != nil }.map { table -> Row in
-      let state = subject.isReady(table) ? "r" : subject.worker?.progress?.table == table.id ? "d" : "i"
+      let whole = input.catalog.tables[table.id]?.partition?.table ?? table.id
+      let isCopying = subject.copiers.contains { [table.id, whole].contains($0.progress?.table) }
+      let state = subject.isReady(table) ? "r" : isCopying ? "d" : "i"
       return [
         subject.id, .oid(table.id.rawValue), subject.progress == nil ? .null : .text(state),
         subject.progress?.copies[table.number]?.datum ?? .null,
@@ -88,13 +95,13 @@ enum SubscriptionCatalog {
     guard let worker = subject.worker, subject.progress?.error == nil else {
       return [[subject.id, subject.name] + Row(repeating: .null, count: 7)]
     }
-    let copied: Datum = worker.progress.map { .oid($0.table.rawValue) } ?? .null
-    return [
-      [
-        subject.id, subject.name, .int4(worker.processID), copied, subject.position, subject[.sendTime],
+    return ([worker] + subject.copiers.filter { $0 != worker }).map { session -> Row in
+      let copied: Datum = session.progress.map { .oid($0.table.rawValue) } ?? .null
+      return [
+        subject.id, subject.name, .int4(session.processID), copied, subject.position, subject[.sendTime],
         subject[.receiptTime], subject.position, subject[.sendTime],
       ]
-    ]
+    }
   }
 
   private static let errorCounts = view("pg_stat_subscription_stats") { subject, _ in
@@ -116,10 +123,11 @@ enum SubscriptionCatalog {
       let catalog = subject.database == input.facts.database ? input.catalog : input.dataPlane.cluster.catalog
       let (tables, worker) = (subject.own.tables.filter { catalog.tables[$0.id] != nil }, subject.worker?.processID)
       let node: Datum = worker.map { .int8(Int64(ProcessID.node(of: $0).rawValue)) } ?? .null
+      let error: Datum = (subject.progress?.error ?? subject.progress?.warning).map(Datum.text) ?? .null
       let ready: Datum = subject.progress == nil ? .null : .int8(Int64(tables.count(where: subject.isReady)))
       return [
         .text(subject.database), subject.name, .bool(subject.own.isEnabled), node, worker.map(Datum.int4) ?? .null,
-        .int8(Int64(tables.count)), ready, subject.position, subject[.changes], subject[.error], subject[.errorDetail],
+        .int8(Int64(tables.count)), ready, subject.position, subject[.changes], error, subject[.errorDetail],
         subject[.errorTime],
       ]
     }

@@ -24,7 +24,8 @@ struct ImportCommand: AsyncParsableCommand {
     static func help(for step: Step) -> ArgumentHelp? {
       switch step {
       case .check: "Only say what stands in the way, and change nothing."
-      case .finish: "Wait for the source, set the sequences, compare all tables or keys, and stop following."
+      case .finish:
+        "Wait for the source, set the sequences, compare all definitions and tables or keys, and stop following."
       case .abandon: "Stop following, and remove the slot and the publications from the source. The tables stay."
       }
     }
@@ -38,14 +39,16 @@ struct ImportCommand: AsyncParsableCommand {
   @Flag var step: Step?
   @Flag(help: "Go on without the definitions or keys that Apus refuses, and without the tables that it lacks.")
   var skipRefused = false
-  @Flag(help: "Copy no definitions: the tables are there already, and empty.") var rowsOnly = false
+  @Flag(help: "Copy and compare no definitions: the tables are there already, and empty.") var rowsOnly = false
   @Option(help: "The program that reads the definitions.") var pgDump = "pg_dump"
   @OptionGroup var connection: ConnectionOptions
 
   func run() async throws {
     if let source, Self.hasKeys(source) { return try importKeys(from: source) }
     do {
-      try runStep(try connection.targetWithPassword())
+      var nodes = ImportNodes(try connection.targetWithPassword())
+      var isRemoving = false
+      try nodes.run { try runStep(in: $0, isRemoving: &isRemoving) }
     } catch let error as PostgresError {
       throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
     }
@@ -74,14 +77,16 @@ struct ImportCommand: AsyncParsableCommand {
     }
   }
 
-  private func runStep(_ target: PostgresConnection.Target) throws {
-    let database = try ImportDatabase(target)
+  /// - Parameter isRemoving: whether an earlier attempt has begun to remove the import.
+  private func runStep(in database: ImportDatabase, isRemoving: inout Bool) throws {
+    var isNew = false
     var running = database.exists ? try RunningImport(in: database.server, from: step == .check ? nil : source) : nil
+    if running == nil, isRemoving { return say("The import has ended, and the source has nothing of it any more.") }
     if running == nil || running?.isDefining == true && step != .abandon {
       guard step != .finish, step != .abandon else {
         if step == .abandon { try database.dropTrial() }
         throw PostgresError(
-          "database \"\(target.database)\" follows no source",
+          "database \"\(database.name)\" follows no source",
           hint: "Name the import's database, or run apus import first. For a Redis, name the source again.")
       }
       guard let source = try running?.source ?? source.map({ try ImportSource($0) }) else {
@@ -92,21 +97,34 @@ struct ImportCommand: AsyncParsableCommand {
       try trial.run(dump, skipsRefused: skipRefused, keeps: step != .check, resumes: running != nil)
       if step == .check { return }
       running = try RunningImport(in: try database.connect(), from: nil)
+      isNew = true
     }
     guard let running else { return }
+    let comparison = DefinitionComparison(
+      source: running.source, database: database, dump: rowsOnly ? nil : SourceDump(program: pgDump),
+      skipsRefused: skipRefused)
     switch step {
-    case .check: say("This database has an import already. Run apus import without --check to see its progress.")
+    case .check:
+      if running.ending == nil, case .different = try comparison.run() { throw DefinitionComparison.failure }
+      say("This database has an import already. Run apus import without --check to see its progress.")
     case .abandon:
+      isRemoving = true
       try running.remove(as: .abandoned)
       say("The import is abandoned, and the source has nothing of it any more. The tables in Apus stay as they are.")
     case nil:
+      let verdict = isNew || running.ending != nil ? nil : try comparison.run()
       try running.follow()
+      if case .different? = verdict { throw DefinitionComparison.failure }
       say("The copy is done, and Apus follows the source by itself. Change no definitions at the source from now on.")
       say(
         "To switch: stop all that writes to the source, run apus import --finish with the same options, and connect to Apus."
       )
     case .finish:
-      if running.ending != .finished { try ImportEnd(running, skipsMissing: skipRefused).run() }
+      if running.ending != .finished {
+        try running.requireUnended()
+        try ImportEnd(running: running, comparison: comparison).run()
+      }
+      isRemoving = true
       try running.remove(as: .finished)
       say("The import is finished, and the source has nothing of it any more. Connect the application to Apus.")
     }
@@ -132,6 +150,11 @@ extension PostgresError {
     self.init(message: message)
     (self.detail, self.hint) = (detail, hint)
   }
+
+  func state(isOneOf prefixes: String...) -> Bool { prefixes.contains { sqlState?.hasPrefix($0) == true } }
+
+  /// Whether it is about a lost connection or a cluster that elects a leader, and not about the statement.
+  var mayPass: Bool { severity == "FATAL" || state(isOneOf: "40", "57", "08007") }
 }
 
 extension PostgresConnection {
@@ -139,27 +162,18 @@ extension PostgresConnection {
   static func forImport(_ target: Target) throws(PostgresError) -> PostgresConnection {
     var target = target
     target.parameters["fallback_application_name"] = "apus import"
+    target.parameters.merge(["keepalives_idle": "10", "keepalives_interval": "5", "tcp_user_timeout": "60000"]) {
+      given, _ in given
+    }
     let server = try PostgresConnection(target, timeoutSeconds: 15)
-    try server.execute(
-      """
-      SET search_path = ''; SET timezone = 'UTC'; SET datestyle = ISO; SET intervalstyle = postgres; SET extra_float_digits = 3;
-      SET bytea_output = hex; SET lc_monetary = 'C'; SET standard_conforming_strings = on; SET row_security = off;
-      SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0; SET default_transaction_read_only = off;
-      SET default_transaction_isolation = 'read committed'; SET synchronous_commit = local
-      """)
+    try server.execute(server.importSettings)
     return server
   }
 
-  var release: Int { Int(parameter("server_version")?.prefix(while: \.isNumber) ?? "") ?? 0 }
-
-  /// Of the first row and column.
-  func value(_ query: String, _ parameters: String?...) throws(PostgresError) -> String? {
-    try execute(query, parameters).rows.first?.first ?? nil
-  }
-
-  /// Those of the first column.
-  func values(_ query: String, _ parameters: String?...) throws(PostgresError) -> [String] {
-    try execute(query, parameters).rows.compactMap { $0[0] }
+  /// - Returns: why the server refuses the statement; nil where it has run.
+  func refusal(of statement: String) throws(PostgresError) -> PostgresError? {
+    do throws(PostgresError) { try execute(statement) } catch  where !error.mayPass { return error }
+    return nil
   }
 
   func has(relation name: String) throws(PostgresError) -> Bool { try value("SELECT to_regclass($1)", name) != nil }

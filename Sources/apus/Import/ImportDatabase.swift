@@ -47,9 +47,8 @@ struct ImportDatabase {
   func beginTrial(options: [String]) throws(PostgresError) -> PostgresConnection {
     try dropTrial()
     let statement = "CREATE DATABASE \(trialName) TEMPLATE template0"
-    if !options.contains(where: { (try? server.execute("\(statement) \($0)")) != nil }) {
-      try server.execute(statement)
-    }
+    for option in options where try server.refusal(of: "\(statement) \(option)") == nil { return try .forImport(trial) }
+    try server.execute(statement)
     return try .forImport(trial)
   }
 
@@ -58,6 +57,7 @@ struct ImportDatabase {
     // Its subscription has no slot yet.
     _ = try? PostgresConnection.forImport(trial).execute(
       "ALTER SUBSCRIPTION \(RunningImport.name) SET (slot_name = NONE)")
+    try server.execute("ALTER DATABASE \(trialName) IS_TEMPLATE false")
     try server.execute("DROP DATABASE \(trialName)")
   }
 

@@ -16,8 +16,7 @@ struct ImportDefinitions {
 
   /// The statement that notes a count.
   func note(_ count: Int) -> String {
-    let text = count < statements.count ? "'\(Self.commentPrefix)\(count) of \(checksum)'" : "NULL"
-    return "COMMENT ON SUBSCRIPTION \(RunningImport.name) IS \(text)"
+    "COMMENT ON SUBSCRIPTION \(RunningImport.name) IS '\(Self.commentPrefix)\(count) of \(checksum)'"
   }
 
   func make(in apus: PostgresConnection) throws(PostgresError) {
@@ -28,18 +27,20 @@ struct ImportDefinitions {
         "the source's definitions have changed since the interrupted import",
         hint: "Run apus import --abandon, and import into a new database.")
     }
-    for statement in statements.prefix(done) where statement.hasPrefix("SET ") { try apus.execute(statement) }
+    for statement in statements.prefix(done) where statement.hasPrefix("SET ") || statement.hasPrefix("RESET ") {
+      try apus.execute(statement)
+    }
     var progress = ProgressLines()
     for start in stride(from: done, to: statements.count, by: Self.batchCount) {
       let end = min(start + Self.batchCount, statements.count)
       try apus.execute("BEGIN")
       for statement in statements[start..<end] {
-        do throws(PostgresError) { try apus.execute(statement) } catch {
+        if let error = try apus.refusal(of: statement) {
           throw PostgresError(
-            error.message, detail: ImportTrial.subject(of: statement), hint: "Mend that, and run apus import again.")
+            error.message, detail: String(statement.prefix(200)), hint: "Mend that, and run apus import again.")
         }
       }
-      try apus.execute("\(note(end)); COMMIT")
+      try apus.execute("SET LOCAL SESSION AUTHORIZATION DEFAULT; \(note(end)); COMMIT")
       progress.say("Making the definitions: \(end) of \(statements.count)")
     }
   }

@@ -1,17 +1,16 @@
 import Foundation
 import PostgresClient
 
-/// `apus import --finish`: brings over what no subscription sends, and makes sure that both databases have the same rows.
+/// `apus import --finish`: brings over what no subscription sends, and makes sure that both databases are alike.
 struct ImportEnd {
-  private let running: RunningImport
-  private let skipsMissing: Bool
-
-  init(_ running: RunningImport, skipsMissing: Bool) { (self.running, self.skipsMissing) = (running, skipsMissing) }
+  let running: RunningImport
+  let comparison: DefinitionComparison
 
   private var source: ImportSource { running.source }
   private var apus: PostgresConnection { running.apus }
 
-  func run() throws(PostgresError) {
+  func run() throws {
+    if case .different = try comparison.run() { throw DefinitionComparison.failure }
     try running.follow()
     let changeCount = try running.catchUp()
     // A busy source shows here, before the long comparison.
@@ -28,14 +27,29 @@ struct ImportEnd {
       try copy(table)
       different += try difference(in: table)
     }
+    // A partition that only Apus has shows in no other count.
+    for name in try source.names(where: "relkind = 'p' AND NOT relispartition")
+    where try different.isEmpty && tables.count == all.count && apus.has(relation: name) {
+      different += try difference(in: name, of: "count(*)", isOnly: false)
+    }
     try requireQuiet(since: changeCount)
     guard different.isEmpty else {
       throw PostgresError(
         "tables differ, and Apus goes on following the source", detail: different.joined(separator: "\n        "),
         hint: "Mend their rows and run --finish again, or keep them as they are with --abandon.")
     }
-    say("All \(tables.count) tables are equal.")
     try refreshViews()
+    // Again, since reading the rows has taken its time.
+    switch try comparison.run() {
+    case .different: throw DefinitionComparison.failure
+    case .equal(refusedCount: 0): say("All \(tables.count) tables are equal, and so are the definitions and rights.")
+    case .equal(let count):
+      say(
+        "The \(tables.count) imported tables have equal rows. Apus has refused \(count) of the definitions; the others are equal."
+      )
+    case .notCompared:
+      say("The \(tables.count) imported tables have equal rows. Definitions and rights were not compared.")
+    }
   }
 
   private func requireQuiet(since changeCount: Int) throws(PostgresError) {
@@ -49,7 +63,7 @@ struct ImportEnd {
   private func present(_ names: [String]) throws(PostgresError) -> Set<String> {
     var missing: [String] = []
     for name in names where try !apus.has(relation: name) { missing.append(name) }
-    guard missing.isEmpty || skipsMissing else {
+    guard missing.isEmpty || comparison.skipsRefused else {
       throw PostgresError(
         "Apus lacks \(missing.joined(separator: ", "))",
         hint: "Create them and run --finish again, or leave them out with --skip-refused.")
@@ -58,7 +72,7 @@ struct ImportEnd {
   }
 
   private func setSequences() throws(PostgresError) {
-    let names = try present(try source.sequences())
+    let names = try present(try source.names(where: "relkind = 'S'"))
     for name in names {
       let state = try source.server.execute("SELECT last_value, is_called FROM \(name)").rows[0]
       try apus.execute("SELECT setval($1::regclass, $2::bigint, $3::boolean)", [name] + state)
@@ -69,18 +83,24 @@ struct ImportEnd {
   /// Each server counts its rows and adds up their hashes, at the same time.
   /// - Returns: one line, or none for equal tables.
   private func difference(in table: ImportSource.Table) throws(PostgresError) -> [String] {
-    let row = "convert_to(ROW(\(try source.columns(of: table).joined(separator: ", ")))::text, 'UTF8')"
-    let query = "SELECT count(*), sum(('x' || left(md5(\(row)), 16))::bit(64)::bigint) FROM ONLY \(table.name)"
-    try source.server.send(query)
-    let (ours, theirs) = (try apus.execute(query).rows[0], try source.server.lastResult(nil).rows[0])
+    let row = "convert_to(ROW(\(try source.columns(of: table.name).joined(separator: ", ")))::text, 'UTF8')"
+    return try difference(
+      in: table.name, of: "count(*), sum(('x' || left(md5(\(row)), 16))::bit(64)::bigint)", isOnly: true)
+  }
+
+  /// - Parameter isOnly: leaves out the source's tables that inherit from it.
+  private func difference(in name: String, of sums: String, isOnly: Bool) throws(PostgresError) -> [String] {
+    try source.server.send("SELECT \(sums) FROM \(isOnly ? "ONLY " : "")\(name)")
+    let ours = try apus.execute("SELECT \(sums) FROM \(name)").rows[0]
+    let theirs = try source.server.lastResult(nil).rows[0]
     if ours == theirs { return [] }
     let counts = "\(theirs[0] ?? "") rows at the source and \(ours[0] ?? "") in Apus"
-    return ["\(table.name) has \(counts)\(ours[0] == theirs[0] ? ", with other values" : "")"]
+    return ["\(name) has \(counts)\(ours[0] == theirs[0] ? ", with other values" : "")"]
   }
 
   private func copy(_ table: ImportSource.Table) throws(PostgresError) {
     say("Copying \(table.name).")
-    let names = try source.columns(of: table)
+    let names = try source.columns(of: table.name, where: "attgenerated = ''")
     let columns = names.isEmpty ? "" : "(\(names.joined(separator: ", ")))"
     try apus.execute("BEGIN; SET LOCAL session_replication_role = replica; DELETE FROM \(table.name)")
     try source.server.execute("COPY \(table.name) \(columns) TO STDOUT")
@@ -99,9 +119,9 @@ struct ImportEnd {
   /// One that reads another fails until that is filled.
   private func refreshViews() throws(PostgresError) {
     var waiting = try present(try source.filledViews()).sorted()
-    // Their functions may name tables without a schema.
-    try apus.execute("RESET search_path; RESET timezone")
-    defer { _ = try? apus.execute("SET search_path = ''") }
+    // Their functions may name tables without a schema, and policies hold for their owners.
+    try apus.execute("RESET search_path; RESET timezone; RESET row_security")
+    defer { _ = try? apus.execute(apus.importSettings) }
     while !waiting.isEmpty {
       var failures: [(name: String, error: PostgresError)] = []
       for name in waiting {

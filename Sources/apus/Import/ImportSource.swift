@@ -1,13 +1,13 @@
 import PostgresClient
+import Subscriptions
+import Values
 
 /// The database that `apus import` reads.
 struct ImportSource {
   struct Table {
     /// Qualified and quoted.
     var name: String
-    /// Without a replica identity, the source refuses the updates and deletes that a publication would send.
-    /// One with a generated column counts as none, since Apus finds no row by that column.
-    /// Nor does `FULL` count with a virtual column, which no publication can send.
+    /// See `SourceWatch.hasIdentity`.
     var hasIdentity: Bool
     /// A publication cannot have an unlogged table. And without its deletes, the inserts of a table would break its unique indexes.
     var isCopiedAtEnd: Bool
@@ -34,6 +34,8 @@ struct ImportSource {
     do throws(PostgresError) { server = try .forImport(target) } catch {
       throw PostgresError("cannot connect to the source", detail: error.message, hint: nil)
     }
+    // A statement that waits there has to end with this command. Not every release and system can do that.
+    _ = try? server.execute("SET client_connection_check_interval = 1000")
   }
 
   var release: Int { server.release }
@@ -51,10 +53,7 @@ struct ImportSource {
   /// Those that hold rows themselves.
   func tables() throws(PostgresError) -> [Table] {
     let columns = """
-      , relreplident = 'f' AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = 'v')
-        OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid AND indimmediate
-        AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
-        AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (indkey) AND attgenerated <> '')),
+      , \(SourceWatch.hasIdentity),
         relpersistence = 'u', EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion))
       """
     return try server.execute(Self.relations(columns, where: "relkind = 'r'")).rows.map {
@@ -62,41 +61,35 @@ struct ImportSource {
     }
   }
 
-  func sequences() throws(PostgresError) -> [String] { try server.values(Self.relations(where: "relkind = 'S'")) }
-
-  func filledViews() throws(PostgresError) -> [String] {
-    try server.values(Self.relations(where: "relkind = 'm' AND relispopulated"))
+  /// - Parameter condition: about `pg_class c` and `pg_namespace n`.
+  func names(where condition: String) throws(PostgresError) -> [String] {
+    try server.values(Self.relations(where: condition))
   }
 
-  /// Those that fire for the rows of a subscription.
-  func replicaTriggers() throws(PostgresError) -> [String] {
-    try server.values(
-      "SELECT format('%I on %s', tgname, tgrelid::regclass) FROM pg_trigger WHERE tgenabled IN ('A', 'R') AND NOT tgisinternal"
-    )
-  }
+  func filledViews() throws(PostgresError) -> [String] { try names(where: "relkind = 'm' AND relispopulated") }
 
-  /// The checks that are `NOT VALID`, and that some rows violate.
-  func violatedChecks() throws(PostgresError) -> [String] {
-    let checks = try server.execute(
-      """
-      SELECT format('%I on %s', conname, conrelid::regclass), conrelid::regclass, pg_get_expr(conbin, conrelid)
-      FROM pg_constraint WHERE contype = 'c' AND NOT convalidated AND conrelid <> 0
-      """
-    ).rows.map { $0.map { $0 ?? "" } }
-    var violated: [String] = []
-    for check in checks where try server.value("SELECT 1 FROM \(check[1]) WHERE NOT (\(check[2])) LIMIT 1") != nil {
-      violated.append(check[0])
+  func largeObjects() throws(PostgresError) -> [ImportFindings.Refusal] {
+    try server.values("SELECT 'large objects' FROM pg_largeobject_metadata LIMIT 1").map {
+      ImportFindings.Refusal(object: $0, reason: "Apus has none. Move their contents into bytea columns.")
     }
-    return violated
   }
 
-  /// Quoted, and without generated ones.
-  func columns(of table: Table) throws(PostgresError) -> [String] {
+  /// Quoted.
+  func columns(of table: String, where condition: String = "true") throws(PostgresError) -> [String] {
     try server.values(
       """
       SELECT quote_ident(attname) FROM pg_attribute
-      WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum
-      """, table.name)
+      WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped AND \(condition) ORDER BY attnum
+      """, table)
+  }
+
+  func virtualColumns(of table: String, in schema: String) throws(PostgresError) -> [String] {
+    try columns(of: [schema, table].map(SQLText.quotedIdentifier).joined(separator: "."), where: "attgenerated = 'v'")
+  }
+
+  func hasGivenUp(slot: String) throws(PostgresError) -> Bool {
+    try server.value("SELECT to_jsonb(s) ->> 'wal_status' FROM pg_replication_slots s WHERE slot_name = $1", slot)
+      == "lost"
   }
 
   func has(slot: String) throws(PostgresError) -> Bool {
@@ -109,31 +102,36 @@ struct ImportSource {
   /// The second one has the tables without a replica identity, and sends no updates and deletes.
   static func publications(of slot: String) -> [String] { [slot, slot + "_inserts"] }
 
-  /// Gives the publications these tables and no others, in the caller's transaction.
-  /// - Returns: whether that has changed anything.
-  @discardableResult
-  func publish(_ tables: [Table], for slot: String) throws(PostgresError) -> Bool {
-    var statements: [String] = []
+  /// Makes the publications, and removes the tables that do not belong there.
+  ///
+  /// Each table has a statement of its own, so that none stays locked while another one's lock is awaited.
+  /// - Returns: the tables that have yet to be published.
+  func preparePublications(of tables: [Table], for slot: String) throws(PostgresError) -> [Table] {
+    var missing: [Table] = []
     for (name, hasIdentity) in zip(Self.publications(of: slot), [true, false]) {
       if try server.value("SELECT 1 FROM pg_publication WHERE pubname = $1", name) == nil {
-        statements.append("CREATE PUBLICATION \(name)" + (hasIdentity ? "" : " WITH (publish = 'insert, truncate')"))
+        // From release 18 on, the source refuses updates and deletes unless it sends the generated columns of a `FULL` identity.
+        let generated = release >= 18 ? "WITH (publish_generated_columns = stored)" : ""
+        try server.execute(
+          """
+          CREATE PUBLICATION \(name) \(hasIdentity ? generated : "WITH (publish = 'insert, truncate')");
+          COMMENT ON PUBLICATION \(name) IS 'Made by apus import, which removes it at its end.'
+          """)
       }
-      // From release 18 on, the source refuses updates and deletes unless it sends the generated columns of a `FULL` identity.
-      if hasIdentity, release >= 18,
-        try server.value("SELECT pubgencols FROM pg_publication WHERE pubname = $1", name) != "s"
-      {
-        statements.append("ALTER PUBLICATION \(name) SET (publish_generated_columns = stored)")
+      let wanted = tables.filter { $0.hasIdentity == hasIdentity }
+      let present = Set(
+        try server.values(
+          "SELECT format('%I.%I', schemaname, tablename) FROM pg_publication_tables WHERE pubname = $1", name))
+      for table in present.subtracting(wanted.map(\.name)) {
+        try server.execute("ALTER PUBLICATION \(name) DROP TABLE ONLY \(table)")
       }
-      let wanted = Set(tables.filter { $0.hasIdentity == hasIdentity && !$0.isCopiedAtEnd }.map(\.name))
-      let present = try server.values(
-        "SELECT format('%I.%I', schemaname, tablename) FROM pg_publication_tables WHERE pubname = $1", name)
-      for (action, names) in [("DROP", Set(present).subtracting(wanted)), ("ADD", wanted.subtracting(present))]
-      where !names.isEmpty {
-        let list = names.sorted().map { "ONLY " + $0 }.joined(separator: ", ")
-        statements.append("ALTER PUBLICATION \(name) \(action) TABLE \(list)")
-      }
+      missing += wanted.filter { !present.contains($0.name) }
     }
-    for statement in statements { try server.execute(statement) }
-    return !statements.isEmpty
+    return missing
+  }
+
+  func publish(_ table: Table, for slot: String) throws(PostgresError) {
+    try server.execute(
+      "ALTER PUBLICATION \(Self.publications(of: slot)[table.hasIdentity ? 0 : 1]) ADD TABLE ONLY \(table.name)")
   }
 }

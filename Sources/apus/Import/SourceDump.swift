@@ -1,12 +1,90 @@
 import Foundation
 import PostgresClient
 import SQLShell
+import Values
 
 /// Reads the definitions of an import's source with `pg_dump`.
 struct SourceDump {
+  /// The statements under one of the dump's headings.
+  struct Entry {
+    var kind = "SETTINGS"
+    var schema = "-"
+    /// That of a table's part begins with the table's, and that of a function ends with its parameters.
+    var name = "the dump"
+    var statements: [String] = []
+
+    var isOfDatabase: Bool { kind.hasPrefix("DATABASE") || isAttachment && name.hasPrefix("DATABASE ") }
+    /// Whether it only says something about another object.
+    var isAttachment: Bool { ["ACL", "COMMENT", "SECURITY LABEL", "SETTINGS"].contains(kind) }
+
+    /// Its plain name, after that of its table.
+    var words: [String] {
+      let isOfTable = kind.hasSuffix("CONSTRAINT") || ["TRIGGER", "POLICY", "RULE", "DEFAULT"].contains(kind)
+      return isOfTable ? name.split(separator: " ", maxSplits: 1).map(String.init) : [String(name.prefix { $0 != "(" })]
+    }
+
+    var object: String {
+      if isAttachment { return "\(kind == "ACL" ? "privileges" : kind.lowercased()) of \(name)" }
+      let prefix = schema == "-" ? "" : schema + "."
+      let noun = kind.hasSuffix("CONSTRAINT") ? "constraint" : kind.lowercased()
+      return words.count == 2 ? "\(noun) \(words[1]) of \(prefix)\(words[0])" : "\(noun) \(prefix)\(name)"
+    }
+
+    /// One of its statements, for a database of another name.
+    func addressing(_ statement: String, to database: String) -> String {
+      guard isOfDatabase, let found = statement.prefixMatch(of: /((?:"[^"]*"|[^"])*? DATABASE )(?:(?:"[^"]*")+|\w+)/)
+      else { return statement }
+      return found.1 + SQLText.quotedIdentifier(database) + statement[found.range.upperBound...]
+    }
+  }
+
   var program: String
 
-  func statements(of source: ImportSource) throws -> [String] {
+  /// With the database's owner, privileges and settings.
+  func entries(of source: ImportSource) throws -> [Entry] {
+    var scanner = StatementScanner()
+    var entries = [Entry()]
+    for line in try text(of: source).utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
+      if scanner.open == .nothing, line.starts(with: "-- Name: ".utf8),
+        let heading = Substring(line).prefixMatch(of: /-- Name: (.*?); Type: (.*?); Schema: (.*?); Owner/)
+      {
+        entries.append(Entry(kind: String(heading.2), schema: String(heading.3), name: String(heading.1)))
+      }
+      scanner.feed(Array(line))
+      // Its only commands for psql are \connect, \encoding, \restrict and \unrestrict.
+      while let piece = scanner.next(Variables()) {
+        guard case .statement(let bytes) = piece else { continue }
+        entries[entries.count - 1].statements += Self.adapted(
+          String(decoding: bytes, as: UTF8.self), from: source.release)
+      }
+    }
+    // Before release 15 everybody could create in this schema, which the dumps of that time take for granted.
+    let rights = """
+      SELECT format('ALTER SCHEMA public OWNER TO %s; GRANT ALL ON SCHEMA public TO PUBLIC;', nspowner::regrole)
+        || CASE WHEN has_schema_privilege('public', oid, 'CREATE') THEN '' ELSE 'REVOKE CREATE ON SCHEMA public FROM PUBLIC;' END
+        || CASE WHEN has_schema_privilege('public', oid, 'USAGE') THEN '' ELSE 'REVOKE USAGE ON SCHEMA public FROM PUBLIC;' END
+      FROM pg_namespace WHERE nspname = 'public'
+      """
+    if source.release < 15 {
+      entries.append(Entry(kind: "ACL", name: "SCHEMA public", statements: try source.server.values(rights)))
+    }
+    return entries
+  }
+
+  /// The statements that mean the same to Apus.
+  private static func adapted(_ statement: String, from release: Int) -> [String] {
+    let isOfImport = ["CREATE", "ALTER", "COMMENT ON"].contains {
+      statement.hasPrefix("\($0) PUBLICATION apus_import_")
+    }
+    if isOfImport || statement.hasPrefix("CREATE DATABASE ") { return [] }
+    let all = "GRANT ALL ON TABLE"
+    guard release >= 17,
+      statement.hasPrefix(all) || statement.hasPrefix("ALTER DEFAULT PRIVILEGES ") && statement.contains(all)
+    else { return [statement] }
+    return [statement, statement.replacing(all, with: "GRANT MAINTAIN ON TABLE", maxReplacements: 1)]
+  }
+
+  private func text(of source: ImportSource) throws -> String {
     let advice =
       "Install release \(source.release) or a later one (Debian: postgresql-client-\(source.release)), or name it with --pg-dump."
     let version = try run(["--version"], environment: [:])
@@ -21,19 +99,16 @@ struct SourceDump {
     var target = source.target
     let password = target.parameters.removeValue(forKey: "password")
     let dump = try run(
-      ["--schema-only", "--no-subscriptions", "--no-tablespaces", "--encoding=UTF8", "--no-password"]
+      [
+        "--schema-only", "--create", "--lock-wait-timeout=10000", "--no-subscriptions", "--no-tablespaces",
+        "--encoding=UTF8", "--no-password",
+      ]
         + ["--dbname", target.connectionString], environment: password.map { ["PGPASSWORD": $0] } ?? [:])
-    guard dump.status == 0 else { throw PostgresError("\(program) has failed", hint: nil) }
-    var (scanner, statements) = (StatementScanner(), [String]())
-    for line in dump.output.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
-      scanner.feed(Array(line))
-      // Its only commands for psql are \restrict and \unrestrict.
-      while let piece = scanner.next(Variables()) {
-        if case .statement(let bytes) = piece { statements.append(String(decoding: bytes, as: UTF8.self)) }
-      }
+    guard dump.status == 0 else {
+      throw PostgresError(
+        "\(program) has failed", hint: "If it has waited for a table's lock, run apus import again later.")
     }
-    // The publications of another import of the same source.
-    return statements.filter { !$0.starts(with: /(CREATE|ALTER|COMMENT ON) PUBLICATION apus_import_/) }
+    return dump.output
   }
 
   private func run(_ arguments: [String], environment: [String: String]) throws -> (status: Int32, output: String) {

@@ -22,6 +22,7 @@ final class LocalSession {
     "transaction_timeout": "0", "default_transaction_isolation": "read committed",
     "default_transaction_read_only": "off", "client_encoding": "UTF8", "standard_conforming_strings": "on",
     "datestyle": "ISO", "intervalstyle": "postgres", "extra_float_digits": "3",
+    "idle_session_timeout": "0", "idle_in_transaction_session_timeout": "0",
   ]
 
   init(_ session: any Session) { self.session = session }

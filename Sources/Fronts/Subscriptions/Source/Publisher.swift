@@ -8,22 +8,19 @@ import Values
 struct Publisher: PublisherConnection {
   private let link: PublisherLink
   private let version: Int
+  private let isApus: Bool
 
-  /// Values come in forms that any server reads back exactly. A policy that would hide rows from the copy is an error.
-  private static let settings = """
-    SET search_path = ''; SET datestyle = ISO; SET intervalstyle = postgres; SET extra_float_digits = 3; SET lc_monetary = 'C';
-    SET standard_conforming_strings = on; SET row_security = off; SET statement_timeout = 0; SET lock_timeout = 0;
-    SET idle_in_transaction_session_timeout = 0
-    """
   private static let chunkBytes = 512 << 10
   private static let waitMilliseconds: Int32 = 200
 
   init(to connection: String, as name: String, _ runtime: Runtime) async throws(SQLError) {
     link = try await PublisherLink(to: connection, as: name, runtime)
-    version = try await link.run(or: "could not set up the connection to the publisher") { connection in
-      try connection.execute(Self.settings)
-      return Int(connection.parameter("server_version")?.prefix(while: \.isNumber) ?? "") ?? 0
+    let server = try await link.run(or: "could not set up the connection to the publisher") { connection in
+      let name = try connection.execute("\(connection.transferSettings) SELECT version()").rows.first?.first ?? nil
+      return (release: connection.release, isApus: name?.contains("Apus") == true)
     }
+    version = server.release
+    isApus = server.isApus
   }
 
   @discardableResult
@@ -89,9 +86,20 @@ struct Publisher: PublisherConnection {
     return try position(in: answer.first?.dropFirst().first)
   }
 
-  func endSnapshot(slot: String) async throws(SQLError) {
-    try await rows("COMMIT", or: "could not end a copy")
-    try await dropSlot(slot)
+  func endSnapshot() async throws(SQLError) { try await rows("COMMIT", or: "could not end a copy") }
+
+  /// How many more connections with a slot it allows.
+  func roomForCopies() async throws(SQLError) -> Int {
+    let answer = try await rows(
+      """
+      SELECT least(current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots),
+        current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_replication WHERE pid <> pg_backend_pid()))
+      """, or: "could not count the publisher's slots")
+    return answer.first?.first.flatMap { Int($0) } ?? 0
+  }
+
+  func endCopies(of slot: String) async throws(SQLError) {
+    try await rows(SourceWatch.endCopies(of: slot), or: "could not end earlier copies")
   }
 
   /// The columns that publications send of a table, and the `FROM` and `WHERE` clauses of its published rows.
@@ -127,7 +135,14 @@ struct Publisher: PublisherConnection {
     return (columns, "FROM \(found[0][1] == "p" ? "" : "ONLY ")\(table.quoted)\(condition)")
   }
 
-  func beginCopy(_ query: String) async throws(SQLError) {
+  func beginCopy(of table: TableName, _ query: String) async throws(SQLError) {
+    // PostgreSQL may show a table as empty that was rewritten after the snapshot. The first statement takes the lock.
+    let rewritten = """
+      \(query) LIMIT 0; SELECT FROM pg_class WHERE oid = \(list([table.quoted]))::regclass AND relfilenode <> pg_relation_filenode(oid)
+      """
+    if !isApus, try await !rows(rewritten, or: "could not start the copy").isEmpty {
+      throw SQLError(.serializationFailure, "the publisher has rewritten the table")
+    }
     try await rows("COPY (\(query)) TO STDOUT", or: "could not start the copy")
   }
 
@@ -137,7 +152,7 @@ struct Publisher: PublisherConnection {
       let (rows, isLast) = try connection.copyRows(
         bytesMax: Self.chunkBytes, waitingMilliseconds: Self.waitMilliseconds)
       if isLast { _ = try connection.lastResult(nil) }
-      return (Array(rows.joined()), isLast)
+      return (rows.reduce(into: [UInt8]()) { $0 += $1 }, isLast)
     }
   }
 

@@ -17,14 +17,15 @@ struct PublisherLink {
     return target
   }
 
-  init(to connection: String, as name: String, _ runtime: Runtime) async throws(SQLError) {
+  /// - Parameter streams: false for an ordinary session, which takes none of the publisher's senders.
+  init(to connection: String, as name: String, streams: Bool = true, _ runtime: Runtime) async throws(SQLError) {
     var target = try Self.target(of: connection)
     let defaults = [
       "fallback_application_name": name, "keepalives_idle": "30", "keepalives_interval": "10", "keepalives_count": "3",
       "connect_timeout": "15",
     ]
     target.parameters.merge(defaults) { given, _ in given }
-    target.parameters["replication"] = "database"
+    target.parameters["replication"] = streams ? "database" : nil
     do {
       link = try await ServerLink(to: target, named: "subscription", runtime)
     } catch { throw SQLError(error, saying: "could not connect to the publisher") }

@@ -148,7 +148,7 @@ package final class TableLoad: Sendable {
       throw duplicate.ordinal.map { located(error, $0) } ?? error
     }
     for index in loaded.indexes { try await fill(index) }
-    if !loaded.skipsForeignKeys { for key in loaded.foreignKeys { try await check(key) } }
+    if !loaded.skipsForeignKeys, !executor.settings.isReplica { for key in loaded.foreignKeys { try await check(key) } }
   }
 
   private func current(_ id: TableID) throws(SQLError) -> TableDescriptor {

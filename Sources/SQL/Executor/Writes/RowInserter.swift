@@ -69,9 +69,10 @@ package final class RowInserter: @unchecked Sendable {
   }
 
   /// Whether the session runs no function for its rows.
-  package var isQuiet: Bool {
-    !isRowByRow && insert.steps.isQuiet && update?.steps.isQuiet != false && !executor.settings.isReplica
-  }
+  package var runsNoFunction: Bool { !isRowByRow && insert.steps.isQuiet && update?.steps.isQuiet != false }
+
+  /// Whether its rows also get the checks that a tablet makes by itself: a replica skips foreign keys.
+  package var isQuiet: Bool { runsNoFunction && !executor.settings.isReplica }
 
   /// The rows that it has stored.
   package var count: Int { output.count }

@@ -94,7 +94,7 @@ final class CopyLoader {
       // Tablets of the same loop answer in between.
       if batch.count.isMultiple(of: Self.rowsAtOnce) { try await Pace.breathe() }
       if batch.count >= batchRowsMax || batchBytes >= Self.batchBytesMax {
-        if sentCount == 0, rowsPerTransaction == 0, inserter.isQuiet {
+        if sentCount == 0, rowsPerTransaction == 0, inserter.runsNoFunction {
           load = try await TableLoad(into: table, executor)
         }
         try await send()
@@ -182,11 +182,6 @@ final class CopyLoader {
       activity)
     (batch, batchBytes) = ([], 0)
     sentCount += rows.count
-    guard inserter.isQuiet else {
-      // The session runs functions for the rows, so it reads no further meanwhile.
-      begin(inserter.isRowByRow ? nil : lines, on: queryLoop) { () throws(SQLError) in try await rows.insert() }
-      return try await settle()
-    }
     if let load {
       // It takes one batch at a time, while this loop cuts the next one into fields.
       try await settle()
@@ -198,6 +193,11 @@ final class CopyLoader {
           return made.rows.count
         }
       }
+    }
+    guard inserter.isQuiet else {
+      // The session runs functions for the rows, so it reads no further meanwhile.
+      begin(inserter.isRowByRow ? nil : lines, on: queryLoop) { () throws(SQLError) in try await rows.insert() }
+      return try await settle()
     }
     let made = try await queryLoop.compute { () throws(SQLError) in try await rows.admitted() }
     if !made.rows.isEmpty { try await write(made.rows, lines) }

@@ -110,6 +110,73 @@ extension ClusterTests {
       }
     }
 
+    private func move(
+      _ source: PostgresConnection, _ apus: PostgresConnection, _ options: [String], succeeds: Bool,
+      saying texts: String...
+    ) throws {
+      let done = try Program.run(
+        SharedCluster.binary.path,
+        ["import", source.target.connectionString, "--database", apus.target.connectionString] + options)
+      try #require((done.status == 0) == succeeds && texts.allSatisfy { done.text.contains($0) }, "\(done.text)")
+    }
+
+    @Test("copy other tables while one waits, also where their rows refer to missing ones")
+    func sideBySide() throws {
+      try inDatabases { source, apus in
+        try source.execute(
+          """
+          CREATE TABLE a AS SELECT 1 n; CREATE TABLE b AS SELECT generate_series(1, 6000) n; CREATE PUBLICATION feed FOR TABLE a, b
+          """)
+        try apus.execute(
+          "CREATE TABLE a (n int); CREATE TABLE keys (n int PRIMARY KEY); CREATE TABLE b (n int REFERENCES keys)")
+        let holder = try PostgresConnection(apus.target)
+        try holder.execute("BEGIN; LOCK a IN EXCLUSIVE MODE")
+        try subscribe(apus, to: source, with: "copy_data")
+        defer { _ = try? apus.execute("DROP SUBSCRIPTION feed") }
+        try awaitAnswer("SELECT count(*) FROM b", [["6000"]], in: apus)
+        try holder.execute("COMMIT")
+        try awaitAnswer("SELECT count(*) FROM a", [["1"]], in: apus)
+      }
+    }
+
+    @Test("let apus import keep the rights of a database, and finish only when the definitions are alike")
+    func definitions() throws {
+      defer {
+        for target in [try? ReferenceServer.running(), try? SharedCluster.running().targets[0]].compactMap(\.self) {
+          _ = try? PostgresConnection(target).execute("DROP ROLE shop_clerk, shop_owner")
+        }
+      }
+      try inDatabases { source, apus in
+        try source.execute(
+          """
+          CREATE ROLE shop_owner; CREATE ROLE shop_clerk LOGIN IN ROLE shop_owner; ALTER ROLE shop_clerk SET search_path = 'a, b', c;
+          ALTER DATABASE subscribed OWNER TO shop_owner; REVOKE CONNECT ON DATABASE subscribed FROM PUBLIC;
+          ALTER ROLE shop_clerk IN DATABASE subscribed SET timezone = 'Asia/Tokyo';
+          CREATE TABLE visits (month int PRIMARY KEY) PARTITION BY LIST (month);
+          CREATE TABLE visits_1 PARTITION OF visits FOR VALUES IN (1); CREATE TABLE visits_2 PARTITION OF visits DEFAULT;
+          CREATE TABLE people (id int PRIMARY KEY); INSERT INTO visits VALUES (1), (2); INSERT INTO people VALUES (1)
+          """)
+        try move(source, apus, [], succeeds: true, saying: "follows the source")
+        let migration =
+          "DROP TABLE visits_1; CREATE POLICY own ON people USING (id > 0); ALTER TABLE people DROP CONSTRAINT people_pkey"
+        try source.execute(migration)
+        try awaitAnswer("SELECT error ~ 'definitions have changed' FROM sys.subscriptions", [["t"]], in: apus)
+        // A published table without a key would refuse this.
+        try awaitAnswer("UPDATE people SET id = 2 RETURNING id", [["2"]], in: source)
+        try move(
+          source, apus, ["--finish"], succeeds: false, saying: "table public.visits_1 is only in Apus",
+          "Apus lacks policy own of public.people")
+        try apus.execute(migration)
+        try move(source, apus, ["--finish"], succeeds: true, saying: "All 2 tables are equal")
+        let facts = """
+          SELECT datdba::regrole, has_database_privilege('public', oid, 'CONNECT'), has_database_privilege('shop_clerk', oid, 'CONNECT'),
+            setconfig, (SELECT id FROM people)
+          FROM pg_database, pg_db_role_setting WHERE datname = current_database() AND setrole = 'shop_clerk'::regrole ORDER BY setdatabase
+          """
+        #expect(try apus.execute(facts).rows == source.execute(facts).rows)
+      }
+    }
+
     @Test("let apus import move a database that is being written to")
     func moving() throws {
       try inDatabases { source, apus in
@@ -119,25 +186,21 @@ extension ClusterTests {
             ["-Xq", "-v", "ON_ERROR_STOP=1", "-f", "\(Self.files)/\(file).sql", source.target.connectionString])
           try #require(done.status == 0, "\(done.text)")
         }
-        func move(_ options: [String], succeeds: Bool, saying text: String) throws {
-          let done = try Program.run(
-            SharedCluster.binary.path,
-            ["import", source.target.connectionString, "--database", apus.target.connectionString] + options)
-          try #require((done.status == 0) == succeeds && done.text.contains(text), "\(done.text)")
-        }
         try load("shop")
-        try source.execute("CREATE TABLE pages (body xml)")
-        try move([], succeeds: false, saying: "the type xml is not supported")
+        try source.execute("CREATE TABLE pages (id int PRIMARY KEY, body xml); CREATE VIEW ids AS SELECT id FROM pages")
+        try move(
+          source, apus, [], succeeds: false, saying: "table public.pages\n    the type xml is not supported",
+          "were not tried: 2.")
         #expect(try apus.execute("SELECT to_regclass('orders')").rows == [[nil]])
-        try source.execute("DROP TABLE pages")
-        try move(["--pg-dump", "/nonexistent"], succeeds: false, saying: "is missing")
-        try move([], succeeds: true, saying: "follows the source")
+        try source.execute("DROP TABLE pages CASCADE")
+        try move(source, apus, ["--pg-dump", "/nonexistent"], succeeds: false, saying: "is missing")
+        try move(source, apus, [], succeeds: true, saying: "follows the source")
         try load("shop-writes")
-        try move([], succeeds: true, saying: "follows the source")
+        try move(source, apus, [], succeeds: true, saying: "follows the source")
         try apus.execute("UPDATE codes SET note = 'other' WHERE code = 'D'")
-        try move(["--finish"], succeeds: false, saying: "public.codes has 2 rows")
+        try move(source, apus, ["--finish"], succeeds: false, saying: "public.codes has 2 rows")
         try apus.execute("UPDATE codes SET note = 'x' WHERE code = 'D'")
-        try move(["--finish"], succeeds: true, saying: "All 11 tables are equal")
+        try move(source, apus, ["--finish"], succeeds: true, saying: "All 11 tables are equal")
         let next = "SELECT nextval('orders_id_seq'), (SELECT count(*) FROM carts), (SELECT count(*) FROM totals)"
         #expect(try apus.execute(next).rows == source.execute(next).rows)
         let left = "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication"
