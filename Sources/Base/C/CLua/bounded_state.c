@@ -21,10 +21,12 @@ typedef struct {
   bool is_enforced;
   void *context;
   // A state's first blocks lie in the arena, and are never freed one by one. So a copy of the arena is the whole state.
+  // A run uses the rest of the arena, and the heap once that is full.
   char *arena;
   size_t arena_used;
   bool is_arena_closed;
   char *image;
+  size_t image_length;
   size_t image_bytes;
 } bounds;
 
@@ -148,7 +150,7 @@ bool apus_lua_save(lua_State *state) {
   // Else each run would go on with the same collection.
   lua_gc(state, LUA_GCCOLLECT, 0);
   if (own->is_arena_closed) return false;
-  own->is_arena_closed = true;
+  own->image_length = own->arena_used;
   own->image_bytes = own->bytes;
   own->image = malloc(own->arena_used);
   if (own->image != NULL) memcpy(own->image, own->arena, own->arena_used);
@@ -159,7 +161,9 @@ void apus_lua_restore(lua_State *state) {
   bounds *own = bounds_of(state);
   own->is_enforced = false;
   lua_close(state);
-  memcpy(own->arena, own->image, own->arena_used);
+  memcpy(own->arena, own->image, own->image_length);
+  own->arena_used = own->image_length;
+  own->is_arena_closed = false;
   own->bytes = own->image_bytes;
 }
 
