@@ -158,15 +158,17 @@ enum LuaPrelude {
     if host then
       local library = script
       script = function() return host(library, name, keys, arguments, spend) end
-    else
-      KEYS, ARGV = false, false
     end
-    setmetatable(_G, {
-      __metatable = false,
+    -- KEYS and ARGV lie behind the globals, so that an assignment reaches __newindex.
+    local inputs = setmetatable({}, {
       __index = function(_, key)
         if openers[key] then return rawset(_G, key, openers[key]())[key] end
         error("Script attempted to access nonexistent global variable '" .. tostring(key) .. "'", 2)
       end,
+    })
+    setmetatable(_G, {
+      __metatable = false,
+      __index = inputs,
       __newindex = function() error("Attempt to modify a readonly table", 2) end,
     })
     -- No code of the script may run in this handler.
@@ -187,7 +189,7 @@ enum LuaPrelude {
     return function(...)
       keys, arguments, name, seed = ...
       math.randomseed(seed)
-      if not host then KEYS, ARGV = keys, arguments end
+      if not host then inputs.KEYS, inputs.ARGV = keys, arguments end
       local ok, result = xpcall(script, describe)
       if ok or type(result) == "table" then return result end
       error(result)

@@ -163,6 +163,7 @@ extension ClusterTests {
       #expect(try client.call("EVALSHA", digest, "0").errorCode == "NOSCRIPT")
       for (script, says) in [
         ("return io.open('x')", "nonexistent global variable 'io'"), ("return os.time()", "'os'"),
+        ("KEYS = {}", "readonly table"), ("_G.ARGV = nil", "readonly table"),
         ("return loadfile('x')", "'loadfile'"), ("return debug.sethook()", "'debug'"),
         ("return assert(loadstring('\\27Lua'))", "compiled code"), ("return unpack({}, -2^31, 2^31 - 1)", "too many"),
         ("return ('a'):find(('a?'):rep(300000))", "too complex"),
