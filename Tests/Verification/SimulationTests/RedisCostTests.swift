@@ -182,6 +182,18 @@ struct RedisCostTests {
     #expect(try scene.run("STRLEN a; EXISTS b") == ["24", "0"])
   }
 
+  @Test("a join writes each key through the view once, also where that changes nothing")
+  func joinedViewWrites() throws {
+    let scene = try Scene()
+    try scene.run("MSET a 1 b 1")
+    for change in [
+      "UPDATE kv0.strings SET value = value FROM", "UPDATE kv0.keys SET key = key FROM",
+      "DELETE FROM kv0.strings USING",
+    ] {
+      #expect(try scene.sql("WITH c AS (\(change) generate_series(1, 3) RETURNING key) SELECT count(*) FROM c") == "2")
+    }
+  }
+
   @Test("DBSIZE reads what has changed or expired, and a page of SCAN ends among expired keys")
   func keys() throws {
     let scene = try Scene()

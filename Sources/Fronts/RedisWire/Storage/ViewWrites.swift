@@ -15,7 +15,7 @@ struct ViewWrites {
   /// It has its owner's rights, as a write through a plain view has. So it serves no other relation.
   ///
   /// A statement may have read its row without a lock. Where the key has changed since, 40001 makes the statement start again.
-  /// A join may yield a key twice; the version tells that this transaction has written it.
+  /// Two parts of a statement may yield one key; the version tells that this transaction has written it.
   var function: DatabaseDefinition.Function {
     (
       "\(Self.name)() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp",

@@ -54,11 +54,18 @@ final class ChangeOperator: WriteOperator {
   /// The tests of changed rows, by the places of their conjuncts.
   private var rechecks: [[Int]: RowProgram] = [:]
   private var waiting: ArraySlice<Row> = []
+  /// The keys that a join has yielded, of a view that is changed as a table is. Nil for any other relation.
+  private var viewKeys: Set<[UInt8]>?
 
   init(_ plan: ChangePlan, isDeclined: Bool, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
     (self.plan, self.isDeclined, self.executor, self.output) = (plan, isDeclined, executor, output)
     (statement, columnCount) = (try executor.writingStatement, plan.table.columns.count)
     keyColumn = plan.command == .merge ? plan.table.keyPositions.first : nil
+    if plan.isJoined, !plan.table.isStored,
+      plan.table.triggers.contains(where: { $0.arguments == [TriggerDescriptor.lockingArgument] })
+    {
+      viewKeys = []
+    }
   }
 
   func advance() async throws(SQLError) -> Bool {
@@ -86,6 +93,7 @@ final class ChangeOperator: WriteOperator {
 
   private func change(_ found: Row, _ run: Run) async throws(SQLError) {
     try Pace.checkCancellation()
+    if viewKeys != nil, case .bytes(let key)? = found.first, viewKeys?.insert(key).inserted == false { return }
     var (row, isMatched) = (found, isMatched(found))
     var (lockedAt, isNewer): (Int?, Bool) = (nil, false)
     while let clause = try await clause(for: row, isMatched: isMatched, run) {
