@@ -139,7 +139,7 @@ final class DefinitionReplay {
   private func inspectBodies(of routines: [SourceDump.Entry], in trial: PostgresConnection) throws(PostgresError) {
     if routines.isEmpty { return }
     let names = "SELECT DISTINCT proname FROM pg_proc"
-    let lacking = Set(try source.server.values(names + " WHERE oid < 16384")).subtracting(try trial.values(names))
+    let unlisted = Set(try source.server.values(names + " WHERE oid < 16384")).subtracting(try trial.values(names))
     var callers: [String] = []
     for entry in routines {
       let statement = entry.statements[0]
@@ -151,13 +151,36 @@ final class DefinitionReplay {
         findings.refuse("the body of \(entry.object)", feature ?? ImportAdvice.reason(for: failure, kind: entry.kind))
         continue
       }
+      if source.release >= 18, !statement.contains(" RETURNS trigger"),
+        statement.contains(/(?i)RETURNING\s[^;]*\b(old|new)\./.wordBoundaryKind(.simple))
+      {
+        findings.notes.append(
+          "\(entry.object) seems to use OLD or NEW in RETURNING, which Apus lacks. Read the old row with FOR UPDATE first."
+        )
+      }
       let called = statement.lowercased().split(separator: "(").map {
         String($0.reversed().prefix(while: \.isOfWord).reversed())
       }
-      callers += lacking.intersection(called).sorted().map { "\($0)() in \(entry.object)" }
+      for name in unlisted.intersection(called).sorted() where try !has(function: name, trial) {
+        callers.append("\(name)() in \(entry.object)")
+      }
     }
     findings.note(
       callers, "These calls would fail, since Apus lacks their functions. Replace them, or define such functions")
+  }
+
+  /// Apus has some functions of later releases, which its `pg_proc` does not list.
+  private func has(function name: String, _ trial: PostgresConnection) throws(PostgresError) -> Bool {
+    let calls = """
+      SELECT format('EXPLAIN SELECT %I(%s)', proname, (SELECT string_agg(concat('NULL', '::' || t.oid::regtype), ', ' ORDER BY place)
+        FROM unnest(proargtypes) WITH ORDINALITY own(id, place) LEFT JOIN pg_type t ON t.oid = id AND typtype <> 'p'))
+      FROM pg_proc WHERE proname = $1
+      """
+    for call in try source.server.values(calls, name)
+    where try trial.refusal(of: call)?.state(isOneOf: "42883", "0A000") != true {
+      return true
+    }
+    return false
   }
 
   /// Computes the values of some rows again, first of all those whose letters depend on the locale. `--finish` compares all.

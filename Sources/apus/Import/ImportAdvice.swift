@@ -40,7 +40,7 @@ enum ImportAdvice {
 
   /// By a pattern in the error.
   private static let causes = [
-    ("uuidv[47]", "Use gen_random_uuid(), or a function of your own."),
+    ("event_trigger", "Do its work in your migrations."),
     (#"function \S+.* (does not exist|is not supported)"#, "Use a function of PostgreSQL 15, or one of your own."),
     (#"type \S+.* (does not exist|is not supported)"#, "Use another type, such as text or jsonb."),
     ("language", "Write it in SQL or PL/pgSQL."), ("collation", "Use a collation of ICU without rules, or \"C\"."),
@@ -50,7 +50,7 @@ enum ImportAdvice {
   /// By `pg_dump`'s word for the object.
   private static let kinds = [
     "EXTENSION":
-      "Drop it at the source, or leave it out with --skip-refused. pg_available_extensions lists those of Apus.",
+      "Drop it at the source, or leave it out with --skip-refused.",
     "RULE": "Use a trigger.", "EVENT TRIGGER": "Do its work in your migrations.",
     "FOREIGN TABLE": "Copy its rows into a table, or let the application read them.",
     "INDEX": "Use another index, or leave it out with --skip-refused.",

@@ -56,7 +56,7 @@ def apus(directory: Path, port: int, nodes: int, is_built: bool) -> Iterator[Ser
 
 
 @contextmanager
-def postgresql(directory: Path, port: int, more_settings: str = "") -> Iterator[Server]:
+def postgresql(directory: Path, port: int, more_settings: str = "", programs: Path = PG_BIN) -> Iterator[Server]:
     run(ROOT / "tools/install-dependencies", "postgresql-15")
     home = directory / "postgresql"
     home.mkdir()
@@ -66,7 +66,7 @@ def postgresql(directory: Path, port: int, more_settings: str = "") -> Iterator[
         as_user = ["runuser", "-u", "postgres", "--"]
 
     def call(program: str, *arguments: str | Path) -> None:
-        run(*as_user, PG_BIN / program, "-D", home / "data", *arguments, cwd=home)
+        run(*as_user, programs / program, "-D", home / "data", *arguments, cwd=home)
 
     call("initdb", "-U", "apus", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "--no-sync")
     settings = f"-p {port} -c listen_addresses=127.0.0.1 -k {home} -c fsync=off -c jit=off -c autovacuum=off {more_settings}"
