@@ -281,6 +281,16 @@ let modules: [Target] = [
       "PlacementRules", "Plan", "Runtime", "SQL", "Schema", "SessionState", "SystemCatalog", "Tablet", "Transactions",
       "Values", logging,
     ], settings: compact),
+  module(
+    "Cluster/Upkeep", ["Keys", "Node", "Runtime", "SQL", "Schema", "SessionState", "Tablet", "Transactions", "Values"],
+    settings: cold),
+  module(
+    "Cluster/Cron", ["Keys", "Node", "Runtime", "SQL", "Schema", "SessionState", "Transactions", "Upkeep", "Values"],
+    settings: cold),
+  module(
+    "Cluster/RowExpiry",
+    ["Keys", "Node", "Runtime", "SQL", "Scheduling", "Schema", "SessionState", "Transactions", "Upkeep", "Values"],
+    settings: cold),
 
   // Fronts: the PostgreSQL and Redis protocols, and their clients.
   module(
@@ -318,7 +328,8 @@ let modules: [Target] = [
   module(
     "Process/Server",
     [
-      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Encryption", "Executor",
+      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Coding", "Console", "Cron", "RowExpiry",
+      "Upkeep", "Encryption", "Executor",
       "Histograms", "Keys", "Mutants", "Node", "Operations", "Passwords", "PlacementRules", "PostgresWire", "RedisWire",
       "Runtime", "SQL", "Scheduling", "Schema", "Security", "SessionState", "Standby", "Storage", "Subscriptions",
       "Tablet",
@@ -331,7 +342,8 @@ let modules: [Target] = [
   module(
     "Verification/Simulation",
     [
-      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Checkers", "Coding", "Executor", "Keys",
+      "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Changes", "Checkers", "Coding", "Cron", "RowExpiry",
+      "Upkeep", "Executor", "Keys",
       "Node", "Operations", "Raft", "RedisWire", "Runtime", "SQL", "Scheduling", "Schema", "SessionState", "Standby",
       "Storage",
       "Tablet", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,

@@ -195,6 +195,13 @@ groups:
         annotations:
           summary: "A replication slot has lost changes, as {{ $labels.instance }} sees it"
           description: apus status names the slot and the reason. Drop it, and copy its tables again.
+      - alert: ApusJobFailing
+        expr: apus_jobs_failing > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A job or the expiry of a table keeps failing on {{ $labels.instance }}"
+          description: apus status names it, and sys.schedules has its error.
       - alert: ApusBackupLate
         expr: >-
           apus_backup_interval_seconds > 0

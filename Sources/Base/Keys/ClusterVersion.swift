@@ -105,6 +105,8 @@ package enum ClusterVersion {
   package static let displacedTables: UInt32 = 13
   /// A text with blanks at its end can refer to a key of type `char(n)`.
   package static let paddedReferences: UInt32 = 13
+  /// From here on rows may expire, and a database may have the extension `pg_cron`.
+  package static let jobs: UInt32 = 13
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -83,6 +83,7 @@ extension BackupService {
   /// Makes the objects of a selection in one transaction, which commits when they have their rows. So a failure at any step, or the
   /// end of this node, leaves nothing visible. A transaction that a change of leader has ended is run again.
   func adopt(_ selection: Selection, in job: Job, _ load: Loader) async throws -> RestoreOutcome {
+    if let change = selection.ownRecord { _ = try await gateway.change(change, deadline: nil) }
     var attempt: UInt64 = 1
     while true {
       do {

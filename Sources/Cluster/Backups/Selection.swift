@@ -9,9 +9,11 @@ import Values
 /// Chooses the objects of an image that a restore takes, gives them their new names, and finds what they need in the cluster.
 struct Selection: Sendable {
   private(set) var image: CatalogImage
-  private let live: CatalogSnapshot
+  let live: CatalogSnapshot
   var adoption = Adoption()
   var warnings: [String] = []
+  /// Turns the jobs of the cluster's own database off, where the restore does not bring its record.
+  var ownRecord: CatalogChange?
   /// What the restore drops first.
   private(set) var replaced: [UnusedSchema] = []
   /// Above every id of the image.
@@ -47,6 +49,7 @@ struct Selection: Sendable {
       }
     }
     try complete()
+    turnJobsOff()
   }
 
   /// - Parameters:
@@ -85,6 +88,7 @@ struct Selection: Sendable {
     if let locale = old.database?.locale, new.database?.locale == DatabaseLocale() { new.database?.locale = locale }
     if live.relation(schema: new.schema, name: new.name) == nil { adoption.objects.append(new) }
     try complete()
+    turnJobsOff()
   }
 
   /// A table with its indexes, partitions and sequences.
@@ -116,6 +120,7 @@ struct Selection: Sendable {
     warnings += parts.dropForeignKeys().map { "foreign key \"\($0)\" is left out" }
     adoption.objects = parts.renamed(TableName(schema: schema, name: newName.name), among: live)
     try complete(moving: (source, target))
+    pauseExpiry()
   }
 
   private var objects: [TableDescriptor] { image.catalog.tables.values.sorted { $0.id < $1.id } }

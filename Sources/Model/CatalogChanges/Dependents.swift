@@ -225,7 +225,16 @@ package struct Dependents {
     /// In the order in which PostgreSQL drops them.
     mutating func users(of object: TableDescriptor) -> [User] {
       for user in catalog.possibleUsers(of: object) where added.insert(user.id).inserted { add(user) }
-      let all = (users[object.id] ?? []) + (object.isSchema ? members[object.name] ?? [] : [])
+      var all = (users[object.id] ?? []) + (object.isSchema ? members[object.name] ?? [] : [])
+      // An extension and its members go only together.
+      if let other = object.cronSchema.flatMap({ catalog.schema(named: $0) }) ?? catalog.cronExtension(owning: object) {
+        all.append(User(part: .object(other), order: (other.id.rawValue, 0)))
+      }
+      for (place, user) in all.enumerated() {
+        if case .object(let other) = user.part, catalog.cronExtension(owning: other) != nil {
+          all[place].isOwned = true
+        }
+      }
       return all.sorted { a, b in
         // The type of a type's arrays is older than the type itself.
         if a.isOfArray != b.isOfArray { return b.isOfArray }

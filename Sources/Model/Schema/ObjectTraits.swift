@@ -91,6 +91,7 @@ extension ByteWriter {
     write(policy.isPermissive)
     writeArray(policy.roles) { $0.writeVarint(UInt64($1.rawValue)) }
     for condition in [policy.using, policy.check] { writeOptional(condition) { $0.write(ObjectKind.view($1)) } }
+    if let expiry = policy.expiry { write(expiry) }
   }
 }
 
@@ -122,6 +123,7 @@ extension ByteReader {
       roles: try readArray { reader throws(CodingError) in try reader.readTableID() })
     policy.using = try readCondition()
     policy.check = try readCondition()
+    if command == .expiry { policy.expiry = try readExpiry() }
     return policy
   }
 

@@ -60,6 +60,9 @@ extension Listing {
       order: "waiting DESC, refused DESC, node, source, database"),
     "jobs": Listing(
       query: "SELECT *, date_part('epoch', now() - start) AS seconds FROM sys.jobs", order: "start, node, pid"),
+    "schedules": Listing(
+      query: "SELECT *, greatest(0, date_part('epoch', next_run - now())) AS seconds FROM sys.schedules",
+      order: "failures DESC, database, kind, name"),
     "slots": Listing(
       query: "SELECT *, date_part('epoch', now() - confirmed_time) AS lag_seconds FROM sys.slots", order: "slot_name"),
     "subscriptions": Listing(query: "SELECT * FROM sys.subscriptions", order: "database, name"),

@@ -2,6 +2,7 @@ import BackupFiles
 import Backups
 import Changes
 import Console
+import Cron
 import Executor
 import Keys
 import Logging
@@ -9,6 +10,7 @@ import NIOCore
 import Node
 import PostgresWire
 import RedisWire
+import RowExpiry
 import Runtime
 import SQL
 import Schema
@@ -17,6 +19,7 @@ import SessionState
 import Standby
 import Storage
 import Subscriptions
+import Upkeep
 import Values
 
 import class Encryption.DirectoryKeys
@@ -36,6 +39,7 @@ package final class ApusNode: Sendable {
 
   private let keyValues: KeyValueService
   private let subscriptions: SubscriptionService
+  private let upkeep: Upkeep
   private let traces: TraceService?
   private let passwords: PasswordChecker?
   private let files: SecurityFiles?
@@ -48,9 +52,10 @@ package final class ApusNode: Sendable {
     standby: StandbyService, traces: TraceService?,
     core: NodeCore, sql: PostgresServer, keyValues: KeyValueService, http: HTTPServer, passwords: PasswordChecker?,
     files: SecurityFiles?, backups: BackupService, changes: ChangeService, subscriptions: SubscriptionService,
-    conversion: Task<Void, Never>, runtime: Runtime
+    upkeep: Upkeep, conversion: Task<Void, Never>, runtime: Runtime
   ) {
     self.changes = changes
+    self.upkeep = upkeep
     self.conversion = conversion
     self.backups = backups
     self.keyValues = keyValues
@@ -231,11 +236,17 @@ package final class ApusNode: Sendable {
     }
     SessionServices.serve(sessions.registry, of: sql, on: node)
     subscriptions.start(sessions, sql.cancelKeys)
+    let upkeep = Upkeep(on: node, sessions: sessions) { [keys = sql.cancelKeys, runtime] in
+      guard let key = keys.reserve(secret: UInt32(truncatingIfNeeded: runtime.random.next())) else { return nil }
+      return (key.processID, { keys.release(key) })
+    }
+    upkeep.start([CronScheduler(upkeep), ExpiryScheduler(upkeep)])
     StatementServices.serve(sessions.registry.statements, on: node)
     let recent = RecentActivity(of: node, sessions.registry.statements)
     sessions.registry.connect(
       NodeMonitor(
-        of: node, sessions: sessions.registry, sql: sql, backups: backups, activity: recent, events: log.recent))
+        of: node, sessions: sessions.registry, sql: sql, backups: backups, activity: recent, events: log.recent,
+        upkeep: upkeep))
     let console = Console(sessions: sessions, node: node.configuration.node, loop: runtime.loops[0]) {
       node.gateway.databaseNames(besides: [DatabaseDescriptor.ownName])
     }
@@ -243,7 +254,8 @@ package final class ApusNode: Sendable {
       node: node, sql: sql, keyValues: keyValues.front.counters, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       standby: standby, backups: backups, log: log, recent: recent,
-      alarms: NodeAlarms(of: node, security: security, slots: changes.upkeep, subscriptions: subscriptions),
+      alarms: NodeAlarms(
+        of: node, security: security, slots: changes.upkeep, subscriptions: subscriptions, upkeep: upkeep),
       console: console, started: runtime.clock.wallMicroseconds(), traces: traces,
       replicas: StartingReplicas(of: node)
     )
@@ -272,7 +284,7 @@ package final class ApusNode: Sendable {
     return ApusNode(
       standby: standby, traces: traces,
       core: node, sql: sql, keyValues: keyValues, http: http, passwords: passwords, files: files, backups: backups,
-      changes: changes, subscriptions: subscriptions, conversion: conversion, runtime: runtime)
+      changes: changes, subscriptions: subscriptions, upkeep: upkeep, conversion: conversion, runtime: runtime)
   }
 
   /// Says which address could not be had, where the system only says that one could not.
@@ -299,6 +311,7 @@ package final class ApusNode: Sendable {
     backups.stop()
     changes.upkeep.stop()
     conversion.cancel()
+    await upkeep.stop()
     await keyValues.stop()
     await sql.stop(gracefully: true)
     await subscriptions.stop()

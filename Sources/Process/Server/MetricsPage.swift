@@ -25,6 +25,7 @@ struct MetricsPage {
   /// Microseconds since the Unix epoch.
   var started: UInt64
   var spans: TraceExporter.Counts?
+  var schedules: [ScheduleReport] = []
 
   func text(tabletLimit: Int) async -> String {
     var page = Page()
@@ -112,6 +113,9 @@ struct MetricsPage {
     }
 
     addSlots(to: &page)
+    page.gauge(
+      "apus_jobs_failing", "Jobs and expiring tables whose last three runs have failed.",
+      Double(schedules.count(where: \.keepsFailing)))
     if let spans {
       page.gauge("apus_trace_spans_queued", "Spans that wait for their export.", Double(spans.queued))
       page.counter("apus_trace_spans_exported_total", "Spans that the collector has taken.", Double(spans.exported))

@@ -8,6 +8,7 @@ import Standby
 import Subscriptions
 import Tablet
 import Transactions
+import Upkeep
 
 /// What only a node itself knows of its health. Any node asks the others for it, so one status has the alarms of all.
 struct NodeAlarms: Sendable {
@@ -24,8 +25,12 @@ struct NodeAlarms: Sendable {
   private let security: SecurityStatus
   private let slots: SlotUpkeep
   private let subscriptions: SubscriptionService
+  let upkeep: Upkeep
 
-  init(of node: NodeCore, security: SecurityStatus, slots: SlotUpkeep, subscriptions: SubscriptionService) {
+  init(
+    of node: NodeCore, security: SecurityStatus, slots: SlotUpkeep, subscriptions: SubscriptionService, upkeep: Upkeep
+  ) {
+    self.upkeep = upkeep
     self.subscriptions = subscriptions
     self.slots = slots
     self.node = node
@@ -70,6 +75,9 @@ struct NodeAlarms: Sendable {
     alarms += security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
     alarms += await slots.alarms()
     alarms += await subscriptions.alarms()
+    alarms += await upkeep.reports().filter(\.keepsFailing).map {
+      "\($0.kind) \($0.name) of database \($0.database) keeps failing; sys.schedules has the error"
+    }.sorted()
     let counters = node.tablets.hosts.map(\.counters)
     return Report(
       node: node.configuration.node, alarms: alarms,

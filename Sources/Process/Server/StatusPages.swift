@@ -48,7 +48,7 @@ struct StatusPages: Sendable {
           node: node, sql: sql, keyValues: keyValues, sessions: sessions, droppedLogLines: log.droppedCount,
           standstills: standstills.counts,
           security: security, standby: await standbyStatus(), backups: backups.status,
-          started: started, spans: await traces?.exporter.counts
+          started: started, spans: await traces?.exporter.counts, schedules: await alarms.upkeep.reports()
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
     case "/status": return await onQueryThread { json(await statusDocument()) }

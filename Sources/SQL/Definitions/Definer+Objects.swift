@@ -133,6 +133,7 @@ extension Definer {
       for name in [rename.relation.name, rename.name] where name.utf8.contains(0x1f) {
         throw SQLError("42602", "invalid schema name \"\(name)\"")
       }
+      guard catalog.cronExtension(owning: schema) == nil else { throw .unsupported("renaming the schema of pg_cron") }
       // The standard access of a schema follows from its name.
       return try await changes.redefine(schema.id) { ($0.access, $0.name) = (schema.access, rename.name) }
     }

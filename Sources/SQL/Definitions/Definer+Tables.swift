@@ -19,6 +19,7 @@ extension Definer {
     try await noticeLogged(given.relation)
     var syntax = given
     try await place(table: &syntax.relation, onCommit: syntax.onCommit)
+    if syntax.options.contains(where: \.isOfExpiry) { return try await createExpiringTable(syntax) }
     if let partition = given.partitionOf { return try await createPartition(syntax, partition) }
     let statistics = statisticsObjects(copiedBy: syntax.likes)
     let changes = try schemaChanges("CREATE TABLE", isOneStep: given.onCommit == nil && statistics.isEmpty)

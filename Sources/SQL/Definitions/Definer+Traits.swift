@@ -23,6 +23,7 @@ extension Definer {
       case .replicaIdentity(let identity): object.traits.replicaIdentity = identity
       case .replicaIndex(let name):
         object.traits.replicaIdentity = .index(try replicaIndex(name, of: catalog.presented(object)))
+      case .expiry(let options, let isReset): try applyExpiry(options, isReset: isReset, to: &object)
       case .viewOptions(let options, let isReset): try apply(options, isReset: isReset, to: &object)
       }
     }

@@ -63,7 +63,7 @@ struct TableBuilder {
 
   private mutating func build() throws(SQLError) -> NewTable {
     let schema = try Self.targetSchema(syntax.relation, context)
-    try checkOptions()
+    try Self.check(syntax.options)
     for place in 0...syntax.columns.count {
       for like in syntax.likes where like.place == place { try copyColumns(like) }
       if place < syntax.columns.count { try add(syntax.columns[place]) }
@@ -277,8 +277,8 @@ struct TableBuilder {
     return schema
   }
 
-  private func checkOptions() throws(SQLError) {
-    for option in syntax.options {
+  static func check(_ options: [OptionSyntax]) throws(SQLError) {
+    for option in options where !option.isOfExpiry {
       switch option.name {
       // How full a page is to be made: there are no pages to fill here.
       case "fillfactor":

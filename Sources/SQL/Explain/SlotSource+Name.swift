@@ -26,6 +26,7 @@ extension SlotSource {
     case .exportSnapshot: "pg_export_snapshot"
     case .setSeed: "setseed"
     case .seededRandom: "random"
+    case .nextRun: "apus_next_run"
     case .resetStatements: "pg_stat_statements_reset"
     case .node, .distribute, .cursorKey, .domain, .underSettings, .outerColumn: nil
     }

@@ -27,6 +27,8 @@ package indirect enum SlotSource: Sendable {
   case notify(channel: Expression, payload: Expression)
   case node(NodeFunction, [Expression])
   case exportSnapshot
+  /// `apus_next_run` of a schedule and a time.
+  case nextRun([Expression])
   case setSeed(Expression)
   /// `random()` in a session that has called `setseed`.
   case seededRandom
@@ -59,7 +61,7 @@ package indirect enum SlotSource: Sendable {
     case .fold(_, _, let inputs, let first): [inputs, first]
     case .domain(_, let value): [value]
     case .within(_, let call): call.arguments
-    case .node(_, let arguments), .resetStatements(let arguments): arguments
+    case .node(_, let arguments), .resetStatements(let arguments), .nextRun(let arguments): arguments
     case .setConfig(let a, let b, let c), .setValue(let a, let b, let c): [a, b, c]
     case .currentSetting(let a, let b): [a] + (b.map { [$0] } ?? [])
     case .notify(let a, let b): [a, b]
@@ -85,6 +87,7 @@ package indirect enum SlotSource: Sendable {
     case .sequenceState(_, let lastAlone): .sequenceState(arguments[0], lastAlone: lastAlone)
     case .node(let call, _): .node(call, arguments)
     case .resetStatements: .resetStatements(arguments)
+    case .nextRun: .nextRun(arguments)
     case .distribute: .distribute(arguments)
     case .setSeed: .setSeed(arguments[0])
     case .exportSnapshot, .seededRandom: self
@@ -117,7 +120,7 @@ package indirect enum SlotSource: Sendable {
       .resetStatements:
       true
     case .currentValue, .lastValue, .fact, .currentSetting, .blockingBackends, .size, .outerColumn,
-      .sequenceState, .cursorKey, .domain, .underSettings:
+      .sequenceState, .cursorKey, .domain, .underSettings, .nextRun:
       false
     }
   }
@@ -182,6 +185,8 @@ package enum SessionFact: String, Sendable {
   case encoding = "pg_client_encoding"
   case triggerDepth = "pg_trigger_depth"
   case schema = "apus_schema"
+  /// The role that has called the running function.
+  case callingRole = "apus_calling_role"
   case cluster = "apus_system_identifier"
   case channels = "apus_channels"
   case cursors = "apus_cursors"
@@ -194,7 +199,7 @@ package enum SessionFact: String, Sendable {
     case .start, .configurationLoad: .timestampTZ
     case .query: .text
     case .transaction, .assignedTransaction, .cluster: .int8
-    case .encoding, .schema: .name
+    case .encoding, .schema, .callingRole: .name
     case .channels: .textArray
     case .cursors, .preparedStatements: SQLType(.json)
     }

@@ -233,7 +233,7 @@ private final class DatabaseViews: Sendable {
 }
 
 private final class DatabaseTransaction: Transaction {
-  private let cluster: any Transaction
+  let cluster: any Transaction
   private let database: DatabaseName
   private let views: DatabaseViews
 
@@ -365,6 +365,12 @@ extension TableDescriptor {
 }
 
 extension DataPlane {
+  /// A transaction of any database, as the sessions of this one see it.
+  package func adopting(_ transaction: any Transaction) -> any Transaction {
+    let ofCluster = (transaction as? DatabaseTransaction)?.cluster ?? transaction
+    return (self as? DatabasePlane)?.view(of: ofCluster) ?? ofCluster
+  }
+
   /// The cluster behind what the sessions of one database see.
   package var cluster: any DataPlane { (self as? DatabasePlane)?.outer ?? self }
 

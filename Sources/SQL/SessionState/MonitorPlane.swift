@@ -14,6 +14,8 @@ package protocol MonitorPlane: Sendable {
 
   func queues() async -> [QueueReport]
 
+  func schedules() async -> [ScheduleReport]
+
   /// Of the relations that sessions have used lately.
   func load() async -> [TableID: RelationLoad]
 

@@ -74,7 +74,8 @@ extension Rights {
   }
 
   private static let monitoringViews: Set = [
-    "node_metrics", "node_links", "queues", "activity_history", "events", "databases", "table_sizes", "table_load",
+    "node_metrics", "node_links", "queues", "schedules", "activity_history", "events", "databases", "table_sizes",
+    "table_load",
     "statements",
     "sessions", "jobs", "slots",
   ]

@@ -19,6 +19,8 @@ package struct SessionFacts: Sendable {
   package var isForReplication = false
   /// Whether it applies the changes of a subscription.
   package var isSubscriber = false
+  /// The table or partition whose expired rows the session deletes. Its policies hide none of them from its owner.
+  package var expiringTable: TableID?
   /// Whether it only watches the cluster. Such a session is in no list of sessions, and its statements in no statistics.
   package var isObserver = false
   /// Set where it stands in for sessions of another node. Its process id then tells only that node.

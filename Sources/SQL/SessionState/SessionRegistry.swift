@@ -172,6 +172,8 @@ package final class SessionRegistry: Sendable {
   /// Rows that they have changed since tables were analyzed.
   package let rowsChanged = ChangedRows()
   package let scans = ScanCounts()
+  /// Counts the changes of `cron.job` that the node has heard of.
+  package let jobChanges = Atomic(0)
   /// The statements that they have run.
   package let statements = StatementStatistics()
   private let connectedMonitor = Mutex<(any MonitorPlane)?>(nil)
@@ -238,6 +240,7 @@ package final class SessionRegistry: Sendable {
 
   /// Brings messages to the sessions that listen to their channels.
   package func deliver(_ messages: [ChannelMessage]) {
+    if messages.contains(where: { $0.channel == CronObjects.channel }) { jobChanges.add(1, ordering: .relaxed) }
     let listeners = entries.withLock { $0.values.filter { !$0.channels.isEmpty } }
     for listener in listeners {
       for message in messages

@@ -85,6 +85,10 @@ enum SettingCatalog {
         "apus.disabled_rule", .choice(["none"] + PlanSettings.Rule.allCases.map(\.rawValue)), "none", client,
         "Turns one of the optimizer's rules off, to find out whether it causes a fault."),
       setting(
+        DatabaseDescriptor.jobsSetting, .boolean, "on", client,
+        "Enables the jobs of a database, and the expiry of its rows."),
+      setting("cron.timezone", .string, "GMT", readOnly: true, preset, "Shows the time zone of schedules."),
+      setting(
         "apus.optimize", .boolean, "on", client, "Enables the rules that make statements faster and change no result."),
       setting(
         "apus.read_staleness", milliseconds, "0", client,

@@ -36,6 +36,8 @@ package enum TraitSyntax: Sendable {
   case replicaIdentity(ObjectTraits.ReplicaIdentity)
   case replicaIndex(String)
   case viewOptions([OptionSyntax], isReset: Bool)
+  /// Options of a table, of which some are about the expiry of its rows.
+  case expiry([OptionSyntax], isReset: Bool)
 }
 
 extension TreeReader {
@@ -91,8 +93,10 @@ extension TreeReader {
       }
     case "AT_SetRelOptions", "AT_ResetRelOptions":
       let options = options(command["def"]?["List"]?.list("items") ?? [])
+      let isReset = command.string("subtype") == "AT_ResetRelOptions"
+      if options.contains(where: \.isOfExpiry) { return .expiry(options, isReset: isReset) }
       guard options.contains(where: { $0.name.hasPrefix("security_") || $0.name == "check_option" }) else { return nil }
-      return .viewOptions(options, isReset: command.string("subtype") == "AT_ResetRelOptions")
+      return .viewOptions(options, isReset: isReset)
     default: return nil
     }
   }
@@ -103,4 +107,8 @@ extension TreeReader {
     let level = levels[body.string("withCheckOption") ?? ""]
     return options(body.list("options")) + (level.map { [OptionSyntax(name: "check_option", value: .text($0))] } ?? [])
   }
+}
+
+extension OptionSyntax {
+  package var isOfExpiry: Bool { name == "ttl" || name.hasPrefix("ttl_") }
 }

@@ -42,7 +42,10 @@ struct Dependencies {
     add(whole, on: (.schema, RelationCatalog.schemaOID(object.schema, in: catalog)))
     // `TypeObjectCatalog` has the others of composite types and collations, and those of extensions.
     if isTypeObject { return }
-    for policy in object.traits.policies {
+    for needed in object.traits.expiryPolicy?.dependencies ?? [] where needed.relation != object.id {
+      add(whole, on: needed.relation)
+    }
+    for policy in object.traits.securityPolicies {
       add((.policy, object.partIDs[.policy(policy.name)] ?? 0), on: whole, "a")
     }
     addTypes(of: object)

@@ -14,7 +14,7 @@ enum PolicyCatalog {
   private static func rows(_ input: VirtualTables.Input, _ front: (TableDescriptor, Policy) -> Row) -> [Row] {
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     return input.objects(.hasPolicies).flatMap { table in
-      table.traits.policies.map { policy -> Row in
+      table.traits.securityPolicies.map { policy -> Row in
         let conditions = [policy.using, policy.check].map { stored -> Datum in
           guard let stored else { return .null }
           return .text(
@@ -66,10 +66,20 @@ enum PolicyCatalog {
 
 extension TableDescriptor {
   /// `relrowsecurity`, `relforcerowsecurity` and `reloptions`.
-  var listedTraits: Row {
-    let options = traits.viewOptions.map { Datum.text($0) }
+  func listedTraits(_ input: VirtualTables.Input) -> Row {
+    let options = (traits.viewOptions + expiryOptions(input)).map { Datum.text($0) }
     let listed: Datum = options.isEmpty ? .null : .array(ArrayValue(options, of: .text))
     return [.bool(traits.hasRowSecurity), .bool(traits.forcesRowSecurity), listed]
+  }
+
+  /// The expression's names hold under any search path.
+  private func expiryOptions(_ input: VirtualTables.Input) -> [String] {
+    guard let expiry = traits.expiryPolicy?.expiry, let stored = traits.expiryPolicy?.using else { return [] }
+    let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
+    let shown = StoredPolicy.shown(
+      stored, of: self, isExpiry: true, in: names.bindingContext, isVisible: names.isVisible)
+    let others = [expiry.schedule.map { "ttl_job_cron=\($0)" }, expiry.isPaused ? "ttl_pause=true" : nil]
+    return ["\(Expiry.expressionOption)=\(names.naming(shown))"] + others.compactMap(\.self)
   }
 
   /// `relreplident`.

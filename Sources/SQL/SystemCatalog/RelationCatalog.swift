@@ -77,7 +77,7 @@ enum RelationCatalog {
       let first = rows.count
       defer {
         for place in first..<rows.count { rows[place][5] = object.ownerOID }
-        if first < rows.count { rows[first] += [input.acl(object.access.grants)] + object.listedTraits }
+        if first < rows.count { rows[first] += [input.acl(object.access.grants)] + object.listedTraits(input) }
       }
       let hasPartitions = catalog.hasPartitions(object)
       func addIndexes() {

@@ -52,7 +52,8 @@ enum TypeObjectCatalog {
   // MARK: - Extensions
 
   private static let extensions = VirtualTable(
-    "pg_extension", ["oid", "extname", "extowner", "extnamespace", "extrelocatable", "extversion"]
+    "pg_extension",
+    ["oid", "extname", "extowner", "extnamespace", "extrelocatable", "extversion", "extconfig", "extcondition"]
   ) { input in
     let language: Row = [
       .oid(ProgramCatalog.languageExtension), .text(Extension.language.name), .owner, .oid(11), .bool(false),
@@ -64,8 +65,16 @@ enum TypeObjectCatalog {
           .oid(object.id.rawValue), .text(known.name), object.ownerOID,
           .oid(RelationCatalog.schemaOID(object.schema, in: input.catalog)), .bool(known.schema == nil),
           .text(known.version),
-        ]
+        ] + dumpedMembers(of: object, in: input.catalog)
       }
+  }
+
+  private static func dumpedMembers(of object: TableDescriptor, in catalog: CatalogSnapshot) -> Row {
+    guard let schema = object.cronSchema else { return [] }
+    let ids = CronObjects.dumped.compactMap { catalog.relation(schema: schema, name: $0)?.id.rawValue }
+    return [
+      .array(ArrayValue(ids.map { .oid($0) }, of: .oid)), .array(ArrayValue(ids.map { _ in .text("") }, of: .text)),
+    ]
   }
 
   private static let availableExtensions = VirtualTable(
@@ -82,7 +91,8 @@ enum TypeObjectCatalog {
   ) { input in
     Extension.all.map { known -> Row in
       [
-        .text(known.name), .text(known.version), .bool(input.catalog.has(known)), .bool(true), .bool(true),
+        .text(known.name), .text(known.version), .bool(input.catalog.has(known)), .bool(true),
+        .bool(known.name != Extension.cron.name),
         .bool(known.schema == nil), known.schema.map { .text($0) } ?? .null, .text(known.comment),
       ]
     }
@@ -123,6 +133,13 @@ enum TypeObjectCatalog {
       let id = object.id.rawValue
       rows.append(row(extensionClass, id, on: 2615, RelationCatalog.schemaOID(object.schema, in: catalog), "n"))
       rows += known.functions.map { row(functions, $0.id.rawValue, on: extensionClass, id, "e") }
+      if let schema = object.cronSchema {
+        rows.append(row(2615, RelationCatalog.schemaOID(schema, in: catalog), on: extensionClass, id, "e"))
+        for member in catalog.objects(in: schema) where catalog.cronExtension(owning: member) != nil {
+          rows.append(
+            row(member.function == nil ? classes : functions, member.id.rawValue, on: extensionClass, id, "e"))
+        }
+      }
       if known.name == SearchLanguage.unaccent.name {
         rows.append(
           row(Auxiliary.Kind.dictionary.classID, SearchLanguage.unaccent.dictionaryOID, on: extensionClass, id, "e"))

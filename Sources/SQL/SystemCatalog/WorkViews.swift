@@ -8,7 +8,27 @@ import Values
 /// What the sessions and jobs of all live nodes do. Unlike PostgreSQL's views of the same facts, these also answer while the catalog has no
 /// leader.
 enum WorkViews {
-  static let all = [statements, sessions, queues, jobs, slots]
+  static let all = [statements, sessions, queues, jobs, slots, schedules]
+
+  private static let schedules = VirtualTable(
+    schema: "sys", name: "schedules", oid: 15_056,
+    columns: [
+      ("kind", .text), ("database", .text), ("name", .text), ("schedule", .text), ("state", .text), ("node", .int8),
+      ("next_run", .timestampTZ), ("deleted_rows", .int8), ("failures", .int8), ("error", .text),
+    ]
+  ) { input in
+    await (input.registry.monitor?.schedules() ?? []).map { report -> Row in
+      // A message may quote a row.
+      let error = input.rights.isSuperuser ? report.error : String(report.error.prefix(5))
+      return [
+        .text(report.kind), .text(report.database), .text(report.name),
+        .words(report.schedule.isEmpty ? nil : report.schedule),
+        .text(report.state), .figure(report.node),
+        ActivityView.time(report.next.map { UInt64(clamping: $0) &* 1_000_000 }),
+        .figure(report.deletedRows), .figure(report.failures), .words(error.isEmpty ? nil : error),
+      ]
+    }
+  }
 
   private static let statements = VirtualTable(
     schema: "sys", name: "statements", oid: 15_047,

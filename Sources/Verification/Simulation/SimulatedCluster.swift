@@ -92,6 +92,8 @@ package final class SimulatedCluster {
   package var loops: (_ node: Int) -> Int = { _ in 1 }
   /// The cluster versions that a node knows when it starts next, if it runs another release than this one.
   package var versions: [Int: ClosedRange<UInt32>] = [:]
+  /// Whether nodes that start run jobs and the expiry of rows.
+  var runsJobs = false
 
   func region(of node: Int) -> String { regions[node] ?? "r" }
 
@@ -245,7 +247,7 @@ package final class SimulatedCluster {
     logger[metadataKey: "node"] = "\(node)"
     let nodeLogger = logger
     let start = registry.starting(node)
-    runtime.loops[0].spawn { [registry] in
+    runtime.loops[0].spawn { [registry, runsJobs] in
       do {
         let core = try await NodeCore.start(configuration, runtime: runtime, engine: engine, logger: nodeLogger) {
           registry.failed(node, "ended: \($0)")
@@ -261,6 +263,7 @@ package final class SimulatedCluster {
           dataPlane: core.gateway, runtime: runtime, scheduler: core.scheduler, limits: NodeCore.sessionLimits)
         StandIns.accept(on: core.gateway, runtime: runtime, by: sessions)
         QueryParts.accept(on: core.gateway, runtime: runtime, scheduler: core.scheduler)
+        if runsJobs { CronWorkload.startUpkeep(on: core, sessions) }
         registry.started(core, with: front, as: node, start: start)
       } catch {
         registry.failed(node, "cannot start: \(error)")

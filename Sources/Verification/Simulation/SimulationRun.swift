@@ -86,6 +86,7 @@ package struct SimulationRun {
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
+    cluster.runsJobs = settings.workload == .cron
     cluster.spread(overRegions: max(settings.regions, settings.workload == .regions ? 2 : 1))
     cluster.repeatsOneIn = settings.repeatsOneIn
     // A flood overflows the queues, so the workload's clients are refused, too.

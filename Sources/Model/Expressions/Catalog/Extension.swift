@@ -15,12 +15,15 @@ package struct Extension: Sendable {
   /// How the names of its functions begin, if they look at PostgreSQL's pages. Each call is refused.
   package var refused: [String] = []
 
+  /// Its tables and functions are ordinary objects of the schema `cron`.
+  package static let cron = Extension(name: "pg_cron", version: "1.6", comment: "Job scheduler for PostgreSQL")
+
   /// Every database has this one from the start.
   package static let language = Extension(
     name: "plpgsql", version: "1.0", comment: "PL/pgSQL procedural language", schema: "pg_catalog")
 
   package static let all: [Extension] = [
-    language,
+    language, cron,
     Extension(
       name: "bloom", version: "1.0", comment: "bloom access method - signature file based index", oids: 15_970..<15_980),
     Extension(

@@ -9,6 +9,8 @@ package struct Policy: Sendable {
     case insert = "a"
     case update = "w"
     case delete = "d"
+    /// No rule of security: see `Expiry`.
+    case expiry = "x"
   }
 
   package var name: String
@@ -20,6 +22,8 @@ package struct Policy: Sendable {
   package var using: ViewDefinition?
   /// For new rows, in the place of `using`.
   package var check: ViewDefinition?
+  /// Set for the command `expiry`.
+  package var expiry: Expiry?
 
   package init(name: String, command: Command, isPermissive: Bool, roles: [RoleID]) {
     self.name = name
@@ -34,7 +38,9 @@ package struct Policy: Sendable {
     dependencies.contains { $0.relation == relation && $0.columns.contains(column) }
   }
 
-  package func shown(on table: TableDescriptor) -> String { "policy \(name) on table \(table.name)" }
+  package func shown(on table: TableDescriptor) -> String {
+    expiry == nil ? "policy \(name) on table \(table.name)" : "\(Expiry.expressionOption) of table \(table.name)"
+  }
 }
 
 extension Rights {

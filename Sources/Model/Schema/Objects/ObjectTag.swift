@@ -43,6 +43,9 @@ package enum ObjectTag: Hashable, Sendable {
   /// A table or the relation of an index whose rows lie in that group's tablets.
   case stored(in: GroupID)
   case hasPolicies
+  case hasExpiry
+  /// The extension `pg_cron` of a database.
+  case cron
   case hasTriggers
   case hasTruncateTrigger
 
@@ -79,6 +82,8 @@ extension TableDescriptor {
     if keyLayout.colocation != nil { tags.insert(.colocated) }
     if !triggers.isEmpty { tags.insert(.hasTriggers) }
     if !traits.policies.isEmpty { tags.insert(.hasPolicies) }
+    if traits.expiryPolicy != nil { tags.insert(.hasExpiry) }
+    if extensionName == Extension.cron.name { tags.insert(.cron) }
     if triggers.contains(where: { $0.operations.contains(.truncate) }) { tags.insert(.hasTruncateTrigger) }
     return tags
   }

@@ -11,12 +11,13 @@ import Synchronization
 import Tablet
 import Transactions
 import Transport
+import Upkeep
 import WriteAheadLog
 
 /// Tells other nodes what this one has measured of itself, and collects the same from them. Earlier releases do not answer.
 final class NodeMonitor: MonitorPlane {
   /// The first byte of a request. A step's length follows.
-  private enum Topic: UInt8 { case report, history, events, load, queues }
+  private enum Topic: UInt8 { case report, history, events, load, queues, schedules }
 
   private let node: NodeCore
   private let sql: PostgresServer
@@ -24,6 +25,7 @@ final class NodeMonitor: MonitorPlane {
   private let activity: RecentActivity
   private let recentEvents: RecentEvents
   private let recentLoad: RecentLoad
+  private let upkeep: Upkeep
   private let start: UInt64
   private let sizes = Mutex<(measuring: Task<[TableID: UInt64], Never>?, expiry: UInt64)>((nil, 0))
   /// Answers grow with the number of tables: no loop that serves clients makes them.
@@ -31,8 +33,9 @@ final class NodeMonitor: MonitorPlane {
 
   init(
     of node: NodeCore, sessions: SessionRegistry, sql: PostgresServer, backups: BackupService, activity: RecentActivity,
-    events: RecentEvents
+    events: RecentEvents, upkeep: Upkeep
   ) {
+    self.upkeep = upkeep
     (self.node, self.sql, self.backups, self.activity, recentEvents) = (node, sql, backups, activity, events)
     (start, thread) = (node.runtime.clock.wallMicroseconds(), node.runtime.queries.first ?? node.runtime.loops[0])
     recentLoad = RecentLoad(of: sessions, clock: node.runtime.clock, loop: thread)
@@ -61,6 +64,11 @@ final class NodeMonitor: MonitorPlane {
   func queues() async -> [QueueReport] {
     guard node.catalog.current.clusterVersion >= ClusterVersion.admission else { return node.queueReports }
     return await collect(.queues) { reader throws(CodingError) in try QueueReport(from: &reader) }
+  }
+
+  func schedules() async -> [ScheduleReport] {
+    guard node.catalog.current.clusterVersion >= ClusterVersion.jobs else { return [] }
+    return await collect(.schedules) { reader throws(CodingError) in try ScheduleReport(from: &reader) }
   }
 
   func load() async -> [TableID: RelationLoad] {
@@ -107,6 +115,7 @@ final class NodeMonitor: MonitorPlane {
     case .history: writer.writeArray(activity.steps(of: stepSeconds)) { $1.write(to: &$0) }
     case .events: writer.writeArray(recentEvents.all(of: node.configuration.node)) { $1.write(to: &$0) }
     case .queues: writer.writeArray(node.queueReports) { $1.write(to: &$0) }
+    case .schedules: writer.writeArray(await upkeep.reports()) { $1.write(to: &$0) }
     case .load:
       writer.writeArray(Array(recentLoad.rates)) { writer, relation in
         writer.writeVarint(UInt64(relation.key.rawValue))

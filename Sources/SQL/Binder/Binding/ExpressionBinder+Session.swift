@@ -148,6 +148,9 @@ extension ExpressionBinder {
       return try slot(.node(.mergeTablet, [try argument(call, 0, .int8)]), .int8, call)
     case ("apus_merge_tablets", 1):
       return try slot(.node(.mergeTablets, [try argument(call, 0, .oid)]), .int8, call)
+    case ("apus_next_run", 2):
+      return try slot(
+        .nextRun([try argument(call, 0, .text), try argument(call, 1, .timestampTZ)]), .timestampTZ, call)
     case ("apus_check", 1):
       return try slot(.node(.check, [try argument(call, 0, SQLType(.regclass))]), .textArray, call)
     case ("apus_backup", 1): return try slot(.node(.backup, [try argument(call, 0, .bytea)]), .bytea, call)

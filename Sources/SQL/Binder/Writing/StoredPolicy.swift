@@ -17,6 +17,32 @@ package enum StoredPolicy {
       sql: StoredQuery.text(of: [.select(query)], names), dependencies: names.dependencies(in: context.catalog))
   }
 
+  /// The condition in which a table keeps its `ttl_expiration_expression`.
+  package static func expiry(_ text: String, on table: RelationSyntax, in context: BindingContext) throws(SQLError)
+    -> ViewDefinition
+  {
+    let invalid = SQLError(
+      .invalidParameterValue, "\(Expiry.expressionOption) must be one expression of type timestamptz")
+    // Only an expression can stand both with and without brackets.
+    guard try SQLParser.parse("SELECT \(text)").statements.count == 1 else { throw invalid }
+    var query = try StoredQuery.parse("SELECT (\(text)\n)")
+    query.from = [.relation(table)]
+    guard let value = query.items.first?.value else { throw invalid }
+    let stored = try condition(.isNull(value, isNegated: false, at: nil), on: table, in: context)
+    var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    guard try binder.bindSelect(query).columns.map(\.type.kind) == [.timestampTZ] else { throw invalid }
+    guard !hasSubquery(value) else { throw .unsupported("a subquery in \(Expiry.expressionOption)") }
+    return stored
+  }
+
+  private static func hasSubquery(_ value: ExpressionSyntax) -> Bool {
+    switch value {
+    case .subquery: true
+    case .call(let call): call.arguments.contains(where: hasSubquery)
+    default: value.children.contains(where: hasSubquery)
+    }
+  }
+
   /// The same condition for a table whose columns have other ids now.
   package static func rebound(_ stored: ViewDefinition, in context: BindingContext) throws(SQLError) -> ViewDefinition {
     let names = NameLog()
@@ -36,7 +62,7 @@ package enum StoredPolicy {
 
   /// With the names of today. Types and functions of users still have their marks.
   package static func shown(
-    _ stored: ViewDefinition, of table: TableDescriptor, in context: BindingContext,
+    _ stored: ViewDefinition, of table: TableDescriptor, isExpiry: Bool = false, in context: BindingContext,
     isVisible: @escaping (TableDescriptor) -> Bool
   ) -> String {
     guard let query = try? StoredQuery.parse(stored.sql), let condition = query.filter,
@@ -48,6 +74,6 @@ package enum StoredPolicy {
     try? bind(query, in: inner, noting: names)
     var spelling = Spelling(showing: names.findings, of: stored.sql, to: .init(context: context, isVisible: isVisible))
     spelling.imply(relation, as: table)
-    return QueryWriter(spelling: spelling).text(condition)
+    return QueryWriter(spelling: spelling).text(isExpiry ? condition.children[0] : condition)
   }
 }

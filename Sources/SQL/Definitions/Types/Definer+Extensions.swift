@@ -6,9 +6,10 @@ import Syntax
 import Values
 
 extension Definer {
-  /// All extensions are trusted: `CREATE` on the database is enough.
+  /// All extensions but `pg_cron` are trusted: `CREATE` on the database is enough.
   func createExtension(_ name: String, _ options: [OptionSyntax], ifNotExists: Bool) async throws(SQLError) {
-    let changes = try schemaChanges("CREATE EXTENSION")
+    let isCron = name == Extension.cron.name
+    let changes = try schemaChanges("CREATE EXTENSION", isOneStep: !isCron)
     if name == Extension.language.name || catalog.installed(extension: name) != nil {
       let existing = "extension \"\(name)\" already exists"
       guard ifNotExists else { throw SQLError(.duplicateObject, existing) }
@@ -28,7 +29,7 @@ extension Definer {
     try requireUpgradedCluster(for: "extensions")
     if name == "vector" { try catalog.requireUpgrade(for: "vectors", to: ClusterVersion.vectors) }
     try rights.require(.create, on: shown(facts.databaseObject(in: catalog)))
-    var given: String?
+    var given = isCron ? "pg_catalog" : nil
     for option in options {
       switch (option.name, option.value) {
       case ("schema", .text(let schema)): given = schema
@@ -42,6 +43,14 @@ extension Definer {
       .installedExtension(name), schema: try schema(named: given, for: known),
       name: TableDescriptor.objectName(ofExtension: name))
     object.comments[.whole] = known.comment
+    if isCron {
+      try catalog.requireUpgrade(for: "jobs", to: ClusterVersion.jobs)
+      try rights.requireSuperuser(to: "create extension \"\(name)\"")
+      let path = try settings.value("search_path")
+      try await session.runPart("SET LOCAL search_path = pg_catalog, pg_temp")
+      for part in try SQLParser.parse(CronScript.text).statements { try await session.runPart(part.text) }
+      try await session.runPart("SELECT set_config('search_path', \(SQLText.dollarQuoted(path, tag: "p")), true)")
+    }
     try await changes.change(.createObject(object))
     if known.refused.isEmpty { return }
     let message = "extension \"\(name)\" is kept for dumps, and its functions are refused: Apus has no pages"

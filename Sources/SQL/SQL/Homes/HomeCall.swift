@@ -74,6 +74,7 @@ enum HomeCall {
       && statement.statement.text.utf8.count <= StatementCache.textBytesMax
       && execution.executor.evaluation.parameters.sizeEstimate <= bytesMax
       && session.temporarySchema == nil && session.seededRandom == nil && !session.facts.isSubscriber
+      && session.facts.expiringTable == nil
       && !session.settings.isReadOnly && session.readTime == nil
       && session.portals.allSatisfy { $0.value === portal || $0.value.isDone }
       && transaction.deferred?.events.hasModes != true && transaction.statistics == nil

@@ -57,6 +57,12 @@ extension SQLSession {
     if frame.routine.function.traits.language == .sql, frame.program.fragmentCount > 1 { frame.firstPath = searchPath }
   }
 
+  /// Nil outside of a function.
+  var callingRole: RoleID? {
+    guard let frame = routines.frames.last, let entry = frame.entry else { return nil }
+    return frame.site.around.role ?? settings.role(in: entry.place.callerOfPart ?? entry.function)
+  }
+
   /// Does nothing for a call that the session has not entered.
   func leave(_ frame: RoutineFrame) {
     guard let entry = frame.entry.take() else { return }

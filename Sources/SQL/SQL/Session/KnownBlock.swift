@@ -19,6 +19,7 @@ struct KnownBlock {
   static func keys(from first: Execution, in session: isolated SQLSession) async -> [KeyRange]? {
     // After an error, a savepoint would let the client go on with the same snapshot.
     guard let transaction = session.transaction, transaction.savepoints.isEmpty, session.routines.frames.isEmpty,
+      session.commitGuard == nil,
       session.runningPortal?.statement === first.statement
     else { return nil }
     let later = session.laterStatements

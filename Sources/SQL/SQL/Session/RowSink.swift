@@ -10,10 +10,12 @@ package final class RowSink: ResultSink {
   private let kept = Mutex<[Row]>([])
   private let lastTag = Mutex("")
   private let input: Input
+  private let keepsRows: Bool
 
   private let noted: Mutex<(notices: [(notice: SQLError, severity: NoticeSeverity)], bytesLeft: Int)>
 
-  package init(noticeBytesMax: Int = 0, input: @escaping Input = { nil }) {
+  package init(noticeBytesMax: Int = 0, keepsRows: Bool = true, input: @escaping Input = { nil }) {
+    self.keepsRows = keepsRows
     self.input = input
     noted = Mutex(([], noticeBytesMax))
   }
@@ -28,7 +30,9 @@ package final class RowSink: ResultSink {
 
   package var rows: [Row] { kept.withLock { $0 } }
 
-  package func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) { kept.withLock { $0 += rows } }
+  package func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) {
+    if keepsRows { kept.withLock { $0 += rows } }
+  }
   package func copyData() async throws(SQLError) -> [UInt8]? { try await input() }
 
   package func columns(_ columns: [ResultColumn]) {}

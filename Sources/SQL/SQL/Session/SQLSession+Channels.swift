@@ -48,11 +48,13 @@ extension SQLSession {
   /// Commits in the data plane. That frees the transaction's locks, so its messages take their turn first.
   func commit(_ data: any Transaction) async throws(SQLError) {
     let ending = transaction
+    if commitGuard != nil { try await guardCommit(of: data) }
     if ending?.channels.messages.isEmpty == false { ending?.notificationTurn = dataPlane.beginNotificationTurn() }
     do throws(SQLError) { try await data.commit(deadline: statementDeadline()) } catch {
       ending?.notificationTurn = nil
       throw error
     }
+    if commitGuard != nil, !data.options.isReadOnly { commitGuard = nil }
   }
 
   /// The transaction has committed. Returns when all live nodes have its messages, so that each listener hears the messages of

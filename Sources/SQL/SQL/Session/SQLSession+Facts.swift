@@ -41,6 +41,7 @@ extension SQLSession {
       return transaction?.hasID == true ? value(of: .transaction) : .null
     case .encoding: return .text(settings.clientEncoding.name)
     case .triggerDepth: return .int4(Int32(clamping: routines.triggerDepth))
+    case .callingRole: return callingRole.flatMap(catalog.roleObject).map { .text($0.name) } ?? .null
     case .channels:
       let channels = registry.channels(of: facts.processID).sorted()
       return .array(ArrayValue(channels.map { .text($0) }, of: .text))

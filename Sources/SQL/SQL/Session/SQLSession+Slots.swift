@@ -192,6 +192,8 @@ extension SQLSession {
       var values: [Datum] = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
       return try await call(change, values, sink: sink)
+    case .nextRun(let arguments):
+      return try await CronSchedule.nextRun([evaluate(arguments[0], context), evaluate(arguments[1], context)])
     case .resetStatements(let arguments):
       try rights(in: function).requireSuperuser(to: "reset the statistics of statements")
       var values: [Datum] = []

@@ -29,6 +29,7 @@ extension SQLSession {
     do throws(SQLError) {
       try await runDeferredAtCommit()
       try await holdCursors()
+      if commitGuard != nil, !ending.channels.isEmpty { try beginData() }
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
     } catch {
@@ -386,7 +387,11 @@ extension SQLSession {
 
   /// - Throws: 25001 inside a block, or among other statements of a query.
   func requireNoBlock(_ command: String) throws(SQLError) {
-    guard transaction?.phase != .implicit || !place.isAlone else { return }
+    guard transaction?.phase != .implicit || !place.isAlone else {
+      // Such a command has no commit that could be guarded.
+      commitGuard = nil
+      return
+    }
     throw SQLError(.activeTransaction, "\(command) cannot run inside a transaction block")
   }
 
@@ -396,7 +401,7 @@ extension SQLSession {
   /// Whether nothing follows the running statement in an implicit transaction: no other statement, no `ON COMMIT` action, and no
   /// conversion of its rows, which may fail.
   var mayCommitByItself: Bool {
-    place.isLast && emptiedAtCommit.isEmpty && transaction?.droppedAtCommit.isEmpty != false
+    place.isLast && commitGuard == nil && emptiedAtCommit.isEmpty && transaction?.droppedAtCommit.isEmpty != false
       && !(settings.clientEncoding.converts
         && runningPortal?.statement.plan.map { $0.columns != nil && ($0.changesRows || $0.runsRoutines) } == true)
   }

@@ -90,6 +90,8 @@ package actor SQLSession: Session {
   var temporarySchema: String?
   /// Whether it may own a replication slot.
   var usesSlots = false
+  /// Nil once a transaction has committed with it.
+  var commitGuard: CommitGuard?
   /// As it was last sent to a home.
   var profile: SessionProfile?
   /// The client's address and port, once a statement has taken them to its home.

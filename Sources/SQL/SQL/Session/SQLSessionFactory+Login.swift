@@ -20,8 +20,10 @@ extension SQLSessionFactory {
       if trustsAnyName { return }
       throw SQLError("28000", "role \"\(facts.user)\" does not exist")
     }
-    guard role.canLogin else { throw SQLError("28000", "role \"\(facts.user)\" is not permitted to log in") }
     facts.loginRole = object.id
+    // The owners of many tables cannot log in.
+    if facts.expiringTable != nil { return }
+    guard role.canLogin else { throw SQLError("28000", "role \"\(facts.user)\" is not permitted to log in") }
     if role.isSuperuser { return }
     guard facts.rights(of: object.id, in: catalog).has(.connect, on: database) else {
       throw SQLError(

@@ -1,4 +1,5 @@
 import Executor
+import Keys
 import Operations
 import Runtime
 import Scheduling
@@ -64,10 +65,10 @@ package struct SQLSessionFactory: SessionFactory {
   private let dataPlane: any DataPlane
   private let clock: any Clock
   private let random: any RandomSource
-  private let limits: SessionLimits
+  private var limits: SessionLimits
   private let scheduler: Scheduler?
   private let planes = DatabasePlanes()
-  private let sharedPlans: SharedPlans
+  private var sharedPlans: SharedPlans
   private let start: UInt64
   /// The sessions that it made and that still live.
   package let registry = SessionRegistry()
@@ -75,6 +76,17 @@ package struct SQLSessionFactory: SessionFactory {
   package var makesSubscribers = false
   /// Whether its sessions only watch the cluster (`SessionFacts.isObserver`).
   package var makesObservers = false
+  private var expiringTable: TableID?
+
+  /// For jobs and expiry: a name that is no role's gets no session.
+  package func forUpkeep(expiring table: TableID?) -> SQLSessionFactory {
+    var factory = self
+    factory.limits.trustsAnyName = false
+    factory.expiringTable = table
+    // Its plans, which pass over policies, must not be shared.
+    if table != nil { factory.sharedPlans = SharedPlans(bytesMax: 1 << 20) }
+    return factory
+  }
 
   package init(
     dataPlane: any DataPlane, runtime: Runtime, scheduler: Scheduler, limits: SessionLimits = SessionLimits()
@@ -179,6 +191,7 @@ package struct SQLSessionFactory: SessionFactory {
       user: user, database: database, processID: processID, clusterDatabases: limits.databases.sorted(),
       nodeStart: start)
     (facts.isSubscriber, facts.isObserver) = (makesSubscribers, makesObservers)
+    facts.expiringTable = expiringTable
     try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
     var given: [(name: String, value: String)] = []
     facts.isForReplication = settings.contains { $0.name == "replication" }

@@ -67,12 +67,13 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case constraints
   case regions
   case jobs
+  case cron
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
   var judgesRealTime: Bool {
     switch self {
-    case .vector: false
+    case .vector, .cron: false
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
       .alter, .keyValue, .jobs, .regions:
       true
@@ -109,6 +110,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .load: LoadWorkload(scale: scale)
     case .vector: VectorWorkload(scale: scale)
     case .keyValue: KeyValueWorkload(scale: scale)
+    case .cron: CronWorkload(scale: scale)
     case .jobs: JobWorkload(scale: scale)
     case .trigger: TriggerWorkload(scale: scale)
     case .tenant, .convert: TenantWorkload(scale: scale)

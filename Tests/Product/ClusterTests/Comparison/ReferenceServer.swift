@@ -29,7 +29,7 @@ enum ReferenceServer {
     cd "$1"
     bin=/usr/lib/postgresql/15/bin
     $run $bin/initdb -D "$1/data" --no-sync -U apus -A trust -E UTF8 --locale=C.UTF-8 >&2
-    printf '%s\\n' wal_level=logical wal_retrieve_retry_interval=200 >>"$1/data/postgresql.conf"
+    printf '%s\\n' wal_level=logical wal_retrieve_retry_interval=200 "$2" >>"$1/data/postgresql.conf"
     $run $bin/pg_ctl -D "$1/data" -l "$1/log" -w -o "-k $1 -c listen_addresses= -c fsync=off -c jit=off" start >&2
     echo ready
     cat >/dev/null
@@ -38,13 +38,14 @@ enum ReferenceServer {
     rm -rf "$1"
     """
 
-  private static func start() throws -> PostgresConnection.Target {
+  /// - Parameter name: tells a further server, with settings of its own, from the common one.
+  static func start(name: String = "reference", settings: [String] = []) throws -> PostgresConnection.Target {
     // Short, as the path of a socket has 107 characters at most.
-    let directory = "/tmp/apus-reference-\(getpid())"
+    let directory = "/tmp/apus-\(name)-\(getpid())"
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     let process = Process()
     process.executableURL = URL(fileURLWithPath: "/bin/sh")
-    process.arguments = ["-c", keeper, "keeper", directory]
+    process.arguments = ["-c", keeper, "keeper", directory, settings.joined(separator: "\n")]
     let (input, output) = (Pipe(), Pipe())
     process.standardInput = input
     process.standardOutput = output
@@ -54,9 +55,9 @@ enum ReferenceServer {
       throw StartError(
         description: "PostgreSQL 15 does not start in \(directory); tools/test installs it (package postgresql-15)")
     }
-    keptOpen.withLock { $0 = input }
+    keptOpen.withLock { $0.append(input) }
     return PostgresConnection.Target(host: directory, port: 5432, user: "apus", database: "postgres")
   }
 
-  private static let keptOpen = Mutex<Pipe?>(nil)
+  private static let keptOpen = Mutex<[Pipe]>([])
 }

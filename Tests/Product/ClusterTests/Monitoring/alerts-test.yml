@@ -63,6 +63,8 @@ tests:
       - {series: 'apus_slot_lag_seconds{job="apus", instance="good", slot="shop"}', values: '0+60x20'}
       - {series: 'apus_slot_lag_max_seconds{job="apus", instance="bad"}', values: '86400x20'}
       - {series: 'apus_slot_lag_max_seconds{job="apus", instance="good"}', values: '86400x20'}
+      - {series: 'apus_jobs_failing{job="apus", instance="bad"}', values: '1x20'}
+      - {series: 'apus_jobs_failing{job="apus", instance="good"}', values: '0x20'}
       - {series: 'apus_slots_invalid{job="apus", instance="bad"}', values: '1x20'}
       - {series: 'apus_slots_invalid{job="apus", instance="good"}', values: '0x20'}
       - {series: 'apus_insecure_listeners{job="apus", instance="bad"}', values: '1x20'}
@@ -86,7 +88,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 20m
-        exp_samples: [{value: 29}]
+        exp_samples: [{value: 30}]
       - expr: ALERTS{instance="good"}
         eval_time: 20m
         exp_samples: []

@@ -98,6 +98,7 @@ fuzzystrmatch|f
 hstore|f
 ltree|f
 moddatetime|f
+pg_cron|f
 pg_prewarm|f
 pg_stat_statements|f
 pg_trgm|f
@@ -108,5 +109,5 @@ tsm_system_rows|f
 unaccent|f
 uuid-ossp|f
 vector|f
-SELECT 20
+SELECT 21
 

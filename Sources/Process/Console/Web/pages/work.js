@@ -21,6 +21,20 @@ const jobColumns = [
   {title: "done", cell: progress, style: "number"},
 ];
 
+function scheduleState({state, failures, error, node}) {
+  if (state === "off" || state === "paused") return badge("soft", state);
+  if (error) return [badge("bad", `failed ${whole(failures)} in a row`), aside(error)];
+  return [badge("good", state), aside(`on node ${node}`)];
+}
+
+const scheduleColumns = [
+  {title: "job or table", cell: row => [row.name, aside(`${row.kind} in ${row.database}`)], style: "long"},
+  {title: "schedule", key: "schedule", style: "minor"},
+  {title: "state", cell: scheduleState, style: "long"},
+  {title: "next in", cell: row => row.next_run && duration(row.seconds), style: "number"},
+  {title: "rows deleted", key: "deleted_rows", format: whole, style: "number minor", hint: "By this node, since it started"},
+];
+
 function slotState({loss, pid}) {
   if (loss) return [badge("bad", "invalid"), aside(loss)];
   return pid ? [badge("good", "streaming"), aside(`session ${pid}`)] : badge("warn", "no consumer");
@@ -67,6 +81,7 @@ export function work() {
   return [
     shortList({title: "Jobs", name: "jobs", seconds: 2, columns: jobColumns, none: "No index build, copy, backup or restore is running."}),
     moves(100),
+    shortList({title: "Schedules", name: "schedules", seconds: 5, columns: scheduleColumns, none: "There is no scheduled job, and no rows expire."}),
     shortList({title: "Replication slots", name: "slots", seconds: 5, columns: slotColumns, none: "There is no replication slot."}),
     subscriptions(),
   ];

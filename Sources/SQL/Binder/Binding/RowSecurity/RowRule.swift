@@ -40,6 +40,7 @@ extension BindingContext {
     guard table.traits.hasRowSecurity, !isForDefinition, readerRights.isLimited(byPoliciesOf: table) else {
       return false
     }
+    if table.id == facts.expiringTable, readerRights.owns(table) { return false }
     if !roles.appliesRowSecurity {
       refuse(
         SQLError(

@@ -1,0 +1,154 @@
+import Keys
+import Node
+import Runtime
+import SQL
+import Schema
+import SessionState
+import Synchronization
+import Upkeep
+import Values
+
+/// Starts the jobs that are due, in the databases whose table `cron.job` this node leads.
+package actor CronScheduler: Duty {
+  private struct Database {
+    var name = ""
+    var isLed = false
+    var isOff = false
+    /// Every node notes it, as any may be the scheduler when the jobs are turned on.
+    var lastOff = 0
+    var jobs: [Int: Job] = [:]
+    /// Nil while `jobs` cannot be relied on.
+    var loaded: (time: Int, changes: Int)?
+    var failures = 0
+    var error = ""
+  }
+
+  private struct Key: Hashable {
+    let home: TableID
+    let job: Int
+    var task: String { "job \(home.rawValue) \(job)" }
+  }
+
+  private let upkeep: Upkeep
+  private let reloadSeconds: Int
+  /// By the id of the extension.
+  private var databases: [TableID: Database] = [:]
+  private var running: [Key] = []
+
+  private static let runningMax = 32
+
+  /// - Parameter reloadSeconds: after how long it finds a change whose notification was lost.
+  package init(_ upkeep: Upkeep, reloadSeconds: Int = 60) {
+    self.upkeep = upkeep
+    self.reloadSeconds = reloadSeconds
+  }
+
+  package nonisolated var unownedExecutor: UnownedSerialExecutor {
+    upkeep.node.runtime.loops[0].asUnownedSerialExecutor()
+  }
+
+  package func tick() async {
+    let catalog = upkeep.catalog
+    databases = databases.filter { catalog.tables[$0.key] != nil }
+    for object in catalog.tables.objects(.cron) {
+      guard let table = catalog.table(schema: object.cronSchema ?? "", name: "job") else { continue }
+      let isLed = await upkeep.leads(table)
+      var database = databases[object.id] ?? Database()
+      let isOff = upkeep.isOff(object.homeDatabase)
+      if !isLed || isOff != database.isOff || database.name != object.homeDatabase { database.loaded = nil }
+      // A promoted standby goes on where its source has stopped.
+      if isOff, !catalog.isStandby { database.lastOff = upkeep.now }
+      database.name = object.homeDatabase
+      database.isLed = isLed
+      database.isOff = isOff
+      databases[object.id] = database
+      let changes = upkeep.sessions.registry.jobChanges.load(ordering: .relaxed)
+      let isCurrent =
+        database.loaded.map { $0.changes == changes && abs(upkeep.now - $0.time) < reloadSeconds } ?? false
+      if !isCurrent, isLed || running.contains(where: { $0.home == object.id }) {
+        upkeep.spawn("jobs \(object.id.rawValue)") { await self.load(object.id, changes: changes) }
+      }
+    }
+    for key in running where databases[key.home]?.isOff != false || databases[key.home]?.jobs[key.job] == nil {
+      upkeep.cancel(key.task)
+    }
+    startDueJobs()
+  }
+
+  private func load(_ home: TableID, changes: Int) async {
+    guard let database = databases[home] else { return }
+    do throws(SQLError) {
+      let jobs = try await JobTables.open(in: database.name, number: 0, upkeep) { [upkeep] tables throws(SQLError) in
+        if !database.isOff, database.isLed {
+          try await tables.tidy(database.name, lastOff: database.lastOff, now: upkeep.now)
+        }
+        return try await tables.jobs()
+      }
+      guard databases[home]?.isOff == database.isOff, databases[home]?.isLed == database.isLed else { return }
+      databases[home]?.jobs = Dictionary(jobs.map { ($0.id, $0) }) { $1 }
+      databases[home]?.loaded = (upkeep.now, changes)
+      databases[home]?.failures = 0
+    } catch {
+      databases[home]?.failures += 1
+      databases[home]?.error = error.reported
+    }
+  }
+
+  /// The oldest due time comes first, so that no job starves.
+  private func startDueJobs() {
+    var due: [(time: Int, key: Key)] = []
+    for (home, database) in databases where database.isLed && !database.isOff && database.loaded != nil {
+      for job in database.jobs.values {
+        if let time = job.run == nil ? job.next : 0, time <= upkeep.now {
+          due.append((time, Key(home: home, job: job.id)))
+        }
+      }
+    }
+    due.sort { ($0.time, $0.key.home, $0.key.job) < ($1.time, $1.key.home, $1.key.job) }
+    for (_, key) in due where running.count < Self.runningMax && !running.contains(key) {
+      if upkeep.spawn(key.task, { await self.run(key) }) { running.append(key) }
+    }
+  }
+
+  private func run(_ key: Key) async {
+    while let database = databases[key.home], database.isLed, !upkeep.isOff(database.name) {
+      var result: (goesOn: Bool, job: Job?)?
+      do throws(SQLError) {
+        result = try await JobTables.open(in: database.name, number: key.job, upkeep) {
+          [upkeep] tables throws(SQLError) in
+          (try await JobRun(id: key.job, tables: tables, upkeep: upkeep).attempt(), try await tables.job(key.job))
+        }
+        databases[key.home]?.jobs[key.job] = result?.job
+      } catch {
+        databases[key.home]?.jobs[key.job]?.failures += 1
+        databases[key.home]?.jobs[key.job]?.error = error.reported
+      }
+      if result?.goesOn != true { _ = await upkeep.node.runtime.sleep(nanoseconds: 1_000_000_000) }
+      guard result?.job?.next ?? .max <= upkeep.now, running.count < Self.runningMax else { break }
+    }
+    running.removeAll { $0 == key }
+    startDueJobs()
+  }
+
+  package var reports: [ScheduleReport] {
+    databases.filter(\.value.isLed).flatMap { home, database -> [ScheduleReport] in
+      var report = ScheduleReport(
+        node: upkeep.node.configuration.node, kind: "job", database: database.name, name: "cron.job")
+      report.state = database.isOff ? "off" : "waiting"
+      report.failures = database.failures
+      report.error = database.error
+      let own = database.failures > 0 ? [report] : []
+      return own
+        + database.jobs.values.map { job in
+          let runs = running.contains(Key(home: home, job: job.id))
+          report.name = job.name
+          report.schedule = job.schedule
+          report.state = database.isOff ? "off" : !job.isActive ? "paused" : runs ? "running" : "waiting"
+          report.next = database.isOff ? nil : job.next
+          report.failures = job.failures
+          report.error = job.error
+          return report
+        }
+    }
+  }
+}

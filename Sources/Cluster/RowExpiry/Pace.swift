@@ -1,0 +1,65 @@
+import Node
+import Runtime
+import SQL
+import Scheduling
+import Schema
+import SessionState
+import Transactions
+import Upkeep
+
+/// The size of a pass's batches, and the rests between them.
+struct Pace {
+  static let applicationName = "apus expiry"
+
+  private(set) var batchRows = 1
+  private let batchRowsMax: Int
+  private let upkeep: Upkeep
+  /// About what a batch spends on round trips.
+  private var fastestSeconds = Double.infinity
+  private var workStart: Double?
+  private var lastLook = -Double.infinity
+  /// The share of the last looks at the cluster that have found a client at work.
+  private var load = 0.5
+  private var passCount = 1
+
+  /// Beside clients that are always at work, all passes together rest so many times as long as they work.
+  private static let restFactor = 12.0
+
+  init(_ upkeep: Upkeep, keyColumnCount: Int) {
+    self.upkeep = upkeep
+    // A look-up tries all combinations of the values of the key's columns.
+    batchRowsMax = [500, 50, 15, 8][min(keyColumnCount, 4) - 1]
+  }
+
+  var seconds: Double { Double(upkeep.node.runtime.clock.monotonicNanoseconds()) / 1e9 }
+
+  /// Time counts what a number of rows does not: their indexes, triggers and cascades.
+  mutating func note(batchSeconds: Double) {
+    fastestSeconds = min(fastestSeconds, batchSeconds)
+    let isShort = batchSeconds < 0.05 + 1.5 * fastestSeconds
+    batchRows = isShort ? min(batchRows * 2, batchRowsMax) : max(batchRows / 2, 1)
+  }
+
+  mutating func rest() async {
+    if let workStart {
+      let worked = min(seconds - workStart, 2)
+      if seconds - lastLook > 0.5 { await look() }
+      let factor = (0.25 + Self.restFactor * load) * Double(passCount)
+      _ = await upkeep.node.runtime.sleep(nanoseconds: UInt64(worked * factor * 1e9))
+    }
+    await upkeep.node.scheduler.awaitBackgroundTurn()
+    workStart = seconds
+  }
+
+  private mutating func look() async {
+    let recent = upkeep.node.runtime.clock.wallMicroseconds() - 5_000
+    let sessions = await upkeep.node.gateway.otherSessions() + upkeep.sessions.registry.statuses
+    let clients = sessions.filter { $0.applicationName != Self.applicationName }
+    let isBusy = clients.contains {
+      $0.state == "active" && !$0.query.hasPrefix("START_REPLICATION") || $0.stateChange > recent
+    }
+    load = (load + (isBusy ? 1 : 0)) / 2
+    passCount = min(max(1, sessions.count - clients.count), 16)
+    lastLook = seconds
+  }
+}
