@@ -325,6 +325,9 @@ let modules: [Target] = [
       "TraceExport", "Traces", "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging,
       yams,
     ], settings: cold),
+  module(
+    "Process/Operator", ["CCurl", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security"],
+    settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.
   module("Verification/Checkers", settings: compact),
@@ -341,7 +344,7 @@ let modules: [Target] = [
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations",
+      "BackupFiles", "Backups", "Encryption", "Functions", "LiveWorkloads", "Mutants", "Node", "Operations", "Operator",
       "PostgresClient", "RedisClient", "RedisImport", "S3Client", "SQLShell", "Schema", "Security", "Server",
       "Simulation", "Standby", "Subscriptions",
       "CCommit", logging, argumentParser,
@@ -410,6 +413,7 @@ let suites: [Target] = [
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Fronts/SubscriptionsTests", ["Keys", "Schema", "Subscriptions", "TestSupport", "Values"]),
   suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionState"]),
+  suite("Process/OperatorTests", ["Operator", "PlacementRules", "TestSupport"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(
     "Verification/SimulationTests",

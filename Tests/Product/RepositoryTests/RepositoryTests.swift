@@ -93,7 +93,7 @@ struct RepositoryTests {
   static func isRim(_ path: String) -> Bool {
     [
       "apus", "Fronts/PostgresClient", "Fronts/RedisImport", "Fronts/SQLShell", "Verification/LiveWorkloads",
-      "Cluster/S3Client",
+      "Cluster/S3Client", "Process/Operator/Shell",
       "Base/Runtime/Real",
     ].contains { path.hasPrefix("Sources/\($0)/") }
   }

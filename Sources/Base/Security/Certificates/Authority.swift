@@ -4,7 +4,7 @@ import Runtime
 /// A certificate authority with its key: it issues and revokes certificates.
 package struct Authority: Sendable {
   package let certificate: Certificate
-  let key: Key
+  package let key: Key
   /// The intermediate authorities from this one up. A peer that trusts only the root needs them behind an issued certificate.
   package let chain: [Certificate]
 

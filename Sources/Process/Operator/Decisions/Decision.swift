@@ -1,0 +1,204 @@
+/// What the operator does next: a pure function of the ledger and an observation.
+package struct Decision: Sendable {
+  /// To be stored before the first step.
+  package private(set) var ledger: Ledger
+  /// None of them relies on the success of another.
+  package private(set) var steps: [Step] = []
+  /// What else keeps the cluster from being as its spec says.
+  package private(set) var waits: [String] = []
+
+  private let demands: Demands
+  private let seen: Observation
+  private var spec: ClusterSpec { ledger.spec }
+
+  package init(_ ledger: Ledger, _ demands: Demands, seen: Observation) {
+    self.ledger = ledger
+    self.demands = demands
+    self.seen = seen
+    for node in ledger.nodes where node.state == .new && seen.cluster?.members[node.number] != nil {
+      self.ledger.set(node.number, to: .member)
+    }
+    if !ledger.isFounded {
+      chooseFounders()
+    } else if let cluster = seen.cluster {
+      chooseSize()
+      chooseNodes(cluster)
+    }
+    for node in self.ledger.nodes {
+      switch node.state {
+      case .new, .member: keep(node)
+      case .leaving: retire(node.number)
+      case .gone: erase(node.number)
+      }
+    }
+    replacePods()
+    if ledger.isFounded, seen.cluster != nil { administer() }
+  }
+
+  // MARK: Which nodes there are
+
+  private mutating func chooseFounders() {
+    ledger.size = spec.size
+    for (number, zone) in zip(Ledger.founders, spec.layout(of: Ledger.founders.count)) {
+      let wanted = Ledger.Node(number: number, zone: zone, storageClass: spec.storage.className)
+      guard let node = ledger.nodes.first(where: { $0.number == number }) else {
+        ledger.nodes.append(wanted)
+        continue
+      }
+      // No cluster begins without this founder, so a wrong zone or class has to be mended under the same number.
+      let volume = seen.volumes[number]?.state
+      if node.state == .new, volume == .lost || volume != .bound && node != wanted { ledger.set(number, to: .gone) }
+    }
+    ledger.isFounded = ledger.nodes.contains { $0.state == .member }
+    waits.append("the cluster is beginning")
+  }
+
+  private mutating func chooseSize() {
+    var trend = spec.autoscaling == nil ? nil : ledger.trend
+    let size =
+      spec.autoscaling?.size(after: ledger.size, least: spec.size, load: seen.load, trend: &trend, now: seen.now)
+      ?? spec.size
+    ledger.trend = trend
+    // A client may have made a stricter rule since the spec was accepted.
+    ledger.size =
+      (size...max(size, ledger.nodes.count)).first { spec.obstacle(to: demands.rules, size: $0) == nil } ?? size
+  }
+
+  private mutating func chooseNodes(_ cluster: ClusterView) {
+    func rank(_ node: Ledger.Node) -> (Int, Int) {
+      (node.state == .new ? 3 : node.state == .leaving ? 2 : cluster.hears(node.number) ? 0 : 1, node.number)
+    }
+    var surplus = ledger.nodes.sorted { rank($0) < rank($1) }
+    var mayDrain = demands.isPlacementApplied
+    for zone in spec.layout(of: ledger.size) {
+      if let index = surplus.firstIndex(where: { $0.zone == zone && mayStay($0, cluster) }) {
+        let node = surplus.remove(at: index)
+        if node.state == .leaving { steps.append(.recommission(node.number)) }
+        if node.state != .member || !cluster.hears(node.number) { mayDrain = false }
+      } else {
+        ledger.lastNumber = cluster.members.keys.reduce(ledger.lastNumber, max) + 1
+        ledger.nodes.append(Ledger.Node(number: ledger.lastNumber, zone: zone, storageClass: spec.storage.className))
+        mayDrain = false
+      }
+    }
+    let obstacle = spec.obstacle(to: demands.rules, size: ledger.size)
+    for node in surplus where node.state == .new || node.state == .member {
+      if mayDrain && obstacle == nil || cluster.members[node.number] == nil {
+        ledger.set(node.number, to: .leaving)
+      } else {
+        waits.append("node \(node.number) cannot leave yet: \(obstacle ?? "the nodes that stay are not all there")")
+      }
+    }
+  }
+
+  private func mayStay(_ node: Ledger.Node, _ cluster: ClusterView) -> Bool {
+    guard node.state != .gone, node.storageClass == spec.storage.className else { return false }
+    guard let member = cluster.members[node.number] else {
+      return node.state == .new && seen.volumes[node.number]?.state != .lost
+    }
+    // An administrator's drain asks for a replacement.
+    if member.isDrained, node.state != .leaving { return false }
+    return hasVolume(node.number) && member.silentSeconds ?? 0 < spec.replaceAfterSeconds
+  }
+
+  private func hasVolume(_ node: Int) -> Bool { seen.volumes[node].map { $0.state != .lost } ?? false }
+
+  // MARK: Each node
+
+  private mutating func keep(_ node: Ledger.Node) {
+    let number = node.number
+    guard let volume = seen.volumes[number], volume.state != .lost else {
+      if node.state == .new, seen.volumes[number] == nil { return steps.append(.createVolume(number)) }
+      return waits.append("the volume of node \(number) is lost")
+    }
+    if seen.templates[number] == nil {
+      steps.append(.configure(number))
+    } else if seen.pods[number]?.isReady != true || node.state == .new {
+      waits.append("node \(number) is not ready" + (seen.pods[number]?.problem.map { ": \($0)" } ?? ""))
+    }
+    guard volume.state == .bound, node.storageClass == spec.storage.className else { return }
+    if volume.requestedBytes < spec.storage.bytes { steps.append(.growVolume(number)) }
+    if volume.isGrowing { waits.append("the volume of node \(number) is growing") }
+  }
+
+  /// A node stops before it is decommissioned, so that it can still finish its clients' statements.
+  private mutating func retire(_ node: Int) {
+    guard !steps.contains(.recommission(node)) else { return }
+    let member = seen.cluster?.members[node]
+    if member?.isDrained == false { return steps.append(.drain(node)) }
+    guard let cluster = seen.cluster, member?.isEmpty != false || !hasVolume(node) && !cluster.hears(node) else {
+      if seen.templates[node] == nil, hasVolume(node) { steps.append(.configure(node)) }
+      return waits.append(
+        (["node \(node) gives up its replicas"] + (member?.drainWaitsFor ?? [])).joined(separator: ". "))
+    }
+    if member?.isEmpty == false {
+      // Only the catalog knows whether the tablets that were lost with it had rows.
+      steps.append(.decommission(node))
+    } else if seen.templates[node] != nil {
+      steps.append(.stop(node))
+    } else if cluster.hears(node) {
+      waits.append("node \(node) is stopping")
+    } else {
+      steps.append(.decommission(node))
+    }
+  }
+
+  private mutating func erase(_ node: Int) {
+    if seen.templates[node] != nil {
+      steps.append(.stop(node))
+    } else if let volume = seen.volumes[node], !volume.isDeleted {
+      steps.append(.deleteVolume(node))
+    } else if ledger.isFounded || seen.volumes[node] == nil {
+      ledger.nodes.removeAll { $0.number == node }
+    }
+  }
+
+  // MARK: Upgrades
+
+  private mutating func replacePods() {
+    guard let revision = demands.revision else { return }
+    let nodes = ledger.nodes.filter {
+      $0.state != .gone && hasVolume($0.number) && seen.templates[$0.number] != nil && !steps.contains(.stop($0.number))
+    }
+    var outdated: [Int] = []
+    for node in nodes {
+      let pod = seen.pods[node.number]
+      if let pod, pod.revision != revision, pod.isReady || seen.cluster?.hears(node.number) == true {
+        if node.state != .leaving { outdated.append(node.number) }
+      } else if seen.templates[node.number] != revision {
+        steps.append(.configure(node.number))
+      } else if let pod, pod.revision != revision, !pod.isEnding {
+        // It serves nothing, and the new revision may be the repair.
+        steps.append(.restart(node.number))
+      }
+    }
+    let unready = nodes.filter { seen.pods[$0.number]?.isReady != true }.map(\.number)
+    guard let next = outdated.first(where: unready.contains) ?? outdated.first else { return }
+    guard let cluster = seen.cluster, unready.allSatisfy({ $0 == next }), seen.pods[next]?.isEnding == false else {
+      return waits.append("the restart of node \(next) waits until all pods are ready")
+    }
+    if seen.templates[next] != revision {
+      steps.append(.configure(next))
+    } else if let group = cluster.groups.first(where: { !$0.canSpare(next) }) {
+      waits.append("\(group.name) cannot spare node \(next) for a restart")
+    } else {
+      steps.append(.restart(next))
+    }
+  }
+
+  // MARK: The cluster as a whole
+
+  private mutating func administer() {
+    let isSettled = steps.isEmpty && waits.isEmpty && demands.revision != nil
+    let haveAllJoined = !ledger.nodes.contains { $0.state == .new }
+    if !demands.isPlacementApplied, haveAllJoined { steps.append(.applyPlacement) }
+    guard ledger.isOpen else {
+      if demands.isPlacementApplied, haveAllJoined || spec.restore == nil { steps.append(.open) }
+      return
+    }
+    if ledger.backups != demands.backups { steps.append(.scheduleBackups(digest: demands.backups)) }
+    if isSettled, spec.finalizedVersion == spec.version, ledger.finalizedVersion != spec.version {
+      steps.append(.finalize)
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/// All that the operator remembers of a cluster. It is stored before the steps that follow from it, and outlives the resource as the
+/// volumes do. A field that a later release adds has to be optional.
+package struct Ledger: Codable, Equatable, Sendable {
+  package struct Node: Codable, Equatable, Sendable {
+    package enum State: String, Codable, Sendable { case new, member, leaving, gone }
+
+    package var number: Int
+    package var zone: ClusterSpec.Zone
+    var storageClass: String?
+    package var state = State.new
+  }
+
+  package static let founders = 1...3
+
+  /// The nodes' setting `cluster`.
+  var id: String
+  /// The last one that was accepted.
+  package var spec: ClusterSpec
+  package var size: Int
+  package var nodes: [Node] = []
+  var lastNumber = founders.upperBound
+  var trend: Autoscaling.Trend?
+  /// From then on a founder with an empty volume joins, and cannot begin a second cluster.
+  package var isFounded = false
+  /// The backup to start from is restored, so clients may come.
+  package var isOpen = false
+  /// The digest of the schedule that was set.
+  var backups: String?
+  package var finalizedVersion: String?
+
+  package init(id: String, spec: ClusterSpec) {
+    self.id = id
+    self.spec = spec
+    size = spec.size
+  }
+
+  mutating func set(_ number: Int, to state: Node.State) {
+    if let index = nodes.firstIndex(where: { $0.number == number }) { nodes[index].state = state }
+  }
+
+  /// Notes that a step has succeeded. Where a crash loses the note, the step runs again.
+  package mutating func record(_ step: Step) {
+    switch step {
+    case .recommission(let number): set(number, to: .member)
+    case .decommission(let number): set(number, to: .gone)
+    case .open: isOpen = true
+    case .scheduleBackups(let digest): backups = digest
+    case .finalize: finalizedVersion = spec.version
+    case .createVolume, .growVolume, .deleteVolume, .configure, .restart, .stop, .drain, .applyPlacement: break
+    }
+  }
+}

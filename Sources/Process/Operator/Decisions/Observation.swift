@@ -1,0 +1,53 @@
+import PlacementRules
+
+/// What Kubernetes and the cluster say at one time. The keys of the dictionaries are the numbers of nodes.
+package struct Observation: Sendable {
+  package struct Volume: Sendable {
+    /// A volume whose claim is being deleted counts as lost.
+    package enum State: Sendable { case unbound, bound, lost }
+
+    package var state = State.unbound
+    package var requestedBytes = 0.0
+    var isGrowing = false
+    var isDeleted = false
+
+    package init() {}
+  }
+
+  package struct Pod: Sendable {
+    package var revision: String
+    package var isReady = false
+    var isEnding = false
+    /// Why it does not run, in the words of Kubernetes.
+    var problem: String?
+
+    package init(revision: String) { self.revision = revision }
+  }
+
+  /// In seconds.
+  package var now = 0.0
+  package var volumes: [Int: Volume] = [:]
+  /// The revision from which each StatefulSet makes its next pod.
+  package var templates: [Int: String] = [:]
+  package var pods: [Int: Pod] = [:]
+  /// Nil where no node is ready.
+  package var cluster: ClusterView?
+  package var load: Autoscaling.Load?
+
+  package init() {}
+}
+
+/// What follows from a spec, with its placement file and its secrets.
+package struct Demands: Sendable {
+  /// Of pods. Nil while a secret is missing that they need.
+  package var revision: String?
+  /// The digest of the schedule.
+  var backups: String?
+  /// Those of the cluster's tablespaces, once the placement file is applied.
+  package var rules: [String: PlacementRule] = [:]
+  package var isPlacementApplied = true
+  /// Why the spec cannot be used.
+  package var fault: String?
+
+  package init() {}
+}

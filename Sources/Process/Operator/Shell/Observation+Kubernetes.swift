@@ -1,0 +1,28 @@
+extension Observation {
+  init(of cluster: String, _ api: Kubernetes) throws {
+    self.init()
+    volumes = try api.objects(.claim, of: cluster).mapValues { claim in
+      var volume = Volume()
+      volume.isDeleted = claim.metadata.deletionTimestamp != .null
+      volume.state =
+        volume.isDeleted || claim.status.phase == "Lost" ? .lost : claim.status.phase == "Bound" ? .bound : .unbound
+      volume.requestedBytes = ClusterSpec.Storage.bytes(in: claim.spec.resources.requests.storage.text ?? "")
+      volume.isGrowing = ClusterSpec.Storage.bytes(in: claim.status.capacity.storage.text ?? "") < volume.requestedBytes
+      return volume
+    }
+    // A StatefulSet that was scaled by hand has no revision, and is configured again.
+    templates = try api.objects(.statefulSet, of: cluster).mapValues {
+      $0.spec.replicas == 1 ? $0.spec.template.metadata.annotations[Manifests.revisionKey].text ?? "" : ""
+    }
+    pods = try api.objects(.pod, of: cluster).mapValues { object in
+      let conditions = object.status.conditions.elements
+      var pod = Pod(revision: object.metadata.annotations[Manifests.revisionKey].text ?? "")
+      pod.isEnding = object.metadata.deletionTimestamp != .null
+      pod.isReady = !pod.isEnding && conditions.contains { $0.type == "Ready" && $0.status == "True" }
+      pod.problem =
+        object.status.containerStatuses.elements.first?.state.waiting.reason.text
+        ?? conditions.first { $0.type == "PodScheduled" }?.message.text
+      return pod
+    }
+  }
+}
