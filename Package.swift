@@ -270,7 +270,8 @@ let modules: [Target] = [
     "Cluster/Standby",
     [
       "BackupFiles", "Backups", "Catalog", "CatalogChanges", "Coding", "KeyValueLayer", "Keys", "MVCC", "Mutants",
-      "Node", "Operations", "PlacementRules", "Runtime", "Schema", "SessionState", "Tablet", "Transactions",
+      "Node", "Operations", "PlacementRules", "Runtime", "Schema", "SessionState", "SystemCatalog", "Tablet",
+      "Transactions",
       "Transport", "Values", logging,
     ], settings: compact),
   module(

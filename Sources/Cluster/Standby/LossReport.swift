@@ -3,6 +3,7 @@ import Keys
 import MVCC
 import Schema
 import SessionState
+import SystemCatalog
 import Values
 
 /// Lists the net effect of a `Divergence`: first the definitions, then the rows in the order of their keys. The lines do not depend on
@@ -55,16 +56,22 @@ struct LossReport {
     var lines = common.objects.filter { latest.catalog.tables[$0.id] == nil }.map { LostWrite(.drop, $0) }
     for new in latest.objects {
       guard var old = common.catalog.tables[new.id]?.versionless else {
-        lines.append(LostWrite(.create, new))
+        // These get a record with their first change.
+        let isBuiltIn = new.isShared && [RoleDescriptor.superuserName, DatabaseDescriptor.ownName].contains(new.name)
+        lines.append(LostWrite(isBuiltIn ? .alter : .create, new))
         continue
       }
+      // `WriteStop` has given each sequence a new counter.
       old.storage = new.storage
-      if old.encoded != new.encoded { lines.append(LostWrite(.alter, new)) }
+      old.readableFrom = new.readableFrom
+      // A dropped schema `public` keeps a record without a name.
+      if old.encoded != new.encoded { lines.append(new.name.isEmpty ? LostWrite(.drop, old) : LostWrite(.alter, new)) }
       if let from = common.position(of: old), let to = latest.position(of: new), from != to {
         lines.append(LostWrite(.setval, new, old: from.values, new: to.values))
       }
     }
-    return lines
+    // Each database has a schema without a name.
+    return lines.filter { !$0.name.isEmpty }
   }
 }
 
@@ -73,20 +80,39 @@ private struct Leaf {
   let object: TableDescriptor
   let range: KeyRange
   let codec: RowCodec
+  let format: FormatSettings
 
   /// In key order.
   static func all(in catalog: CatalogSnapshot) throws -> [Leaf] {
     var leaves: [Leaf] = []
+    var formats: [String?: FormatSettings] = [:]
     for table in catalog.tables.values where table.isTable {
       let codec = RowCodec(table: table)
-      if table.partitioning == nil { leaves.append(Leaf(object: table, range: table.wholeRange, codec: codec)) }
+      let database = table.isOfOtherDatabase ? String(table.schema.prefix { $0 != DatabaseName.mark }) : nil
+      let format = formats[database] ?? format(of: database, in: catalog)
+      formats[database] = format
+      if table.partitioning == nil {
+        leaves.append(Leaf(object: table, range: table.wholeRange, codec: codec, format: format))
+      }
       for object in catalog.partitions(of: table) where !object.isDivided {
         guard let number = object.partition?.number else { continue }
         let range = try table.keyRange(prefix: [.int2(number)], lower: nil, upper: nil)
-        leaves.append(Leaf(object: object, range: range, codec: codec.codec(of: StorageID(startOf: range.lower))))
+        leaves.append(
+          Leaf(object: object, range: range, codec: codec.codec(of: StorageID(startOf: range.lower)), format: format))
       }
     }
     return leaves.sorted { KeyRange.isLess($0.range.lower, $1.range.lower) }
+  }
+
+  /// Shows labels and objects by their names: the new primary may give their numbers other meanings.
+  /// - Parameter database: nil for the cluster's own.
+  private static func format(of database: String?, in catalog: CatalogSnapshot) -> FormatSettings {
+    let view = database.map { DatabaseName(name: $0).view(of: catalog) } ?? catalog
+    let facts = SessionFacts(
+      user: RoleDescriptor.superuserName, database: database ?? DatabaseDescriptor.ownName, processID: 0)
+    var format = FormatSettings.standard
+    format.names = ObjectNames(CatalogNames(catalog: view, searchPath: [], facts: facts))
+    return format
   }
 
   /// Nil where the row is as it was.
@@ -105,7 +131,8 @@ private struct Leaf {
     if packed.isEmpty { return nil }
     var values = LostWrite.Values()
     for (column, value) in zip(codec.table.columns, try codec.decode(packed.span)) where !column.isHidden {
-      values.updateValue(value.isNull ? nil : TextFormat.text(value, as: column.type), forKey: column.name)
+      values.updateValue(
+        value.isNull ? nil : TextFormat.text(value, as: column.type, settings: format), forKey: column.name)
     }
     return values
   }

@@ -48,7 +48,7 @@ final class SourceService: Sendable {
       return try await rows(of: ranges, since: since, at: try await past(time)).encoded
     case .stop:
       _ = try await StandbySlot(of: request.standby, on: node).requireValid()
-      return try await stop(for: request.standby).json
+      return try await WriteStop(node: node).run(for: request.standby).json
     }
   }
 
@@ -121,18 +121,6 @@ final class SourceService: Sendable {
     where ranges.subtracting(placed) != ranges {
       try node.requireAllowed(rowsOf: id, side: "source", hint: "Name a node in --from that its rule allows.")
     }
-  }
-
-  // MARK: A planned switch
-
-  private func stop(for standby: UInt64) async throws -> Stop {
-    // The standby has neither its slot nor its progress, and `WriteStop` takes them from this cluster, too.
-    if let busy = gateway.catalog.tables.objects(.subscription).first(where: { $0.subscription?.slot != nil }) {
-      throw SQLError.refusal(
-        "subscription \"\(busy.plainName)\" of the source would lose its position", detail: "Nothing was changed.",
-        hint: "Finish or drop it first.")
-    }
-    return try await WriteStop(node: node).run(for: standby)
   }
 }
 

@@ -18,6 +18,12 @@ struct WriteStop {
   /// A second call goes on where the first one has failed.
   /// - Parameter standby: the lineage of the cluster that takes its place.
   func run(for standby: UInt64) async throws -> Stop {
+    // The standby has neither its slot nor its progress, and `fenceWriters` takes them from this cluster, too.
+    if let busy = gateway.catalog.tables.objects(.subscription).first(where: { $0.subscription?.slot != nil }) {
+      throw SQLError.refusal(
+        "subscription \"\(busy.plainName)\" of the old primary would lose its position", detail: "Nothing was changed.",
+        hint: "Finish or drop it first, or disable it and set its slot_name to NONE.")
+    }
     _ = try await gateway.change(.standby(.begin), deadline: nil)
     let store = PositionStore(node: node)
     var position = try await store.read()

@@ -59,7 +59,8 @@ extension ClusterTests {
       try a.sql.execute(
         """
         UPDATE orders SET code = 2 WHERE id = 2; DELETE FROM orders WHERE id = 3; INSERT INTO orders VALUES (4, NULL);
-        TRUNCATE day1; ALTER TABLE events ADD note text; INSERT INTO events VALUES (1, 'lost'); CREATE ROLE lost
+        CREATE TYPE fate AS ENUM ('lost'); TRUNCATE events; ALTER TABLE events ADD note fate;
+        INSERT INTO events VALUES (1, 'lost'); CREATE ROLE lost
         """)
       try b.sql.execute("INSERT INTO orders (code) VALUES (2); ALTER TABLE events ADD count int DEFAULT 7")
 
@@ -76,7 +77,7 @@ extension ClusterTests {
         "SELECT concat_ws(' ', l->>'name', l->>'action', l->'old', l->'new') FROM json_array_elements('[\(lines)]') l")
       #expect(
         report.rows.compactMap { $0[0] }.sorted() == [
-          #"day1 insert {"day":"1","note":"lost"}"#, "day1 truncate", "events alter", "lost create",
+          #"day1 insert {"day":"1","note":"lost"}"#, "day1 truncate", "events alter", "fate create", "lost create",
           #"orders delete {"code":"3","id":"3"}"#, #"orders insert {"code":null,"id":"4"}"#,
           #"orders update {"code":null,"id":"2"} {"code":"2","id":"2"}"#,
         ])
