@@ -25,6 +25,8 @@ package final class SubscriptionService: PublisherPlane {
     var workers: [TableID: Running] = [:]
     /// Why a worker has got no session.
     var refusals: [TableID: String] = [:]
+    /// Since when no node has listed the session of a worker.
+    var missedSince: [TableID: UInt64] = [:]
   }
 
   private let node: NodeCore
@@ -33,6 +35,8 @@ package final class SubscriptionService: PublisherPlane {
   private let state = Mutex(State())
 
   private static let intervalNanoseconds: UInt64 = 500_000_000
+  /// A node that is busy with copies may be late with the list of its sessions, and a new worker would begin them all again.
+  private static let copyGraceNanoseconds: UInt64 = 15_000_000_000
   private var runtime: Runtime { node.runtime }
 
   package init(on node: NodeCore, logger: Logger) { (self.node, self.logger) = (node, logger) }
@@ -92,12 +96,19 @@ package final class SubscriptionService: PublisherPlane {
         worker.task.cancel()
       }
     }
+    let missed = state.withLock { exchange(&$0.missedSince, with: [:]) }
     let candidates = await supervised().filter { $0.subscription?.isEnabled == true && running[$0.id] == nil }
     guard !candidates.isEmpty, let progress = try? await SubscriptionProgress.read(from: node.gateway) else { return }
     // A worker stays where it is when the leader changes, so that a long copy goes on.
     let others = await node.gateway.otherSessions()
     for object in candidates where progress[object.id]?.worker(among: others) == nil {
       guard let own = object.subscription else { continue }
+      let now = runtime.clock.monotonicNanoseconds()
+      let since = missed[object.id] ?? now
+      if let last = progress[object.id], mayStillCopy(last, of: own, others), now - since < Self.copyGraceNanoseconds {
+        state.withLock { $0.missedSince[object.id] = since }
+        continue
+      }
       state.withLock { state in
         guard state.supervisor != nil else { return }
         // Sorting changes into batches is work for a thread of queries.
@@ -108,6 +119,15 @@ package final class SubscriptionService: PublisherPlane {
         state.workers[object.id] = Running(revision: own.revision, owner: object.access.owner, task: task)
       }
     }
+  }
+
+  /// Whether tables are left, and the last worker's node has not been heard.
+  private func mayStillCopy(_ progress: SubscriptionProgress, of own: SubscriptionDescriptor, _ heard: [SessionStatus])
+    -> Bool
+  {
+    guard case .int4(let worker) = progress[.worker] else { return false }
+    return own.tables.contains { $0.isCopied && progress.copies[$0.number] == nil }
+      && !heard.contains { ProcessID.node(of: $0.processID) == ProcessID.node(of: worker) }
   }
 
   private func work(

@@ -14,6 +14,8 @@ final class DefinitionReplay {
   /// The names of the objects that are missing, each with the place of the refusal that is to blame.
   private var lost: [(name: String, refusal: Int)] = []
 
+  private static let batchCount = 12
+
   init(of source: ImportSource, for database: ImportDatabase) {
     self.source = source
     self.database = database
@@ -25,12 +27,13 @@ final class DefinitionReplay {
     let trial = try beginTrial()
     try make(roles, in: trial)
     var progress = ProgressLines()
-    var routines: [SourceDump.Entry] = []
-    for (place, entry) in entries.enumerated() {
-      if try make(entry, in: trial), ["FUNCTION", "PROCEDURE"].contains(entry.kind) { routines.append(entry) }
-      progress.say("Trying the definitions: \(place + 1) of \(entries.count)")
+    var made: [SourceDump.Entry] = []
+    for start in stride(from: 0, to: entries.count, by: Self.batchCount) {
+      let batch = entries[start...].prefix(Self.batchCount)
+      made += try makeTogether(batch, in: trial) ? Array(batch) : try batch.filter { try make($0, in: trial) }
+      progress.say("Trying the definitions: \(batch.endIndex) of \(entries.count)")
     }
-    try inspectBodies(of: routines, in: trial)
+    try inspectBodies(of: made.filter { ["FUNCTION", "PROCEDURE"].contains($0.kind) }, in: trial)
     try inspectGeneratedColumns(in: trial)
     findings.refusals += try source.largeObjects()
     findings.note(
@@ -74,6 +77,21 @@ final class DefinitionReplay {
       }
     }
     findings.note(administrative, "Apus lacks some of PostgreSQL's predefined roles, so these are left out")
+  }
+
+  /// One transaction needs fewer changes of the catalog than one for each statement.
+  /// - Returns: false where it has made none, since one has an error or a notice.
+  private func makeTogether(_ entries: ArraySlice<SourceDump.Entry>, in trial: PostgresConnection) throws(PostgresError)
+    -> Bool
+  {
+    if entries.contains(where: \.isOfDatabase) { return false }
+    let statements = entries.flatMap(\.statements)
+    try trial.execute("BEGIN")
+    let failure = try trial.refusal(of: statements.joined(separator: "\n"))
+    let isPlain = trial.takeNotices().isEmpty && failure == nil
+    try trial.execute(isPlain ? "COMMIT" : "ROLLBACK")
+    if isPlain { accepted += statements }
+    return isPlain
   }
 
   /// - Returns: whether its object exists.

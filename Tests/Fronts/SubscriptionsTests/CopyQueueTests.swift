@@ -20,4 +20,13 @@ struct CopyQueueTests {
     }
     #expect(queue.isEmpty)
   }
+
+  @Test("postpones a table together with those that refer to it")
+  func postponing() {
+    var queue = CopyQueue((1...3).map { TableID($0) }) { $0 == TableID(1) ? [TableID(2)] : [] }
+    let first = queue.begin()
+    queue.end(TableID(1), isPostponed: true)
+    let begun = [first, queue.begin(), queue.begin()]
+    #expect(begun == [TableID(1), TableID(3), nil] && queue.isEmpty)
+  }
 }

@@ -58,8 +58,10 @@ final class Copier: Sendable {
         while !queue.withLock({ $0.isEmpty }) {
           if publisher == nil { publisher = try await context.connect() }
           if let table = queue.withLock({ $0.begin() }) {
-            await copy(parts[table, default: []][...], from: &publisher, session)
-            queue.withLock { $0.end(table) }
+            let isSettled = await copy(parts[table, default: []][...], from: &publisher, session)
+            queue.withLock { $0.end(table, isPostponed: !isSettled) }
+            // A worker that was replaced takes no further table.
+            if publisher == nil { try await context.progress(in: session).requireOwn() }
           } else if await !context.runtime.sleep(nanoseconds: 20_000_000) {
             return
           }
@@ -70,8 +72,9 @@ final class Copier: Sendable {
   }
 
   /// - Parameter publisher: nil after a failure, which frees its slot and its locks.
+  /// - Returns: false after a failure that the next attempt is likely to get past.
   private func copy(_ parts: ArraySlice<TableCopy.Part>, from publisher: inout Publisher?, _ session: LocalSession)
-    async
+    async -> Bool
   {
     var left = parts
     // The partitions of an import have the same bounds on both sides, so their rows can go through their table.
@@ -88,11 +91,12 @@ final class Copier: Sendable {
         // One by one, the error names its partition.
         if error.mayPass || !joinsParts || left.count == 1 {
           failures.withLock { $0.append(error.about("copy of table \"\(first.name.shown)\"")) }
-          if error.mayPass { return }
+          if error.mayPass { return false }
           left.removeFirst()
         }
       }
       joinsParts = false
     }
+    return true
   }
 }

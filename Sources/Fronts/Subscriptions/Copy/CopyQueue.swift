@@ -42,5 +42,9 @@ package struct CopyQueue: Sendable {
     return nil
   }
 
-  package mutating func end(_ table: TableID) { running.remove(table) }
+  /// - Parameter isPostponed: whether the next attempt will copy it. The tables that refer to it are then left to that, too.
+  package mutating func end(_ table: TableID, isPostponed: Bool = false) {
+    running.remove(table)
+    if isPostponed, let later = renewed[table] { waiting.removeAll(where: later.contains) }
+  }
 }
