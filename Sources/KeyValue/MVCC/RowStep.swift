@@ -12,7 +12,7 @@ package struct RowStep: Hashable, Sendable {
   package var transaction: UInt64
   /// Ascends within the transaction. Rows that were written together have the same.
   package var number: UInt32
-  /// Of a new row among those of its request.
+  /// Of a new row among those that were written together.
   package var place: UInt32 = 0
   /// Whether no statement has asked for it, as where a new column is filled.
   package var isInternal = false

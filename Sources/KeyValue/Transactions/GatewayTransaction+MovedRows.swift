@@ -56,13 +56,9 @@ extension GatewayTransaction {
         guard let table = found(mutation.table, mutation.schemaVersion) else { return .success(.moved) }
         let shares = TabletShares(of: table, in: catalog)
         switch mutation.mutation {
-        case .insert(let rows, let onConflict):
+        case .insert(let rows, _):
           let cut = try InsertShares(rows, of: table, shares: shares)
-          let parts = cut.shares.map { share -> Part in
-            var part = mutation
-            part.mutation = .insert(rows: share.positions.map { rows[$0] }, onConflict: onConflict)
-            return (share.tablet, .rows(part))
-          }
+          let parts: [Part] = cut.shares.map { ($0.tablet, .rows(mutation.part($0.positions))) }
           guard let all = try await results(of: parts, table) else { return .success(.moved) }
           result = cut.merged(all)
         case .update(let selection, _, _), .delete(let selection, _):

@@ -363,23 +363,18 @@ package final class GatewayTransaction: Transaction {
     state.withLock { $0.note(writing: table) }
     let shares = TabletShares(of: table, in: catalog)
     switch mutation.mutation {
-    case .insert(let rows, let onConflict) where rows.count > Self.insertedRowsMax:
+    case .insert(let rows, _) where rows.count > Self.insertedRowsMax:
       var result = MutationResult.none
       for start in stride(from: 0, to: rows.count, by: Self.insertedRowsMax) {
-        var part = mutation
-        part.mutation = .insert(
-          rows: Array(rows[start..<min(start + Self.insertedRowsMax, rows.count)]), onConflict: onConflict)
+        let part = mutation.part(Array(start..<min(start + Self.insertedRowsMax, rows.count)))
         result.add(try await mutateAlone(part, deadline: deadline))
       }
       return result
-    case .insert(let rows, let onConflict):
+    case .insert(let rows, _):
       let cut = try InsertShares(rows, of: table, shares: shares)
       let answers = try await statement(
-        on: cut.shares.map { share in
-          var part = mutation
-          if rows.count > 1 { part.mutation = .insert(rows: share.positions.map { rows[$0] }, onConflict: onConflict) }
-          return (share.tablet, .rows(part))
-        }, searches: false, table: table, deadline: deadline)
+        on: cut.shares.map { ($0.tablet, .rows(mutation.part($0.positions))) }, searches: false, table: table,
+        deadline: deadline)
       return cut.merged(answers)
     case .update(let selection, let filter, let assignments):
       return try await change(selection, mutation, table, shares, early, deadline: deadline) {

@@ -42,6 +42,7 @@ extension ByteWriter {
   private mutating func writeSteps(of mutation: TableMutation) {
     write(TableMutation.stepsMark)
     writeOptional(mutation.stepNumber) { $0.writeFixed($1) }
+    writeArray(mutation.places) { $0.writeCount($1) }
     // A tablet gets only those of its own rows: a rule may keep the others from its nodes.
     var moved: [[UInt8]] = []
     if case .delete(.points(let keys), _) = mutation.mutation { moved = keys.filter { mutation.newKeys[$0] != nil } }
@@ -91,8 +92,10 @@ extension ByteReader {
     let recordsSteps = first == TableMutation.stepsMark
     var stepNumber: UInt32?
     var newKeys: [[UInt8]: [UInt8]] = [:]
+    var places: [Int] = []
     if recordsSteps {
       if try readBool() { stepNumber = try readFixed() as UInt32 }
+      places = try readArray { reader throws(CodingError) in try reader.readNarrow() }
       for _ in 0..<(try readCount(minimumSize: 2)) {
         let key = try readBytes()
         newKeys[key] = try readBytes()
@@ -111,6 +114,7 @@ extension ByteReader {
     mutation.recordsSteps = recordsSteps
     mutation.stepNumber = stepNumber
     mutation.newKeys = newKeys
+    mutation.places = places
     mutation.movesRows = try readBool()
     mutation.hasFoundKeys = try readBool()
     return mutation

@@ -73,12 +73,14 @@ package struct TableMutation: Sendable {
   package var isBlind = false
   /// For a table with `hasStableChecks`: the times and settings under which they hold. From cluster version 12.
   package var session: SessionContext?
-  /// Whether the leader records each write as a `RowStep`. Only then do the next two travel. From cluster version 13.
+  /// Whether the leader records each write as a `RowStep`. Only then do the next three travel. From cluster version 13.
   package var recordsSteps = false
   /// Nil for the number of the request's statement.
   package var stepNumber: UInt32?
   /// With `movesRows`: where the deleted rows go, by their present keys.
   package var newKeys: [[UInt8]: [UInt8]] = [:]
+  /// Of a `part` of an insert: where its rows stand in the whole.
+  package var places: [Int] = []
 
   package init(
     table: TableID, schemaVersion: UInt32, mutation: Mutation, returning: [Expression]?, wantsChanges: Bool = false
@@ -132,6 +134,15 @@ extension TableMutation {
     case .update(_, let filter, let assignments): return ConflictAction.update(assignments, filter: filter).needsCatalog
     case .delete(_, let filter): return filter?.needsCatalog == true
     }
+  }
+
+  /// The insert of some of its rows.
+  package func part(_ positions: [Int]) -> TableMutation {
+    guard case .insert(let rows, let onConflict) = mutation, rows.count > 1 else { return self }
+    var part = self
+    part.mutation = .insert(rows: positions.map { rows[$0] }, onConflict: onConflict)
+    part.places = places.isEmpty ? positions : positions.map { places[$0] }
+    return part
   }
 
   /// The keys of the rows that it may change.

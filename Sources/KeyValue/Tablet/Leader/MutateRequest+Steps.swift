@@ -13,7 +13,7 @@ extension MutateRequest {
     if case .update = mutation.mutation { step.isInternal = !mutation.followsRows }
     for place in writes.indices {
       if case .insert = mutation.mutation {
-        step.place = UInt32(place)
+        step.place = UInt32(clamping: place < mutation.places.count ? mutation.places[place] : place)
         step.isArrival = mutation.movesRows
       }
       step.newKey = mutation.newKeys[writes[place].documentKey]
