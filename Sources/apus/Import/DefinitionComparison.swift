@@ -27,7 +27,8 @@ struct DefinitionComparison {
   let skipsRefused: Bool
 
   enum Verdict {
-    case equal(refusedCount: Int)
+    /// - Parameter exceptions: the differences that the user has been told of.
+    case equal(refusedCount: Int, exceptions: [String])
     case different
     case notCompared
   }
@@ -74,6 +75,7 @@ struct DefinitionComparison {
       findings.refusals = replay.findings.refusals.filter { record.known.insert($0.checksum).inserted }
       record.refusedCount = replay.findings.refusals.count
     }
+    let exceptions = differences.filter { $0.source != nil }.map(\.object)
     differences.removeAll { record.known.contains($0.checksum) }
     findings.report()
     ImportFindings.list("These definitions and rights differ", differences.map(\.text))
@@ -81,7 +83,7 @@ struct DefinitionComparison {
     record.source = theirs.checksum
     record.apus = ours.checksum
     if hasChanged { try apus.execute(record.statement) }
-    return .equal(refusedCount: record.refusedCount)
+    return .equal(refusedCount: record.refusedCount, exceptions: exceptions)
   }
 
   static let failure = PostgresError(

@@ -64,6 +64,10 @@ enum ImportAdvice {
   static func features(in statement: String) -> [String] { texts(features, matching: statement) }
 
   static func reason(for error: PostgresError, kind: String) -> String {
+    if kind == "ACL", error.state(isOneOf: "42883") {
+      return
+        "Apus keeps no privileges on the functions of the system and of extensions. Go on without them by --skip-refused."
+    }
     let way = kinds[kind] ?? texts(causes, matching: error.message).first
     return [
       error.message, error.state(isOneOf: "42883") ? nil : error.hint,

@@ -42,10 +42,11 @@ struct ImportEnd {
     // Again, since reading the rows has taken its time.
     switch try comparison.run() {
     case .different: throw DefinitionComparison.failure
-    case .equal(refusedCount: 0): say("All \(tables.count) tables are equal, and so are the definitions and rights.")
-    case .equal(let count):
+    case .equal(0, []): say("All \(tables.count) tables are equal, and so are the definitions and rights.")
+    case .equal(let count, let exceptions):
+      let all = exceptions + (count > 0 ? ["the \(count) that Apus has refused"] : [])
       say(
-        "The \(tables.count) imported tables have equal rows. Apus has refused \(count) of the definitions; the others are equal."
+        "The \(tables.count) imported tables are equal. So are the definitions and rights, but for: \(all.joined(separator: ", "))."
       )
     case .notCompared:
       say("The \(tables.count) imported tables have equal rows. Definitions and rights were not compared.")

@@ -5,10 +5,19 @@ import Values
 ///
 /// Roles belong to the whole cluster. So an import adds to those that exist but replaces nothing, and leaves superusers alone.
 struct ImportRoles {
+  private struct Fact {
+    var role: String
+    var statement: String
+    /// Of a membership.
+    var group = ""
+  }
+
   /// Quoted.
-  let names: [String]
+  private let names: [String]
   /// The statement that gives each attribute, setting and membership, by its name.
   let facts: [String: String]
+  /// The names of the facts of all the source's roles.
+  private let atSource: Set<String>
 
   init(of source: ImportSource, into apus: PostgresConnection) throws(PostgresError) {
     let superusers = try apus.values("SELECT oid::regrole FROM pg_roles WHERE rolsuper")
@@ -25,7 +34,10 @@ struct ImportRoles {
       SELECT oid::regrole FROM pg_roles JOIN above ON oid = id WHERE rolname !~ '^pg_' ORDER BY rolname
       """
     ).filter { !superusers.contains($0) }
-    facts = try Self.facts(of: Set(names), at: source.server)
+    let all = try Self.facts(at: source.server)
+    let own = Set(names)
+    facts = all.filter { own.contains($0.value.role) }.mapValues(\.statement)
+    atSource = Set(all.keys)
   }
 
   /// From release 16 on, the creator of a role is its member only to administer it.
@@ -34,9 +46,7 @@ struct ImportRoles {
   }
 
   /// Without `SUPERUSER`, `CREATEROLE` and `REPLICATION`, which would reach the cluster's other databases.
-  private static func facts(of roles: Set<String>, at server: PostgresConnection) throws(PostgresError) -> [String:
-    String]
-  {
+  private static func facts(at server: PostgresConnection) throws(PostgresError) -> [String: Fact] {
     let options = """
       , CASE WHEN bool_or(inherit_option) <> rolinherit THEN 'INHERIT ' || bool_or(inherit_option) END,
       CASE WHEN NOT bool_or(set_option) THEN 'SET false' END
@@ -45,21 +55,25 @@ struct ImportRoles {
       SELECT oid::regrole, 'role ' || oid::regrole, concat_ws(' ', 'CREATE ROLE', oid::regrole,
         CASE WHEN rolcanlogin AND NOT rolsuper THEN 'LOGIN' END, CASE WHEN NOT rolinherit THEN 'NOINHERIT' END,
         CASE WHEN rolcreatedb THEN 'CREATEDB' END, CASE WHEN rolbypassrls OR rolsuper THEN 'BYPASSRLS' END,
-        'CONNECTION LIMIT ' || nullif(rolconnlimit, -1), 'VALID UNTIL ' || quote_literal(nullif(rolvaliduntil, 'infinity'))) FROM pg_roles
+        'CONNECTION LIMIT ' || nullif(rolconnlimit, -1), 'VALID UNTIL ' || quote_literal(nullif(rolvaliduntil, 'infinity'))), NULL::regrole FROM pg_roles
       UNION ALL SELECT member::regrole, format('membership of %s in %s', member::regrole, roleid::regrole),
         concat('GRANT ', roleid::regrole, ' TO ', member::regrole,
-          ' WITH ' || nullif(concat_ws(', ', CASE WHEN bool_or(admin_option) THEN 'ADMIN OPTION' END\(server.release >= 16 ? options : "")), ''))
+          ' WITH ' || nullif(concat_ws(', ', CASE WHEN bool_or(admin_option) THEN 'ADMIN OPTION' END\(server.release >= 16 ? options : "")), '')), roleid::regrole
       FROM pg_auth_members JOIN pg_roles r ON r.oid = member WHERE \(givesRights(server)) GROUP BY member, roleid, rolinherit
       """
-    var facts: [String: String] = [:]
-    for row in try server.execute(query).rows where roles.contains(row[0] ?? "") { facts[row[1] ?? ""] = row[2] }
+    var facts: [String: Fact] = [:]
+    for row in try server.execute(query).rows.map({ $0.map { $0 ?? "" } }) {
+      facts[row[1]] = Fact(role: row[0], statement: row[2], group: row[3])
+    }
     let settings = """
       SELECT setrole::regrole, lower(split_part(item, '=', 1)), substr(item, strpos(item, '=') + 1)
       FROM pg_db_role_setting, unnest(setconfig) item WHERE setdatabase = 0
       """
-    for row in try server.execute(settings).rows.map({ $0.map { $0 ?? "" } }) where roles.contains(row[0]) {
+    for row in try server.execute(settings).rows.map({ $0.map { $0 ?? "" } }) {
       facts["setting \(row[1]) for role \(row[0])"] =
-        "ALTER ROLE \(row[0]) SET \(SQLText.quotedIdentifier(row[1])) TO \(literals(row[2], of: row[1]))"
+        Fact(
+          role: row[0],
+          statement: "ALTER ROLE \(row[0]) SET \(SQLText.quotedIdentifier(row[1])) TO \(literals(row[2], of: row[1]))")
     }
     return facts
   }
@@ -71,8 +85,14 @@ struct ImportRoles {
       .map { SQLText.literal(String($0.1 ?? $0.0).replacing("\"\"", with: "\"")) }.joined(separator: ", ")
   }
 
+  /// With the members that these roles have only there.
   func facts(in apus: PostgresConnection) throws(PostgresError) -> [String: String] {
-    try Self.facts(of: Set(names), at: apus)
+    let own = Set(names)
+    let groups = own.union(["pg_read_all_data", "pg_write_all_data"])
+    return try Self.facts(at: apus).filter {
+      own.contains($1.role) || groups.contains($1.group) && !atSource.contains($0)
+    }
+    .mapValues(\.statement)
   }
 
   /// What Apus lacks, by name.

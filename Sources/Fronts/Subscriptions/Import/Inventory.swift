@@ -102,12 +102,14 @@ package struct Inventory: Sendable {
     SELECT format('rule %I of %s', rulename, ev_class::regclass)
     FROM pg_class o JOIN pg_rewrite ON ev_class = o.oid WHERE rulename <> '_RETURN' AND \(isOwnRelation)
     """,
+    // The two servers' default caches count as the same.
     """
     SELECT 'sequence ' || o.oid::regclass, \(rights("relowner", "relacl", "s")), \(flag("seqcycle", "'CYCLE'")),
       format('AS %s START %s INCREMENT %s MINVALUE %s MAXVALUE %s', seqtypid::regtype, seqstart, seqincrement, seqmin, seqmax),
-      'OWNED BY ' || refobjid::regclass, \(comment("pg_class"))
+      'CACHE ' || nullif(nullif(seqcache, 1), 100), 'OWNED BY ' || refobjid::regclass || '.' || attname, \(comment("pg_class"))
     FROM pg_class o JOIN pg_sequence ON seqrelid = o.oid
       LEFT JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = o.oid AND refclassid = classid AND deptype = 'a'
+      LEFT JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
     WHERE \(isOwnRelation)
     """,
     """
@@ -181,6 +183,11 @@ package struct Inventory: Sendable {
     SELECT 'publication ' || pubname, pubowner::regrole, to_jsonb(o) - '{oid,pubname,pubowner}'::text[],
       (SELECT string_agg(t::text, ', ' ORDER BY schemaname, tablename) FROM pg_publication_tables t WHERE t.pubname = o.pubname AND NOT puballtables)
     FROM pg_publication o WHERE pubname !~ '^apus_import_'
+    """,
+    """
+    SELECT 'privileges on ' || o.oid::regprocedure, \(sorted("proacl")) FROM pg_proc o WHERE proacl IS NOT NULL AND NOT (\(isOwn("pg_proc")))
+    UNION ALL SELECT 'privileges on ' || o.oid::regclass, \(sorted("relacl")) FROM pg_class o WHERE relacl IS NOT NULL AND NOT (\(isOwn("pg_class")))
+    UNION ALL SELECT 'privileges on language ' || lanname, \(sorted("lanacl")) FROM pg_language WHERE lanacl IS NOT NULL
     """,
     "SELECT 'extension ' || extname, extnamespace::regnamespace FROM pg_extension",
     "SELECT 'event trigger ' || evtname, evtevent, evtfoid::regproc, evtenabled, evttags FROM pg_event_trigger",

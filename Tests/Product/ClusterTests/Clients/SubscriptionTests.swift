@@ -143,7 +143,7 @@ extension ClusterTests {
     func definitions() throws {
       defer {
         for target in [try? ReferenceServer.running(), try? SharedCluster.running().targets[0]].compactMap(\.self) {
-          _ = try? PostgresConnection(target).execute("DROP ROLE shop_clerk, shop_owner")
+          _ = try? PostgresConnection(target).execute("DROP ROLE shop_clerk, shop_guest, shop_owner")
         }
       }
       try inDatabases { source, apus in
@@ -151,21 +151,22 @@ extension ClusterTests {
           """
           CREATE ROLE shop_owner; CREATE ROLE shop_clerk LOGIN IN ROLE shop_owner; ALTER ROLE shop_clerk SET search_path = 'a, b', c;
           ALTER DATABASE subscribed OWNER TO shop_owner; REVOKE CONNECT ON DATABASE subscribed FROM PUBLIC;
-          ALTER ROLE shop_clerk IN DATABASE subscribed SET timezone = 'Asia/Tokyo';
+          ALTER ROLE shop_clerk IN DATABASE subscribed SET timezone = 'Asia/Tokyo'; CREATE ROLE shop_guest IN ROLE shop_owner;
           CREATE TABLE visits (month int PRIMARY KEY) PARTITION BY LIST (month);
           CREATE TABLE visits_1 PARTITION OF visits FOR VALUES IN (1); CREATE TABLE visits_2 PARTITION OF visits DEFAULT;
           CREATE TABLE people (id int PRIMARY KEY); INSERT INTO visits VALUES (1), (2); INSERT INTO people VALUES (1)
           """)
         try move(source, apus, [], succeeds: true, saying: "follows the source")
         let migration =
-          "DROP TABLE visits_1; CREATE POLICY own ON people USING (id > 0); ALTER TABLE people DROP CONSTRAINT people_pkey"
+          "DROP TABLE visits_1; CREATE POLICY own ON people USING (id > 0); ALTER TABLE people DROP CONSTRAINT people_pkey;"
+          + "REVOKE shop_owner FROM shop_guest"
         try source.execute(migration)
         try awaitAnswer("SELECT error ~ 'definitions have changed' FROM sys.subscriptions", [["t"]], in: apus)
         // A published table without a key would refuse this.
         try awaitAnswer("UPDATE people SET id = 2 RETURNING id", [["2"]], in: source)
         try move(
           source, apus, ["--finish"], succeeds: false, saying: "table public.visits_1 is only in Apus",
-          "Apus lacks policy own of public.people")
+          "Apus lacks policy own of public.people", "membership of shop_guest in shop_owner is only in Apus")
         try apus.execute(migration)
         try move(source, apus, ["--finish"], succeeds: true, saying: "All 2 tables are equal")
         let facts = """
