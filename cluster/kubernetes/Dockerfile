@@ -11,6 +11,6 @@ RUN groupadd --system --gid 990 apus \
 COPY cluster/kubernetes/configure-node /usr/local/bin/
 USER 990:990
 VOLUME /var/lib/apus
-EXPOSE 5433 7433 8433
+EXPOSE 5433 6433 7433 8433
 ENTRYPOINT ["apus"]
 CMD ["start", "--config", "/etc/apus/apus.yaml"]

@@ -37,6 +37,7 @@ spec:
   selector: {app.kubernetes.io/name: apus}
   ports:
     - {name: sql, port: 5433}
+    - {name: redis, port: 6433}
     - {name: http, port: 8433}
 ---
 apiVersion: policy/v1
@@ -103,6 +104,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
+            - {name: data, mountPath: /run/data, readOnly: true}
             - {name: settings, mountPath: /run/apus}
             - {name: authority, mountPath: /run/secrets/authority, readOnly: true}
             - {name: encryption, mountPath: /run/secrets/encryption, readOnly: true}
@@ -113,6 +115,7 @@ spec:
           command: [apus, start, --config, /run/apus/apus.yaml]
           ports:
             - {name: sql, containerPort: 5433}
+            - {name: redis, containerPort: 6433}
             - {name: rpc, containerPort: 7433}
             - {name: http, containerPort: 8433}
           resources:

@@ -108,6 +108,7 @@ class Network:
         self.logs.mkdir()
         self.hosts: list[Host] = []
         self.names: dict[str, Host] = {}
+        self.aliases: dict[str, str] = {}
         self.switch = self.boot("switch")
         self.switch.run("ip link add name wire type bridge && ip address add 10.77.0.1/24 dev wire && ip link set wire up")
         self.switch.address = "10.77.0.1"
@@ -139,6 +140,7 @@ class Network:
 
     def publish_names(self) -> None:
         text = "127.0.0.1 localhost\n" + "".join(f"{host.address} {name}\n" for name, host in self.names.items())
+        text += "".join(f"{address} {name}\n" for name, address in self.aliases.items())
         for host in self.names.values():
             host.file("/etc/resolv.conf").unlink(missing_ok=True)
             host.file("/etc/hosts.new").write_text(text)

@@ -1,97 +1,126 @@
-"""Plays the kubelet for one pod. It does what the pod's specification says, on a host with a new address."""
+"""Plays the kubelets, the storage driver and the DNS for the namespace apus."""
 
-import base64
-import json
-import os
-import pathlib
-import shlex
+import contextlib
+import shutil
+import threading
+from collections.abc import Callable, Iterator
 
-from .control_plane import PORT, ControlPlane, Object
-from .hosts import Host, Network, require, wait_until
+from .control_plane import ControlPlane, Object
+from .hosts import Failure, Host, Network
+from .pod import Pod
 
 
-class Pod:
-    def __init__(self, name: str, hosts: Network, image: Host, plane: ControlPlane) -> None:
-        self.name, self.hosts, self.plane = name, hosts, plane
-        wait_until(f"{name} is scheduled", lambda: plane.get(f"pod {name}")["spec"].get("nodeName"))
-        self.object = plane.get(f"pod {name}")
-        self.spec: Object = self.object["spec"]
-        self.container: Object = self.spec["containers"][0]
-        domain = f"{self.spec['subdomain']}.{self.object['metadata']['namespace']}.svc.cluster.local"
-        self.host = hosts.add(f"{self.spec['hostname']}.{domain}", image)
-        self.object["status"]["podIP"] = self.host.address
-        self.volumes = {volume["name"]: self._volume(volume) for volume in self.spec["volumes"]}
-        for container in self.spec["initContainers"]:
-            self.host.run(self._script(container, container["command"]))
-        script = "echo $$ >container.pid; " + self._script(self.container, self.container["command"])
-        self.process = self.host.start(script, hosts.logs / f"{name}.log")
+@contextlib.contextmanager
+def repeating(action: Callable[[], None], seconds: float) -> Iterator[None]:
+    """Repeats an action in the background. An exception ends that, and is raised at the end of the block."""
+    is_over = threading.Event()
+    errors: list[Exception] = []
 
-    def _volume(self, volume: Object) -> pathlib.Path:
-        claim = volume.get("persistentVolumeClaim")
-        directory = self.hosts.directory / claim["claimName"] if claim else self.host.directory / f"volume-{volume['name']}"
-        directory.mkdir(exist_ok=True)
-        os.chown(directory, 0, self.spec["securityContext"]["fsGroup"])
-        directory.chmod(0o2775)
-        files: dict[str, bytes] = {}
-        if secret := volume.get("secret"):
-            files = {
-                key: base64.b64decode(text) for key, text in self.plane.get(f"secret {secret['secretName']}")["data"].items()
-            }
-        for source in volume.get("projected", {}).get("sources", []):
-            if token := source.get("serviceAccountToken"):
-                files[token["path"]] = self.plane.kubectl(f"create token {self.spec['serviceAccountName']}").encode()
-            else:
-                data = self.plane.get(f"configmap {source['configMap']['name']}")["data"]
-                files |= {key: text.encode() for key, text in data.items()}
-        # As in a real pod, the files are links into a hidden directory.
-        for key, content in files.items():
-            (directory / "..data").mkdir(exist_ok=True)
-            (directory / "..data" / key).write_bytes(content)
-            (directory / "..data" / key).chmod((secret or volume["projected"])["defaultMode"])
-            (directory / key).symlink_to(f"..data/{key}")
-        return directory
+    def repeat() -> None:
+        try:
+            while not is_over.wait(seconds):
+                action()
+        except Exception as error:
+            errors.append(error)
+            raise
 
-    def _script(self, container: Object, command: list[str]) -> str:
-        """Runs a command with the container's mounts, variables and user."""
-        variables = {"KUBERNETES_SERVICE_HOST": self.plane.host.address, "KUBERNETES_SERVICE_PORT": str(PORT)}
-        for variable in container.get("env", []):
-            if "value" in variable:
-                variables[variable["name"]] = variable["value"]
-            else:
-                part, field = variable["valueFrom"]["fieldRef"]["fieldPath"].split(".")
-                variables[variable["name"]] = self.object[part][field]
-        steps = []
-        for mount in container["volumeMounts"]:
-            mode = "ro" if mount.get("readOnly") else "rw"
-            steps.append(f"mount --mkdir --bind -o {mode} {self.volumes[mount['name']]} {mount['mountPath']}")
-        if container["securityContext"]["readOnlyRootFilesystem"]:
-            steps += [f"mount -o remount,bind,ro {top}" for top in ("/", "/etc", "/usr", "/var", "/run")]
-        user = self.spec["securityContext"]
-        setpriv = f"setpriv --reuid {user['runAsUser']} --regid {user['runAsGroup']} --groups {user['fsGroup']} --no-new-privs"
-        steps.append(
-            f"exec env -C / {shlex.join(f'{name}={value}' for name, value in variables.items())} {setpriv} {shlex.join(command)}"
-        )
-        return f"exec unshare --mount sh -ec {shlex.quote('; '.join(steps))}"
+    thread = threading.Thread(target=repeat)
+    thread.start()
+    try:
+        yield
+    finally:
+        is_over.set()
+        thread.join()
+    if errors:
+        raise errors[0]
 
-    def await_ready(self) -> None:
-        ports = {port["name"]: port["containerPort"] for port in self.container["ports"]}
-        for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
-            page = self.container[probe]["httpGet"]
-            self._await_page(f"http://{self.host.address}:{ports[page['port']]}{page['path']}")
-        status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
-        self.plane.kubectl(f"patch pod {self.name} --subresource status -p {shlex.quote(json.dumps({'status': status}))}")
 
-    def _await_page(self, url: str) -> None:
-        wait_until(f"{self.name} answers {url}", lambda: self.plane.host.run(f"curl -sS --fail-with-body {url}"))
+class Kubelet:
+    def __init__(self, hosts: Network, plane: ControlPlane, pull: Callable[[Object], Host | None]) -> None:
+        """`pull` returns the image of a container."""
+        self.hosts, self.plane, self.pull = hosts, plane, pull
+        self.pods: dict[str, Pod] = {}
+        self.unclean_ends: list[str] = []
+        self.lock = threading.Lock()
+        metadata = {"name": "directories", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
+        driver = {"provisioner": "example.com/test", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": True}
+        plane.request("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": metadata, **driver})
 
-    def terminate(self) -> None:
-        self.host.run(self._script(self.container, self.container["lifecycle"]["preStop"]["exec"]["command"]))
-        self.host.run("kill -TERM $(cat container.pid)")
-        status = self.process.wait(self.spec["terminationGracePeriodSeconds"])
-        require(status == 0, f"{self.name} ended with {status}")
+    def ready(self, labels: dict[str, str]) -> list[Pod]:
+        pods = [pod for _, pod in sorted(self.pods.items()) if pod.is_ready]
+        return [pod for pod in pods if labels.items() <= pod.object["metadata"]["labels"].items()]
 
-    def remove(self) -> None:
-        """Ends the pod at once. The StatefulSet then makes a new one."""
-        self.hosts.remove(self.host)
-        self.process.wait()
-        self.plane.kubectl(f"delete pod {self.name} --force --grace-period 0 --wait=false")
+    def power_off(self, *names: str, loses_data: bool = False) -> None:
+        """Ends pods at once. Their StatefulSets then make new ones."""
+        with self.lock:
+            for name in names:
+                volumes = self.pods[name].volumes
+                self._remove(name)
+                if loses_data:
+                    shutil.rmtree(volumes["data"])
+
+    def step(self) -> None:
+        try:
+            with self.lock:
+                for name, claim in self.plane.all("persistentvolumeclaims").items():
+                    self._provide(name, claim)
+                secrets = self.plane.all("secrets")
+                for name, pod in self.plane.all("pods").items():
+                    if "nodeName" in pod["spec"]:
+                        self._tend(name, pod, secrets)
+                self._publish_services()
+        except Failure as failure:
+            # An object may have changed since it was listed.
+            with (self.hosts.logs / "kubelet.log").open("a") as log:
+                print(failure, file=log)
+
+    def _provide(self, name: str, claim: Object) -> None:
+        capacity = claim["spec"]["resources"]["requests"]
+        uid = claim["metadata"]["uid"]
+        if claim["status"]["phase"] == "Bound":
+            if claim["status"]["capacity"] != capacity:
+                self.plane.request("PATCH", f"persistentvolumeclaims/{name}/status", {"status": {"capacity": capacity}})
+        elif (
+            "volume.kubernetes.io/selected-node" in claim["metadata"].get("annotations", {}) and "volumeName" not in claim["spec"]
+        ):
+            spec = {key: claim["spec"][key] for key in ("accessModes", "storageClassName")}
+            spec |= {"capacity": capacity, "hostPath": {"path": f"/{uid}"}}
+            spec |= {"claimRef": {"namespace": "apus", "name": name, "uid": uid}}
+            self.plane.request("POST", "/api/v1/persistentvolumes", {"metadata": {"name": uid}, "spec": spec})
+
+    def _tend(self, name: str, given: Object, secrets: dict[str, Object]) -> None:
+        pod = self.pods.get(name)
+        if "deletionTimestamp" in given["metadata"]:
+            if not pod or not pod.is_running:
+                if pod and pod.is_ending and pod.process and pod.process.returncode:
+                    self.unclean_ends.append(name)
+                self._remove(name)
+            elif not pod.is_ending:
+                pod.terminate()
+            return
+        if not pod:
+            if not (image := self.pull(given["spec"]["containers"][0])):
+                return
+            pod = self.pods[name] = Pod(given, self.hosts, image, self.plane)
+        pod.tend(secrets)
+        if not any(item["type"] == "Ready" and item["status"] == str(pod.is_ready) for item in given["status"]["conditions"]):
+            status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(pod.is_ready)}]}
+            self.plane.request("PATCH", f"pods/{name}/status", {"status": status})
+
+    def _remove(self, name: str) -> None:
+        if pod := self.pods.pop(name, None):
+            pod.is_ending = True
+            self.hosts.remove(pod.host)
+        self.plane.request("DELETE", f"pods/{name}?gracePeriodSeconds=0")
+
+    def _publish_services(self) -> None:
+        """The name of a service leads to the last of its ready pods."""
+        aliases = {
+            f"{name}.apus.svc{domain}": pod.host.address
+            for name, service in self.plane.all("services").items()
+            for pod in self.ready(service["spec"]["selector"])
+            for domain in ("", ".cluster.local")
+        }
+        if aliases != self.hosts.aliases:
+            self.hosts.aliases = aliases
+            self.hosts.publish_names()

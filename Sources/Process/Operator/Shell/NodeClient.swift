@@ -39,6 +39,8 @@ final class NodeClient {
     var target = PostgresConnection.Target(host: host)
     target.parameters["sslmode"] = "verify-full"
     target.parameters["sslrootcert"] = "\(directory)/ca.crt"
+    // Otherwise a restore would wait for hours on a machine that has died.
+    for name in ["keepalives_idle", "keepalives_interval"] { target.parameters[name] = "10" }
     for name in ["sslcert", "sslkey"] { target.parameters[name] = "\(directory)/identity" }
     return target
   }

@@ -72,8 +72,8 @@ final class Reconciler {
     }
     let runner = StepRunner(api: api, nodes: nodes, manifests: manifests, ledger: ledger, revision: demands.revision)
     for step in decision.steps {
-      // A restore may take hours.
-      if step == .open, !logged.before.contains("\(step)") { try publish() }
+      // A restore, or the move of a distributed table, may take hours.
+      if [.open, .applyPlacement].contains(step), !logged.before.contains("\(step)") { try publish() }
       log("\(step)")
       attempt("\(step): ") {
         try runner.run(step)
