@@ -68,7 +68,11 @@ struct SourceDump {
     if source.release < 15 {
       entries.append(Entry(kind: "ACL", name: "SCHEMA public", statements: try source.server.values(rights)))
     }
-    return entries
+    // A dump takes its usual comment for granted, too.
+    let comment = """
+      SELECT format('COMMENT ON SCHEMA public IS %L;', obj_description(oid, 'pg_namespace')) FROM pg_namespace WHERE nspname = 'public'
+      """
+    return entries + [Entry(kind: "COMMENT", name: "SCHEMA public", statements: try source.server.values(comment))]
   }
 
   /// The statements that mean the same to Apus.

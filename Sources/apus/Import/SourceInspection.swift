@@ -87,6 +87,10 @@ struct SourceInspection {
         "SELECT format('%I on %s', tgname, tgrelid::regclass) FROM pg_trigger WHERE tgenabled IN ('A', 'R') AND NOT tgisinternal"
       ),
       "These triggers are enabled ALWAYS or REPLICA, and would fire again for each imported row. \(advice)")
+    findings.note(
+      try server.values(
+        "SELECT DISTINCT conname FROM pg_constraint WHERE contype = 'n' AND conname !~ '_not_null[0-9]*$' ORDER BY 1"),
+      "These NOT NULL constraints hold in Apus, but lose their names. Migrations have to use DROP NOT NULL")
     let checks = """
       SELECT format('%I on %s', conname, conrelid::regclass), conrelid::regclass::text, format('NOT (%s)', pg_get_expr(conbin, conrelid))
       FROM pg_constraint WHERE contype = 'c' AND NOT convalidated AND conrelid IN (\(Self.tables)) \(source.release >= 18 ? "AND conenforced" : "")

@@ -2,6 +2,7 @@
 
 import difflib
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -143,7 +144,9 @@ class Import:
         dumps, letters = [], []
         for address in (self.address("apus"), self.apus):
             self.sql(judge, "DROP DATABASE IF EXISTS shop;\n" + run(self.newest / "pg_dump", "--create", address))
-            lines = run(self.newest / "pg_dump", "--create", self.address("apus", "shop", port)).splitlines()
+            dump = run(self.newest / "pg_dump", "--create", self.address("apus", "shop", port))
+            # Only release 18 makes up names for NOT NULL.
+            lines = re.sub(r"CONSTRAINT \w+_not_null (?=NOT NULL)", "", dump).splitlines()
             # The two name their locales differently, and no dump has generated values.
             dumps.append(sorted(line for line in lines if not line.startswith(("\\restrict", "\\unrestrict", "CREATE DATABASE"))))
             letters.append(self.sql(address, "SELECT md5(string_agg(slug || upper(slug), '' ORDER BY id)), 'a' < 'B' FROM birds"))
