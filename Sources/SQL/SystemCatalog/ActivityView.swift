@@ -66,7 +66,7 @@ package enum ActivityView {
 
   /// As `pg_current_xact_id()::xid`.
   static func number(of transaction: TransactionID) -> Datum {
-    .oid(UInt32(truncatingIfNeeded: transaction.start.rawValue))
+    .oid(UInt32(truncatingIfNeeded: transaction.start.transactionNumber))
   }
 
   package static func time(_ microseconds: UInt64?) -> Datum {

@@ -153,7 +153,7 @@ class Bench:
         if self._sharding != Sharding.NONE or self._monitor.run("; ".join(render(part.text) for part in schema.parts)).state:
             for part in schema.parts:
                 self._must(render(part.text, self._sharding), part=part)
-        if self._sharding == Sharding.SPLIT:
+        if self._sharding == Sharding.SPLIT and not self.reads_stream:
             here = self._must(STORED_HERE).rows
             assert not here, f"the client's node has replicas of {here}"
         self._parts = schema.parts

@@ -62,9 +62,13 @@ def administer(server: Server, database: str, *statements: str) -> None:
 
 
 @contextmanager
-def benches(ways: list[Way], directory: Path, port: int, timeout: float) -> Iterator[tuple[Bench, dict[Way, Bench]]]:
+def benches(
+    ways: list[Way], directory: Path, port: int, timeout: float, reads_stream: bool
+) -> Iterator[tuple[Bench, dict[Way, Bench]]]:
     """PostgreSQL's bench, and that of each way."""
     common = (f"CREATE DATABASE {DATABASE}", f"CREATE ROLE {ROLE}")
+    # A rule that keeps the rows from the client's node also keeps their stream from it.
+    spaces = [f"CREATE TABLESPACE {name} WITH (survive = 'zone')" for name in TABLESPACES] if reads_stream else tablespaces()
     with ExitStack() as stack:
         postgresql = stack.enter_context(servers.postgresql(directory, port + 10, "-c wal_level=logical"))
         administer(postgresql, "postgres", *common)
@@ -79,10 +83,12 @@ def benches(ways: list[Way], directory: Path, port: int, timeout: float) -> Iter
             if way.is_split not in clusters:
                 home, nodes, first = (directory / "split", 3, port + 1) if way.is_split else (directory / "single", 1, port)
                 clusters[way.is_split] = stack.enter_context(servers.apus(home, first, nodes, is_built=True))
-                administer(clusters[way.is_split], "apus", *common, *(tablespaces() if way.is_split else []))
+                administer(clusters[way.is_split], "apus", *common, *(spaces if way.is_split else []))
             if way.settings:
                 # SET takes any name with a dot, so an older program would run this way with its optimizations.
                 administer(clusters[way.is_split], DATABASE, "SHOW apus.optimize")
             bench = Bench(clusters[way.is_split], timeout, way.settings, is_apus=True, sharding=way.sharding)
             found[way] = stack.enter_context(closing(bench))
+        for bench in (reference, *found.values()):
+            bench.reads_stream = reads_stream
         yield reference, found

@@ -52,7 +52,7 @@ struct Playback {
       return try await send(
         first.leaf?.change(old: first.old, new: first.new) ?? .truncate(window.truncated[first.place] ?? []))
     }
-    var order = UpdateOrder(in: window.epochs[window.place(of: first.place.time)], window.limits)
+    var order = UpdateOrder(window.limits)
     while next?.phase == .move, next?.place == first.place, var move = try await take(), let leaf = move.leaf {
       if move.old == nil || move.new == nil {
         // A row's departure for another key lies right before its arrival.

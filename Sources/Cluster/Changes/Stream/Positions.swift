@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import SystemCatalog
 
 /// Gives positions to the commits of one microsecond, and to their changes ("Positions" on the module's page).
 struct Microsecond {
@@ -36,7 +37,8 @@ struct Microsecond {
     let id = hasOnlySteps ? place.transaction : knownTransaction
     let isHidden = isLoneMessage && !isUsedUp
     // PostgreSQL's first three ids are special.
-    let number = id == 0 ? UInt32(start % 0xffff_fffd) + 3 : UInt32(truncatingIfNeeded: id)
+    let number =
+      id == 0 ? UInt32(start % 0xffff_fffd) + 3 : UInt32(truncatingIfNeeded: HybridTime(rawValue: id).transactionNumber)
     return CommittedTransaction(
       begin: nextChange, commit: StreamPosition(HybridTime(microseconds: start, logical: lastCommit).rawValue),
       number: isHidden ? 0 : number, isHidden: isHidden)

@@ -27,8 +27,12 @@ final class Transition {
 
   /// For the commit's own versions in a leaf that `keepsKeys`.
   func history(ofKept leaf: Leaf) async throws(SQLError) -> RowHistory {
-    guard let old = before.leaves[leaf.object.id], !Self.haveSameColumns(old.root, leaf.root) else {
-      return RowHistory(leaf: leaf, reader: reader)
+    guard let old = before.leaves[leaf.object.id] else { return RowHistory(leaf: leaf, reader: reader) }
+    if Self.haveSameColumns(old.root, leaf.root) {
+      let renames = try await changes(of: leaf.route?.target ?? leaf.object) {
+        $0.name != $1.name || $0.schema != $1.schema
+      }
+      return RowHistory(leaf: leaf, reader: reader, former: renames.first.map { (old, $0.number) })
     }
     return RowHistory(
       leaf: leaf, reader: reader, floor: try await changesOfColumns(of: leaf).last,
@@ -36,6 +40,9 @@ final class Transition {
   }
 
   func addChanges(to window: Window) async throws(SQLError) {
+    for old in before.wanted where after.catalog.tables[old.object.id] == nil && old.object.partition == nil {
+      if try await pending(old.object.id) != nil { _ = try await addSteps(atFormerKeysOf: old, to: window) }
+    }
     guard !after.wanted.allSatisfy(keepsKeys) else { return }
     var emptied: [Leaf] = []
     for leaf in after.wanted.sorted(by: { $0.object.id < $1.object.id }) where !keepsKeys(leaf) {
@@ -46,38 +53,43 @@ final class Transition {
         }
         emptied.append(leaf)
       }
-      try await addRows(of: leaf, to: window)
+      let place = try await floor(of: leaf)
+      try await addSteps(of: leaf, behind: place, to: window) { row, key throws(SQLError) in
+        try await window.add(old: nil, new: row, of: leaf, key: key, at: place)
+      }
     }
     var wasWritten = false
-    for leaf in emptied where try await addSteps(beforeTruncationOf: leaf, to: window) { wasWritten = true }
+    for leaf in emptied where try await addSteps(atFormerKeysOf: leaf, to: window) { wasWritten = true }
     if !wasWritten, try await isLoad(of: emptied) { return }
     try await addTruncations(of: emptied.filter { $0.route?.actions.contains(.truncate) == true }, to: window)
   }
 
   /// Of a leaf whose keys are new. A load has written its rows before the commit, and without steps.
-  private func addRows(of leaf: Leaf, to window: Window) async throws(SQLError) {
-    let place = try await lastChangeOfKeys(of: leaf)
-    let later = try await changesOfColumns(of: leaf).last { $0.number > place.number }
-    try await reader.read([leaf.range], since: nil, at: later == nil ? time.previous : time) {
-      version throws(SQLError) in
-      try await window.add(old: nil, new: try leaf.row(version.row), of: leaf, key: version.key, at: later ?? place)
+  /// - Parameter take: gets the rows that the leaf had at the floor, with their keys.
+  private func addSteps(
+    of leaf: Leaf, behind floor: StepPlace, to window: Window, take: (Row, [UInt8]) async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    try await reader.read([leaf.range], since: nil, at: time) { version throws(SQLError) in
+      if version.time < time, let row = try leaf.row(version.row) { try await take(row, version.key) }
       return !window.isFull
     }
-    guard later == nil else { return }
+    let history = RowHistory(leaf: leaf, reader: reader, floor: floor)
     try await reader.read([leaf.range], since: time.previous, at: time, stepsFrom: .max) { version throws(SQLError) in
-      try await RowHistory(leaf: leaf, reader: reader, floor: place).add(version, to: window)
+      let row = try await history.addSteps(of: version, over: try leaf.row(version.former), to: window)
+      if let row { try await take(row, version.key) }
       return !window.isFull
     }
   }
 
+  /// Those before the table was dropped, emptied or copied, unless it had got other columns by then.
   /// - Returns: whether there are any.
-  private func addSteps(beforeTruncationOf leaf: Leaf, to window: Window) async throws(SQLError) -> Bool {
-    guard let old = before.leaves[leaf.object.id], old.route != nil, try await changesOfColumns(of: leaf).isEmpty else {
-      return false
-    }
+  private func addSteps(atFormerKeysOf leaf: Leaf, to window: Window) async throws(SQLError) -> Bool {
+    let end = try await changesOfKeys(of: leaf, withCopies: true).map(\.number).min() ?? .max
+    guard let old = before.leaves[leaf.object.id], old.route != nil,
+      try await changesOfColumns(of: leaf).allSatisfy({ $0.number >= end })
+    else { return false }
     var isFound = false
     try await reader.read([old.range], since: time.previous, at: time, stepsFrom: .max) { version throws(SQLError) in
-      if version.steps.isEmpty { return true }
       isFound = true
       try await RowHistory(leaf: old, reader: reader).add(version, to: window)
       return !window.isFull
@@ -89,6 +101,11 @@ final class Transition {
     var leaves: [StepPlace: [Leaf]] = [:]
     for leaf in emptied {
       for place in try await changesOfKeys(of: leaf, withCopies: false) { leaves[place, default: []].append(leaf) }
+    }
+    // A new table may refer to an emptied one, and a consumer can empty these two only together.
+    for leaf in after.wanted where !leaves.isEmpty && before.leaves[leaf.object.id] == nil {
+      guard leaf.route?.actions.contains(.truncate) == true else { continue }
+      for place in try await changesOfKeys(of: leaf, withCopies: false) { leaves[place]?.append(leaf) }
     }
     var truncated: Set<TableID> = []
     for (place, together) in leaves.sorted(by: { $0.key.number < $1.key.number }) {
@@ -157,8 +174,10 @@ final class Transition {
     return ofTable + (try await changes(of: leaf.object) { $0.partition?.number != $1.partition?.number })
   }
 
-  private func lastChangeOfKeys(of leaf: Leaf) async throws(SQLError) -> StepPlace {
-    try await changesOfKeys(of: leaf, withCopies: true).max { $0.number < $1.number } ?? StepPlace(time: time)
+  /// From here on the leaf has the keys and the columns of the commit.
+  private func floor(of leaf: Leaf) async throws(SQLError) -> StepPlace {
+    let all = try await changesOfKeys(of: leaf, withCopies: true) + changesOfColumns(of: leaf)
+    return all.max { $0.number < $1.number } ?? StepPlace(time: time)
   }
 
   private func changesOfColumns(of leaf: Leaf) async throws(SQLError) -> [StepPlace] {
@@ -214,16 +233,26 @@ final class Transition {
   /// Compares the rows before with those after. Most often they are the same.
   private func addDifference(from old: Leaf, to new: Leaf, to window: Window) async throws(SQLError) {
     let conversion = RowConversion(from: old, to: new)
-    let place = try await lastChangeOfKeys(of: new)
+    let place = try await floor(of: new)
     let common = new.root.columns.indices.filter { conversion.sources[$0] != nil }
     let identity =
       new.table.flatMap { $0.identity == .full ? nil : $0.columns.filter(\.isInIdentity).map(\.position) } ?? []
     let keys = [new.root.hasUserKey ? new.root.userKeyPositions : [], identity]
     let key = keys.first { !$0.isEmpty && $0.allSatisfy(common.contains) } ?? common
-    let olds = try await sorted(old.range, at: time.previous, by: key) { packed throws(SQLError) in
-      try conversion.row(packed) { window.stop(at: time, by: $0) }
+    // `ATTACH` and `DETACH` may move rows by steps that are not the user's.
+    let hasOwnSteps = old.root.id == new.root.id && old.object.partition?.number == new.object.partition?.number
+    let wasWritten = hasOwnSteps ? try await addSteps(atFormerKeysOf: new, to: window) : false
+    let olds = SortedRows(sorter: KeySorter(limits), columns: key)
+    try await reader.read([old.range], since: nil, at: wasWritten ? time : time.previous) { version throws(SQLError) in
+      let row = try conversion.row(version.row) { window.stop(at: time, by: $0) }
+      if let row { try await olds.add(row, at: version.key) }
+      return true
     }
-    let news = try await sorted(new.range, at: time, by: key, new.row)
+    let news = SortedRows(sorter: KeySorter(limits), columns: key)
+    try await addSteps(of: new, behind: hasOwnSteps ? place : StepPlace(time: time, number: .max), to: window) {
+      row, key throws(SQLError) in
+      try await news.add(row, at: key)
+    }
     var (gone, come, number) = (try await olds.next(), try await news.next(), UInt64(0))
     while gone != nil || come != nil, !window.isFull {
       let takesOld = gone.map { gone in come.map { !KeyRange.isLess($0.match, gone.match) } ?? true } ?? false
@@ -239,6 +268,16 @@ final class Transition {
 
   private struct SortedRows {
     let sorter: KeySorter
+    let columns: [Int]
+
+    func add(_ row: Row, at key: [UInt8]) async throws(SQLError) {
+      var match = ByteWriter()
+      for position in columns { match.write(row[position]) }
+      var value = ByteWriter()
+      value.writeCount(match.bytes.count)
+      value.writeArray(row) { $0.write($1) }
+      guard try await sorter.add(value.bytes, under: match.bytes + key) else { throw .transactionTooLarge }
+    }
 
     func next() async throws(SQLError) -> (match: [UInt8], row: Row)? {
       guard let (key, value) = try await sorter.next() else { return nil }
@@ -246,21 +285,5 @@ final class Transition {
       guard let count = try? reader.readVarint(), let row = try? reader.readValues() else { throw Window.damage }
       return (Array(key.prefix(Int(count))), row)
     }
-  }
-
-  private func sorted(
-    _ range: KeyRange, at time: HybridTime, by columns: [Int], _ decode: (ArraySlice<UInt8>) throws(SQLError) -> Row?
-  ) async throws(SQLError) -> SortedRows {
-    let sorter = KeySorter(limits)
-    try await reader.read([range], since: nil, at: time) { version throws(SQLError) in
-      guard let row = try decode(version.row) else { return true }
-      var (match, value) = (ByteWriter(), ByteWriter())
-      for position in columns { match.write(row[position]) }
-      value.writeCount(match.bytes.count)
-      value.writeArray(row) { $0.write($1) }
-      guard try await sorter.add(value.bytes, under: match.bytes + version.key) else { throw .transactionTooLarge }
-      return true
-    }
-    return SortedRows(sorter: sorter)
   }
 }

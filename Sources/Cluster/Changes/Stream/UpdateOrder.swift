@@ -72,8 +72,7 @@ struct UpdateOrder {
     var keys: (freed: [UInt64], taken: [UInt64])
   }
 
-  private let epoch: Epoch
-  private let limits: ExecutionLimits
+  private var leaves: [TableID: Leaf] = [:]
   /// Each is the id of its leaf, the old row and the new one.
   private var updates: RowKeeper
   /// They go behind all updates. Each is the id of its leaf and the row.
@@ -86,8 +85,8 @@ struct UpdateOrder {
   private static let comparedUpdatesMax = 500
   private static let work = "A transaction that changes unique values"
 
-  init(in epoch: Epoch, _ limits: ExecutionLimits) {
-    (self.epoch, self.limits, updates) = (epoch, limits, RowKeeper(Self.work, limits))
+  init(_ limits: ExecutionLimits) {
+    updates = RowKeeper(Self.work, limits)
     inserts = RowKeeper(Self.work, limits)
   }
 
@@ -99,10 +98,12 @@ struct UpdateOrder {
     for (word, mask) in leaf.uniqueKeys.moved(from: old, to: new).freed.map(Self.bit) {
       freed[word, default: 0] |= mask
     }
+    leaves[leaf.object.id] = leaf
     try await updates.append([[.oid(leaf.object.id.rawValue)] + old + new])
   }
 
   mutating func add(_ leaf: Leaf, inserted row: Row) async throws(SQLError) {
+    leaves[leaf.object.id] = leaf
     try await inserts.append([[.oid(leaf.object.id.rawValue)] + row])
   }
 
@@ -138,7 +139,7 @@ struct UpdateOrder {
     let cursor = try await keeper.finish().reader
     while let rows = try await cursor.nextRows() {
       for row in rows {
-        if case .oid(let id) = row[0], let leaf = epoch.leaves[TableID(id)] { try await body(leaf, row.dropFirst()) }
+        if case .oid(let id) = row[0], let leaf = leaves[TableID(id)] { try await body(leaf, row.dropFirst()) }
       }
     }
   }

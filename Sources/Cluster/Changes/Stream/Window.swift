@@ -90,6 +90,8 @@ final class Window {
     }
     var value = ByteWriter(reservingCapacity: 256)
     value.writeFixed(leaf.object.id.rawValue)
+    // The first steps of a transaction that changes definitions may belong to the epoch before it.
+    value.write(epochs[self.place(of: place.time)].leaves[leaf.object.id] !== leaf)
     for row in [old, new] { value.writeArray(row ?? []) { $0.write($1) } }
     var order = place.key
     order.append(phase.rawValue)
@@ -132,7 +134,8 @@ final class Window {
     var record = Record(place: StepPlace(key: key), phase: phase, subject: key.dropLast(4))
     if phase == .truncate { return record }
     var reader = ByteReader(value)
-    guard let id: UInt32 = try? reader.readFixed(), let leaf = epochs[place(of: record.place.time)].leaves[TableID(id)],
+    guard let id: UInt32 = try? reader.readFixed(), let isEarlier = try? reader.readBool(),
+      let leaf = epochs[place(of: record.place.time) - (isEarlier ? 1 : 0)].leaves[TableID(id)],
       let old = try? reader.readValues(), let new = try? reader.readValues()
     else { throw Self.damage }
     record.leaf = leaf

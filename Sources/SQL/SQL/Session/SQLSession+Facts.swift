@@ -36,7 +36,7 @@ extension SQLSession {
     // The time at which the transaction began, by a clock that gives no time twice.
     case .transaction:
       defer { transaction?.hasShownID = true }
-      return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.rawValue)) } ?? .null
+      return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.transactionNumber)) } ?? .null
     case .assignedTransaction:
       return transaction?.hasID == true ? value(of: .transaction) : .null
     case .encoding: return .text(settings.clientEncoding.name)

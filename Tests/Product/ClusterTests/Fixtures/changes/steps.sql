@@ -42,6 +42,23 @@ ALTER TABLE stays ADD note text;
 UPDATE stays SET note = 'a' WHERE id = 1;
 UPDATE stays SET note = 'b' WHERE id = 1;
 COMMIT;
+CREATE TABLE keyless (id int);
+BEGIN;
+INSERT INTO later VALUES (2);
+ALTER TABLE later RENAME TO renamed;
+INSERT INTO renamed VALUES (3);
+INSERT INTO keyless VALUES (1);
+UPDATE keyless SET id = 2;
+ALTER TABLE keyless ADD PRIMARY KEY (id);
+INSERT INTO keyless VALUES (3);
+DELETE FROM keyless;
+DELETE FROM stays;
+DROP TABLE stays;
+COMMIT;
+BEGIN;
+CREATE TABLE child (id int REFERENCES keyless);
+TRUNCATE keyless, child;
+COMMIT;
 
 SELECT data FROM pg_logical_slot_get_changes('as_text', NULL, NULL, 'include-xids', 'off', 'skip-empty-xacts', 'on');
 -- Without positions and the ids of tables.
