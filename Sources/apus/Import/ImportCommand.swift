@@ -115,6 +115,10 @@ struct ImportCommand: AsyncParsableCommand {
       let verdict = isNew || running.ending != nil ? nil : try comparison.run()
       try running.follow()
       if case .different? = verdict { throw DefinitionComparison.failure }
+      if !rowsOnly, try running.hasNewDefinitions() {
+        say(
+          "Warning: the source's definitions have changed during the copy. Run apus import again to see what differs.")
+      }
       say("The copy is done, and Apus follows the source by itself. Change no definitions at the source from now on.")
       say(
         "To switch: stop all that writes to the source, run apus import --finish with the same options, and connect to Apus."

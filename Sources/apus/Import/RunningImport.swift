@@ -52,6 +52,10 @@ struct RunningImport {
     try apus.value("SELECT obj_description(oid, 'pg_subscription') \(own)")
   }
 
+  func hasNewDefinitions() throws(PostgresError) -> Bool {
+    try Inventory(of: source.server).checksum != ImportRecord(comment: Self.comment(in: apus))?.source
+  }
+
   private func alter(_ change: String) throws(PostgresError) {
     try apus.execute("ALTER SUBSCRIPTION \(Self.name) \(change)")
   }

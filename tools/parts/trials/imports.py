@@ -35,7 +35,7 @@ ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO readers;
 CREATE TABLE birds (id int PRIMARY KEY, name text, slug text GENERATED ALWAYS AS (lower(name)) STORED) PARTITION BY RANGE (id);
 CREATE TABLE birds_old PARTITION OF birds FOR VALUES FROM (0) TO (100);
 CREATE TABLE birds_new PARTITION OF birds DEFAULT;
-INSERT INTO birds SELECT n, 'Échasse ' || n FROM generate_series(1, 20000) n;
+INSERT INTO birds SELECT n, 'Échasse ' || n FROM generate_series(1, 4000) n;
 """
 MIGRATION = "DROP TABLE birds_old; ALTER TABLE orders ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON orders USING (customer = 4)"
 # By the first release that has it.
@@ -61,7 +61,8 @@ def install(release: int, home: Path) -> Path:
 
 
 class Import:
-    def __init__(self, site: Site, binary: Path, release: int) -> None:
+    def __init__(self, site: Site, binary: Path, release: int, rows: int, rate: int) -> None:
+        self.rows, self.rate = rows, rate
         self.site, self.binary, self.release = site, binary, release
         self.programs, self.newest = install(release, site.home.parent), install(RELEASES[-1], site.home.parent)
         self.port = site.port + 10
@@ -88,7 +89,9 @@ class Import:
         timeouts = [f"ALTER ROLE mover SET {name} = '1s';" for name, since in TIMEOUTS.items() if since <= self.release]
         self.sql(self.address("apus", "postgres"), ROLES.format(locale=locale) + "".join(timeouts))
         self.sql(self.source, (SHOP / "shop.sql").read_text() + MORE)
-        run("pgbench", "-q", "-i", "-s", "2", "--foreign-keys", self.source)
+        run("pgbench", "-q", "-i", "-s", str(-(-self.rows // 100_000)), "--foreign-keys", self.source)
+        self.sql(self.source, "ALTER TABLE pgbench_history DROP CONSTRAINT pgbench_history_aid_fkey")
+        self.sql(self.source, f"DELETE FROM pgbench_accounts WHERE aid > {self.rows}")
         for table in ("accounts", "tellers", "branches"):
             self.sql(self.source, f"ALTER TABLE pgbench_{table} RESET (fillfactor)")
 
@@ -110,7 +113,7 @@ class Import:
         wait_until("the copy of the largest table has begun", lambda: self.sql(self.apus, copying), 600)
 
     def copy_under_faults(self) -> None:
-        load = start(self.site, "pgbench", "pgbench", "-n", "-c", "2", "-R", "20", "-T", "7200", self.source)
+        load = start(self.site, "pgbench", "pgbench", "-n", "-c", "2", "-R", str(self.rate), "-T", "7200", self.source)
         command = self.start("import", self.address("mover"))
         self.await_large_copy()
         worker = int(self.sql(self.apus, "SELECT node FROM sys.subscriptions"))

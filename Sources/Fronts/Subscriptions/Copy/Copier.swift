@@ -1,4 +1,5 @@
 import Keys
+import Logging
 import Operations
 import Runtime
 import Schema
@@ -88,6 +89,8 @@ final class Copier: Sendable {
       } catch {
         publisher = nil
         _ = try? await session.run("ROLLBACK")
+        context.logger.notice(
+          "a copy has failed", metadata: ["table": "\(first.name.shown)", "state": "\(error.state.code)"])
         // One by one, the error names its partition.
         if error.mayPass || !joinsParts || left.count == 1 {
           failures.withLock { $0.append(error.about("copy of table \"\(first.name.shown)\"")) }
