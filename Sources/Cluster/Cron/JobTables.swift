@@ -123,11 +123,12 @@ struct JobTables: Sendable {
   func commitGuard(of run: Int, _ job: Job) -> CommitGuard {
     { transaction, isLast throws(SQLError) in
       let sink = RowSink()
-      try await session.session.run(
+      // A failure here is not the fault of the command, which has to run again.
+      try? await session.session.run(
         "UPDATE cron.job_progress SET due = greatest(due, \(job.next ?? 0)), is_whole = \(isLast) WHERE jobid = \(job.id) AND runid = \(run)",
         within: transaction, sink: sink)
       guard CommandTag.count(in: sink.tag) == 1 else {
-        throw SQLError(.serializationFailure, "another node has taken over the job")
+        throw SQLError(.serializationFailure, "the run could not be recorded, or another one has its place")
       }
     }
   }

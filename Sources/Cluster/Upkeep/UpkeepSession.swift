@@ -75,7 +75,7 @@ extension SQLError {
 
   /// Whether a conflict or the state of the cluster has caused it, and not the statement.
   package var isPassing: Bool {
-    ["40", "08", "57P", "58", "53000", "72"].contains { state.code.hasPrefix($0) }
+    ["40", "08", "57P03", "58", "53000", "53100", "72"].contains { state.code.hasPrefix($0) }
       || state == .objectNotInPrerequisiteState && message.hasSuffix("allowed skew")
   }
 }
