@@ -39,7 +39,8 @@ struct MutantTests {
     case .inquiriesEndOpenTransactions, .participantsKeepDecisions, .boundAnchorsStayPending, .recoveryTakesLatestTime,
       .bindingPreparesRunOnce:
       .test("BindingPrepareTests")
-    case .standbysDeleteRows, .rewindsRestoreRows: .simulation("index", flags: ["--standby"])
+    case .rewindsRestoreRows: .simulation("count", flags: ["--standby"])
+    case .standbysDeleteRows: .simulation("index", flags: ["--standby"])
     case .standbysCopyNewStorages: .simulation("load", flags: ["--standby"])
     case .splitsEndBinding: .test("CommitCoordinatorTests/splitOfBinding")
     case .droppedPartsEndBinding: .test("TransactionLedgerTests/halfDropped")
