@@ -33,8 +33,8 @@ package enum JSON: Equatable, Sendable {
   static func text(of value: some Encodable) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    // Only an infinite number fails, and JSON yields none.
-    return String(decoding: try! encoder.encode(value), as: UTF8.self)
+    guard let bytes = try? encoder.encode(value) else { preconditionFailure("a number is not finite") }
+    return String(decoding: bytes, as: UTF8.self)
   }
 
   package static func read<Value: Decodable>(_ text: String) throws -> Value {

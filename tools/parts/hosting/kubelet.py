@@ -41,6 +41,7 @@ class Kubelet:
         self.hosts, self.plane, self.pull = hosts, plane, pull
         self.pods: dict[str, Pod] = {}
         self.unclean_ends: list[str] = []
+        self.stuck: set[str] = set()
         self.lock = threading.Lock()
         metadata = {"name": "directories", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
         driver = {"provisioner": "example.com/test", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": True}
@@ -99,7 +100,7 @@ class Kubelet:
                 pod.terminate()
             return
         if not pod:
-            if not (image := self.pull(given["spec"]["containers"][0])):
+            if name in self.stuck or not (image := self.pull(given["spec"]["containers"][0])):
                 return
             pod = self.pods[name] = Pod(given, self.hosts, image, self.plane)
         pod.tend(secrets)

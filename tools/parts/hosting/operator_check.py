@@ -187,9 +187,13 @@ class OperatorCheck:
 
         first = served(pods[0], "-serial")
         secret = pods[0].name.removesuffix("-0")
-        issue = f"openssl x509 -in {fetch(secret, 'node.crt')} -CA ca.crt -CAkey {fetch('main-authority', 'ca.key')} -days 100"
-        self.plane.request("PATCH", f"secrets/{secret}", {"stringData": {"node.crt": self.office.run(issue)}})
-        wait_until("it is renewed", lambda: first not in served(pods[0], f"-serial -checkend {300 * 86400}"))
+        settings = json.loads((pods[0].volumes["node"] / "apus.yaml").read_text())
+        fetch("main-authority", "ca.key")
+        node = f"{settings['node']} {settings['sql_advertise']} main-sql.apus.svc --cluster {settings['cluster']}"
+        self.office.run(f"apus cert node {node} --days 100 --dir . --out aged")
+        aged = {name: (self.office.home / "aged" / name).read_text() for name in ("node.crt", "node.key")}
+        self.plane.request("PATCH", f"secrets/{secret}", {"stringData": aged})
+        wait_until("it is renewed", lambda: first != served(pods[0], "-serial") and served(pods[0], f"-checkend {300 * 86400}"))
         self.change(tls={"names": ["db.example.com"]})
         wait_until("all have the name", lambda: all("db.example.com" in served(pod, "-ext subjectAltName") for pod in pods))
         issuer = served(pods[0], "-issuer")
@@ -219,8 +223,9 @@ class OperatorCheck:
     def load(self) -> None:
         """growth under load, and shrinking after it"""
         self.settle(3, autoscaling={"maxSize": 5, "requestsPerNode": 150, "growAfterSeconds": 12, "shrinkAfterSeconds": 12})
-        (self.office.home / "read.sql").write_text("SELECT balance FROM accounts WHERE id = 1")
-        pgbench = self.psql("main", "pgbench -n -f read.sql -c 8 -R 900 -T 10")
+        # A busy machine reaches the rate, too.
+        (self.office.home / "read.sql").write_text(r"SELECT 1 \; " * 49 + "SELECT balance FROM accounts WHERE id = 1")
+        pgbench = self.psql("main", "pgbench -n -f read.sql -c 2 -R 40 -T 20")
 
         def press() -> None:
             self.office.run(pgbench)
@@ -241,7 +246,7 @@ class OperatorCheck:
         require(self.nodes("zone = 'eu-1d'"), "no node is in the new zone")
 
     def losses(self) -> None:
-        """a volume that comes back empty, and one that is lost"""
+        """a volume that comes back empty, one that is lost, and a node that never starts again"""
         self.settle(3)
         node = self.nodes()[0]
         self.kubelet.power_off(f"main-{node}-0", loses_data=True)
@@ -254,6 +259,11 @@ class OperatorCheck:
         self.await_status(Ready=False)
         self.settle(3)
         require(node not in self.nodes(), f"node {node} was not replaced")
+        node = self.nodes()[0]
+        self.kubelet.stuck.add(f"main-{node}-0")
+        self.kubelet.power_off(f"main-{node}-0")
+        self.settle(3, replaceAfterSeconds=30)
+        self.change(replaceAfterSeconds=None)
         # The death of a leader fails the transactions that hold locks there.
         self.transfers.failures.clear()
 
