@@ -114,7 +114,8 @@ package struct Decision: Sendable {
     if seen.templates[number] == nil {
       steps.append(.configure(number))
     } else if seen.pods[number]?.isReady != true || node.state == .new {
-      waits.append("node \(number) is not ready" + (seen.pods[number]?.problem.map { ": \($0)" } ?? ""))
+      // `kubectl get` shows the first one, and other waits follow from this.
+      waits.insert("node \(number) is not ready" + (seen.pods[number]?.problem.map { ": \($0)" } ?? ""), at: 0)
     }
     guard volume.state == .bound, node.storageClass == spec.storage.className else { return }
     if volume.requestedBytes < spec.storage.bytes { steps.append(.growVolume(number)) }
