@@ -52,7 +52,7 @@ UPDATE keyless SET id = 2;
 ALTER TABLE keyless ADD PRIMARY KEY (id);
 INSERT INTO keyless VALUES (3);
 DELETE FROM keyless;
-DELETE FROM stays;
+DELETE FROM stays WHERE id = 1;
 DROP TABLE stays;
 COMMIT;
 BEGIN;
