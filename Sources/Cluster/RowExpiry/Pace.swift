@@ -11,7 +11,7 @@ import Upkeep
 struct Pace {
   static let applicationName = "apus expiry"
 
-  private(set) var batchRows = 1
+  private(set) var batchRows = 4
   private let batchRowsMax: Int
   private let upkeep: Upkeep
   /// About what a batch spends on round trips.
@@ -36,12 +36,14 @@ struct Pace {
   /// Time counts what a number of rows does not: their indexes, triggers and cascades.
   mutating func note(batchSeconds: Double) {
     fastestSeconds = min(fastestSeconds, batchSeconds)
-    let isShort = batchSeconds < 0.05 + 1.5 * fastestSeconds
+    let isShort = batchSeconds < 0.1 + 3 * fastestSeconds
     batchRows = isShort ? min(batchRows * 2, batchRowsMax) : max(batchRows / 2, 1)
   }
 
   mutating func rest() async {
     if let workStart {
+      // A few rows go without a rest.
+      guard seconds - workStart > 0.05 else { return }
       let worked = min(seconds - workStart, 2)
       if seconds - lastLook > 0.5 { await look() }
       let factor = (0.25 + Self.restFactor * load) * Double(passCount)

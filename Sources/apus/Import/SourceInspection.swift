@@ -68,6 +68,10 @@ struct SourceInspection {
   }
 
   private mutating func noteWhatComesLate(_ tables: [ImportSource.Table]) throws(PostgresError) {
+    if try server.value("SELECT 1 FROM pg_extension WHERE extname = 'pg_cron'") != nil {
+      findings.notes.append(
+        "The jobs of pg_cron are not copied, as they would run twice. Schedule them after --finish.")
+    }
     findings.note(try source.filledViews(), "Materialized views stay empty until --finish refreshes them")
     findings.note(
       tables.filter(\.isCopiedAtEnd).map(\.name),

@@ -24,6 +24,8 @@ extension Definer {
     if !isReset { try TableBuilder.check(options) }
     var policy = table.traits.expiryPolicy ?? Policy(name: "", command: .expiry, isPermissive: true, roles: [])
     var expiry = policy.expiry ?? Expiry()
+    // The binder notes a relation by its location.
+    let relation = RelationSyntax(schema: table.schema, name: table.name, location: 0)
     for option in options where option.isOfExpiry {
       let text = option.text ?? ""
       switch (option.name, isReset) {
@@ -34,7 +36,7 @@ extension Definer {
       case (Expiry.expressionOption, false):
         do throws(SQLError) {
           policy.using = try StoredPolicy.expiry(
-            text, on: RelationSyntax(schema: table.schema, name: table.name), in: bindingContext())
+            text, on: relation, in: bindingContext())
         } catch {
           // Its position is none in the statement.
           throw SQLError(error.state, error.message, detail: error.detail, hint: error.hint)

@@ -47,7 +47,7 @@ extension Definer {
       try catalog.requireUpgrade(for: "jobs", to: ClusterVersion.jobs)
       try rights.requireSuperuser(to: "create extension \"\(name)\"")
       let path = try settings.value("search_path")
-      try await session.runPart("SET LOCAL search_path = pg_catalog, pg_temp")
+      try await session.runPart("SELECT pg_catalog.set_config('search_path', 'pg_catalog, pg_temp', true)")
       for part in try SQLParser.parse(CronScript.text).statements { try await session.runPart(part.text) }
       try await session.runPart("SELECT set_config('search_path', \(SQLText.dollarQuoted(path, tag: "p")), true)")
     }

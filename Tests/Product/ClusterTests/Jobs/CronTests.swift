@@ -48,6 +48,9 @@ extension ClusterTests {
       SELECT cron.schedule_in_database('d', '* * * * *', '', 'jobs', 'apus')
       SELECT cron.alter_job(4, command => 'SELECT 4'), cron.unschedule('c')
       RESET ROLE; SELECT jobid, schedule, command, nodename, database, username, active, jobname FROM cron.job ORDER BY 1
+      """
+
+    private static let removal = """
       DROP TABLE cron.job
       DROP SCHEMA cron
       DROP EXTENSION pg_cron; SELECT to_regnamespace('cron')
@@ -66,12 +69,16 @@ extension ClusterTests {
       ).create()
       try JobDatabase.with { apus in
         let schedules = Self.schedules.components(separatedBy: "|").map { "SELECT cron.schedule('\($0)', 'SELECT 1')" }
-        for sql in Self.calls.components(separatedBy: "\n") + schedules {
-          #expect(apus.answer(sql) == reference.answer(sql), "\(sql)")
+        func compare(_ statements: [String]) {
+          for sql in statements {
+            #expect(apus.answer(sql) == reference.answer(sql), "\(sql)")
+          }
         }
+        compare(Self.calls.components(separatedBy: "\n") + schedules)
         let minute = "'\(reference.answer("SELECT date_trunc('minute', now() + '63 s')"))'::timestamptz"
         let due = apus.answer(
-          "SELECT jobid FROM cron.job WHERE apus_next_run(schedule, \(minute) - interval '1 s') = \(minute) ORDER BY 1")
+          "SELECT jobid FROM cron.job WHERE active AND apus_next_run(schedule, \(minute) - interval '1 s') = \(minute) ORDER BY 1"
+        )
         try #require(!due.isEmpty)
         try reference.wait(for: "SELECT now() > \(minute) + '3 s'")
         for server in [reference, apus] {
@@ -79,6 +86,7 @@ extension ClusterTests {
             for: "SELECT jobid FROM cron.job_run_details WHERE date_trunc('minute', start_time) = \(minute) ORDER BY 1",
             due)
         }
+        compare(Self.removal.components(separatedBy: "\n"))
         for (schedule, day) in ["0 0 $ 2 *": "2024-02-29", "0 0 29 2 */7": "2032-02-29", "@weekly": "2024-01-07"] {
           #expect(apus.answer("SELECT apus_next_run('\(schedule)', '2024-01-01Z')::date") == day)
         }
