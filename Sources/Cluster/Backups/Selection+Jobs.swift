@@ -6,10 +6,13 @@ import Values
 
 extension Selection {
   /// Otherwise a restore would delete the rows that it was made to rescue.
-  mutating func turnJobsOff() {
+  /// - Parameter returning: a database that comes back under its name, which the jobs of other databases may have.
+  mutating func turnJobsOff(returning: String? = nil) {
     let scheduled = adoption.objects.filter { $0.cronSchema != nil || $0.traits.expiryPolicy != nil }
     let off = StoredSetting(role: .everyone, name: DatabaseDescriptor.jobsSetting, value: "off")
-    for name in Set(scheduled.map { $0.nameOfDatabase ?? DatabaseDescriptor.ownName }).sorted() {
+    var names = Set(scheduled.map { $0.nameOfDatabase ?? DatabaseDescriptor.ownName })
+    if let returning, !live.tables.ids(.cron).isEmpty { names.insert(returning) }
+    for name in names.sorted() {
       let place = adoption.objects.firstIndex { $0.database != nil && $0.name == name }
       var record = place.map { adoption.objects[$0] } ?? live.databaseObject(named: name)
       record.database?.settings.removeAll { $0.name == off.name }

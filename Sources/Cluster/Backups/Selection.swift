@@ -88,7 +88,7 @@ struct Selection: Sendable {
     if let locale = old.database?.locale, new.database?.locale == DatabaseLocale() { new.database?.locale = locale }
     if live.relation(schema: new.schema, name: new.name) == nil { adoption.objects.append(new) }
     try complete()
-    turnJobsOff()
+    turnJobsOff(returning: source == target ? new.name : nil)
   }
 
   /// A table with its indexes, partitions and sequences.

@@ -34,6 +34,8 @@ package actor CronScheduler: Duty {
   /// By the id of the extension.
   private var databases: [TableID: Database] = [:]
   private var running: [Key] = []
+  /// Those of them that only skip their due times, as the database in which they would run is off.
+  private var skipping: Set<Key> = []
 
   private static let runningMax = 32
 
@@ -69,8 +71,9 @@ package actor CronScheduler: Duty {
         upkeep.spawn("jobs \(object.id.rawValue)") { await self.load(object.id, changes: changes) }
       }
     }
-    for key in running where databases[key.home]?.isOff != false || databases[key.home]?.jobs[key.job] == nil {
-      upkeep.cancel(key.task)
+    for key in running {
+      let job = databases[key.home]?.isOff == false ? databases[key.home]?.jobs[key.job] : nil
+      if job.map({ upkeep.isOff($0.database) && !skipping.contains(key) }) ?? true { upkeep.cancel(key.task) }
     }
     startDueJobs()
   }
@@ -111,7 +114,9 @@ package actor CronScheduler: Duty {
   }
 
   private func run(_ key: Key) async {
-    while let database = databases[key.home], database.isLed, !upkeep.isOff(database.name) {
+    while let database = databases[key.home], database.isLed, !upkeep.isOff(database.name), !Task.isCancelled {
+      if let job = database.jobs[key.job], upkeep.isOff(job.database) { skipping.insert(key) }
+      defer { skipping.remove(key) }
       var result: (goesOn: Bool, job: Job?)?
       do throws(SQLError) {
         result = try await JobTables.open(in: database.name, number: key.job, upkeep) {
@@ -143,8 +148,10 @@ package actor CronScheduler: Duty {
           let runs = running.contains(Key(home: home, job: job.id))
           report.name = job.name
           report.schedule = job.schedule
-          report.state = database.isOff ? "off" : !job.isActive ? "paused" : runs ? "running" : "waiting"
-          report.next = database.isOff ? nil : job.next
+          report.state =
+            database.isOff || upkeep.isOff(job.database)
+            ? "off" : !job.isActive ? "paused" : runs ? "running" : "waiting"
+          report.next = report.state == "off" ? nil : job.next
           report.failures = job.failures
           report.error = job.error
           return report

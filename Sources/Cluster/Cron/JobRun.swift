@@ -19,6 +19,10 @@ struct JobRun: Sendable {
     guard let job = try await tables.job(id) else { return false }
     if let former = job.run { return try await settle(former, of: job) }
     guard let due = job.next, due <= upkeep.now else { return false }
+    if upkeep.isOff(job.database) {
+      try await tables.skip(id, through: upkeep.now)
+      return true
+    }
     let run = try await tables.begin(job)
     let outcome = await execute(job, as: run, due: due)
     var isRepeated = false

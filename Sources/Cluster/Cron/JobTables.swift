@@ -76,7 +76,7 @@ struct JobTables: Sendable {
   /// Gives each job its progress, and keeps the jobs of a copied database away from the original.
   /// - Parameter lastOff: due times up to this one are skipped.
   func tidy(_ database: String, lastOff: Int, now: Int) async throws(SQLError) {
-    let ownNames = SessionLimits().databases.sorted().map(SQLText.literal).joined(separator: ", ")
+    let ownNames = Upkeep.ownNames.map(SQLText.literal).joined(separator: ", ")
     let here = database == DatabaseDescriptor.ownName ? ownNames : SQLText.literal(database)
     let isLocal = "(database IN (home, \(here)) OR database IN (\(ownNames)) AND home IN (\(ownNames)))"
     try await session.run(
@@ -96,6 +96,11 @@ struct JobTables: Sendable {
       "BEGIN; SELECT runid, is_whole FROM cron.job_progress WHERE jobid = \(id) FOR UPDATE"
     ).first
     return (row?[0].count, row?[1].flag)
+  }
+
+  /// Commits that a locked job has no run for the due times up to this one.
+  func skip(_ id: Int, through time: Int) async throws(SQLError) {
+    try await session.run("UPDATE cron.job_progress SET due = \(time) WHERE jobid = \(id); COMMIT")
   }
 
   /// Commits a new run, and returns its id.

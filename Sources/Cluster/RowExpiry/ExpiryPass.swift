@@ -20,6 +20,10 @@ struct ExpiryPass {
   private var pace: Pace
   private var outcome: Outcome
 
+  /// No setting of a database or a role changes what the expression means.
+  private static let pinned: KeyValuePairs = [
+    "search_path": "pg_catalog, pg_temp", "timezone": "'UTC'", "datestyle": "ISO, MDY", "intervalstyle": "postgres",
+  ]
   /// Bounds the disk space of one search.
   private static let foundRowsMax = 1_000_000
 
@@ -31,10 +35,10 @@ struct ExpiryPass {
       return try await upkeep.withSession(
         of: owner, in: target.rows.homeDatabase, named: Pace.applicationName,
         settings: UpkeepSession.settings.merging(["role": owner, "lock_timeout": "100ms"]) { $1 },
-        number: Int(target.rows.id.rawValue), expiring: target.rows.id
+        number: Int(target.rows.id.rawValue), expiring: target.rule.declarer
       ) { session throws(SQLError) in
         let option = try await session.run(
-          "SET search_path = pg_catalog, pg_temp; SELECT reloptions[1] FROM pg_class WHERE oid = \(target.rule.declarer.rawValue)"
+          "\(Self.pinned.map { "SET \($0) = \($1);" }.joined()) SELECT reloptions[1] FROM pg_class WHERE oid = \(target.rule.declarer.rawValue)"
         )
         let expression = (option.first?[0].string ?? "").dropFirst(Expiry.expressionOption.count + 1)
         var pass = ExpiryPass(
@@ -54,7 +58,7 @@ struct ExpiryPass {
       let began = pace.seconds
       // A held cursor keeps no snapshot.
       try await session.run(
-        "CLOSE ALL; DECLARE expired NO SCROLL CURSOR WITH HOLD FOR SELECT ctid FROM \(target.name) WHERE \(isExpired) LIMIT \(limit)"
+        "CLOSE ALL; DECLARE expired NO SCROLL CURSOR WITH HOLD FOR SELECT ctid FROM \(target.declarerName) WHERE \(target.condition) AND \(isExpired) LIMIT \(limit)"
       )
       outcome.searchSeconds = pace.seconds - began
       var foundCount = 0
@@ -93,14 +97,16 @@ struct ExpiryPass {
 
   private func deleteAtOnce(_ rows: ArraySlice<Row>) async throws(SQLError) -> Int {
     func source(_ rows: some Sequence<Row>) -> String {
-      "FROM \(target.name) WHERE ctid OPERATOR(pg_catalog.=) ANY ('{\(rows.map(\.[0].string).joined(separator: ","))}')"
+      "FROM \(target.declarerName) WHERE ctid OPERATOR(pg_catalog.=) ANY ('{\(rows.map(\.[0].string).joined(separator: ","))}')"
     }
     let locked = try await session.run("BEGIN; SELECT ctid \(source(rows)) AND \(isExpired) FOR UPDATE SKIP LOCKED")
     // A later change of the table waits for these locks.
     guard ExpiryTarget(target.rows.id, in: upkeep.catalog, isOff: upkeep.isOff)?.rule == target.rule else {
       throw SQLError(.objectNotInPrerequisiteState, "the table has changed")
     }
-    // Triggers get the search path of the owner's sessions.
-    return try await session.run("SET LOCAL search_path TO DEFAULT; DELETE \(source(locked)) RETURNING 1; COMMIT").count
+    if locked.isEmpty { return try await session.run("ROLLBACK").count }
+    // Triggers get the settings of the owner's sessions.
+    let resets = Self.pinned.map { "SET LOCAL \($0.key) TO DEFAULT;" }.joined()
+    return try await session.run("\(resets) DELETE \(source(locked)) RETURNING 1; COMMIT").count
   }
 }

@@ -19,6 +19,10 @@ struct ExpiryTarget: Sendable {
 
   let rows: TableDescriptor
   let keyColumnCount: Int
+  /// Statements name the declarer, so that its privileges and its statement triggers apply.
+  let declarerName: String
+  /// Selects `rows` among those of the declarer.
+  let condition: String
   let rule: Rule
 
   static func all(in catalog: CatalogSnapshot, isOff: (String) -> Bool) -> [ExpiryTarget] {
@@ -33,17 +37,28 @@ struct ExpiryTarget: Sendable {
   init?(_ id: TableID, in catalog: CatalogSnapshot, isOff: (String) -> Bool) {
     guard let rows = catalog.tables[id], let table = catalog.tables[rows.partition?.table ?? id],
       let declarer = sequence(first: rows, next: catalog.parent).first(where: { $0.traits.expiryPolicy != nil }),
-      let policy = declarer.traits.expiryPolicy, let options = policy.expiry
+      let policy = declarer.traits.expiryPolicy, var options = policy.expiry
     else { return nil }
     self.rows = rows
+    declarerName = Self.name(of: declarer)
+    condition =
+      switch rows.partition {
+      case let own? where declarer.id == table.id: "\(Partitioning.columnName) = \(own.number)"
+      default: declarer.id == id ? "true" : "tableoid = \(id.rawValue)"
+      }
+    options.isPaused = sequence(first: rows, next: catalog.parent).contains {
+      $0.traits.expiryPolicy?.expiry?.isPaused == true
+    }
     keyColumnCount = max(1, table.userKeyPositions.count)
     rule = Rule(
       declarer: declarer.id, owner: declarer.access.owner, options: options, isOff: isOff(rows.homeDatabase),
-      texts: [policy.using?.sql ?? "", rows.schema, rows.name] + table.columns.map(\.name))
+      texts: [policy.using?.sql ?? "", declarer.schema, declarerName, condition] + table.columns.map(\.name))
   }
 
+  var name: String { Self.name(of: rows) }
+
   /// As a statement of its database names it.
-  var name: String {
+  private static func name(of rows: TableDescriptor) -> String {
     let schema = rows.schema.utf8.dropFirst(rows.nameOfDatabase.map { $0.utf8.count + 1 } ?? 0)
     return SQLText.identifier(String(decoding: schema, as: UTF8.self)) + "." + SQLText.identifier(rows.name)
   }

@@ -26,6 +26,9 @@ package final class Upkeep: Sendable {
     var tasks: [String: Task<Void, Never>] = [:]
   }
 
+  /// Those of the cluster's own database.
+  package static let ownNames = SessionLimits().databases.sorted()
+
   package let node: NodeCore
   package let sessions: SQLSessionFactory
   let reserve: Reservation
@@ -87,7 +90,8 @@ package final class Upkeep: Sendable {
   }
 
   package func isOff(_ database: String) -> Bool {
-    let own = catalog.databaseObject(named: database).database
+    let own = catalog.databaseObject(named: Self.ownNames.contains(database) ? DatabaseDescriptor.ownName : database)
+      .database
     guard !catalog.isStandby, own?.allowsConnections != false else { return true }
     guard let setting = own?.settings.last(where: { $0.name == DatabaseDescriptor.jobsSetting }) else { return false }
     return (try? TextFormat.parse(setting.value, as: .boolean, now: 0))?.flag != true

@@ -1,4 +1,5 @@
 import Binder
+import Expressions
 import Keys
 import Schema
 import SessionState
@@ -16,6 +17,22 @@ extension Definer {
     try await createTable(plain)
     guard !existed, let made = catalog.relation(schema: schema, name: syntax.relation.name) else { return }
     try await set(.expiry(syntax.options, isReset: false), of: made, changes)
+  }
+
+  /// The expression is computed in UTC, and rows with the times of another zone would go early.
+  private func requireNoLocalTime(in text: String, over table: TableDescriptor) throws(SQLError) {
+    var binder = try ExpressionBinder(over: catalog.presented(table), clause: Expiry.expressionOption, bindingContext())
+    // What only a statement can bind is computed in UTC, too.
+    var nodes = try StoredQuery.parse("SELECT \(text)").items.compactMap { try? binder.bind($0.value) }
+    while let node = nodes.popLast() {
+      let kinds = node.operands.map(\.type.kind)
+      if node.type.kind == .timestampTZ, kinds == [.timestamp] || kinds == [.date] {
+        throw SQLError(
+          .invalidParameterValue, "\(Expiry.expressionOption) depends on the session's time zone",
+          hint: "Name the zone: value::timestamp AT TIME ZONE 'UTC'.")
+      }
+      nodes += node.operands
+    }
   }
 
   func applyExpiry(_ options: [OptionSyntax], isReset: Bool, to table: inout TableDescriptor) throws(SQLError) {
@@ -37,6 +54,7 @@ extension Definer {
         do throws(SQLError) {
           policy.using = try StoredPolicy.expiry(
             text, on: relation, in: bindingContext())
+          try requireNoLocalTime(in: text, over: table)
         } catch {
           // Its position is none in the statement.
           throw SQLError(error.state, error.message, detail: error.detail, hint: error.hint)

@@ -116,6 +116,14 @@ extension ClusterTests {
         #expect(other.answer("SELECT DISTINCT who FROM t") == "jobs_ann")
         try apus.run("SELECT cron.unschedule('long')")
         try apus.wait(for: "SELECT status FROM cron.job_run_details WHERE jobid = 5", "failed")
+        try apus.run("ALTER DATABASE jobs_copy SET apus.jobs = off")
+        let due = "FROM cron.job_progress WHERE jobid = 4 AND runid IS NULL"
+        let time = apus.answer("SELECT extract(epoch FROM now()) + 1")
+        try apus.wait(for: "SELECT due > \(time) + 1 \(due)")
+        #expect(
+          apus.answer("SELECT runid FROM cron.job_run_details WHERE jobid = 4 AND start_time > to_timestamp(\(time))")
+            == "")
+        try apus.run("ALTER DATABASE jobs_copy RESET apus.jobs")
         try other.run("REVOKE ALL ON t FROM jobs_ann")
         try apus.wait(for: "SELECT name, left(error, 5) FROM sys.schedules WHERE failures >= 3", "other|42501")
         #expect(try apus.apus("status").contains("job other of database jobs keeps failing"))

@@ -12,10 +12,12 @@ extension ClusterTests {
         "CREATE TABLE t (k int, e timestamptz)": "",
         "ALTER TABLE t SET (ttl_pause)": "22023", set("k"): "22023", set("e) OR (true"): "42601",
         set("(SELECT now())"): "0A000",
-        set("max(e)"): "42803", "SET ROLE jobs_ann; " + set("e"): "42501", "SET apus.jobs = off": "55P02",
+        set("e::timestamp::timestamptz"): "22023", set("max(e)"): "42803", "SET ROLE jobs_ann; " + set("e"): "42501",
+        "SET apus.jobs = off": "55P02",
         set("e") + "; ALTER TABLE t RENAME e TO \"E\"; ALTER TABLE t ADD PRIMARY KEY (k)" + shown:
           "ttl_expiration_expression=\"E\"",
-        "SELECT count(*) FROM pg_policy": "0", "ALTER TABLE t SET (ttl_job_cron = 'often')": "22023",
+        "ALTER TABLE t ALTER \"E\" TYPE date": "0A000", "SELECT count(*) FROM pg_policy": "0",
+        "ALTER TABLE t SET (ttl_job_cron = 'often')": "22023",
         "ALTER TABLE t DROP \"E\"": "2BP01", "ALTER TABLE t DROP \"E\" CASCADE" + shown: "",
         "CREATE FUNCTION f(int) RETURNS timestamptz RETURN to_timestamp($1); " + set("f(k)") + shown:
           "ttl_expiration_expression=public.f(k)",
@@ -66,9 +68,14 @@ extension ClusterTests {
           CREATE TABLE a PARTITION OF t FOR VALUES IN (1) WITH (ttl_expiration_expression = $$e + '1 day'$$);
           CREATE TABLE b PARTITION OF t FOR VALUES IN (2, 3) PARTITION BY LIST (k); CREATE TABLE c PARTITION OF b DEFAULT;
           CREATE TABLE d (e timestamptz, k int); ALTER TABLE t ATTACH PARTITION d DEFAULT; ALTER TABLE t RENAME e TO ends;
+          CREATE TABLE gone (k int); GRANT INSERT ON gone TO jobs_bob; ALTER TABLE t OWNER TO jobs_bob;
+          CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN INSERT INTO gone SELECT k FROM o; RETURN NULL; END$$;
+          CREATE TRIGGER note AFTER DELETE ON t REFERENCING OLD TABLE o EXECUTE FUNCTION note();
           INSERT INTO t SELECT generate_series(1, 4), now()
           """)
-        try apus.wait(for: "SELECT k FROM t", "1")
+        try apus.wait(for: "SELECT k FROM gone ORDER BY 1", "2 3 4")
+        try apus.run("ALTER TABLE t SET (ttl_pause)")
+        try apus.wait(for: "SELECT state FROM sys.schedules WHERE name = 'public.a'", "paused")
         try apus.run("ALTER TABLE t DETACH PARTITION a; ALTER TABLE t DETACH PARTITION d")
         #expect(apus.answer("SELECT relname FROM pg_class WHERE reloptions[1] ~ 'ends' ORDER BY 1") == "a t")
       }
