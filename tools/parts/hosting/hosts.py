@@ -110,7 +110,9 @@ class Network:
         self.names: dict[str, Host] = {}
         self.aliases: dict[str, str] = {}
         self.switch = self.boot("switch")
-        self.switch.run("ip link add name wire type bridge && ip address add 10.77.0.1/24 dev wire && ip link set wire up")
+        # Without a hardware address of its own the bridge borrows that of a port, and loses it with that host.
+        self.switch.run("ip link add name wire address 02:00:00:00:00:01 type bridge")
+        self.switch.run("ip address add 10.77.0.1/24 dev wire && ip link set wire up")
         self.switch.address = "10.77.0.1"
 
     def boot(self, name: str, image: Host | None = None) -> Host:
