@@ -61,15 +61,36 @@ import Testing
     #expect(world.members.keys.sorted() == [1, 2, 3, 4, 5, 7])
   }
 
-  @Test("an image that does not start takes one pod down, and the old version brings it back")
+  @Test("an image that does not start takes one pod down, also across an outage, and the old version brings it back")
   func badImage() throws {
     var world = try cluster(of: 5)
     world.spec.version = "bad"
     world.run(rounds: 300)
+    for node in world.running { world.seen.pods[node] = nil }
+    world.run(rounds: 50)
     #expect(world.running == [2, 3, 4, 5])
     world.spec.version = "1"
     world.settle()
     #expect(world.members.count == 5)
+  }
+
+  @Test("growth does not take back a node that an administrator has drained")
+  func dismissal() throws {
+    var world = try cluster(of: 3)
+    world.members[1]?.isDrained = true
+    for _ in 0..<100 where world.ledger.nodes[0].state != .leaving { world.round() }
+    world.spec.size = 4
+    world.settle()
+    #expect(world.members.keys.sorted() == [2, 3, 4, 5])
+  }
+
+  @Test("a majority on one machine survives nothing")
+  func sharedMachine() {
+    var view = ClusterView()
+    view.groups = [.init(name: "a tablet", voters: [1, 2, 3], current: [1, 2, 3])]
+    for node in 1...3 { view.places[node] = Place(cloud: "local", region: "local", zone: "any") }
+    #expect(view.survives(on: [1: "a", 2: "b", 3: "c"]) == "node")
+    #expect(view.survives(on: [1: "a", 2: "b", 3: "b"]) == nil)
   }
 
   @Test("a zone without machines can be corrected before the cluster has begun")

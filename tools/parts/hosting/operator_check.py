@@ -113,7 +113,15 @@ class OperatorCheck:
         size = len(self.pods())
         self.change(version="missing")
         self.await_status(health="Degraded", survives="nothing", readyNodes=size - 1)
-        self.settle(size, version=self.release)
+        # Now that pod cannot even be created.
+        self.change(pod={"serviceAccountName": "absent"})
+
+        def counts_missing_pod() -> bool:
+            budget = self.plane.request("GET", "/apis/policy/v1/namespaces/apus/poddisruptionbudgets/main-nodes")["status"]
+            return bool(budget["expectedPods"] == size - 1 and budget["disruptionsAllowed"] == 0)
+
+        wait_until("the budget allows no eviction beside the missing pod", counts_missing_pod)
+        self.settle(size, version=self.release, pod=None)
         require(all(pod.container["image"].endswith(self.release) for pod in self.pods()), "a pod has the old image")
         require("each can go back" in self.apus("upgrade status"), "the upgrade was finalized unasked")
         self.settle(size, finalizedVersion=self.release)

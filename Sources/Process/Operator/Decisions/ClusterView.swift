@@ -44,7 +44,13 @@ package struct ClusterView: Sendable {
   package init() {}
 
   /// The largest kind of domain of which any one may fail now.
-  var survives: String? {
+  /// - Parameter machines: of the nodes. Those that share one fail together.
+  package func survives(on machines: [Int: String]) -> String? {
+    for group in groups {
+      let together =
+        Dictionary(grouping: group.current.compactMap { machines[$0] }) { $0 }.values.map(\.count).max() ?? 0
+      if 2 * (group.current.count - together) <= group.voters.count { return nil }
+    }
     let survived = groups.map { group in
       Survival.domains(
         survivedBy: group.current.compactMap { places[$0] }, lost: group.voters.count - group.current.count)

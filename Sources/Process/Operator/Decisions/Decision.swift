@@ -23,6 +23,8 @@ package struct Decision: Sendable {
     } else if let cluster = seen.cluster {
       chooseSize()
       chooseNodes(cluster)
+    } else {
+      self.ledger.trend = nil
     }
     for node in self.ledger.nodes {
       switch node.state {
@@ -84,7 +86,7 @@ package struct Decision: Sendable {
     let obstacle = spec.obstacle(to: demands.rules, size: ledger.size)
     for node in surplus where node.state == .new || node.state == .member {
       if mayDrain && obstacle == nil || cluster.members[node.number] == nil {
-        ledger.set(node.number, to: .leaving)
+        ledger.set(node.number, to: .leaving, isDismissed: cluster.members[node.number]?.isDrained == true)
       } else {
         waits.append("node \(node.number) cannot leave yet: \(obstacle ?? "the nodes that stay are not all there")")
       }
@@ -97,7 +99,7 @@ package struct Decision: Sendable {
       return node.state == .new && seen.volumes[node.number]?.state != .lost
     }
     // An administrator's drain asks for a replacement.
-    if member.isDrained, node.state != .leaving { return false }
+    if node.state == .leaving ? node.isDismissed : member.isDrained { return false }
     return hasVolume(node.number) && member.silentSeconds ?? 0 < spec.replaceAfterSeconds
   }
 
@@ -161,12 +163,19 @@ package struct Decision: Sendable {
     let nodes = ledger.nodes.filter {
       $0.state != .gone && hasVolume($0.number) && seen.templates[$0.number] != nil && !steps.contains(.stop($0.number))
     }
+    // Without a majority no pod is ready. A revision that has not started anywhere must not reach them all then.
+    let isProven = seen.pods.values.contains { $0.revision == revision && ($0.hasStarted || $0.isReady) }
+    var trial = nodes.first {
+      $0.state == .member && seen.templates[$0.number] == revision && seen.pods[$0.number]?.isReady != true
+    }
     var outdated: [Int] = []
     for node in nodes {
       let pod = seen.pods[node.number]
       if let pod, pod.revision != revision, pod.isReady || seen.cluster?.hears(node.number) == true {
         if node.state != .leaving { outdated.append(node.number) }
       } else if seen.templates[node.number] != revision {
+        guard isProven || trial == nil || node.state == .new else { continue }
+        if node.state == .member { trial = node }
         steps.append(.configure(node.number))
       } else if let pod, pod.revision != revision, !pod.isEnding {
         // It serves nothing, and the new revision may be the repair.

@@ -8,6 +8,8 @@ package struct Ledger: Codable, Equatable, Sendable {
     package var zone: ClusterSpec.Zone
     var storageClass: String?
     package var state = State.new
+    /// It leaves since an administrator has drained it, so growth does not take it back.
+    var isDismissed = false
   }
 
   package static let founders = 1...3
@@ -34,8 +36,10 @@ package struct Ledger: Codable, Equatable, Sendable {
     size = spec.size
   }
 
-  mutating func set(_ number: Int, to state: Node.State) {
-    if let index = nodes.firstIndex(where: { $0.number == number }) { nodes[index].state = state }
+  mutating func set(_ number: Int, to state: Node.State, isDismissed: Bool = false) {
+    guard let index = nodes.firstIndex(where: { $0.number == number }) else { return }
+    nodes[index].state = state
+    nodes[index].isDismissed = isDismissed
   }
 
   /// Notes that a step has succeeded. Where a crash loses the note, the step runs again.

@@ -17,7 +17,10 @@ package struct Observation: Sendable {
   package struct Pod: Sendable {
     package var revision: String
     package var isReady = false
+    /// Its startup probe has passed, which needs no majority.
+    var hasStarted = false
     var isEnding = false
+    var machine: String?
     /// Why it does not run, in the words of Kubernetes.
     var problem: String?
 

@@ -50,12 +50,14 @@ struct Manifests {
       + (isOpen ? [service("sql", ["sql", "redis", "http"])] : [])
   }
 
-  var budget: JSON {
+  /// `maxUnavailable` would not count a StatefulSet while it has no pod.
+  func budget(podCount: Int) -> JSON {
     object(
       "nodes",
       [
         "spec": [
-          "maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow", "selector": ["matchLabels": selector],
+          "minAvailable": JSON(max(0, podCount - 1)), "unhealthyPodEvictionPolicy": "AlwaysAllow",
+          "selector": ["matchLabels": selector],
         ]
       ])
   }

@@ -19,6 +19,8 @@ extension Observation {
       var pod = Pod(revision: object.metadata.annotations[Manifests.revisionKey].text ?? "")
       pod.isEnding = object.metadata.deletionTimestamp != .null
       pod.isReady = !pod.isEnding && conditions.contains { $0.type == "Ready" && $0.status == "True" }
+      pod.hasStarted = object.status.containerStatuses.elements.contains { $0.name == "apus" && $0.started == true }
+      pod.machine = object.spec.nodeName.text
       pod.problem =
         object.status.containerStatuses.elements.first?.state.waiting.reason.text
         ?? conditions.first { $0.type == "PodScheduled" }?.message.text

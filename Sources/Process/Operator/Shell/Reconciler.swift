@@ -65,7 +65,8 @@ final class Reconciler {
     try store(ledger)
 
     attempt { try secrets.renew(ledger, now: Int(seen.now), log: log) }
-    attempt { try api.apply(.budget, manifests.budget) }
+    let podCount = ledger.nodes.count { [.new, .member].contains($0.state) || seen.templates[$0.number] != nil }
+    attempt { try api.apply(.budget, manifests.budget(podCount: podCount)) }
     // Without force, a service of that name stays with the program that it belongs to.
     for service in manifests.services(isOpen: ledger.isOpen) {
       attempt { try api.apply(.service, service, force: false) }

@@ -34,10 +34,11 @@ struct StatusReport {
     let refusal: [String] = if case .refused(let reason) = verdict { ["refused: \(reason)"] } else { [] }
     let left = refusal + errors + work
     let alarms = seen?.cluster?.alarms ?? []
+    let survives = seen.flatMap { $0.cluster?.survives(on: $0.pods.compactMapValues(\.machine)) }
     let isReady = left.isEmpty && health == "Healthy"
     return [
       "observedGeneration": resource.metadata.generation, "health": JSON(health),
-      "survives": JSON(seen?.cluster?.survives ?? (health == "Unknown" ? "unknown" : "nothing")),
+      "survives": JSON(survives ?? (health == "Unknown" ? "unknown" : "nothing")),
       "size": JSON(ledger?.size ?? 0), "readyNodes": JSON(seen?.pods.values.count { $0.isReady } ?? 0),
       "version": isReady ? JSON(ledger?.spec.version) : resource.status.version,
       "selector": "\(Manifests.clusterLabel)=\(resource.metadata.name.text ?? "")",
