@@ -150,6 +150,8 @@ struct Manifests {
     let apart: JSON = ["topologyKey": "kubernetes.io/hostname", "labelSelector": ["matchLabels": selector]]
     let pod: JSON = [
       "containers": [container], "volumes": .array(volumes), "automountServiceAccountToken": false,
+      // Without it the API server would keep the last account, through the older field `serviceAccount`.
+      "serviceAccountName": "default",
       // The variables of a service may look like settings.
       "enableServiceLinks": false, "terminationGracePeriodSeconds": 300,
       "affinity": [
