@@ -38,10 +38,12 @@ enum ReferenceServer {
     rm -rf "$1"
     """
 
+  /// Short, as the path of a socket has 107 characters at most.
+  static func directory(of name: String) -> String { "/tmp/apus-\(name)-\(getpid())" }
+
   /// - Parameter name: tells a further server, with settings of its own, from the common one.
   static func start(name: String = "reference", settings: [String] = []) throws -> PostgresConnection.Target {
-    // Short, as the path of a socket has 107 characters at most.
-    let directory = "/tmp/apus-\(name)-\(getpid())"
+    let directory = directory(of: name)
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     let process = Process()
     process.executableURL = URL(fileURLWithPath: "/bin/sh")

@@ -47,7 +47,7 @@ extension ClusterTests {
       SELECT cron.alter_job(1, command => '')
       SELECT cron.schedule_in_database('d', '* * * * *', '', 'jobs', 'apus')
       SELECT cron.alter_job(4, command => 'SELECT 4'), cron.unschedule('c')
-      RESET ROLE; SELECT jobid, schedule, command, nodename, database, username, active, jobname FROM cron.job ORDER BY 1
+      RESET ROLE; SELECT jobid, schedule, command, database, username, active, jobname FROM cron.job ORDER BY 1
       """
 
     private static let removal = """
@@ -61,8 +61,8 @@ extension ClusterTests {
     @Test("functions, rights and schedules agree with pg_cron")
     func comparison() throws {
       let settings = [
-        "shared_preload_libraries=pg_cron", "cron.database_name=jobs", "cron.use_background_workers=on",
-        "max_worker_processes=50",
+        "shared_preload_libraries=pg_cron", "cron.database_name=jobs",
+        "cron.host='\(ReferenceServer.directory(of: "cron"))'",
       ]
       let reference = try JobDatabase(
         session: PostgresConnection(ReferenceServer.start(name: "cron", settings: settings))
