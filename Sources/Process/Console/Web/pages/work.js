@@ -81,7 +81,8 @@ export function work() {
   return [
     shortList({title: "Jobs", name: "jobs", seconds: 2, columns: jobColumns, none: "No index build, copy, backup or restore is running."}),
     moves(100),
-    shortList({title: "Schedules", name: "schedules", seconds: 5, columns: scheduleColumns, none: "There is no scheduled job, and no rows expire."}),
+    shortList({title: "Schedules", name: "schedules", seconds: 5, columns: scheduleColumns,
+      none: "There is no scheduled job, and no rows expire."}),
     shortList({title: "Replication slots", name: "slots", seconds: 5, columns: slotColumns, none: "There is no replication slot."}),
     subscriptions(),
   ];
