@@ -59,7 +59,7 @@ class OperatorCheck:
             require(all(re.fullmatch(str(pattern), str(status.get(name))) for name, pattern in wanted.items()), str(status))
             return True
 
-        wait_until(f"the status of {cluster} has {patterns}", matches, 400)
+        wait_until(f"the status of {cluster} has {patterns}", matches, 600)
 
     def settle(self, size: int, **spec: object) -> None:
         self.change(size=size, **spec)
@@ -80,7 +80,8 @@ class OperatorCheck:
                 self.read[pod] = len(text)
                 if steps:
                     self.killed_at |= steps
-                    time.sleep(self.chance.choice([0, 0, 0.02, 0.2]))
+                    # Kubernetes holds the budget for two minutes after an eviction that broke off.
+                    time.sleep(1 if "restarting" in str(steps) else self.chance.choice([0, 0, 0.02, 0.2]))
                     pod.kill()
 
     def watch(self) -> None:
