@@ -8,7 +8,7 @@ import Storage
 /// A *record* lists steps of one document, newest first. Each is its row (0 for that of the version or intent that has the record,
 /// 1 for a deletion, or 2 and the packed row), then its flags, transaction, number and place, and the new key if it has one.
 package struct RowStep: Hashable, Sendable {
-  /// As `txid_current()` has it.
+  /// The start of its transaction, as a hybrid time. A write outside of transactions has a number from its request id.
   package var transaction: UInt64
   /// Ascends within the transaction. Rows that were written together have the same.
   package var number: UInt32

@@ -88,7 +88,7 @@ package struct SourceWatch: Sendable {
       try server.execute("ALTER PUBLICATION \(SQLText.quotedIdentifier(slot)) DROP TABLE ONLY \(table)")
     }
     guard server.release >= 18 else { return }
-    // Nobody reads the slot during the copy, so the source would give it up.
+    // The worker does not read the slot during the copy, and the source invalidates an idle slot.
     try server.execute(
       """
       SELECT pg_replication_slot_advance(slot_name, confirmed_flush_lsn) FROM pg_replication_slots WHERE slot_name = $1 AND NOT active
