@@ -35,7 +35,7 @@ final class DefinitionReplay {
     }
     try inspectBodies(of: made.filter { ["FUNCTION", "PROCEDURE"].contains($0.kind) }, in: trial)
     try inspectGeneratedColumns(in: trial)
-    findings.refusals += try source.largeObjects()
+    findings.refusals += try source.largeObjects() + source.disabledConstraints()
     findings.note(
       madeRoles, "These roles are created without passwords, SUPERUSER, CREATEROLE and REPLICATION; use ALTER ROLE")
     return trial

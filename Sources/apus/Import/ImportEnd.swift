@@ -2,9 +2,16 @@ import Foundation
 import PostgresClient
 
 /// `apus import --finish`: brings over what no subscription sends, and makes sure that both databases are alike.
-struct ImportEnd {
-  let running: RunningImport
-  let comparison: DefinitionComparison
+final class ImportEnd {
+  private let running: RunningImport
+  private let comparison: DefinitionComparison
+  /// The source's answers about sequences and tables whose changes the stream does not show, by their queries.
+  private var unfollowed: [String: [String?]] = [:]
+
+  init(running: RunningImport, comparison: DefinitionComparison) {
+    self.running = running
+    self.comparison = comparison
+  }
 
   private var source: ImportSource { running.source }
   private var apus: PostgresConnection { running.apus }
@@ -20,9 +27,9 @@ struct ImportEnd {
     let tables = all.filter { names.contains($0.name) }
     try setSequences()
     var different: [String] = []
-    for table in tables where table.hasIdentity && !table.isCopiedAtEnd { different += try difference(in: table) }
+    for table in tables where table.isFollowed { different += try difference(in: table) }
     // Only now: rows that an application has written to Apus too early would be lost.
-    for table in tables where different.isEmpty && (!table.hasIdentity || table.isCopiedAtEnd) {
+    for table in tables where different.isEmpty && !table.isFollowed {
       if try difference(in: table).isEmpty { continue }
       try copy(table)
       different += try difference(in: table)
@@ -32,15 +39,17 @@ struct ImportEnd {
     where try different.isEmpty && tables.count == all.count && apus.has(relation: name) {
       different += try difference(in: name, of: "count(*)", isOnly: false)
     }
-    try requireQuiet(since: changeCount)
     guard different.isEmpty else {
+      try requireQuiet(since: changeCount)
       throw PostgresError(
         "tables differ, and Apus goes on following the source", detail: different.joined(separator: "\n        "),
         hint: "Mend their rows and run --finish again, or keep them as they are with --abandon.")
     }
     try refreshViews()
     // Again, since reading the rows has taken its time.
-    switch try comparison.run() {
+    let verdict = try comparison.run()
+    try requireQuiet(since: changeCount)
+    switch verdict {
     case .different: throw DefinitionComparison.failure
     case .equal(0, []): say("All \(tables.count) tables are equal, and so are the definitions and rights.")
     case .equal(let count, let exceptions):
@@ -54,7 +63,9 @@ struct ImportEnd {
   }
 
   private func requireQuiet(since changeCount: Int) throws(PostgresError) {
-    guard try running.catchUp() != changeCount else { return }
+    var isQuiet = try running.catchUp() == changeCount
+    for (query, answer) in unfollowed where isQuiet { isQuiet = try source.server.execute(query).rows[0] == answer }
+    if isQuiet { return }
     throw PostgresError(
       "the source is still being written to, and Apus goes on following it",
       hint: "Stop the application, and run apus import --finish again.")
@@ -75,7 +86,9 @@ struct ImportEnd {
   private func setSequences() throws(PostgresError) {
     let names = try present(try source.names(where: "relkind = 'S'"))
     for name in names {
-      let state = try source.server.execute("SELECT last_value, is_called FROM \(name)").rows[0]
+      let query = "SELECT last_value, is_called FROM \(name)"
+      let state = try source.server.execute(query).rows[0]
+      unfollowed[query] = state
       try apus.execute("SELECT setval($1::regclass, $2::bigint, $3::boolean)", [name] + state)
     }
     say("\(names.count) sequences are set.")
@@ -86,14 +99,19 @@ struct ImportEnd {
   private func difference(in table: ImportSource.Table) throws(PostgresError) -> [String] {
     let row = "convert_to(ROW(\(try source.columns(of: table.name).joined(separator: ", ")))::text, 'UTF8')"
     return try difference(
-      in: table.name, of: "count(*), sum(('x' || left(md5(\(row)), 16))::bit(64)::bigint)", isOnly: true)
+      in: table.name, of: "count(*), sum(('x' || left(md5(\(row)), 16))::bit(64)::bigint)", isOnly: true,
+      isReadAgain: !table.isFollowed)
   }
 
   /// - Parameter isOnly: leaves out the source's tables that inherit from it.
-  private func difference(in name: String, of sums: String, isOnly: Bool) throws(PostgresError) -> [String] {
-    try source.server.send("SELECT \(sums) FROM \(isOnly ? "ONLY " : "")\(name)")
+  private func difference(in name: String, of sums: String, isOnly: Bool, isReadAgain: Bool = false)
+    throws(PostgresError) -> [String]
+  {
+    let query = "SELECT \(sums) FROM \(isOnly ? "ONLY " : "")\(name)"
+    try source.server.send(query)
     let ours = try apus.execute("SELECT \(sums) FROM \(name)").rows[0]
     let theirs = try source.server.lastResult(nil).rows[0]
+    if isReadAgain { unfollowed[query] = theirs }
     if ours == theirs { return [] }
     let counts = "\(theirs[0] ?? "") rows at the source and \(ours[0] ?? "") in Apus"
     return ["\(name) has \(counts)\(ours[0] == theirs[0] ? ", with other values" : "")"]
@@ -117,11 +135,16 @@ struct ImportEnd {
     try apus.execute("COMMIT")
   }
 
-  /// One that reads another fails until that is filled.
+  /// All are emptied first, so one that reads another fails until that has its new rows.
   private func refreshViews() throws(PostgresError) {
     var waiting = try present(try source.filledViews()).sorted()
-    // Their functions may name tables without a schema, and policies hold for their owners.
-    try apus.execute("RESET search_path; RESET timezone; RESET row_security")
+    for name in waiting { try apus.execute("REFRESH MATERIALIZED VIEW \(name) WITH NO DATA") }
+    // Their functions may name tables without a schema, policies hold for their owners, and casts to text follow the database's settings.
+    try apus.execute(
+      """
+      RESET search_path; RESET row_security; RESET timezone; RESET datestyle; RESET intervalstyle; RESET bytea_output;
+      RESET extra_float_digits; RESET lc_monetary
+      """)
     defer { _ = try? apus.execute(apus.importSettings) }
     while !waiting.isEmpty {
       var failures: [(name: String, error: PostgresError)] = []

@@ -11,6 +11,9 @@ struct ImportSource {
     var hasIdentity: Bool
     /// A publication cannot have an unlogged table. And without its deletes, the inserts of a table would break its unique indexes.
     var isCopiedAtEnd: Bool
+
+    /// Whether the stream has all its changes.
+    var isFollowed: Bool { hasIdentity && !isCopiedAtEnd }
   }
 
   let server: PostgresConnection
@@ -71,6 +74,20 @@ struct ImportSource {
   func largeObjects() throws(PostgresError) -> [ImportFindings.Refusal] {
     try server.values("SELECT 'large objects' FROM pg_largeobject_metadata LIMIT 1").map {
       ImportFindings.Refusal(object: $0, reason: "Apus has none. Move their contents into bytea columns.")
+    }
+  }
+
+  /// A dump does not say that their triggers are off.
+  func disabledConstraints() throws(PostgresError) -> [ImportFindings.Refusal] {
+    try server.values(
+      """
+      SELECT DISTINCT format('the disabled triggers of constraint %I of %s', conname, conrelid::regclass)
+      FROM pg_trigger JOIN pg_constraint c ON c.oid = tgconstraint WHERE tgisinternal AND tgenabled = 'D' ORDER BY 1
+      """
+    ).map {
+      ImportFindings.Refusal(
+        object: $0,
+        reason: "Apus would enforce the constraint. Enable or drop it at the source, or accept that by --skip-refused.")
     }
   }
 

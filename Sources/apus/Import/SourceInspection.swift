@@ -13,6 +13,7 @@ struct SourceInspection {
   init(of source: ImportSource, _ tables: [ImportSource.Table], copiesDefinitions: Bool) throws(PostgresError) {
     self.source = source
     try inspectServer()
+    try noteServerSettings()
     try inspectRights()
     try noteWhatComesLate(tables)
     guard isReadable else { return }
@@ -46,6 +47,27 @@ struct SourceInspection {
     findings.note(
       try server.values("SELECT gid FROM pg_prepared_xacts"),
       "The copy waits for the end of these prepared transactions")
+  }
+
+  /// No dump of a database has them. The list is of those that change the results of statements.
+  private mutating func noteServerSettings() throws(PostgresError) {
+    let settings = """
+      SELECT name || ' = ' || reset_val FROM pg_settings
+      WHERE name IN ('TimeZone', 'DateStyle', 'IntervalStyle', 'search_path', 'bytea_output', 'default_transaction_isolation', 'default_text_search_config')
+        AND CASE name WHEN 'TimeZone' THEN reset_val !~ '^(Etc/)?(UTC|GMT)$'
+          WHEN 'default_text_search_config' THEN reset_val !~ 'english$' ELSE reset_val <> boot_val END
+        AND lower(name) NOT IN (SELECT lower(split_part(item, '=', 1)) FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase,
+          unnest(setconfig) item WHERE datname = current_database() AND setrole = 0)
+      ORDER BY name
+      """
+    findings.note(
+      try server.values(settings),
+      "The source's server or role has these settings, and the database in Apus will not. "
+        + "To keep them, run ALTER DATABASE … SET at the source, and in Apus if the import has begun")
+    guard source.release >= 15 else { return }
+    findings.note(
+      try server.values("SELECT parname FROM pg_parameter_acl ORDER BY 1"),
+      "Apus has no privileges on parameters, so the grants on these are left out")
   }
 
   private mutating func inspectRights() throws(PostgresError) {

@@ -178,6 +178,60 @@ extension ClusterTests {
       }
     }
 
+    @Test("let apus import name what no dump has, and fill materialized views as the source does")
+    func beyondTheDump() throws {
+      try inDatabases { source, apus in
+        try source.execute(
+          """
+          CREATE TABLE days (day date PRIMARY KEY, next date REFERENCES days); ALTER TABLE days DISABLE TRIGGER ALL;
+          CREATE MATERIALIZED VIEW z AS SELECT day::text FROM days; CREATE MATERIALIZED VIEW a AS TABLE z;
+          ALTER DATABASE subscribed SET datestyle = German; ALTER ROLE CURRENT_USER IN DATABASE subscribed SET intervalstyle = iso_8601
+          """)
+        try move(
+          source, apus, [], succeeds: false, saying: "disabled triggers of constraint days_next_fkey",
+          "IntervalStyle = iso_8601")
+        try source.execute(
+          "ALTER TABLE days ENABLE TRIGGER ALL; ALTER ROLE CURRENT_USER IN DATABASE subscribed RESET ALL")
+        try move(source, apus, [], succeeds: true)
+        try apus.execute("REFRESH MATERIALIZED VIEW z")
+        try source.execute("INSERT INTO days VALUES ('2020-02-03')")
+        try PostgresConnection(source.target).execute("REFRESH MATERIALIZED VIEW z; REFRESH MATERIALIZED VIEW a")
+        try move(source, apus, ["--finish"], succeeds: true)
+        #expect(try apus.execute("TABLE a").rows == source.execute("TABLE a").rows)
+      }
+    }
+
+    @Test("let apus import notice late writes that the stream lacks")
+    func lateWrites() throws {
+      try inDatabases { source, apus in
+        for name in ["a", "b", "c"] {
+          try source.execute("CREATE TABLE \(name) (n int UNIQUE); INSERT INTO \(name) VALUES (0)")
+        }
+        try source.execute("CREATE SEQUENCE numbers")
+        try move(source, apus, [], succeeds: true)
+        let targets = [source.target, apus.target]
+        for write in ["INSERT INTO a VALUES (1)", "SELECT nextval('numbers')"] {
+          try source.execute("UPDATE b SET n = n + 1; UPDATE c SET n = n + 1")
+          let locked = DispatchSemaphore(value: 0)
+          _ = try onThreads([true, false]) { finishes in
+            let source = try PostgresConnection(targets[0])
+            let apus = try PostgresConnection(targets[1])
+            if finishes {
+              try #require(locked.wait(timeout: .now() + 60) == .success)
+              return try move(source, apus, ["--finish"], succeeds: false, saying: "still being written to")
+            }
+            // The command is done with `a` once it has copied `b`, and then waits for `c`.
+            try apus.execute("BEGIN; LOCK c IN EXCLUSIVE MODE")
+            locked.signal()
+            try awaitAnswer("TABLE b", try source.execute("TABLE b").rows, in: apus)
+            try source.execute(write)
+            try apus.execute("COMMIT")
+          }
+        }
+        try move(source, apus, ["--finish"], succeeds: true, saying: "All 3 tables are equal")
+      }
+    }
+
     @Test("let apus import move a database that is being written to")
     func moving() throws {
       try inDatabases { source, apus in
