@@ -119,6 +119,17 @@ struct AggregateTests {
     #expect(try merger.finish().map { "\($0)" }.sorted() == expected, "SEED=\(seed)")
   }
 
+  @Test("A state of DISTINCT travels with its values in the order in which they came")
+  func distinctOrder() throws {
+    let count = AggregateCall(
+      function: AggregateID(2147), arguments: [.column(0, .int8)], isDistinct: true, filter: nil, type: .int8)
+    let values = (0..<50).map { Datum.int8($0 * 7 % 50) }
+    var state = try AggregateState(count)
+    for value in values + values { try state.accumulate(value) }
+    #expect(
+      try AggregateState(count, encoded: state.encoded).distinctRows?.map { "\($0[0])" } == values.map { "\($0)" })
+  }
+
   @Test("A malformed partial state is refused, never trusted", arguments: UInt64(1)...50)
   func malformedStates(seed: UInt64) throws {
     var random = Seeded(seed)

@@ -16,8 +16,8 @@ package struct AggregateState: Sendable {
 
   private enum KeptRows: Sendable {
     case none
-    /// By what makes them equal: of equal ones the first is kept as it was.
-    case distinct([GroupKey: Row])
+    /// The first of equal rows, in the order in which they came, so that a simulation sends the same bytes in each run.
+    case distinct([Row], seen: Set<GroupKey>)
     case all([Row])
   }
 
@@ -37,23 +37,34 @@ package struct AggregateState: Sendable {
     accumulator = Accumulator(kind, argumentType.kind)
     // Neither doubles nor the order change the least, the greatest and a count of rows.
     let isIndifferent = kind == .minimum || kind == .maximum || kind == .countRows
-    kept = isIndifferent || !call.keepsRows ? .none : call.isDistinct ? .distinct([:]) : .all([])
+    kept = isIndifferent || !call.keepsRows ? .none : call.isDistinct ? .distinct([], seen: []) : .all([])
   }
 
   /// Takes one row's arguments, and its values of `ORDER BY`. NULLs are left out, except by those that collect.
   package mutating func accumulate(_ value: Datum, _ second: Datum = .null, keys: [Datum] = []) throws(SQLError) {
     if value.isNull && !kind.takesNulls || second.isNull && kind.isOfPairs { return }
+    if case .none = kept { return try accumulator.add(value, second, kind, argumentType) }
+    keep([value, second] + keys)
+  }
+
+  private mutating func keep(_ row: Row) {
     switch kept {
-    case .none: try accumulator.add(value, second, kind, argumentType)
-    case .distinct(var rows):
+    case .none: break
+    case .distinct(var rows, var seen):
       kept = .none
-      let row = [value, second] + keys
-      rows[key(of: row)] = rows[key(of: row)] ?? row
-      kept = .distinct(rows)
+      if seen.insert(key(of: row)).inserted { rows.append(row) }
+      kept = .distinct(rows, seen: seen)
     case .all(var rows):
       kept = .none
-      rows.append([value, second] + keys)
+      rows.append(row)
       kept = .all(rows)
+    }
+  }
+
+  private var keptRows: [Row] {
+    switch kept {
+    case .none: []
+    case .distinct(let rows, _), .all(let rows): rows
     }
   }
 
@@ -85,24 +96,15 @@ package struct AggregateState: Sendable {
 
   /// Takes what another state of the same call has seen.
   package mutating func merge(_ other: AggregateState) throws(SQLError) {
-    switch (kept, other.kept) {
-    case (.distinct(let own), .distinct(let theirs)): kept = .distinct(own.merging(theirs) { first, _ in first })
-    case (.all(let own), .all(let theirs)): kept = .all(own + theirs)
-    default: break
-    }
+    for row in other.keptRows { keep(row) }
     try accumulator.merge(other.accumulator, kind, argumentType)
   }
 
   /// The aggregate's result over all that was taken.
   package func finish() throws(SQLError) -> Datum {
-    let rows: [Row]
-    switch kept {
-    case .none: return try accumulator.finish(kind, result: resultType)
-    case .distinct(let distinct): rows = Array(distinct.values)
-    case .all(let all): rows = all
-    }
+    if case .none = kept { return try accumulator.finish(kind, result: resultType) }
     var accumulator = accumulator
-    for row in sorted(rows) { try accumulator.add(row[0], row[1], kind, argumentType) }
+    for row in sorted(keptRows) { try accumulator.add(row[0], row[1], kind, argumentType) }
     return try accumulator.finish(kind, result: resultType)
   }
 
@@ -118,7 +120,7 @@ package struct AggregateState: Sendable {
   }
 
   /// Of an aggregate with DISTINCT: each pair of arguments that it has seen, with its sort keys, in any order.
-  package var distinctRows: [Row]? { if case .distinct(let rows) = kept { Array(rows.values) } else { nil } }
+  package var distinctRows: [Row]? { if case .distinct(let rows, _) = kept { rows } else { nil } }
 
   /// Bytes that it holds in memory, roughly.
   package var sizeEstimate: Int {
@@ -136,7 +138,7 @@ package struct AggregateState: Sendable {
     let (count, first): (Int, Row?) =
       switch kept {
       case .none: (0, nil)
-      case .distinct(let rows): (2 * rows.count, rows.values.first)
+      case .distinct(let rows, _): (2 * rows.count, rows.first)
       case .all(let rows): (rows.count, rows.first)
       }
     if let first { size += count * (128 + first.reduce(0) { $0 + $1.heapSizeEstimate }) }
@@ -154,13 +156,7 @@ extension AggregateState {
     var writer = ByteWriter(reservingCapacity: 24)
     writer.write(AggregateState.formatVersion)
     writer.write(accumulator)
-    let rows: [Row] =
-      switch kept {
-      case .none: []
-      case .distinct(let distinct): Array(distinct.values)
-      case .all(let all): all
-      }
-    writer.writeArray(rows) { writer, row in for value in row { writer.write(value) } }
+    writer.writeArray(keptRows) { writer, row in for value in row { writer.write(value) } }
     return .bytes(writer.bytes)
   }
 
@@ -184,7 +180,7 @@ extension AggregateState {
       accumulator = read
       switch kept {
       case .none: guard rows.isEmpty else { throw failure }
-      case .distinct: kept = .distinct(Dictionary(rows.map { (key(of: $0), $0) }) { first, _ in first })
+      case .distinct: for row in rows { keep(row) }
       case .all: kept = .all(rows)
       }
     } catch {
