@@ -51,9 +51,15 @@ extension Expression {
     }
   }
 
+  /// `age(timestamptz, timestamptz)`. PostgreSQL calls it immutable, although it counts in the session's time zone.
+  var isAgeOfInstants: Bool { if case .call(let id, _, _) = self { id.rawValue == 1199 } else { false } }
+
+  /// For definitions that keep no settings.
+  package var isImmutableButForAges: Bool { !contains { $0.ownVolatility != .immutable && !$0.isAgeOfInstants } }
+
   /// PostgreSQL calls these casts immutable, although `bytea_output` and `extra_float_digits` change their texts.
   private var isImmutableInPostgreSQL: Bool {
-    guard case .cast(let operand, let type, _) = self else { return false }
+    guard case .cast(let operand, let type, _) = self else { return isAgeOfInstants }
     return type.kind.isText && [.bytea, .float4, .float8].contains(operand.type.kind)
   }
 

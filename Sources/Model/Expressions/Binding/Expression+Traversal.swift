@@ -116,6 +116,7 @@ extension Expression {
     case .call(let id, let operands, _) where id.rawValue == 2003 || id.rawValue == 2004:
       operands.map { $0.type.composite == nil ? Cast.volatility(from: $0.type.kind, to: .text) : .stable }.max()
         ?? .stable
+    case .call(_, let operands, _) where isAgeOfInstants && !operands.allSatisfy(\.isConstant): .stable
     // A function that this node does not know may be anything.
     case .call(let id, _, _), .quantified(let id, _, _, _): FunctionCatalog.function(id)?.volatility ?? .volatile
     case .cast(let operand, let type, _) where type.composite != nil || operand.type.composite != nil: .stable

@@ -38,6 +38,15 @@ EXECUTE aged
 SET timezone = 'UTC'
 EXECUTE aged
 DEALLOCATE aged
+-- So does the age of two columns.
+SET timezone = 'Europe/Berlin'
+CREATE TABLE spans (id int PRIMARY KEY, a timestamptz, b timestamptz, r interval, g interval GENERATED ALWAYS AS (age(a, b)) STORED)
+INSERT INTO spans VALUES (1, '2024-07-01', '2024-01-01')
+UPDATE spans SET r = age(a, b) RETURNING r, g
+SELECT max(age(a, b)) FROM spans WHERE age(a, b) = '6 mons'
+CREATE INDEX ON spans (age(a, b))
+SELECT id FROM spans WHERE age(a, b) = '6 mons'
+DROP TABLE spans
 RESET timezone
 -- A raised error ends no session, whatever its state.
 DO $$BEGIN RAISE 'not really' USING errcode = '57P01'; END$$ -- fails
