@@ -22,6 +22,8 @@ package struct GroupConversion: Sendable {
   private let report: Report
 
   private static let intervalNanoseconds: UInt64 = 3_000_000_000
+  /// An attempt may have spent all its time in an outage.
+  private static let restNanosecondsMax: UInt64 = 60_000_000_000
   /// It gives up a copy that waits so long for one transaction.
   private static let lockTimeoutMilliseconds: UInt64 = 600_000
 
@@ -74,9 +76,10 @@ package struct GroupConversion: Sendable {
     do throws(SQLError) { try await move(table) } catch { failure = error }
     runtime.faults.probe(failure == nil ? "a table is converted to its group's tablets" : "a conversion begins again")
     report(table, failure)
-    // Writers get their turn between two tables. Attempts that fail take a third of the time at most.
+    // Writers get their turn between two tables. After a failure, the node rests longer than it has worked.
     let took = cluster.monotonicNanoseconds - began
-    await loop.sleep(nanoseconds: failure == nil ? min(took, Self.intervalNanoseconds) : 2 * took)
+    await loop.sleep(
+      nanoseconds: failure == nil ? min(took, Self.intervalNanoseconds) : min(2 * took, Self.restNanosecondsMax))
     return failure == nil
   }
 
