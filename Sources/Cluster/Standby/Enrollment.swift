@@ -79,6 +79,15 @@ struct Enrollment {
     }
   }
 
+  /// Drops what this cluster has committed after the fork, and follows.
+  func rewind(to fork: Fork, _ wanted: SourceSettings) async throws {
+    do { try await follow(wanted, replaces: false, rewindingTo: fork) } catch {
+      // Another run of the command may have rewound the cluster, and released the history that this one was reading.
+      guard gateway.catalog.isStandby, continuation(of: try await store.read()) != nil else { throw error }
+      try await follow(wanted, replaces: false)
+    }
+  }
+
   /// Ends this cluster's writes, so that those which the source lacks can be listed.
   /// - Returns: nil where the cluster can follow as it is.
   func giveWay(rewinds: Bool) async throws -> Fork? {

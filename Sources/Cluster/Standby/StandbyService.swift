@@ -78,7 +78,7 @@ package final class StandbyService: StandbyPlane {
       return StandbyStatus(
         state: .stopped, lostWrites: try await report.page(from: start, bytesMax: settings.answerBytes))
     case .rewind(let given, let fork):
-      try await enrollment(given).follow(given, replaces: false, rewindingTo: fork)
+      try await enrollment(given).rewind(to: fork, given)
       logger.notice("the cluster has dropped the writes that its source lacks, and follows it")
     case .promote(let isPlanned):
       let source = node.sourceSettings.map { Source(link: connect($0.connection), node: node) }
