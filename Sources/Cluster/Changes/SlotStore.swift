@@ -89,6 +89,10 @@ struct SlotStore: Sendable {
       name: name, plugin: plugin, database: try database(of: caller), isTemporary: isTemporary,
       confirmed: StreamPosition(after: try await node.gateway.timeForBackup()))
     if isTemporary { slot.owner = .init(caller.status) }
+    if await writers(for: slot).contains(where: { $0.processID == caller.facts.processID }) {
+      throw SQLError(
+        .activeTransaction, "cannot create logical replication slot in transaction that has performed writes")
+    }
     try await replace(name) { old throws(SQLError) in
       guard let old else { return slot }
       if old.isTemporary, await owner(of: old, caller.registry) == nil { return slot }
@@ -111,20 +115,21 @@ struct SlotStore: Sendable {
   /// have recorded no steps.
   /// - Returns: false after a cancel.
   private func awaitWriters(before slot: ReplicationSlot, _ caller: ReplicationCaller) async -> Bool {
-    func writers() async -> [TransactionID] {
-      let open = await node.gateway.openTransactions().filter { $0.processID != caller.facts.processID }
-      let catalog = node.gateway.catalog
-      func isStreamed(_ id: TableID) -> Bool {
-        catalog.anyTable(id).map { catalog.isStreamed($0, with: slot.database) } ?? false
-      }
-      return open.filter { $0.tables.contains { $0.writes && isStreamed($0.table) } }.map(\.id)
-    }
-    var left = Set(await writers())
+    var left = Set(await writers(for: slot).filter { $0.processID != caller.facts.processID }.map(\.id))
     while !left.isEmpty {
       guard await caller.loop.sleep(nanoseconds: 50_000_000) else { return false }
-      left.formIntersection(await writers())
+      left.formIntersection(await writers(for: slot).map(\.id))
     }
     return true
+  }
+
+  private func writers(for slot: ReplicationSlot) async -> [TransactionActivity] {
+    let open = await node.gateway.openTransactions()
+    let catalog = node.gateway.catalog
+    func isStreamed(_ id: TableID) -> Bool {
+      catalog.anyTable(id).map { catalog.isStreamed($0, with: slot.database) } ?? false
+    }
+    return open.filter { $0.tables.contains { $0.writes && isStreamed($0.table) } }
   }
 
   /// - Parameter waits: for the session that has the slot.

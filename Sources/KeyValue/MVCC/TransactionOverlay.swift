@@ -43,11 +43,14 @@ package struct TransactionOverlay: Sendable {
   package private(set) var byteCount = 0
   /// Bytes of memory, roughly, with those of all states before.
   package private(set) var memoryEstimate = 0
+  private var hasReplacedSteps = false
 
   package init() {}
 
   package var isEmpty: Bool { entries.isEmpty }
   package var count: Int { latest.count + unhashedCount }
+  /// About those of `committedWrites`.
+  package var committedBytes: Int { hasReplacedSteps ? memoryEstimate - entries.count * Self.entryBytes : byteCount }
 
   /// Whether it writes a document.
   package mutating func contains(_ key: [UInt8]) -> Bool {
@@ -79,6 +82,7 @@ package struct TransactionOverlay: Sendable {
       let previous =
         areNew ? nil : latest.updateValue(firstNumber + entries.count, forKey: HashedKey(write.documentKey))
       if let previous { write.replace(entries[previous - firstNumber].write, tellsDeletes: tellsDeletes) }
+      if previous != nil, write.steps != nil { hasReplacedSteps = true }
       byteCount += write.byteCount - (previous.map { entries[$0 - firstNumber].write.byteCount } ?? 0)
       memoryEstimate += write.byteCount + Self.entryBytes
       entries.append(Entry(statement: statement, write: write, previous: previous))

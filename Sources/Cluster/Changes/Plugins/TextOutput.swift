@@ -9,6 +9,9 @@ struct TextOutput: OutputPlugin {
   private(set) var isBinary = false
   private var showsNumbers = true
   private var showsTimes = false
+  /// A transaction counts as empty until it changes a table, whatever messages it has.
+  private var skipsEmpty = false
+  private var heldBegin: [[UInt8]] = []
   private let zone: TimeZoneRule
   private var labels = ColumnLabels { table, column in
     "\(SQLText.identifier(column.name))[\(table.typeName(column.typeOID))]:"
@@ -21,8 +24,9 @@ struct TextOutput: OutputPlugin {
       case "include-xids": showsNumbers = try option.isOn()
       case "include-timestamp": showsTimes = try option.isOn()
       case "force-binary": isBinary = try option.isOn()
-      // No transaction of a stream is empty, open, or from another origin.
-      case "skip-empty-xacts", "only-local", "stream-changes": _ = try option.isOn()
+      case "skip-empty-xacts": skipsEmpty = try option.isOn()
+      // No transaction of a stream is open, or from another origin.
+      case "only-local", "stream-changes": _ = try option.isOn()
       case "include-rewrites": if try option.isOn() { throw .unsupported("the option include-rewrites") }
       default: throw option.unknown
       }
@@ -30,8 +34,15 @@ struct TextOutput: OutputPlugin {
   }
 
   mutating func messages(of event: StreamEvent) -> [[UInt8]] {
-    let content: [UInt8] = if case .change(.message(let message), _, _) = event { message.content } else { [] }
-    return [Array(line(event).utf8) + content]
+    let text = Array(line(event).utf8)
+    switch event {
+    case .begin:
+      if skipsEmpty { heldBegin = [text] }
+      return skipsEmpty ? [] : [text]
+    case .change(.message(let message), _, _): return [text + message.content]
+    case .change: return exchange(&heldBegin, with: []) + [text]
+    case .commit: return exchange(&heldBegin, with: []).isEmpty ? [text] : []
+    }
   }
 
   private mutating func line(_ event: StreamEvent) -> String {

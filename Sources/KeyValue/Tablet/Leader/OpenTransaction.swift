@@ -97,7 +97,7 @@ final class OpenTransaction {
   var isOpen: Bool { if case .open = state { true } else { false } }
 
   /// Bytes that a commit would write.
-  var pendingBytes: Int { overlay.byteCount + spilledBytes }
+  var pendingBytes: Int { overlay.committedBytes + spilledBytes }
 
   /// The oldest writes in memory, about to be brought to the store.
   func beginSpill(bytesMax: Int) -> [(statement: UInt32, write: DocumentWrite)] {

@@ -42,6 +42,16 @@ ALTER TABLE stays ADD note text;
 UPDATE stays SET note = 'a' WHERE id = 1;
 UPDATE stays SET note = 'b' WHERE id = 1;
 COMMIT;
+SELECT pg_logical_emit_message(true, 'alone', '') > '0/0';
+BEGIN;
+SELECT pg_logical_emit_message(true, 'first', '') > '0/0';
+UPDATE stays SET note = 'c' WHERE id = 1;
+DO $$ BEGIN
+  PERFORM pg_create_logical_replication_slot('too_late', 'pgoutput', true);
+  RAISE 'a transaction that has written has made a slot';
+EXCEPTION WHEN active_sql_transaction THEN NULL;
+END $$;
+COMMIT;
 CREATE TABLE keyless (id int);
 BEGIN;
 INSERT INTO later VALUES (2);
