@@ -233,9 +233,9 @@ extension GatewayTransaction {
     return isSplit ? nil : latest
   }
 
-  /// The error of a write to a table or an index as the client gets it. A serializable transaction may have read a duplicate key as
-  /// absent. So where it has read the table, and these reads or the inserted keys are out of date, it gets 40001, which clients retry,
-  /// and not 23505.
+  /// The error of a write to a table or an index as the client gets it. A serializable transaction may have chosen a duplicate key by
+  /// what it has read. So it gets 40001, which clients retry, and not 23505, where its reads are out of date, or the inserted keys
+  /// of a table that it has read.
   func reported(
     _ error: SQLError, of relation: TableDescriptor, by payload: MutateRequest.Payload, in tablet: TabletID,
     deadline: Deadline?
@@ -247,12 +247,13 @@ extension GatewayTransaction {
     let table = relation.indexedTable.flatMap { catalog.tables[$0] } ?? relation
     let relations = [table] + table.indexes.compactMap { catalog.tables[$0.relation] }
     var reads = ReadSet(state.withLock { $0.readSet })
-    reads.keep(within: relations.flatMap { catalog.parts(of: $0).map(\.range) })
     if reads.selections.isEmpty { return error }
+    var ofTable = reads
+    ofTable.keep(within: relations.flatMap { catalog.parts(of: $0).map(\.range) })
     var mutations: [TableMutation] = []
     if case .rows(let mutation) = payload { mutations = [mutation] }
     if case .entries(let changes) = payload { mutations = changes.map(\.mutation) }
-    for mutation in mutations where !mutation.isBlind {
+    for mutation in mutations where !mutation.isBlind && !ofTable.selections.isEmpty {
       guard case .insert = mutation.mutation, case .points(let keys) = mutation.keys(in: catalog) else { continue }
       reads.add(.points(Set(keys).sorted(by: KeyRange.isLess)), in: tablet)
     }
