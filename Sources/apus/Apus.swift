@@ -33,6 +33,9 @@ struct Apus: AsyncParsableCommand {
   static func main() async {
     let given = Array(CommandLine.arguments.dropFirst())
     let withHost = given.map { $0 == "-h" ? "--host" : $0 }
-    await main(withHost != given && (try? parseAsRoot(withHost)) != nil ? withHost : given)
+    guard let place = given.firstIndex(of: "-h") else { return await main(given) }
+    // A mistake behind the host has to give its error, not the help.
+    let namesHost = [withHost, Array(withHost.prefix(place + 2))].contains { (try? parseAsRoot($0)) != nil }
+    await main(namesHost ? withHost : given)
   }
 }
