@@ -39,7 +39,8 @@ struct DefinitionComparison {
       let original = source.definitions[object]
       let difference = Difference(object: object, source: trial.definitions[object], apus: apus.definitions[object])
       // The user may have put something in the place of a refused definition.
-      return original != nil && (difference.source == nil || difference.apus == original) ? nil : difference
+      return original != nil && (difference.source == nil || Inventory.areSame(difference.apus, original))
+        ? nil : difference
     }
   }
 

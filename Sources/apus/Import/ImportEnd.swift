@@ -49,6 +49,7 @@ final class ImportEnd {
     // Again, since reading the rows has taken its time.
     let verdict = try comparison.run()
     try requireQuiet(since: changeCount)
+    ImportFindings.list("To know", try SourceInspection.notes(onSettingsOf: source))
     switch verdict {
     case .different: throw DefinitionComparison.failure
     case .equal(0, []): say("All \(tables.count) tables are equal, and so are the definitions and rights.")

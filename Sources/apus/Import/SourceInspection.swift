@@ -13,7 +13,7 @@ struct SourceInspection {
   init(of source: ImportSource, _ tables: [ImportSource.Table], copiesDefinitions: Bool) throws(PostgresError) {
     self.source = source
     try inspectServer()
-    try noteServerSettings()
+    findings.notes += try Self.notes(onSettingsOf: source)
     try inspectRights()
     try noteWhatComesLate(tables)
     guard isReadable else { return }
@@ -50,7 +50,9 @@ struct SourceInspection {
   }
 
   /// No dump of a database has them. The list is of those that change the results of statements.
-  private mutating func noteServerSettings() throws(PostgresError) {
+  static func notes(onSettingsOf source: ImportSource) throws(PostgresError) -> [String] {
+    let server = source.server
+    var findings = ImportFindings()
     let settings = """
       SELECT name || ' = ' || reset_val FROM pg_settings
       WHERE name IN ('TimeZone', 'DateStyle', 'IntervalStyle', 'search_path', 'bytea_output', 'default_transaction_isolation', 'default_text_search_config')
@@ -64,10 +66,11 @@ struct SourceInspection {
       try server.values(settings),
       "The source's server or role has these settings, and the database in Apus will not. "
         + "To keep them, run ALTER DATABASE … SET at the source, and in Apus if the import has begun")
-    guard source.release >= 15 else { return }
+    guard source.release >= 15 else { return findings.notes }
     findings.note(
       try server.values("SELECT parname FROM pg_parameter_acl ORDER BY 1"),
       "Apus has no privileges on parameters, so the grants on these are left out")
+    return findings.notes
   }
 
   private mutating func inspectRights() throws(PostgresError) {

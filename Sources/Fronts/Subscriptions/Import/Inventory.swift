@@ -22,12 +22,19 @@ package struct Inventory: Sendable {
 
   /// Those that one of the two lacks, or defines differently. The parts of a relation that one lacks are left out.
   package func objects(differingFrom other: Inventory) -> [String] {
-    let all = Set(definitions.keys).union(other.definitions.keys).filter { definitions[$0] != other.definitions[$0] }
+    let all = Set(definitions.keys).union(other.definitions.keys).filter {
+      !Self.areSame(definitions[$0], other.definitions[$0])
+    }
     let lacking = all.filter { definitions[$0] == nil || other.definitions[$0] == nil }
     return all.filter { object in
       guard let relation = object.split(separator: " of ", maxSplits: 1).dropFirst().first else { return true }
       return !["table", "view", "materialized view", "type"].contains { lacking.contains("\($0) \(relation)") }
     }.sorted()
+  }
+
+  /// By bytes: `==` would also take the two forms of an accented letter for equal.
+  package static func areSame(_ one: String?, _ other: String?) -> Bool {
+    one.map { Array($0.utf8) } == other.map { Array($0.utf8) }
   }
 
   package static func isOwn(schema: String) -> String {
@@ -80,7 +87,8 @@ package struct Inventory: Sendable {
     WHERE relkind IN ('r', 'p', 'v', 'm', 'f', 'c') AND attnum > 0 AND NOT attisdropped AND \(isOwnRelation)
     """,
     """
-    SELECT format('constraint %I of %s', conname, conrelid::regclass), pg_get_constraintdef(c.oid), \(comment("pg_constraint", "c.oid"))
+    SELECT format('constraint %I of %s', conname, conrelid::regclass), pg_get_constraintdef(c.oid), \(comment("pg_constraint", "c.oid")),
+      \(flag("c.oid IN (SELECT tgconstraint FROM pg_trigger WHERE tgenabled = 'D')", "'DISABLED'"))
     FROM pg_class o JOIN pg_constraint c ON conrelid = o.oid
     WHERE contype <> 't' AND (contype <> 'n' OR NOT convalidated) AND conparentid = 0 AND \(isOwnRelation)
     """,
