@@ -134,7 +134,7 @@ struct CopyReader {
   /// The bytes up to the next end of line that is not quoted.
   private mutating func takeLine() throws(SQLError) -> (ArraySlice<UInt8>, hasQuotes: Bool)? {
     let isCSV = options.format == .csv
-    while scanned < bytes.count {
+    while skipPlainBytes() {
       let byte = bytes[scanned]
       // What a byte means may hang on the next one, which may not be here yet.
       let hasNext = scanned + 1 < bytes.count
@@ -221,6 +221,17 @@ struct CopyReader {
   }
 
   // MARK: - Fields
+
+  /// Goes on to the next byte that may end a line, quote or escape.
+  /// - Returns: false where none has come yet.
+  private mutating func skipPlainBytes() -> Bool {
+    let quote = options.quote
+    let escape = options.format == .csv ? options.escape : UInt8(ascii: "\\")
+    scanned = bytes.withUnsafeBufferPointer { [scanned] all in
+      all[scanned...].firstIndex { $0 <= 13 && $0 >= 10 || $0 == quote || $0 == escape } ?? all.count
+    }
+    return scanned < bytes.count
+  }
 
   private func textFields(_ raw: ArraySlice<UInt8>) throws(SQLError) -> [String?] {
     var fields: [String?] = []
