@@ -51,6 +51,7 @@ extension Sample {
       "composite type": composite, "collation": object(.collation(collation)),
       "extension": object(.installedExtension("hstore")), "partition with an order": object(.partition(ordered)),
       "table with a trigger": withTrigger, "table with a policy": withPolicy(view),
+      "table with rows that expire": withExpiry(view),
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
       "table in a colocation group": colocated, "table with places of parts": withPartPlaces,
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
@@ -122,6 +123,17 @@ extension Sample {
     var table = Example.table([.int4])
     (table.traits.hasRowSecurity, table.traits.policies, table.traits.replicaIdentity) = (true, [policy], .index(86))
     table.partIDs = [.policy("p"): 87]
+    return table
+  }
+
+  private static func withExpiry(_ expression: ViewDefinition) -> TableDescriptor {
+    var policy = Policy(name: "ttl", command: .expiry, isPermissive: true, roles: [])
+    policy.using = expression
+    policy.expiry = Expiry()
+    policy.expiry?.schedule = "@daily"
+    policy.expiry?.isPaused = true
+    var table = Example.table([.int4])
+    table.traits.expiryPolicy = policy
     return table
   }
 

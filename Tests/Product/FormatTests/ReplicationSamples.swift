@@ -1,9 +1,30 @@
 import Catalog
 import Keys
+import MVCC
 import Schema
 
 /// What needs `ClusterVersion.changes`.
 extension Sample {
+  /// What needs `ClusterVersion.steps`.
+  static func steps() throws -> [Sample] {
+    var step = RowStep(transaction: 0x1234, number: 2)
+    step.place = 3
+    step.newKey = [4, 5]
+    step.isArrival = true
+    func write(_ step: RowStep, _ row: [UInt8]) -> DocumentWrite {
+      var write = DocumentWrite(documentKey: [1], packedRow: row.isEmpty ? nil : row)
+      write.steps = step.record
+      return write
+    }
+    return [
+      try Sample(
+        "write with a step", [write(step, [7])], write: { $0.write($1) }, read: { try $0.readDocumentWrites() }),
+      Sample("replaced steps", bytes: write(step, [7]).replacedSteps + write(step, []).replacedSteps) {
+        try RowStep.all(in: $0, own: []).flatMap { write($0.step, Array($0.row)).replacedSteps }
+      },
+    ]
+  }
+
   static var slot: ReplicationSlot {
     var slot = ReplicationSlot(
       name: "s", plugin: "pgoutput", database: TableID(71), isTemporary: true, confirmed: StreamPosition(4_096))

@@ -43,7 +43,7 @@ struct Sample {
     case .backlog: try backlogs()
     case .link: links()
     case .key: try keys()
-    case .row: try rows() + redisRows()
+    case .row: try rows() + redisRows() + steps()
     case .vectorModel: try vectorModels()
     case .descriptor: try catalogRecords() + globalRecords()
     case .operation: try mutationResults()
