@@ -13,6 +13,8 @@ struct ReleaseTests {
     let number = try #require(said.wholeMatch(of: form), "\(said)").1
     let page = Self.repository.appending(path: "Sources/apus/apus.docc/Upgrades.md")
     #expect(try String(contentsOf: page, encoding: .utf8).contains("\n### \(number)\n"))
+    let chart = try String(contentsOf: Self.repository.appending(path: "cluster/chart/Chart.yaml"), encoding: .utf8)
+    #expect(chart.contains("\nversion: \(number)\nappVersion: \(number)\n"))
   }
 
   /// The build for a package takes too long for a test, so this compiles `Mutants` and one use of each rule.
