@@ -33,7 +33,15 @@ extension CatalogSnapshot {
     let words = function.words
     if words.contains("execute") { return tables.values.filter { $0.isTable && $0.bareName?.database == database } }
     let tags: [ObjectTag] = words.flatMap { [.named($0), .function(named: $0)] }
-    return tags.flatMap { BareName(database: database, tag: $0).objects(in: self) }
+    return tags.flatMap { BareName(database: database, tag: $0).objects(in: self) } + unnamedCalls(in: database)
+  }
+
+  /// The functions of users' operators and casts, which a body calls without naming them.
+  private func unnamedCalls(in database: String) -> [TableDescriptor] {
+    let ids = tables.objects(.auxiliary).compactMap { object in
+      object.auxiliary?.operatorDefinition?.function ?? object.auxiliary?.castDefinition?.function
+    }
+    return ids.compactMap { tables[$0] }.filter { $0.bareName?.database == database }
   }
 }
 

@@ -136,6 +136,7 @@ struct CatalogLeaseTests {
     arguments: [
       "CREATE OR REPLACE FUNCTION f() RETURNS SETOF int8 LANGUAGE sql STABLE AS 'TABLE W'",
       "CREATE OR REPLACE FUNCTION f() RETURNS SETOF int8 STABLE BEGIN ATOMIC SELECT k FROM w; END",
+      "CREATE OR REPLACE FUNCTION f() RETURNS SETOF int8 LANGUAGE sql STABLE AS 'SELECT 1::int8 WHERE ### 1'",
       "CREATE FUNCTION early.f() RETURNS SETOF int8 LANGUAGE sql STABLE AS 'TABLE w'",
       """
       DROP FUNCTION f;
@@ -161,6 +162,8 @@ struct CatalogLeaseTests {
       "CREATE SCHEMA early; CREATE TABLE x (k int8); CREATE VIEW w AS TABLE x",
       "CREATE VIEW v AS TABLE t; CREATE VIEW early.x AS TABLE t",
       "CREATE FUNCTION f() RETURNS SETOF int8 LANGUAGE sql STABLE AS 'TABLE t'",
+      "CREATE FUNCTION has(int) RETURNS bool LANGUAGE sql STABLE AS 'SELECT $1 IN (TABLE w)'",
+      change.contains("###") ? "CREATE OPERATOR ### (RIGHTARG = int, FUNCTION = has)" : "SELECT",
       "BEGIN; \(change)",
     ] { try definer.run(sql) }
     let writer = try OpenSession(on: other, of: cluster)
