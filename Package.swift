@@ -338,7 +338,8 @@ let modules: [Target] = [
       yams,
     ], settings: cold),
   module(
-    "Process/Operator", ["CCurl", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security"],
+    "Process/Operator",
+    ["CCurl", "Encryption", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security"],
     settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.

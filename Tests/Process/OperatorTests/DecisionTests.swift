@@ -127,6 +127,14 @@ import Testing
     }
   }
 
+  @Test("a key that no node could read is a fault of the spec")
+  func keys() {
+    func fault(_ text: String?) -> String? { Demands.fault(ofKey: text.map { Array($0.utf8) }, in: "s") }
+    #expect(fault(String(repeating: "a1", count: 32) + "\r\n") == nil)
+    #expect(fault("a1b2") == "the key of the secret s has 4 hexadecimal digits, not 64")
+    #expect(fault(nil) == "there is no secret s with the entry key")
+  }
+
   @Test("the size follows lasting load, within its bounds and the rules")
   func load() throws {
     var world = try cluster(of: 3)

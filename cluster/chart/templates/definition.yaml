@@ -113,12 +113,12 @@ spec:
                 settings:
                   description: Further settings of the nodes.
                   type: object
-                  additionalProperties: {x-kubernetes-int-or-string: true}
+                  additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
                 resources:
                   type: object
                   default: {requests: {cpu: 1, memory: 4Gi}, limits: {memory: 4Gi}}
                   properties:
-                    requests: &quantities {type: object, additionalProperties: {x-kubernetes-int-or-string: true}}
+                    requests: &quantities {type: object, additionalProperties: {x-kubernetes-preserve-unknown-fields: true}}
                     limits: *quantities
                 pod:
                   description: Fields of the pods' specification.

@@ -102,6 +102,9 @@ class OperatorCheck:
         )
         self.office.run(commands("Kubernetes.md", "Starting")[0].replace(f"version: {self.release}", "version: old"), seconds=400)
         self.office.run("helm upgrade apus cluster/chart -n apus --reuse-values --set interval=2s,allNamespaces=false --wait")
+        for mistake in ("allNamespace=false", "interval=10", "image=apus:1"):
+            answer = self.office.run(f"helm template cluster/chart --set image=apus --set {mistake} 2>&1 || true")
+            require("specifications of the schema" in answer, f"the chart takes {mistake}")
         shown = self.office.run("kubectl -n apus get apus --no-headers").split()
         require(shown[:6] == ["main", "Healthy", "zone", "3", "3", "old"], f"kubectl shows {shown}")
         self.apus("encryption status --check")
@@ -133,7 +136,7 @@ class OperatorCheck:
         self.office.run("kubectl -n apus scale apus main --replicas 6")
         self.await_status(Ready=True, readyNodes=6)
         wait_until("all nodes have replicas", lambda: len(self.nodes("replicas > 1")) == 6, 300)
-        self.settle(3, settings={"scrub_interval": 80000})
+        self.settle(3, settings={"scrub_interval": 80000, "trace_sample_rate": 0.5})
         self.settle(5)
 
     def regrowth(self) -> None:

@@ -1,3 +1,4 @@
+import Encryption
 import PlacementRules
 
 /// What Kubernetes and the cluster say at one time. The keys of the dictionaries are the numbers of nodes.
@@ -42,7 +43,7 @@ package struct Observation: Sendable {
 
 /// What follows from a spec, with its placement file and its secrets.
 package struct Demands: Sendable {
-  /// Of pods. Nil while a secret is missing that they need.
+  /// Of pods. Nil while a secret that they need is missing or unusable.
   package var revision: String?
   /// The digest of the schedule.
   var backups: String?
@@ -53,4 +54,15 @@ package struct Demands: Sendable {
   package var fault: String?
 
   package init() {}
+
+  /// Why no node could start with this entry of a secret.
+  package static func fault(ofKey bytes: [UInt8]?, in secret: String) -> String? {
+    guard let bytes else { return "there is no secret \(secret) with the entry key" }
+    do {
+      _ = try OperatorKey(parsing: bytes, from: "the key of the secret \(secret)")
+      return nil
+    } catch {
+      return error.message
+    }
+  }
 }

@@ -135,8 +135,8 @@ final class Reconciler {
       demands.fault = "the setting \(owned) is the operator's"
     }
     let key = try api.secret(namedIn: spec.encryption)?.key ?? .null
-    if let secret = spec.encryption?.secret.text, key == .null {
-      demands.fault = "there is no secret \(secret) with the entry key"
+    if let secret = spec.encryption?.secret.text, let fault = Demands.fault(ofKey: key.bytes, in: secret) {
+      demands.fault = fault
     } else {
       demands.revision = manifests.revision(of: spec, key: key)
     }
