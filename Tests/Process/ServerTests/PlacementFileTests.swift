@@ -24,6 +24,12 @@ struct PlacementFileTests {
     #expect(!lines.isEmpty && lines.allSatisfy { $0.hasSuffix(survival) }, "\(lines)")
   }
 
+  @Test("A name that SQL would cut is refused", arguments: [63, 64])
+  func longName(count: Int) {
+    let text = "tablespaces: {\(String(repeating: "x", count: count)): {survive: zone}}"
+    #expect(((try? PlacementFile(yaml: text, named: "f")) == nil) == (count == 64))
+  }
+
   @Test("What is written is read as the same")
   func isWrittenAndRead() throws {
     let text = """

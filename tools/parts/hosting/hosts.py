@@ -58,7 +58,7 @@ class Host:
         self.home = directory / "home"
         self.home.mkdir(parents=True)
         self.environment = dict(ENVIRONMENT, HOME=str(self.home))
-        setup = [f"hostname {name}", "ip link set lo up", "mount -t tmpfs -o mode=755 run /run"]
+        setup = [f"hostname {name[:63].rstrip('.-')}", "ip link set lo up", "mount -t tmpfs -o mode=755 run /run"]
         for top in COPIED:
             upper, work = directory / top, directory / f"{top}.work"
             upper.mkdir()

@@ -313,8 +313,15 @@ class OperatorCheck:
         require("no schedule" in self.apus("backup schedule"), "the schedule goes on")
 
     def adoption(self) -> None:
-        """the resource is deleted, and made again"""
+        """the resource is deleted and made again, first without its pods"""
         spec = self.plane.request("GET", f"{CLUSTERS}/main")["spec"]
+        self.plane.request("DELETE", f"{CLUSTERS}/main?propagationPolicy=Orphan")
+        wait_until(
+            "the resource is gone",
+            lambda: all(each["metadata"]["name"] != "main" for each in self.plane.request("GET", CLUSTERS)["items"]),
+        )
+        self.create("main", spec)
+        self.settle(spec["size"])
         self.plane.request("DELETE", f"{CLUSTERS}/main")
         wait_until("the pods have ended", lambda: not self.plane.all("pods?labelSelector=apus.db/cluster=main"), 300)
         self.create("main", spec)

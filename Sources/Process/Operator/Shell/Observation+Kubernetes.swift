@@ -10,9 +10,10 @@ extension Observation {
       volume.isGrowing = ClusterSpec.Storage.bytes(in: claim.status.capacity.storage.text ?? "") < volume.requestedBytes
       return volume
     }
-    // A StatefulSet that was scaled by hand has no revision, and is configured again.
+    // A StatefulSet that was scaled by hand, or has lost its owner, has no revision, and is configured again.
     templates = try api.objects(.statefulSet, of: cluster).mapValues {
-      $0.spec.replicas == 1 ? $0.spec.template.metadata.annotations[Manifests.revisionKey].text ?? "" : ""
+      $0.spec.replicas == 1 && !$0.metadata.ownerReferences.elements.isEmpty
+        ? $0.spec.template.metadata.annotations[Manifests.revisionKey].text ?? "" : ""
     }
     pods = try api.objects(.pod, of: cluster).mapValues { object in
       let conditions = object.status.conditions.elements

@@ -75,7 +75,7 @@ struct Secrets {
         data = data.merging(["\(file).crt": Self.entry(signed.flatMap(\.pem)), "\(file).key": Self.entry(key.pem)])
         revision = JSON(order.digest)
       }
-      guard data != old.data else { return }
+      guard data != old.data || old.metadata.ownerReferences.elements.isEmpty else { return }
       let metadata: JSON = ["annotations": [Manifests.revisionKey: revision, "apus.db/held-until": "\(heldUntil)"]]
       try api.apply(.secret, manifests.object(suffix, ["metadata": metadata, "data": data]))
     }

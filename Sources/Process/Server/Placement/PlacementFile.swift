@@ -53,6 +53,7 @@ package struct PlacementFile: Sendable {
         let hint = name == TablespaceDescriptor.clusterName ? "; its rule stands under cluster" : ""
         throw reader.error(key, "names that begin with pg_ are the system's\(hint)")
       }
+      guard name.utf8.count <= 63 else { throw reader.error(key, "a name has at most 63 bytes") }
       tablespaces.append(try reader.tablespace(value, named: name))
     }
     tables = []
