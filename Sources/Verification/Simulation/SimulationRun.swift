@@ -169,6 +169,7 @@ package struct SimulationRun {
     if faults.families.contains(.drain) { try cluster.undrainAll() }
     // A node leaves only when no slot holds its dropped tablets.
     try cluster.awaitChanges()
+    try workload.stopJobs(in: cluster)
     changes?.stop()
     if settings.workload == .convert { try awaitConversions(cluster, watch) }
     try check(cluster, watch, workload)

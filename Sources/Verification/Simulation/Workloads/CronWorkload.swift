@@ -78,24 +78,30 @@ package final class CronWorkload: Workload {
         if await run(sql, client)?.isEmpty == false { state.withLock { $0.extended.append(Int64(key)) } }
       }
     }
-    guard client.number == 0 else { return }
-    // The stores are compared at rest. A run that never comes keeps this client from ending.
-    await wait(for: "SELECT count(DISTINCT job) = 2 FROM counted", client)
-    await wait(for: "UPDATE cron.job SET active = false; SELECT true", client)
-    await wait(for: "SELECT count(runid) = 0 FROM cron.job_progress", client)
   }
 
-  private func wait(for query: String, _ client: SimulatedClient) async {
-    while await run(query, client)?.first?[0].flag != true { await client.think(maxNanoseconds: 2_000_000_000) }
+  /// Some seeds' faults leave no time for a run, so the jobs have to run only when these have ended.
+  package func stopJobs(in cluster: SimulatedCluster) throws {
+    let end = cluster.world.nowNanoseconds + 600_000_000_000
+    for query in [
+      "SELECT count(DISTINCT job) = 2 FROM counted", "UPDATE cron.job SET active = false; SELECT true",
+      "SELECT count(runid) = 0 FROM cron.job_progress",
+    ] {
+      while (try? rows(query, in: cluster))?.first?[0].flag != true {
+        guard cluster.world.nowNanoseconds < end else { throw cluster.failed("jobs hang: \(query) (L-QUIESCE)") }
+        cluster.world.advance(nanoseconds: 1_000_000_000)
+      }
+    }
+  }
+
+  private func rows(_ sql: String, in cluster: SimulatedCluster) throws -> [Row] {
+    try cluster.run(on: cluster.members[0]) { try await $0.run(sql, timeout: "20s") }
   }
 
   package func readAtEnd(of cluster: SimulatedCluster) throws {
-    func rows(_ sql: String) throws -> [Row] {
-      try cluster.run(on: cluster.members[0]) { try await $0.run(sql, timeout: "20s") }
-    }
     let expired = "SELECT k FROM leases WHERE ends < now()"
     for _ in 0..<60 {
-      if try rows(expired).isEmpty { break }
+      if try rows(expired, in: cluster).isEmpty { break }
       cluster.world.advance(nanoseconds: 2_000_000_000)
     }
     let faults: KeyValuePairs = [
@@ -112,7 +118,7 @@ package final class CronWorkload: Workload {
         "SELECT k / 6 FROM (SELECT k FROM leases UNION ALL TABLE gone) each GROUP BY 1 HAVING count(*) <> 6 OR count(DISTINCT k) <> 6",
     ]
     for (fault, query) in faults {
-      if let row = try rows(query).first { return state.withLock { $0.problem = "\(fault): \(row)" } }
+      if let row = try rows(query, in: cluster).first { return state.withLock { $0.problem = "\(fault): \(row)" } }
     }
   }
 

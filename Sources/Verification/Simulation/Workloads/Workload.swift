@@ -19,6 +19,8 @@ package protocol Workload: AnyObject, Sendable {
   var clientCount: Int { get }
   /// One client's life; returns when it has done its share.
   func run(_ client: SimulatedClient) async
+  /// Once the faults have ended, stops what writes without a client. The stores are compared at rest.
+  func stopJobs(in cluster: SimulatedCluster) throws
   /// Called before each `verdict`, for a workload that needs more than the rows of tables of pairs.
   func readAtEnd(of cluster: SimulatedCluster) throws
   /// Called once all clients are done and the cluster has healed and settled. `read` gives a table's rows, in any order,
@@ -30,6 +32,7 @@ package protocol Workload: AnyObject, Sendable {
 }
 
 extension Workload {
+  package func stopJobs(in cluster: SimulatedCluster) throws {}
   package var setup: [String] { [] }
   package func readAtEnd(of cluster: SimulatedCluster) throws {}
 }
