@@ -116,6 +116,16 @@ package struct LocalCluster: Sendable {
     return Int32(text.trimmingCharacters(in: .whitespacesAndNewlines))
   }
 
+  /// The CPU time of a running node's process.
+  package func computedMilliseconds(of number: Int) -> Int {
+    var clock = clockid_t()
+    var time = timespec()
+    guard let process = processID(of: number), clock_getcpuclockid(process, &clock) == 0,
+      clock_gettime(clock, &time) == 0
+    else { return 0 }
+    return time.tv_sec * 1_000 + time.tv_nsec / 1_000_000
+  }
+
   /// Whether a node's process is there and has not ended.
   package func isRunning(_ number: Int) -> Bool {
     guard let process = processID(of: number),

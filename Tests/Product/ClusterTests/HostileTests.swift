@@ -189,14 +189,35 @@ extension ClusterTests {
     while try connection.nextResult() != nil {}
   }
 
-  @Test("A long text holds no event loop")
+  @Test("A long text holds no event loop, also while the catalog changes")
   func longText() throws {
     let cluster = try SharedCluster.running()
-    let busyBefore = cluster.busyLoops(millisecondsMin: 500)
-    let rows = (1...100_000).map { "(\($0), 'x')" }.joined(separator: ",")
-    let result = try PostgresConnection(cluster.targets[0]).execute(
-      "SELECT count(*) FROM (VALUES \(rows)) v", timeout: .seconds(600))
-    #expect(result.rows == [["100000"]])
-    #expect(cluster.busyLoops(millisecondsMin: 500) == busyBefore)
+    let connection = try PostgresConnection(cluster.targets[0])
+    let other = try PostgresConnection(cluster.targets[0])
+    try other.execute("CREATE TABLE long_read AS SELECT 1 AS k; CREATE VIEW long_other AS SELECT 1")
+    defer { _ = try? other.execute("DROP TABLE long_read; DROP VIEW long_other") }
+    let rows = (1...50_000).map { "(\($0), 'x')" }.joined(separator: ",")
+    let query = "SELECT count(*) FROM long_read, (VALUES \(rows)) v"
+    // Binding takes over a third of the node's time for such a statement, on a machine of any speed.
+    func expectFreeLoop(_ comment: Comment, _ run: () throws -> PostgresResult) throws {
+      let began = cluster.computedMilliseconds(of: 1)
+      let known = cluster.busyLoops(millisecondsMin: 0)
+      #expect(try run().rows == [["50000"]], comment)
+      // The node logs a long turn when it has ended.
+      try connection.execute("SELECT 1")
+      let busy = cluster.busyLoops(millisecondsMin: (cluster.computedMilliseconds(of: 1) - began) / 5)
+      #expect(Set(busy).subtracting(known).isEmpty, comment)
+    }
+    try expectFreeLoop("beside changes of another object") {
+      try connection.send(query)
+      for number in 1...30 { try other.execute("COMMENT ON VIEW long_other IS '\(number)'; SELECT pg_sleep(0.03)") }
+      return try connection.lastResult(.seconds(600))
+    }
+    try expectFreeLoop("with a literal that holds for one transaction") {
+      try connection.execute(query + " WHERE 'now' = now()", timeout: .seconds(600))
+    }
+    try connection.execute("PREPARE long AS " + query, timeout: .seconds(600))
+    try other.execute("ALTER TABLE long_read ADD v int")
+    try expectFreeLoop("after a change of its table") { try connection.execute("EXECUTE long", timeout: .seconds(600)) }
   }
 }

@@ -75,6 +75,8 @@ final class CachedStatement {
     keep(BoundPlan(plan: lifted.plan, basis: basis), catalogVersion, nil, settingsGeneration, nanoseconds: 0)
   }
 
+  var isLong: Bool { statement.text.utf8.count > SQLSession.shortTextBytesMax }
+
   /// Whether it is a query or a write of a client or a function. Other statements are bound anew after each change of the catalog.
   var mayOutliveCatalog: Bool {
     switch statement.syntax {
@@ -98,6 +100,39 @@ final class CachedStatement {
     if let plan, lifted != nil || isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
     let start = clock.monotonicNanoseconds()
     var context = context()
+    let given = beginBinding(in: &context, catalogVersion, settingsGeneration)
+    let made: BoundPlan
+    do {
+      made = try make(given, context)
+    } catch { throw error.located(in: text) }
+    try requireSameColumns(as: made.plan)
+    keep(made, context.catalog.version, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+    return made.plan
+  }
+
+  /// Binds the statement anew on another thread.
+  func bind(
+    on thread: any Loop, in context: BindingContext, by recorder: BasisRecorder, viewOf: TransactionID?,
+    settingsGeneration: Int, clock: any Clock
+  ) async throws(SQLError) {
+    let start = clock.monotonicNanoseconds()
+    var context = context
+    let given = beginBinding(in: &context, context.catalog.version, settingsGeneration)
+    let made = try await thread.compute {
+      [statement, text, context, mayOutliveCatalog] () throws(SQLError) -> BoundPlan in
+      do throws(SQLError) {
+        return try BoundPlan(statement, given: given, in: context, by: mayOutliveCatalog ? recorder : nil)
+      } catch { throw error.located(in: text) }
+    }
+    try requireSameColumns(as: made.plan)
+    keep(made, context.catalog.version, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+  }
+
+  /// Adds what the statement keeps from one binding to the next to a context.
+  /// - Returns: the types of its parameters, as far as they are fixed.
+  private func beginBinding(in context: inout BindingContext, _ catalogVersion: UInt64, _ settingsGeneration: Int)
+    -> [SQLType]
+  {
     context.enter(arguments)
     if let stored { context.beginStored(stored) }
     context.catalogBeforeTable = catalogBeforeTable
@@ -118,29 +153,11 @@ final class CachedStatement {
     if firstTimeZone != context.format.timeZone { context.firstTimeZone = firstTimeZone }
     keepsOldLiterals = literalFormat != format || context.firstTimeZone != nil
     literalFormat?.apply(to: &context.format)
-    let made: BoundPlan
-    do {
-      made = try make(given, context)
-    } catch { throw error.located(in: text) }
-    if isPrepared, let plan, !plan.yieldsSameColumns(as: made.plan) {
-      throw .changedResult
-    }
-    keep(made, context.catalog.version, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
-    return made.plan
+    return given
   }
 
-  /// Makes the first plan of a client's statement on another thread.
-  func plan(
-    on thread: any Loop, in context: BindingContext, viewOf: TransactionID?, settingsGeneration: Int, clock: any Clock
-  ) async throws(SQLError) {
-    let start = clock.monotonicNanoseconds()
-    literalFormat = LiteralFormat(context)
-    let made = try await thread.compute { [statement, given, text] () throws(SQLError) -> BoundPlan in
-      do throws(SQLError) {
-        return BoundPlan(plan: try Self.bind(statement, given: given, context: context))
-      } catch { throw error.located(in: text) }
-    }
-    keep(made, context.catalog.version, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+  private func requireSameColumns(as new: StatementPlan) throws(SQLError) {
+    if isPrepared, let plan, !plan.yieldsSameColumns(as: new) { throw .changedResult }
   }
 
   static func bind(_ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext)
@@ -200,7 +217,7 @@ final class CachedStatement {
     if bound === plan { plans.keep(planned, for: made) }
   }
 
-  private func isOf(_ catalogVersion: UInt64, _ settingsGeneration: Int) -> Bool {
+  func isOf(_ catalogVersion: UInt64, _ settingsGeneration: Int) -> Bool {
     self.catalogVersion == catalogVersion && self.settingsGeneration == settingsGeneration
   }
 

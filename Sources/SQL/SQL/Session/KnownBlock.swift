@@ -37,8 +37,7 @@ struct KnownBlock {
     for portal in inner {
       let context = session.evaluation(parameters: portal.parameters)
       // A statement reports its error when it runs.
-      guard (try? await session.planIfLong(portal.statement)) != nil,
-        let plan = try? session.plan(of: portal.statement),
+      guard let plan = try? await session.plan(ofAnyLength: portal.statement),
         plan.tellsAllReads, plan.userParameterCount == portal.parameters.count,
         let planned = try? await session.planned(plan, of: portal.statement, context)
       else { return nil }

@@ -2,6 +2,7 @@ import Binder
 import Plan
 import Schema
 import SessionState
+import Syntax
 import SystemCatalog
 import Values
 
@@ -19,15 +20,34 @@ struct BoundPlan: Sendable {
   var basis: PlanBasis?
 }
 
-extension SQLSession {
+extension BoundPlan {
+  /// - Parameter recorder: nil where the plan needs no basis.
+  init(_ statement: ParsedScript.Statement, given: [SQLType], in context: BindingContext, by recorder: BasisRecorder?)
+    throws(SQLError)
+  {
+    guard let recorder else {
+      self.init(plan: try CachedStatement.bind(statement, given: given, context: context))
+      return
+    }
+    let bound = try recorder.record(in: context.catalog) { logging throws(SQLError) in
+      try CachedStatement.bind(statement, given: given, context: logging(context))
+    }
+    self.init(plan: bound.value, basis: bound.basis)
+  }
+}
+
+/// Finds the basis of a session's plan, on any thread.
+struct BasisRecorder: Sendable {
+  fileprivate let names: CatalogNames
+  fileprivate let settings: Settings
+
   /// Binds with a catalog that logs its look-ups.
   /// - Parameter bind: gets a function that makes a context use this catalog.
-  func withBasis<Value>(
+  func record<Value>(
     in catalog: CatalogSnapshot, _ bind: ((BindingContext) -> BindingContext) throws(SQLError) -> Value
   )
     throws(SQLError) -> (value: Value, basis: PlanBasis?)
   {
-    let names = names
     let (value, dependencies) = try CatalogDependencies.record(in: catalog) { logging throws(SQLError) in
       try bind { given in
         var context = given
@@ -40,6 +60,10 @@ extension SQLSession {
     }
     return (value, dependencies.map { PlanBasis(dependencies: $0, searchPath: names.searchPath) })
   }
+}
+
+extension SQLSession {
+  var basisRecorder: BasisRecorder { BasisRecorder(names: names, settings: settings) }
 
   /// Carries a statement's plans over to the present catalog, if their basis is unchanged there.
   func carryOver(_ statement: CachedStatement) {

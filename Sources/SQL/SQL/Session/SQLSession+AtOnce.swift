@@ -14,7 +14,7 @@ extension SQLSession {
     resultFormats: [DataFormat]
   ) -> Bool {
     assumeIsolated { session in
-      guard session.dataPlane.catalogIsCurrent else { return false }
+      guard session.dataPlane.catalogIsCurrent, session.prepared[statement]?.isLong != true else { return false }
       do throws(SQLError) {
         try session.makePortal(portal, of: statement, parameters, parameterFormats, resultFormats)
         return true

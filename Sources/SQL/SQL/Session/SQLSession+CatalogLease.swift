@@ -28,7 +28,8 @@ extension SQLSession {
 
   /// Whether the statement means something else with another catalog; one that cannot be planned may be right with it.
   private func needsCatalog(_ statement: CachedStatement) -> Bool {
-    guard let plan = try? plan(of: statement) else { return true }
+    // To look through a long statement would hold the loop.
+    guard !statement.isLong, let plan = try? plan(of: statement) else { return true }
     if case .utility = plan.body { return plan.readsCatalog }
     return plan.readsCatalog || namesObjects(in: statement.statement.text)
   }

@@ -63,8 +63,7 @@ extension SQLSession {
     try requireNotFailed(statement)
     if !statement.isEmpty {
       try await requireCurrentCatalogInTask(for: statement)
-      try await planIfLong(statement)
-      _ = try plan(of: statement)
+      _ = try await plan(ofAnyLength: statement)
     }
     try store(statement, as: name)
   }
@@ -95,18 +94,23 @@ extension SQLSession {
     resultFormats: [DataFormat]
   ) async throws(SQLError) {
     do throws(SQLError) {
-      if let statement = prepared[name] { try await requireCurrentCatalogInTask(for: statement) }
-      try makePortal(portal, of: name, parameters, parameterFormats, resultFormats)
+      var long: StatementPlan?
+      if let statement = prepared[name] {
+        try await requireCurrentCatalogInTask(for: statement)
+        long = try await planIfLong(statement)
+      }
+      try makePortal(portal, of: name, parameters, parameterFormats, resultFormats, long: long)
     } catch {
       await fail(with: error)
       throw prepared[commentOf: name]?.located(error) ?? error
     }
   }
 
+  /// - Parameter long: what `planIfLong` has just returned.
   @discardableResult
   func makePortal(
     _ portal: String, of name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
-    _ resultFormats: [DataFormat]
+    _ resultFormats: [DataFormat], long: StatementPlan? = nil
   ) throws(SQLError) -> Portal {
     let declined = declinedBind.take()
     let (statement, lifted) = try preparedStatement(name)
@@ -127,7 +131,7 @@ extension SQLSession {
       add(empty, as: portal)
       return empty
     }
-    let plan = try plan(of: statement)
+    let plan = if let long { long } else { try plan(of: statement) }
     let values = try plan.values(
       of: parameters, parameterFormats, named: name, formatSettings, settings.clientEncoding, now: now(),
       lifted: lifted?.values)
@@ -171,7 +175,7 @@ extension SQLSession {
       if let statement = prepared[name] { try await requireCurrentCatalogInTask(for: statement) }
       let (statement, lifted) = try preparedStatement(name)
       if statement.isEmpty { return StatementDescription(parameterTypes: [], columns: nil) }
-      let plan = try plan(of: statement)
+      let plan = try await plan(ofAnyLength: statement)
       let columns = try columns(of: statement, plan)
       if columns != nil { try requireNotFailed(statement) }
       return StatementDescription(
@@ -249,11 +253,12 @@ extension SQLSession {
   func start(_ portal: Portal, sink: any ResultSink) async throws(SQLError) -> String? {
     portal.isStarted = true
     try await requireCurrentCatalog(for: portal.statement)
-    var execution = try begin(portal.statement, parameters: portal.parameters)
+    let long = try await planIfLong(portal.statement)
+    var execution = try begin(portal.statement, parameters: portal.parameters, long: long)
     if portal.sentText != nil,
       !mayUseLiftedPlans || !isCurrent(portal.statement)
     {
-      execution = try replanned(execution, of: portal)
+      execution = try await replanned(execution, of: portal)
     }
     switch try await start(execution, sink: sink) {
     case .command(let tag):

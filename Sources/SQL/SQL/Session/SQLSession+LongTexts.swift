@@ -1,10 +1,13 @@
 import Executor
+import Plan
 import Syntax
 import Values
 
 /// A long text is parsed and bound on the thread for queries.
 extension SQLSession {
   static let shortTextBytesMax = 32 << 10
+  /// How often a changed catalog may outdate a plan that the thread is making. Then the session binds on its loop, where that cannot happen.
+  private static let bindingsMax = 4
 
   /// Nil for a short text, which the session parses on its loop.
   func scriptIfLong(_ sql: String) async throws(SQLError) -> ParsedScript? {
@@ -25,17 +28,31 @@ extension SQLSession {
     }
   }
 
-  /// Makes the first plan of a long statement, which `plan(of:)` then finds.
-  func planIfLong(_ statement: CachedStatement) async throws(SQLError) {
-    // The names of a query of the past mean something only once its transaction has begun.
-    guard statement.statement.text.utf8.count > Self.shortTextBytesMax, statement.plan == nil, readTime == nil,
-      statement.statement.readTime == nil
-    else { return }
-    try requireNotFailed(statement)
-    let (data, began) = (transaction?.data, trace?.now)
+  func plan(ofAnyLength statement: CachedStatement) async throws(SQLError) -> StatementPlan {
+    if let long = try await planIfLong(statement) { long } else { try plan(of: statement) }
+  }
+
+  /// A new plan for a long statement that has no current one. It holds until the caller waits for anything.
+  func planIfLong(_ statement: CachedStatement) async throws(SQLError) -> StatementPlan? {
+    guard needsThread(toBind: statement) else { return nil }
+    let began = trace?.now
     defer { trace?.planned(since: began) }
-    try await statement.plan(
-      on: queryLoop, in: bindingContext(), viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
-      settingsGeneration: planGeneration, clock: clock)
+    for _ in 0..<Self.bindingsMax {
+      let data = transaction?.data
+      var context = bindingContext()
+      context.now = transaction?.startTime ?? statementTime
+      try await statement.bind(
+        on: queryLoop, in: context, by: basisRecorder, viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
+        settingsGeneration: planGeneration, clock: clock)
+      carryOver(statement)
+      if statement.isOf(catalog.version, planGeneration) { return statement.plan }
+    }
+    return nil
+  }
+
+  private func needsThread(toBind statement: CachedStatement) -> Bool {
+    // The names of a query of the past mean something only once its transaction has begun.
+    statement.isLong && statement.lifted == nil && readTime == nil && statement.statement.readTime == nil
+      && transaction?.phase != .failed && !isCurrent(statement)
   }
 }

@@ -70,9 +70,10 @@ extension SQLSession {
         if error.isSnapshotMiss, routines.isInRegionalAttempt { throw error }
         let isAlone = routines.frames.isEmpty && transaction?.phase == .implicit && transaction?.statementCount == 0
         // It has waited for a transaction that gave the name of its table to another one.
-        let isReplaced =
-          error.state == .undefinedTable && catalog.version != catalogVersion
-          && (try? replanned(execution, of: runningPortal)) != nil
+        var isReplaced = false
+        if error.state == .undefinedTable, catalog.version != catalogVersion {
+          isReplaced = (try? await replanned(execution, of: runningPortal)) != nil
+        }
         guard error.state == .serializationFailure || error.state == .deadlockDetected && isAlone || isReplaced,
           !isFinal(error, in: data), restarts < RestartPolicy.restartsMax,
           await undo(data, to: mark, wroteAlone: execution.plan.changesRows)
@@ -85,7 +86,7 @@ extension SQLSession {
       guard await loop.sleep(nanoseconds: pause) else { throw RunningStatement.Reason.userRequest.error }
       // What it lost against may have been a change of the table.
       let wasLifted = execution.statement.lifted != nil && runningPortal?.sentText != nil
-      execution = try replanned(execution, of: runningPortal)
+      execution = try await replanned(execution, of: runningPortal)
       if wasLifted, !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
       planned = try await optimize(execution)
     }

@@ -141,7 +141,10 @@ extension SQLSession {
   }
 
   /// Plans a statement and fixes what one execution sees.
-  func begin(_ statement: CachedStatement, parameters: [Datum]) throws(SQLError) -> Execution {
+  /// - Parameter long: what `planIfLong` has just returned.
+  func begin(_ statement: CachedStatement, parameters: [Datum], long: StatementPlan? = nil) throws(SQLError)
+    -> Execution
+  {
     try requireNotFailed(statement)
     routines.doubtEnvironment()
     beginImplicitTransaction()
@@ -149,7 +152,7 @@ extension SQLSession {
     try takeReadTime(of: statement)
     // Names mean what they meant then, so that a table can be read that was dropped since.
     if readTime != nil, case .select = statement.statement.syntax { try beginData() }
-    let plan = try plan(of: statement)
+    let plan = if let long { long } else { try plan(of: statement) }
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
     if plan.rowAccess != .none { try requireLockedNames() }
     let parameters = plan.explainsGenericPlan ? [] : parameters

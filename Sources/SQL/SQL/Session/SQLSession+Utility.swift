@@ -43,7 +43,7 @@ extension SQLSession {
       return .rows(
         ListedRows(try show(name)), columns: Settings.columns(ofShow: name), .show, count: nil)
     case .prepare(let name, let types, let inner):
-      try prepare(name: name, types: types, inner, execution)
+      try await prepare(name: name, types: types, inner, execution)
       return .command(tag: "PREPARE")
     case .execute(let name, let arguments):
       return try await executePrepared(name: name, arguments, execution, sink: sink)
@@ -289,7 +289,7 @@ extension SQLSession {
 
   private func prepare(
     name: String, types: [TypeNameSyntax], _ inner: StatementSyntax, _ execution: Execution
-  ) throws(SQLError) {
+  ) async throws(SQLError) {
     if prepared[name] != nil {
       throw SQLError(.duplicatePreparedStatement, "prepared statement \"\(name)\" already exists")
     }
@@ -301,7 +301,7 @@ extension SQLSession {
         syntax: inner, text: execution.statement.statement.text,
         parameterCount: execution.statement.statement.parameterCount)
       let cached = CachedStatement(statement, text: text, given: given)
-      _ = try plan(of: cached)
+      _ = try await plan(ofAnyLength: cached)
       cached.isOfSQL = true
       try store(cached, as: name)
     } catch { throw error.located(in: text) }
@@ -313,7 +313,10 @@ extension SQLSession {
     sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     let (statement, values, types) = try await bindPrepared(name: name, arguments, execution, sink: sink)
-    guard let options else { return try await start(try begin(statement, parameters: values), sink: sink) }
+    guard let options else {
+      let long = try await planIfLong(statement)
+      return try await start(try begin(statement, parameters: values, long: long), sink: sink)
+    }
     var explained = statement.statement
     explained.syntax = .explain(explained.syntax, options)
     return try await start(
@@ -344,8 +347,8 @@ extension SQLSession {
     async throws(SQLError) -> (statement: CachedStatement, values: [Datum], types: [SQLType])
   {
     guard let statement = prepared[name] else { throw Self.noStatement(name) }
+    let plan = try await plan(ofAnyLength: statement)
     let context = bindingContext()
-    let plan = try plan(of: statement)
     guard arguments.count == plan.userParameterCount else {
       throw SQLError(
         .syntaxError, "wrong number of parameters for prepared statement \"\(name)\"",

@@ -136,13 +136,7 @@ extension SQLSession {
     let (written, began) = (statement.statement, statement.kind == .transaction ? nil : trace?.now)
     defer { trace?.planned(since: began) }
     func bind() throws(SQLError) -> BoundPlan {
-      guard statement.mayOutliveCatalog else {
-        return BoundPlan(plan: try CachedStatement.bind(written, given: given, context: context))
-      }
-      let (plan, basis) = try withBasis(in: context.catalog) { logging throws(SQLError) in
-        try CachedStatement.bind(written, given: given, context: logging(context))
-      }
-      return BoundPlan(plan: plan, basis: basis)
+      try BoundPlan(written, given: given, in: context, by: statement.mayOutliveCatalog ? basisRecorder : nil)
     }
     guard statement.isOfParse, written.parameterCount > 0, written.readTime == nil, routines.frames.isEmpty,
       mayUseLiftedPlans, !statement.keepsOldLiterals,
@@ -222,7 +216,7 @@ extension SQLSession {
     let began = trace?.now
     defer { trace?.planned(since: began) }
     guard let written = try parsed() else { return nil }
-    let (outcome, basis) = try withBasis(in: catalog) { logging in
+    let (outcome, basis) = try basisRecorder.record(in: catalog) { logging in
       LiftedPlan.make(written, text, mask: mask) { logging(bindingContext()) }
     }
     switch outcome {
@@ -241,11 +235,11 @@ extension SQLSession {
 
   /// The same execution with a plan for the present catalog. A lifted statement is planned anew from the text that was sent,
   /// since its literals may have other types by now.
-  func replanned(_ execution: Execution, of portal: Portal?) throws(SQLError) -> Execution {
+  func replanned(_ execution: Execution, of portal: Portal?) async throws(SQLError) -> Execution {
     guard execution.statement.lifted != nil, let sql = portal?.sentText,
       let written = try SQLParser.parse(sql).statements.first
     else {
-      return execution.anew(with: try plan(of: execution.statement))
+      return execution.anew(with: try await plan(ofAnyLength: execution.statement))
     }
     let statement = CachedStatement(written, text: sql)
     let plan = try plan(of: statement)
