@@ -165,10 +165,12 @@ class OperatorCheck:
             ("settings", {"lops": 1}, "no setting lops"),
             ("encryption", None, "turned off"),
             ("encryption", {"secret": "absent"}, "no secret absent"),
+            ("resources", {"requests": {"memory": "4GB"}}, "quantities must match"),
+            ("pod", {"tolerations": [{"key": "a", "operator": "Exist"}]}, "tolerations"),
         ):
             self.change(**{field: value})
             self.await_status(Accepted=False, health="Healthy", message=f"refused: .*{reason}.*")
-            self.change(**{field: {"lops": None} if field == "settings" else spec[field]})
+            self.change(**{field: {"lops": None} if field == "settings" else spec.get(field)})
         self.sql("DROP TABLESPACE wide")
         self.settle(5)
         require(self.pods() == pods, "a refused change has replaced a pod")

@@ -65,10 +65,13 @@ struct Kubernetes {
   }
 
   /// Creates an object, or sets the given fields of it.
-  /// - Parameter force: also those that another program has set.
-  func apply(_ kind: Kind, _ object: JSON, part: String = "", force: Bool = true) throws {
+  /// - Parameters:
+  ///   - force: also those that another program has set.
+  ///   - isDryRun: the API server only checks the object.
+  func apply(_ kind: Kind, _ object: JSON, part: String = "", force: Bool = true, isDryRun: Bool = false) throws {
+    let options = "fieldManager=apus&force=\(force)\(isDryRun ? "&dryRun=All" : "")"
     try send(
-      "PATCH", kind, "/\(object.metadata.name.text ?? "")\(part)?fieldManager=apus&force=\(force)",
+      "PATCH", kind, "/\(object.metadata.name.text ?? "")\(part)?\(options)",
       object.merging(["apiVersion": JSON(kind.version), "kind": JSON(kind.rawValue)]), as: "apply-patch+yaml")
   }
 }

@@ -50,6 +50,7 @@ final class Reconciler {
     report.ledger = known
 
     var demands = try demands(of: spec, page)
+    if demands.fault == nil, spec != known?.spec { demands.fault = faultOfPods(in: spec) }
     var ledger = known ?? Ledger(id: manifests.uid.filter(\.isHexDigit), spec: spec)
     report.verdict = Verdict(on: spec, demands, ledger: known, seen: seen)
     if case .refused(let reason) = report.verdict {
@@ -142,6 +143,20 @@ final class Reconciler {
     }
     demands.backups = try spec.backups.map { JSON.array([$0, try api.secret(namedIn: $0) ?? .null]).digest }
     return demands
+  }
+
+  /// Asks the API server. With a spec whose pods it rejects, the operator could add or replace no node.
+  private func faultOfPods(in spec: ClusterSpec) -> String? {
+    do {
+      for zone in spec.zones ?? [ClusterSpec.Zone(name: nil)] {
+        let set = manifests.statefulSet(
+          of: Ledger.Node(number: Ledger.founders.lowerBound, zone: zone), spec, revision: "")
+        try api.apply(.statefulSet, set, isDryRun: true)
+      }
+      return nil
+    } catch {
+      return "the pods did not pass the API server's check: \(error)"
+    }
   }
 
   private func publish() throws {
