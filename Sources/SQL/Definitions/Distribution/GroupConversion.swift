@@ -76,7 +76,7 @@ package struct GroupConversion: Sendable {
     do throws(SQLError) { try await move(table) } catch { failure = error }
     runtime.faults.probe(failure == nil ? "a table is converted to its group's tablets" : "a conversion begins again")
     report(table, failure)
-    // Writers get their turn between two tables. After a failure, the node rests longer than it has worked.
+    // Writers get their turn between two tables. After a failure, the node rests twice as long as it has worked, up to a minute.
     let took = cluster.monotonicNanoseconds - began
     await loop.sleep(
       nanoseconds: failure == nil ? min(took, Self.intervalNanoseconds) : min(2 * took, Self.restNanosecondsMax))

@@ -220,8 +220,6 @@ struct CopyReader {
     return fields
   }
 
-  // MARK: - Fields
-
   /// Goes on to the next byte that may end a line, quote or escape.
   /// - Returns: false where none has come yet.
   private mutating func skipPlainBytes() -> Bool {
@@ -232,6 +230,8 @@ struct CopyReader {
     }
     return scanned < bytes.count
   }
+
+  // MARK: - Fields
 
   private func textFields(_ raw: ArraySlice<UInt8>) throws(SQLError) -> [String?] {
     var fields: [String?] = []
