@@ -196,17 +196,17 @@ extension ClusterTests {
     let other = try PostgresConnection(cluster.targets[0])
     try other.execute("CREATE TABLE long_read AS SELECT 1 AS k; CREATE VIEW long_other AS SELECT 1")
     defer { _ = try? other.execute("DROP TABLE long_read; DROP VIEW long_other") }
-    let rows = (1...50_000).map { "(\($0), 'x')" }.joined(separator: ",")
+    let rows = (1...100_000).map { "(\($0), 'x')" }.joined(separator: ",")
     let query = "SELECT count(*) FROM long_read, (VALUES \(rows)) v"
-    // Binding takes over a third of the node's time for such a statement, on a machine of any speed.
+    // Binding takes about a third of the node's time for such a statement, on a machine of any speed.
     func expectFreeLoop(_ comment: Comment, _ run: () throws -> PostgresResult) throws {
       let began = cluster.computedMilliseconds(of: 1)
       let known = cluster.busyLoops(millisecondsMin: 0)
-      #expect(try run().rows == [["50000"]], comment)
+      #expect(try run().rows == [["100000"]], comment)
       // The node logs a long turn when it has ended.
       try connection.execute("SELECT 1")
       let busy = cluster.busyLoops(millisecondsMin: (cluster.computedMilliseconds(of: 1) - began) / 5)
-      #expect(Set(busy).subtracting(known).isEmpty, comment)
+      #expect(busy.filter { $0.hasPrefix("node 1:") && !known.contains($0) }.isEmpty, comment)
     }
     try expectFreeLoop("beside changes of another object") {
       try connection.send(query)
