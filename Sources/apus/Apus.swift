@@ -1,5 +1,6 @@
 import ArgumentParser
 import CCommit
+import Foundation
 import Server
 
 @main
@@ -31,6 +32,7 @@ struct Apus: AsyncParsableCommand {
 
   /// `-h` alone asks for help. With a value, in a command that connects, it names the host, as in psql.
   static func main() async {
+    if getpid() == 1 { TerminationSignal.failAtOnce() }
     let given = Array(CommandLine.arguments.dropFirst())
     let withHost = given.map { $0 == "-h" ? "--host" : $0 }
     guard let place = given.firstIndex(of: "-h") else { return await main(given) }

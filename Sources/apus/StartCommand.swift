@@ -37,6 +37,8 @@ struct StartCommand: AsyncParsableCommand {
   var check = false
 
   func run() async throws {
+    // Joining and replaying the log can take long. A node has no clients until then, and recovers as after a kill.
+    TerminationSignal.exitUntilAwaited()
     var configuration = try load()
     let directory = URL(fileURLWithPath: configuration.dataDirectory).standardizedFileURL.path
     if check {

@@ -61,6 +61,22 @@ extension ClusterTests {
     }
   }
 
+  /// Status 0 shows that the node has a handler. Without one, process 1 of a container would not get the signal.
+  @Test("A node that waits to join ends on SIGTERM by its own handler")
+  func terminationWhileStarting() throws {
+    let port = try SharedCluster.running().sqlPort
+    try withDirectory { directory in
+      let script = #"exec "$@" > >(while read -r line; do [[ $line != *"$0"* ]] || kill $$; done) 2>&1"#
+      let output = try Program.run(
+        "/usr/bin/timeout",
+        [
+          "60", "bash", "-c", script, "waiting for the cluster", SharedCluster.binary.path, "start",
+          "--set=data_directory=\(directory.path)", "--set=rpc_port=\(port + 5000)", "--join=127.0.0.1:\(port + 5001)",
+        ])
+      #expect(output.status == 0, "\(output.text)")
+    }
+  }
+
   @Test("Data that another version, another node or another program wrote")
   func foreignData() throws {
     let identity = Array("apusnode".utf8) + [9, 0, 0, 0] + [UInt8](repeating: 0, count: 16) + [1, 0, 0, 0]
