@@ -339,7 +339,7 @@ let modules: [Target] = [
     ], settings: cold),
   module(
     "Process/Operator",
-    ["CCurl", "Encryption", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security"],
+    ["CCurl", "Encryption", "Keys", "Passwords", "PlacementRules", "PostgresClient", "Runtime", "Security", "Values"],
     settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.
@@ -427,7 +427,7 @@ let suites: [Target] = [
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Fronts/SubscriptionsTests", ["Keys", "Schema", "Subscriptions", "TestSupport", "Values"]),
   suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server", "SessionState"]),
-  suite("Process/OperatorTests", ["Operator", "PlacementRules", "TestSupport"]),
+  suite("Process/OperatorTests", ["Operator", "Passwords", "PlacementRules", "TestSupport"]),
   suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(
     "Verification/SimulationTests",

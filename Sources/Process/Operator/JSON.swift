@@ -17,11 +17,12 @@ package enum JSON: Equatable, Sendable {
   package subscript(dynamicMember name: String) -> JSON { self[name] }
   subscript(name: String) -> JSON { fields[name] ?? .null }
 
-  var text: String? { if case .string(let text) = self { text } else { nil } }
-  var elements: [JSON] { if case .array(let elements) = self { elements } else { [] } }
+  package var text: String? { if case .string(let text) = self { text } else { nil } }
+  package var elements: [JSON] { if case .array(let elements) = self { elements } else { [] } }
   var fields: [String: JSON] { if case .object(let fields) = self { fields } else { [:] } }
   /// Of an entry of a secret.
   var bytes: [UInt8]? { text.flatMap { Data(base64Encoded: $0) }.map(Array.init) }
+  var date: Date? { text.flatMap { try? Date($0, strategy: .iso8601) } }
   var digest: String { Digest.hex(Array(Digest.sha256(Array(Self.text(of: self).utf8)).prefix(8))) }
 
   /// Merges objects at every depth. Otherwise the other value wins.

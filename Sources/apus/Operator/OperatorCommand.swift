@@ -29,6 +29,7 @@ struct OperatorCommand: AsyncParsableCommand {
     signal(SIGPIPE, SIG_IGN)
     Thread.detachNewThread { [namespace] in clusters.run(in: namespace) }
     await TerminationSignal.wait()
+    clusters.resign(in: namespace)
     // `exit` would take OpenSSL away under the other threads.
     _exit(0)
   }

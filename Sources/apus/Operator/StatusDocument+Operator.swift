@@ -45,12 +45,21 @@ extension StatusDocument: StatusPage {
         demands.isPlacementApplied =
           status.flatMap { try? PlacementPlan(file, for: $0, listsTables: false) }?.changes.isEmpty ?? false
       }
-      let unknown = Set(spec.nodeSettings.keys).subtracting(NodeConfiguration.flagHelp.map(\.name))
-      demands.fault = unknown.min().map { "there is no setting \($0)" }
-      _ = try NodeConfiguration.load(file: nil, environment: [:], flags: spec.nodeSettings)
     } catch {
       demands.fault = "\(error)"
     }
     return demands
+  }
+
+  package static func fault(ofSettings settings: [String: String]) -> String? {
+    if let unknown = Set(settings.keys).subtracting(NodeConfiguration.flagHelp.map(\.name)).min() {
+      return "there is no setting \(unknown)"
+    }
+    do {
+      try NodeConfiguration.load(file: nil, environment: [:], flags: settings).checkTraceSettings()
+      return nil
+    } catch {
+      return "\(error)"
+    }
   }
 }

@@ -17,6 +17,7 @@ import Testing
   func converges(seed: Seed) throws {
     var world = try cluster(of: 3, seed)
     world.crashes = true
+    world.growsAtMount = world.chance(50)
     for turn in 2..<25 {
       let node = world.running.sorted().randomElement(using: &world.seed) ?? 0
       switch Int.random(in: 0..<9, using: &world.seed) {
@@ -112,6 +113,9 @@ import Testing
       },
       "a volume cannot shrink to 1G": { $0.storage.size = "1G" },
       "only a new cluster can start from a backup": { $0.restore = ["from": "s3://backups"] },
+      "the setting host_rules names a file that the pods lack; put the rules into the field hostRules": {
+        $0.settings = ["host_rules": "/etc/rules"]
+      },
     ]
     for (reason, change) in changes {
       var world = try cluster(of: 5)
@@ -125,6 +129,44 @@ import Testing
       #expect(world.verdict == .refused(reason))
       #expect(world.history == [])
     }
+  }
+
+  @Test("no pod is evicted, and no template changed, while the API server would reject the next pod")
+  func rejectedPod() throws {
+    var world = try cluster(of: 3)
+    world.history = []
+    world.rejectedVersion = "2"
+    world.spec.version = "2"
+    world.run(rounds: 50)
+    #expect(world.history == [])
+    #expect(world.waits.first == "node 1 cannot restart: too large")
+    world.seen.pods[2] = nil
+    world.run(rounds: 50)
+    #expect(world.running == [1, 2, 3])
+    world.rejectedVersion = nil
+    world.settle()
+    #expect(world.seen.pods.values.allSatisfy { $0.revision == "2" })
+
+    world.rejectedVersion = "2"
+    world.seen.pods[3] = nil
+    world.round()
+    #expect(world.waits.first == "node 3 is not ready: too large")
+  }
+
+  @Test("a new key needs the one that the nodes have started with")
+  func changeOfKey() throws {
+    let old = Array(String(repeating: "a1", count: 32).utf8)
+    let new = Array(String(repeating: "b2", count: 32).utf8)
+    var world = try World()
+    world.keyFingerprint = Demands.fingerprint(ofKey: old)
+    world.settle()
+    world.keyFingerprint = Demands.fingerprint(ofKey: new)
+    world.spec.version = "2"
+    world.round()
+    #expect(Demands.fault(ofKeys: [new], in: "s", ledger: world.ledger)?.contains("previous-key") == true)
+    #expect(Demands.fault(ofKeys: [new, old + [10]], in: "s", ledger: world.ledger) == nil)
+    world.settle()
+    #expect(Demands.fault(ofKeys: [new], in: "s", ledger: world.ledger) == nil)
   }
 
   @Test("a key that no node could read is a fault of the spec")

@@ -18,6 +18,15 @@ struct World {
   var history: [Step] = []
   var verdict = Verdict.accepted
   var crashes = false
+  /// The store gives no volume more than this.
+  var volumeBytesMax = Double.infinity
+  /// Whether a file system grows only when a new pod mounts it.
+  var growsAtMount = false
+  /// The version whose pods the API server has come to reject.
+  var rejectedVersion: String?
+  var keyFingerprint: String?
+  var waits: [String] = []
+  private var podCount = 0
 
   init(_ seed: Seed = Seed(1)) throws {
     self.seed = seed
@@ -37,15 +46,19 @@ struct World {
   @discardableResult
   mutating func round() -> Bool {
     advancePods()
+    growVolumes()
     moveReplicas()
     seen.now += 10
     seen.cluster = tablets.isEmpty || crashes && chance(10) ? nil : view
     var demands = Demands()
     demands.rules = seen.cluster == nil ? [:] : rules
     verdict = Verdict(on: spec, demands, ledger: ledger, seen: seen)
-    if verdict == .accepted { ledger.spec = spec }
+    if verdict == .accepted { ledger.accept(spec) }
     demands.revision = ledger.spec.version
+    demands.keyFingerprint = keyFingerprint
+    seen.rejections = ledger.spec.version == rejectedVersion ? seen.templates.mapValues { _ in "too large" } : [:]
     let decision = Decision(ledger, demands, seen: seen)
+    waits = decision.waits
     ledger = decision.ledger
     for step in decision.steps where !(crashes && chance(20)) {
       history.append(step)
@@ -77,20 +90,42 @@ struct World {
   private mutating func advancePods() {
     for node in Set(seen.templates.keys).union(seen.pods.keys).sorted() where chance(60) {
       guard let pod = seen.pods[node], seen.templates[node] != nil else {
-        seen.pods[node] = seen.templates[node].map { .init(revision: $0) }
+        seen.pods[node] = seen.templates[node].flatMap { $0 == rejectedVersion ? nil : .init(revision: $0) }
+        podCount += 1
+        seen.pods[node]?.uid = "\(podCount)"
+        if seen.volumes[node]?.awaitsMountSince != nil { provideVolume(node) }
         continue
       }
+      if let volume = seen.volumes[node], volume.state == .unbound, volume.requestedBytes > volumeBytesMax { continue }
       let zone = ledger.nodes.first { $0.number == node }?.zone.name
       guard seen.volumes[node] != nil, pod.revision != "bad", zone != "nowhere", !decommissioned.contains(node) else {
         continue
       }
       if !pod.isReady { behind.insert(node) } else if chance(40) { behind.remove(node) }
-      seen.volumes[node]?.state = .bound
+      if seen.volumes[node]?.state == .unbound { provideVolume(node) }
       seen.pods[node]?.isReady = true
       members[node] = members[node] ?? .init()
     }
     for (node, member) in members {
       members[node]?.silentSeconds = seen.pods[node]?.isReady == true ? nil : (member.silentSeconds ?? 0) + 10
+    }
+  }
+
+  private mutating func provideVolume(_ node: Int) {
+    guard var volume = seen.volumes[node] else { return }
+    volume.state = .bound
+    volume.capacityBytes = volume.requestedBytes
+    volume.awaitsMountSince = nil
+    seen.volumes[node] = volume
+  }
+
+  private mutating func growVolumes() {
+    for (node, volume) in seen.volumes
+    where volume.state == .bound && volume.capacityBytes < volume.requestedBytes
+      && volume.requestedBytes <= volumeBytesMax
+    {
+      let since = volume.awaitsMountSince ?? seen.now
+      if growsAtMount { seen.volumes[node]?.awaitsMountSince = since } else { provideVolume(node) }
     }
   }
 
@@ -115,8 +150,10 @@ struct World {
     case .createVolume(let node):
       #expect(!decommissioned.contains(node), note)
       seen.volumes[node] = .init()
-      fallthrough
-    case .growVolume(let node): seen.volumes[node]?.requestedBytes = ledger.spec.storage.bytes
+      seen.volumes[node]?.requestedBytes = ledger.spec.storage.bytes
+    case .resizeVolume(let node, let bytes):
+      #expect(seen.volumes[node].map { $0.state == .bound && bytes > $0.capacityBytes } == true, note)
+      seen.volumes[node]?.requestedBytes = bytes
     case .deleteVolume(let node):
       #expect(decommissioned.contains(node) || tablets.isEmpty, note)
       seen.volumes[node] = nil
@@ -138,7 +175,7 @@ struct World {
       members[node] = nil
       decommissioned.insert(node)
     case .finalize: #expect(seen.pods.values.allSatisfy { $0.revision == ledger.spec.finalizedVersion }, note)
-    case .applyPlacement, .open, .scheduleBackups: break
+    case .applyPlacement, .open, .scheduleBackups, .declare: break
     }
     return true
   }

@@ -22,6 +22,7 @@ spec:
         - {name: Ready, type: integer, jsonPath: .status.readyNodes}
         - {name: Size, type: integer, jsonPath: .status.size}
         - {name: Version, type: string, jsonPath: .status.version}
+        - {name: Observed, type: date, jsonPath: .status.observedAt}
         - {name: Message, type: string, jsonPath: .status.message}
       schema:
         openAPIV3Schema:
@@ -114,6 +115,49 @@ spec:
                   description: Further settings of the nodes.
                   type: object
                   additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
+                hostRules: {type: string, description: The rules for logins in the form of pg_hba.conf.}
+                files:
+                  description: The pods have the entries of this secret in /run/apus/files, for the settings that name a file.
+                  type: object
+                  required: [secret]
+                  properties:
+                    secret: *secret
+                roles:
+                  description: Roles that the operator creates and keeps so. One that is taken off the list stays in the cluster.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name: &name {type: string, minLength: 1, maxLength: 63}
+                      ensure: &ensure {type: string, enum: [present, absent], description: Only absent drops it.}
+                      login: {type: boolean}
+                      superuser: {type: boolean}
+                      createdb: {type: boolean}
+                      createrole: {type: boolean}
+                      inherit: {type: boolean}
+                      replication: {type: boolean}
+                      bypassrls: {type: boolean}
+                      connectionLimit: &limit {type: integer, minimum: -1, maximum: 2147483647}
+                      inRoles: {type: array, items: *name, description: All roles that it is a member of.}
+                      passwordSecret: *secret
+                      disablePassword: {type: boolean}
+                      validUntil: {type: string, pattern: '^(infinity|[1-9]\d{3}-\d\d-\d\dT([01]\d|2[0-3])(:[0-5]\d){2}Z)$'}
+                databases:
+                  description: Databases that the operator creates and keeps so. One that is taken off the list stays in the cluster.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name: *name
+                      ensure: *ensure
+                      owner: *name
+                      connectionLimit: *limit
                 resources:
                   type: object
                   default: {requests: {cpu: 1, memory: 4Gi}, limits: {memory: 4Gi}}

@@ -15,8 +15,10 @@ rules:
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [create, patch]}
   - {apiGroups: [""], resources: [configmaps], verbs: [get, create, update]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, create, patch, delete]}
-  - {apiGroups: [""], resources: [pods], verbs: [list]}
+  # The operator creates pods only as dry runs, which need the same right.
+  - {apiGroups: [""], resources: [pods], verbs: [list, create]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
+  - {apiGroups: [""], resources: [resourcequotas], verbs: [list]}
   - {apiGroups: [""], resources: [secrets], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [""], resources: [services], verbs: [create, patch]}
 ---

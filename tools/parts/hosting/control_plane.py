@@ -14,7 +14,7 @@ from .hosts import ROOT, Network, require, run, wait_until
 PORT = 6443
 # The controller of machines stays off: it would taint those that have no kubelet.
 CONTROLLERS = "statefulset,disruption,serviceaccount,persistentvolume-binder,pvc-protection,root-ca-cert-publisher"
-CONTROLLERS += ",deployment,replicaset,garbagecollector"
+CONTROLLERS += ",deployment,replicaset,garbagecollector,resourcequota"
 
 Object = dict[str, Any]
 

@@ -42,6 +42,11 @@ class Kubelet:
         self.pods: dict[str, Pod] = {}
         self.unclean_ends: list[str] = []
         self.stuck: set[str] = set()
+        # The store cannot grow a volume to these sizes.
+        self.impossible_sizes: set[str] = set()
+        # Whether a file system grows only in a new pod, and for each waiting claim the pod that had it mounted.
+        self.grows_at_mount = False
+        self.mounted: dict[str, Pod | None] = {}
         self.lock = threading.Lock()
         metadata = {"name": "directories", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
         driver = {"provisioner": "example.com/test", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": True}
@@ -79,8 +84,8 @@ class Kubelet:
         capacity = claim["spec"]["resources"]["requests"]
         uid = claim["metadata"]["uid"]
         if claim["status"]["phase"] == "Bound":
-            if claim["status"]["capacity"] != capacity:
-                self.plane.request("PATCH", f"persistentvolumeclaims/{name}/status", {"status": {"capacity": capacity}})
+            if claim["status"]["capacity"] != capacity and capacity["storage"] not in self.impossible_sizes:
+                self._grow(name, capacity)
         elif (
             "volume.kubernetes.io/selected-node" in claim["metadata"].get("annotations", {}) and "volumeName" not in claim["spec"]
         ):
@@ -88,6 +93,15 @@ class Kubelet:
             spec |= {"capacity": capacity, "hostPath": {"path": f"/{uid}"}}
             spec |= {"claimRef": {"namespace": "apus", "name": name, "uid": uid}}
             self.plane.request("POST", "/api/v1/persistentvolumes", {"metadata": {"name": uid}, "spec": spec})
+
+    def _grow(self, name: str, capacity: Object) -> None:
+        pod = self.pods.get(f"{name}-0")
+        status: Object = {"capacity": capacity, "conditions": None}
+        if self.grows_at_mount and self.mounted.setdefault(name, pod) is pod:
+            # An old time spares the minutes for which the operator leaves the growth to the kubelet.
+            pending = {"type": "FileSystemResizePending", "status": "True", "lastTransitionTime": "2020-01-01T00:00:00Z"}
+            status = {"conditions": [pending]}
+        self.plane.request("PATCH", f"persistentvolumeclaims/{name}/status", {"status": status})
 
     def _tend(self, name: str, given: Object, secrets: dict[str, Object]) -> None:
         pod = self.pods.get(name)

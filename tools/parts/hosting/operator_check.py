@@ -14,7 +14,22 @@ from .pod import Pod
 from .transfers import SCHEMA, Transfers
 
 CLUSTERS = "/apis/apus.db/v1/namespaces/apus/apusclusters"
-STAGES = ("upgrade", "sizes", "regrowth", "refusals", "volumes", "certificates", "load", "zones", "losses", "backups", "adoption")
+STAGES = (
+    "upgrade",
+    "sizes",
+    "regrowth",
+    "refusals",
+    "volumes",
+    "roles",
+    "logins",
+    "absence",
+    "certificates",
+    "load",
+    "zones",
+    "losses",
+    "backups",
+    "adoption",
+)
 
 
 class OperatorCheck:
@@ -71,6 +86,11 @@ class OperatorCheck:
     def claims(self) -> dict[str, Object]:
         return self.plane.all("persistentvolumeclaims?labelSelector=apus.db/cluster=main")
 
+    def limit_pods(self, nodes: int) -> None:
+        """Makes a quota with room for so many nodes, and the operator."""
+        self.plane.request("POST", "resourcequotas", {"metadata": {"name": "full"}, "spec": {"hard": {"pods": nodes + 1}}})
+        wait_until("the quota counts", lambda: self.plane.request("GET", "resourcequotas/full")["status"].get("used"))
+
     def kill_operator(self) -> None:
         """The operator logs a step just before it. So the kill comes within the step, or soon after it."""
         for name, pod in list(self.kubelet.pods.items()):
@@ -105,6 +125,7 @@ class OperatorCheck:
         for mistake in ("allNamespace=false", "interval=10", "image=apus:1"):
             answer = self.office.run(f"helm template cluster/chart --set image=apus --set {mistake} 2>&1 || true")
             require("specifications of the schema" in answer, f"the chart takes {mistake}")
+        self.await_status(Ready=True)
         shown = self.office.run("kubectl -n apus get apus --no-headers").split()
         require(shown[:6] == ["main", "Healthy", "zone", "3", "3", "old"], f"kubectl shows {shown}")
         self.apus("encryption status --check")
@@ -118,7 +139,16 @@ class OperatorCheck:
         self.change(version="missing")
         self.await_status(health="Degraded", survives="nothing", readyNodes=size - 1)
         # Now that pod cannot even be created.
-        self.change(pod={"serviceAccountName": "absent"})
+        self.plane.request("POST", "serviceaccounts", {"metadata": {"name": "brief"}})
+        self.change(pod={"serviceAccountName": "brief"})
+
+        def pods_with_account() -> list[str]:
+            return [name for name, pod in self.plane.all("pods").items() if pod["spec"]["serviceAccountName"] == "brief"]
+
+        wait_until("a pod has the account", pods_with_account)
+        self.plane.request("DELETE", "serviceaccounts/brief")
+        self.plane.request("DELETE", f"pods/{pods_with_account()[0]}")
+        self.await_status(message='.*is not ready: .*"brief" not found')
 
         def counts_missing_pod() -> bool:
             budget = self.plane.request("GET", "/apis/policy/v1/namespaces/apus/poddisruptionbudgets/main-nodes")["status"]
@@ -155,6 +185,9 @@ class OperatorCheck:
         pods = self.pods()
         self.sql("""CREATE TABLESPACE wide WITH (replica_placement = '{"num_replicas": 5}')""")
         spec = self.plane.request("GET", f"{CLUSTERS}/main")["spec"]
+        limits = [{"type": "Container", "max": {"memory": "6Gi"}}]
+        self.plane.request("POST", "limitranges", {"metadata": {"name": "cap"}, "spec": {"limits": limits}})
+        self.limit_pods(5)
         for field, value, reason in (
             ("size", 4, "tablespace wide"),
             ("size", 1, "3 replicas need as many nodes"),
@@ -163,6 +196,14 @@ class OperatorCheck:
             ("placement", "cluster: [", "not YAML"),
             ("storage", {"size": "1Gi"}, "cannot shrink"),
             ("settings", {"lops": 1}, "no setting lops"),
+            ("settings", {"host_rules": "/etc/rules"}, "hostRules"),
+            ("settings", {"trace_endpoint": "collector"}, "trace_endpoint"),
+            ("settings", {"trace_ca_file": "/run/apus/files/ca"}, "needs the entry ca"),
+            ("hostRules", "hostssl all all all ldap", "line 1"),
+            ("roles", [{"name": "apus"}], "reserved"),
+            ("size", 6, "quota full"),
+            ("resources", {"limits": {"memory": "8Gi"}}, "6Gi"),
+            ("pod", {"priorityClassName": "absent"}, "PriorityClass"),
             ("encryption", None, "turned off"),
             ("encryption", {"secret": "absent"}, "no secret absent"),
             ("resources", {"requests": {"memory": "4GB"}}, "quantities must match"),
@@ -170,22 +211,108 @@ class OperatorCheck:
         ):
             self.change(**{field: value})
             self.await_status(Accepted=False, health="Healthy", message=f"refused: .*{reason}.*")
-            self.change(**{field: {"lops": None} if field == "settings" else spec.get(field)})
+            self.change(**{field: dict.fromkeys(value) if field == "settings" and isinstance(value, dict) else spec.get(field)})
+        self.plane.request("DELETE", "limitranges/cap")
+        self.plane.request("DELETE", "resourcequotas/full")
         self.sql("DROP TABLESPACE wide")
         self.settle(5)
         require(self.pods() == pods, "a refused change has replaced a pod")
 
     def volumes(self) -> None:
-        """larger volumes, and another key for them"""
+        """a mistyped size, volumes that grow at a restart, and another key for them"""
+        self.settle(3)
+        self.kubelet.impossible_sizes.add("200Ti")
+        size = self.plane.request("GET", f"{CLUSTERS}/main")["spec"]["storage"]["size"]
+        self.change(storage={"size": "200Ti"})
+        wait_until("the claims ask for it", lambda: all("200Ti" in str(claim["spec"]) for claim in self.claims().values()))
+        self.settle(3, storage={"size": size})
+        self.kubelet.grows_at_mount = True
         self.settle(3, storage={"size": "1.5Ti"})
+        self.kubelet.grows_at_mount = False
         sizes = {claim["status"]["capacity"]["storage"] for claim in self.claims().values()}
         require(sizes == {"1536Gi"}, f"the volumes have {sizes}")
         old = self.apus("encryption status").split()[-1]
         keys = {"key": self.chance.randbytes(32).hex(), "previous-key": self.office.run("cat key")}
+        self.plane.request("PATCH", "secrets/main-encryption", {"stringData": {"key": keys["key"]}})
+        self.await_status(Accepted=False, health="Healthy", message=".*previous-key")
         self.plane.request("PATCH", "secrets/main-encryption", {"stringData": keys})
-        self.await_status(Ready=False)
+        self.await_status(Accepted=True, Ready=False)
         self.settle(3)
         require(old not in self.apus("encryption status"), "a node has the old key")
+
+    def log_in(self, user: str, password: str, database: str) -> str:
+        """Returns the session's role, or the error."""
+        login = {"PGUSER": user, "PGPASSWORD": password, "PGDATABASE": database}
+        target = "host=main-sql.apus.svc port=5433 sslmode=verify-full sslrootcert=ca.crt"
+        return self.office.run(f"psql -XAt -c 'SELECT current_user' '{target}' 2>&1 || true", login)
+
+    def roles(self) -> None:
+        """declared roles and databases: created, changed, left alone, and dropped"""
+        size = len(self.pods())
+        self.office.run(commands("Kubernetes.md", "Roles and databases")[0])
+        self.await_status(Ready=True)
+        password = base64.b64decode(self.plane.request("GET", "secrets/shop-app")["data"]["password"]).decode().strip()
+        require(self.log_in("shop_app", password, "shop") == "shop_app", "the role of the manual cannot log in")
+
+        odd, password = "O'd\"d\\; --\u0301", "it's a \\ $$ secret"
+        role: Object = {"name": odd, "login": True, "inRoles": ["shop_owner", "pg_monitor"], "passwordSecret": "odd"}
+        self.change(roles=[role], databases=[{"name": odd, "owner": odd}])
+        self.await_status(Ready=False, message=".*waits for a password in the secret odd")
+        self.plane.request("POST", "secrets", {"metadata": {"name": "odd"}, "stringData": {"password": password}})
+        self.await_status(Ready=True)
+        require(self.log_in(odd, password, odd) == odd, "the role cannot log in")
+
+        role |= {"inRoles": [], "createdb": True, "inherit": False, "connectionLimit": 9, "validUntil": "2999-01-31T01:02:03Z"}
+        self.settle(size, roles=[role], databases=[{"name": odd, "owner": "shop_owner", "connectionLimit": 7}])
+        found = self.sql(
+            "SELECT rolcreatedb, rolconnlimit, pg_has_role(r.oid, 'pg_monitor', 'member'), datdba::regrole, datconnlimit"
+            " FROM pg_roles r JOIN pg_database ON datname = rolname WHERE rolname LIKE 'O%'"
+        )
+        require(found == "t|9|f|shop_owner|7", f"the role and its database are {found}")
+        self.plane.request("PATCH", "secrets/odd", {"stringData": {"password": "second"}})
+        wait_until("the new password holds", lambda: self.log_in(odd, "second", odd) == odd)
+
+        gone = [{"name": odd, "ensure": "absent"}]
+        self.settle(size, roles=gone, databases=gone)
+        left = self.sql("SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles").split("\n")
+        require(odd not in left and {"shop", "shop_app"} <= set(left), f"the cluster has {left}")
+        self.settle(size, roles=None, databases=None)
+
+    def logins(self) -> None:
+        """a deleted password, and restarts under a full quota for host rules and a file of settings"""
+        size = len(self.pods())
+        entries = self.plane.request("GET", "secrets/main-admin")["data"]
+        self.plane.request("DELETE", "secrets/main-admin")
+        wait_until("the secret is back", lambda: self.plane.request("GET", "secrets/main-admin"))
+        require(self.plane.request("GET", "secrets/main-admin")["data"] == entries, "the password has changed")
+
+        self.sql("CREATE USER guest PASSWORD 'guest'")
+        self.plane.request("POST", "secrets", {"metadata": {"name": "traces"}, "stringData": {"headers": "Key: value"}})
+        traces = {"trace_endpoint": "http://127.0.0.1:4318", "trace_headers_file": "/run/apus/files/headers"}
+        self.office.run(commands("Kubernetes.md", "Host rules")[0])
+        self.office.run("mkdir .postgresql; for end in crt key; do cp -p me/client.apus.$end .postgresql/postgresql.$end; done")
+        self.limit_pods(size)
+        rules = "hostssl all guest all reject\nhostssl all all all scram-sha-256"
+        self.settle(size, hostRules=rules, files={"secret": "traces"}, settings=traces)
+        require("guest" != self.log_in("guest", "guest", "apus"), "the rules have no effect")
+        self.plane.request("DELETE", "resourcequotas/full")
+        self.settle(size, hostRules=None, files=None, settings=dict.fromkeys(traces))
+        require(self.log_in("guest", "guest", "apus") == "guest", "the rules have outlived the spec")
+        self.office.run("rm -r .postgresql")
+        self.sql("DROP USER guest")
+
+    def absence(self) -> None:
+        """the status while the operator runs, and after it has stopped"""
+
+        def observed_at() -> object:
+            return self.plane.request("GET", f"{CLUSTERS}/main")["status"]["observedAt"]
+
+        first = observed_at()
+        wait_until("the status has a new time", lambda: observed_at() != first)
+        self.office.run("kubectl -n apus scale deployment apus-operator --replicas 0")
+        self.await_status(health="Unknown", Ready="Unknown", message="the operator has stopped")
+        self.office.run("kubectl -n apus scale deployment apus-operator --replicas 1")
+        self.await_status(health="Healthy", Ready=True)
 
     def certificates(self) -> None:
         """a certificate near its end, a further name, a new authority, and the login of the PodMonitor"""

@@ -18,17 +18,7 @@ package struct ClusterSpec: Codable, Equatable, Sendable {
     package var size: String
     package var className: String?
 
-    package var bytes: Double { Self.bytes(in: size) }
-
-    /// Of a quantity of Kubernetes; 0 for any other text.
-    static func bytes(in quantity: String) -> Double {
-      let units: [Substring: Double] = [
-        "": 1, "m": 1e-3, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12, "P": 1e15,
-        "Ki": 0x1p10, "Mi": 0x1p20, "Gi": 0x1p30, "Ti": 0x1p40, "Pi": 0x1p50,
-      ]
-      let digits = quantity.prefix { !$0.isLetter }
-      return ((Double(digits) ?? 0) * (units[quantity[digits.endIndex...]] ?? 0)).rounded()
-    }
+    package var bytes: Double { Quantity.bytes(in: JSON(size)) }
   }
 
   struct TLS: Codable, Equatable {
@@ -49,9 +39,13 @@ package struct ClusterSpec: Codable, Equatable, Sendable {
   var image: String?
   var tls: TLS
   var replaceAfterSeconds: Double
-  var settings: JSON?
-  var resources: JSON?
+  package var settings: JSON?
+  package var hostRules: String?
+  var files: JSON?
+  package var resources: JSON?
   var pod: JSON?
+  package var roles: [DeclaredRole]?
+  package var databases: [DeclaredDatabase]?
 
   package var nodeSettings: [String: String] { (settings?.fields ?? [:]).mapValues { $0.text ?? JSON.text(of: $0) } }
 

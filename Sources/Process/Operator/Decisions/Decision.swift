@@ -2,10 +2,15 @@
 package struct Decision: Sendable {
   /// To be stored before the first step.
   package private(set) var ledger: Ledger
-  /// None of them relies on the success of another.
+  /// Each is safe even if an earlier one has failed.
   package private(set) var steps: [Step] = []
   /// What else keeps the cluster from being as its spec says.
   package private(set) var waits: [String] = []
+  /// The observation has the roles and databases, and they are as the spec says.
+  private(set) var areDeclarationsMet = false
+
+  /// A kubelet grows a mounted file system within this time, if the driver can do that.
+  private static let onlineGrowthSeconds = 180.0
 
   private let demands: Demands
   private let seen: Observation
@@ -18,6 +23,7 @@ package struct Decision: Sendable {
     for node in ledger.nodes where node.state == .new && seen.cluster?.members[node.number] != nil {
       self.ledger.set(node.number, to: .member)
     }
+    noteVolumes()
     if !ledger.isFounded {
       chooseFounders()
     } else if let cluster = seen.cluster {
@@ -47,9 +53,11 @@ package struct Decision: Sendable {
         ledger.nodes.append(wanted)
         continue
       }
-      // No cluster begins without this founder, so a wrong zone or class has to be mended under the same number.
+      // No cluster begins without this founder, so a wrong zone, class or size has to be mended under the same number.
       let volume = seen.volumes[number]?.state
-      if node.state == .new, volume == .lost || volume != .bound && node != wanted { ledger.set(number, to: .gone) }
+      if node.state == .new, isBeyondRepair(number) || volume != .bound && node != wanted {
+        ledger.set(number, to: .gone)
+      }
     }
     ledger.isFounded = ledger.nodes.contains { $0.state == .member }
     waits.append("the cluster is beginning")
@@ -96,14 +104,69 @@ package struct Decision: Sendable {
   private func mayStay(_ node: Ledger.Node, _ cluster: ClusterView) -> Bool {
     guard node.state != .gone, node.storageClass == spec.storage.className else { return false }
     guard let member = cluster.members[node.number] else {
-      return node.state == .new && seen.volumes[node.number]?.state != .lost
+      return node.state == .new && !isBeyondRepair(node.number)
     }
     // An administrator's drain asks for a replacement.
     if node.state == .leaving ? node.isDismissed : member.isDrained { return false }
     return hasVolume(node.number) && member.silentSeconds ?? 0 < spec.replaceAfterSeconds
   }
 
+  // MARK: Volumes
+
   private func hasVolume(_ node: Int) -> Bool { seen.volumes[node].map { $0.state != .lost } ?? false }
+
+  /// Kubernetes cannot change the size of a claim that is not bound.
+  private func isBeyondRepair(_ node: Int) -> Bool {
+    seen.volumes[node].map { $0.state == .lost || $0.state == .unbound && asksForWithdrawnSize($0) } ?? false
+  }
+
+  private func asksForWithdrawnSize(_ volume: Observation.Volume) -> Bool {
+    volume.isGrowing && volume.requestedBytes > spec.storage.bytes
+      && ledger.withdrawnBytes?.contains(volume.requestedBytes) == true
+  }
+
+  private mutating func noteVolumes() {
+    let volumes = seen.volumes.values
+    if !volumes.contains(where: asksForWithdrawnSize) { ledger.withdrawnBytes = nil }
+    let bound = volumes.filter { $0.state == .bound }
+    if !bound.isEmpty, bound.allSatisfy({ $0.capacityBytes >= spec.storage.bytes }) {
+      ledger.reachedBytes = spec.storage.bytes
+    }
+    for (index, node) in ledger.nodes.enumerated() {
+      guard let volume = seen.volumes[node.number], volume.awaitsMountSince != nil else {
+        ledger.nodes[index].resize = nil
+        continue
+      }
+      if node.resize?.bytes != volume.requestedBytes {
+        ledger.nodes[index].resize = Ledger.Resize(bytes: volume.requestedBytes, pod: seen.pods[node.number]?.uid)
+      }
+    }
+  }
+
+  private mutating func resize(_ volume: Observation.Volume, of node: Ledger.Node) {
+    let number = node.number
+    if volume.requestedBytes < spec.storage.bytes {
+      steps.append(.resizeVolume(number, bytes: spec.storage.bytes))
+    } else if asksForWithdrawnSize(volume) {
+      // Kubernetes lowers a request only to a size above the capacity.
+      let bytes = spec.storage.bytes > volume.capacityBytes ? spec.storage.bytes : volume.capacityBytes + 0x1p20
+      if bytes < volume.requestedBytes { steps.append(.resizeVolume(number, bytes: bytes)) }
+    }
+    guard volume.isGrowing else { return }
+    let detail =
+      node.resize.map {
+        $0.pod == seen.pods[number]?.uid
+          ? "its file system may need a restart of the pod" : "its file system has not grown since the restart"
+      }
+    waits.append(
+      (["the volume of node \(number) is growing"] + [detail, volume.problem].compactMap { $0 }).joined(separator: ": ")
+    )
+  }
+
+  private func needsRemount(_ node: Ledger.Node) -> Bool {
+    guard let pod = node.resize?.pod, let since = seen.volumes[node.number]?.awaitsMountSince else { return false }
+    return pod == seen.pods[node.number]?.uid && seen.now - since >= Self.onlineGrowthSeconds
+  }
 
   // MARK: Each node
 
@@ -117,11 +180,10 @@ package struct Decision: Sendable {
       steps.append(.configure(number))
     } else if seen.pods[number]?.isReady != true || node.state == .new {
       // `kubectl get` shows the first one, and other waits follow from this.
-      waits.insert("node \(number) is not ready" + (seen.pods[number]?.problem.map { ": \($0)" } ?? ""), at: 0)
+      let problem = seen.pods[number] == nil ? seen.rejections[number] : seen.pods[number]?.problem
+      waits.insert("node \(number) is not ready" + (problem.map { ": \($0)" } ?? ""), at: 0)
     }
-    guard volume.state == .bound, node.storageClass == spec.storage.className else { return }
-    if volume.requestedBytes < spec.storage.bytes { steps.append(.growVolume(number)) }
-    if volume.isGrowing { waits.append("the volume of node \(number) is growing") }
+    if volume.state == .bound, node.storageClass == spec.storage.className { resize(volume, of: node) }
   }
 
   /// A node stops before it is decommissioned, so that it can still finish its clients' statements.
@@ -171,10 +233,14 @@ package struct Decision: Sendable {
     var outdated: [Int] = []
     for node in nodes {
       let pod = seen.pods[node.number]
-      if let pod, pod.revision != revision, pod.isReady || seen.cluster?.hears(node.number) == true {
+      let isDue = pod?.revision != revision || needsRemount(node)
+      if isDue, let pod, let rejection = seen.rejections[node.number] {
+        // The pod and its template stay, since nothing could take their place.
+        if !pod.isEnding { waits.append("node \(node.number) cannot restart: \(rejection)") }
+      } else if isDue, let pod, pod.isReady || seen.cluster?.hears(node.number) == true {
         if node.state != .leaving { outdated.append(node.number) }
       } else if seen.templates[node.number] != revision {
-        guard isProven || trial == nil || node.state == .new else { continue }
+        guard seen.rejections[node.number] == nil, isProven || trial == nil || node.state == .new else { continue }
         if node.state == .member { trial = node }
         steps.append(.configure(node.number))
       } else if let pod, pod.revision != revision, !pod.isEnding {
@@ -183,6 +249,9 @@ package struct Decision: Sendable {
       }
     }
     let unready = nodes.filter { seen.pods[$0.number]?.isReady != true }.map(\.number)
+    if !nodes.isEmpty, unready.isEmpty, nodes.allSatisfy({ seen.pods[$0.number]?.revision == revision }) {
+      ledger.keyFingerprint = demands.keyFingerprint
+    }
     guard let next = outdated.first(where: unready.contains) ?? outdated.first else { return }
     guard let cluster = seen.cluster, unready.allSatisfy({ $0 == next }), seen.pods[next]?.isEnding == false else {
       return waits.append("the restart of node \(next) waits until all pods are ready")
@@ -207,6 +276,12 @@ package struct Decision: Sendable {
       return
     }
     if ledger.backups != demands.backups { steps.append(.scheduleBackups(digest: demands.backups)) }
+    if let inventory = seen.inventory {
+      let plan = DeclarationPlan(spec, inventory, passwords: demands.passwords, entropy: demands.entropy)
+      steps += plan.steps
+      waits += plan.waits
+      areDeclarationsMet = plan.steps.isEmpty && plan.waits.isEmpty
+    }
     if isSettled, spec.finalizedVersion == spec.version, ledger.finalizedVersion != spec.version {
       steps.append(.finalize)
     }

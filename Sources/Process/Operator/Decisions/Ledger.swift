@@ -10,6 +10,13 @@ package struct Ledger: Codable, Equatable, Sendable {
     package var state = State.new
     /// It leaves since an administrator has drained it, so growth does not take it back.
     var isDismissed = false
+    var resize: Resize?
+  }
+
+  /// A volume has grown, and its file system has not. The pod that had it mounted then gets one restart.
+  struct Resize: Codable, Equatable, Sendable {
+    var bytes: Double
+    var pod: String?
   }
 
   package static let founders = 1...3
@@ -17,7 +24,7 @@ package struct Ledger: Codable, Equatable, Sendable {
   /// The nodes' setting `cluster`.
   var id: String
   /// The last one that was accepted.
-  package var spec: ClusterSpec
+  package private(set) var spec: ClusterSpec
   package var size: Int
   package var nodes: [Node] = []
   var lastNumber = founders.upperBound
@@ -29,11 +36,22 @@ package struct Ledger: Codable, Equatable, Sendable {
   /// The digest of the schedule that was set.
   var backups: String?
   package var finalizedVersion: String?
+  /// The last size of a spec that all volumes had. A spec may go back to it.
+  var reachedBytes: Double?
+  /// Sizes that a spec has taken back, while claims still ask for them. An administrator's own request is not among them.
+  var withdrawnBytes: [Double]?
+  /// Of the last encryption key that all nodes have started with.
+  package var keyFingerprint: String?
 
   package init(id: String, spec: ClusterSpec) {
     self.id = id
     self.spec = spec
     size = spec.size
+  }
+
+  package mutating func accept(_ new: ClusterSpec) {
+    if new.storage.bytes < spec.storage.bytes { withdrawnBytes = (withdrawnBytes ?? []) + [spec.storage.bytes] }
+    spec = new
   }
 
   mutating func set(_ number: Int, to state: Node.State, isDismissed: Bool = false) {
@@ -50,7 +68,8 @@ package struct Ledger: Codable, Equatable, Sendable {
     case .open: isOpen = true
     case .scheduleBackups(let digest): backups = digest
     case .finalize: finalizedVersion = spec.version
-    case .createVolume, .growVolume, .deleteVolume, .configure, .restart, .stop, .drain, .applyPlacement: break
+    case .createVolume, .resizeVolume, .deleteVolume, .configure, .restart, .stop, .drain, .applyPlacement, .declare:
+      break
     }
   }
 }

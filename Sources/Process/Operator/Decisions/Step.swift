@@ -1,7 +1,8 @@
 /// One action of the operator. Each can be repeated. The numbers are those of nodes.
 package enum Step: Equatable, Sendable, CustomStringConvertible {
   case createVolume(Int)
-  case growVolume(Int)
+  /// Sets the size that the node's claim asks for.
+  case resizeVolume(Int, bytes: Double)
   case deleteVolume(Int)
   /// Creates or updates the node's StatefulSet. A running pod stays as it is.
   case configure(Int)
@@ -17,11 +18,13 @@ package enum Step: Equatable, Sendable, CustomStringConvertible {
   case open
   case scheduleBackups(digest: String?)
   case finalize
+  /// Creates, alters or drops a role or a database. Only the summary may be shown, since the statement can hold a verifier.
+  case declare(String, statement: String)
 
   package var description: String {
     switch self {
     case .createVolume(let node): "creating the volume of node \(node)"
-    case .growVolume(let node): "growing the volume of node \(node)"
+    case .resizeVolume(let node, _): "resizing the volume of node \(node)"
     case .deleteVolume(let node): "deleting the volume of node \(node)"
     case .configure(let node): "configuring node \(node)"
     case .restart(let node): "restarting node \(node)"
@@ -33,6 +36,7 @@ package enum Step: Equatable, Sendable, CustomStringConvertible {
     case .open: "preparing the data for clients"
     case .scheduleBackups: "setting the schedule of backups"
     case .finalize: "finalizing the upgrade"
+    case .declare(let summary, _): summary
     }
   }
 }

@@ -6,7 +6,8 @@ package enum Verdict: Equatable, Sendable {
   /// - Parameter ledger: nil for a new cluster.
   package init(on spec: ClusterSpec, _ demands: Demands, ledger: Ledger?, seen: Observation) {
     let reason =
-      demands.fault ?? spec.obstacle(to: demands.rules, size: spec.size)
+      NodeSettings.fault(of: spec, after: ledger?.spec) ?? DeclarationPlan.fault(of: spec) ?? demands.fault
+      ?? spec.obstacle(to: demands.rules, size: spec.size)
       ?? ledger.flatMap { Self.obstacle(toChanging: $0, to: spec, seen) }
     self = reason.map(Verdict.refused) ?? .accepted
   }
@@ -21,7 +22,10 @@ package enum Verdict: Equatable, Sendable {
     let volumes = ledger.nodes.filter { $0.storageClass == spec.storage.className }.compactMap {
       seen.volumes[$0.number]
     }
-    if spec.storage.bytes < old.storage.bytes, volumes.contains(where: { $0.requestedBytes > spec.storage.bytes }) {
+    // A size that the volumes have not reached can be taken back.
+    if spec.storage.bytes < min(old.storage.bytes, ledger.reachedBytes ?? .infinity),
+      volumes.contains(where: { min($0.requestedBytes, $0.capacityBytes) > spec.storage.bytes })
+    {
       return "a volume cannot shrink to \(spec.storage.size)"
     }
     if old.encryption != nil, spec.encryption == nil { return "encryption cannot be turned off" }

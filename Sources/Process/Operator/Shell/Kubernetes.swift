@@ -9,6 +9,7 @@ struct Kubernetes {
     case claim = "PersistentVolumeClaim"
     case configMap = "ConfigMap"
     case pod = "Pod"
+    case quota = "ResourceQuota"
     case secret = "Secret"
     case service = "Service"
 
@@ -17,7 +18,7 @@ struct Kubernetes {
       case .cluster: "apus.db/v1"
       case .statefulSet: "apps/v1"
       case .budget: "policy/v1"
-      case .claim, .configMap, .pod, .secret, .service: "v1"
+      case .claim, .configMap, .pod, .quota, .secret, .service: "v1"
       }
     }
   }
@@ -62,6 +63,10 @@ struct Kubernetes {
       objects[node] = object
     }
     return objects
+  }
+
+  func setStatus(of cluster: String, to status: JSON) throws {
+    try apply(.cluster, ["metadata": ["name": JSON(cluster)], "status": status], part: "/status")
   }
 
   /// Creates an object, or sets the given fields of it.

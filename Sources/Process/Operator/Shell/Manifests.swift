@@ -3,6 +3,8 @@ struct Manifests {
   static let clusterLabel = "apus.db/cluster"
   static let nodeLabel = "apus.db/node"
   static let revisionKey = "apus.db/revision"
+  /// The entry of a node's secret that has the spec's `hostRules`.
+  static let hostRulesEntry = "host-rules"
   private static let ports = ["sql": 5433, "redis": 6433, "rpc": 7433, "http": 8433]
 
   let name: String
@@ -70,14 +72,6 @@ struct Manifests {
     return object("\(node.number)", isKept: true, ["spec": spec])
   }
 
-  /// Whether a setting is the operator's, and no spec may give it.
-  static func owns(_ setting: String) -> Bool {
-    [
-      "node", "cluster", "cloud", "region", "zone", "members", "join", "join_token", "data_directory", "certificates",
-      "admin_password_file", "replication_factor",
-    ].contains(setting) || ["_host", "_port", "_advertise", "encryption_key"].contains { setting.hasSuffix($0) }
-  }
-
   /// The node's file of settings. A change of it needs no restart.
   func settings(of node: Ledger.Node, _ ledger: Ledger) -> JSON {
     let place = node.zone.place
@@ -96,8 +90,9 @@ struct Manifests {
   }
 
   /// Changes when the pods have to be replaced.
-  func revision(of spec: ClusterSpec, key: JSON) -> String {
-    JSON.array([pod(of: Ledger.Node(number: 0, zone: .init(name: nil)), spec), key]).digest
+  /// - Parameter files: the entries of secrets that a node reads only when it starts, besides the key.
+  func revision(of spec: ClusterSpec, key: JSON, files: [JSON]) -> String {
+    JSON.array([pod(of: Ledger.Node(number: 0, zone: .init(name: nil)), spec), key] + files).digest
   }
 
   func statefulSet(of node: Ledger.Node, _ spec: ClusterSpec, revision: String) -> JSON {
@@ -120,6 +115,8 @@ struct Manifests {
       settings["encryption_key"] = "/run/apus/encryption/key"
       settings["previous_encryption_key"] = "/run/apus/encryption/previous-key"
     }
+    if let files = spec.files { secrets.append(("files", files.secret)) }
+    if spec.hostRules != nil { settings["host_rules"] = "/run/apus/node/\(Self.hostRulesEntry)" }
     var volumes: [JSON] = [["name": "data", "persistentVolumeClaim": ["claimName": "\(name)-\(node.number)"]]]
     var mounts: [JSON] = [["name": "data", "mountPath": "/var/lib/apus"]]
     for (volume, secret) in secrets {

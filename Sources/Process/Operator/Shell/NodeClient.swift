@@ -57,6 +57,18 @@ final class NodeClient {
     }
   }
 
+  /// Runs queries in one session, and returns the rows of each.
+  func rows(of queries: [String]) throws -> [[[String?]]] {
+    do throws(PostgresError) {
+      let connection = try PostgresConnection(target)
+      var results: [[[String?]]] = []
+      for query in queries { results.append(try connection.execute(query, timeout: .seconds(30)).rows) }
+      return results
+    } catch {
+      throw OperatorError(error.message)
+    }
+  }
+
   /// Runs a command of this program.
   /// - Parameters:
   ///   - store: the entries of the secret of a backup's destination.

@@ -1,3 +1,5 @@
+import Foundation
+
 extension Observation {
   init(of cluster: String, _ api: Kubernetes) throws {
     self.init()
@@ -6,8 +8,14 @@ extension Observation {
       volume.isDeleted = claim.metadata.deletionTimestamp != .null
       volume.state =
         volume.isDeleted || claim.status.phase == "Lost" ? .lost : claim.status.phase == "Bound" ? .bound : .unbound
-      volume.requestedBytes = ClusterSpec.Storage.bytes(in: claim.spec.resources.requests.storage.text ?? "")
-      volume.isGrowing = ClusterSpec.Storage.bytes(in: claim.status.capacity.storage.text ?? "") < volume.requestedBytes
+      volume.requestedBytes = Quantity.bytes(in: claim.spec.resources.requests.storage)
+      volume.capacityBytes = Quantity.bytes(in: claim.status.capacity.storage)
+      let conditions = claim.status.conditions.elements.filter { $0.status == "True" }
+      if volume.isGrowing, let pending = conditions.first(where: { $0.type == "FileSystemResizePending" }) {
+        volume.awaitsMountSince = pending.lastTransitionTime.date?.timeIntervalSince1970 ?? 0
+      }
+      volume.problem =
+        conditions.first { $0.type == "ControllerResizeError" || $0.type == "NodeResizeError" }?.message.text
       return volume
     }
     // A StatefulSet that was scaled by hand, or has lost its owner, has no revision, and is configured again.
@@ -18,6 +26,8 @@ extension Observation {
     pods = try api.objects(.pod, of: cluster).mapValues { object in
       let conditions = object.status.conditions.elements
       var pod = Pod(revision: object.metadata.annotations[Manifests.revisionKey].text ?? "")
+      pod.uid = object.metadata.uid.text ?? ""
+      pod.spec = object.spec
       pod.isEnding = object.metadata.deletionTimestamp != .null
       pod.isReady = !pod.isEnding && conditions.contains { $0.type == "Ready" && $0.status == "True" }
       pod.hasStarted = object.status.containerStatuses.elements.contains { $0.name == "apus" && $0.started == true }

@@ -11,6 +11,11 @@ final class Reconciler {
   private var stored = JSON.null
   private var logged: (before: Set<String>, now: Set<String>) = ([], [])
 
+  /// When the roles and databases were last seen to be as declared.
+  private var settled: (spec: ClusterSpec, passwords: [String: String], time: Double)?
+
+  private static let inventoryPauseSeconds = 60.0
+
   private var name: String { manifests.name }
 
   init(_ manifests: Manifests) {
@@ -49,18 +54,29 @@ final class Reconciler {
     report.seen = seen
     report.ledger = known
 
-    var demands = try demands(of: spec, page)
-    if demands.fault == nil, spec != known?.spec { demands.fault = faultOfPods(in: spec) }
+    var demands = try Demands(of: spec, on: page, ledger: known, api, manifests, nodes)
+    if demands.fault == nil, spec != known?.spec {
+      demands.fault = PodAdmission(api: api, manifests: manifests, spec: spec, seen: seen).fault()
+    }
     var ledger = known ?? Ledger(id: manifests.uid.filter(\.isHexDigit), spec: spec)
     report.verdict = Verdict(on: spec, demands, ledger: known, seen: seen)
     if case .refused(let reason) = report.verdict {
       log("refused: \(reason)")
       if known == nil { return }
-      demands = try self.demands(of: ledger.spec, page)
+      demands = try Demands(of: ledger.spec, on: page, ledger: known, api, manifests, nodes)
     } else {
-      ledger.spec = spec
+      ledger.accept(spec)
     }
+    seen.rejections = PodAdmission(api: api, manifests: manifests, spec: ledger.spec, seen: seen)
+      .rejections(of: ledger.nodes, revision: demands.revision)
+    if let fault = secrets.adminFault {
+      report.errors.append(fault)
+      log("error: \(fault)")
+      for node in seen.pods.keys { seen.rejections[node] = fault }
+    }
+    seen.inventory = inventory(for: ledger, demands, seen, nodes)
     let decision = Decision(ledger, demands, seen: seen)
+    if decision.areDeclarationsMet { settled = (ledger.spec, demands.passwords, seen.now) }
     ledger = decision.ledger
     report.work = decision.steps.map(\.description) + decision.waits
     try store(ledger)
@@ -130,39 +146,25 @@ final class Reconciler {
     return meter.load(pages: pages, now: seen.now, windowSeconds: min(60, scaling.growAfterSeconds / 4))
   }
 
-  private func demands(of spec: ClusterSpec, _ page: (any StatusPage)?) throws -> Demands {
-    var demands = manifests.options.pages.demands(of: spec, on: page)
-    if let owned = spec.nodeSettings.keys.sorted().first(where: Manifests.owns) {
-      demands.fault = "the setting \(owned) is the operator's"
-    }
-    let key = try api.secret(namedIn: spec.encryption)?.key ?? .null
-    if let secret = spec.encryption?.secret.text, let fault = Demands.fault(ofKey: key.bytes, in: secret) {
-      demands.fault = fault
-    } else {
-      demands.revision = manifests.revision(of: spec, key: key)
-    }
-    demands.backups = try spec.backups.map { JSON.array([$0, try api.secret(namedIn: $0) ?? .null]).digest }
-    return demands
-  }
-
-  /// Asks the API server. With a spec whose pods it rejects, the operator could add or replace no node.
-  private func faultOfPods(in spec: ClusterSpec) -> String? {
-    do {
-      for zone in spec.zones ?? [ClusterSpec.Zone(name: nil)] {
-        let set = manifests.statefulSet(
-          of: Ledger.Node(number: Ledger.founders.lowerBound, zone: zone), spec, revision: "")
-        try api.apply(.statefulSet, set, isDryRun: true)
-      }
+  /// Each look leaves a login in the audit log. So roles and databases that were as declared get the next one after a pause.
+  private func inventory(for ledger: Ledger, _ demands: Demands, _ seen: Observation, _ nodes: NodeClient)
+    -> RolesAndDatabases?
+  {
+    let spec = ledger.spec
+    guard ledger.isOpen, seen.cluster != nil, spec.roles != nil || spec.databases != nil else { return nil }
+    if let settled, settled.spec == spec, settled.passwords == demands.passwords,
+      seen.now - settled.time < Self.inventoryPauseSeconds
+    {
       return nil
-    } catch {
-      return "the pods did not pass the API server's check: \(error)"
     }
+    var inventory: RolesAndDatabases?
+    attempt("reading the roles and databases: ") { inventory = try RolesAndDatabases(from: nodes) }
+    return inventory
   }
 
   private func publish() throws {
-    let status = report.status(of: resource)
-    guard status != resource.status else { return }
-    try api.apply(.cluster, ["metadata": ["name": JSON(name)], "status": status], part: "/status")
+    guard let status = report.update(of: resource, now: Date()) else { return }
+    try ClusterOperator.unlessEnding { try api.setStatus(of: name, to: status) }
   }
 
   /// A failure goes into the status, and holds up no other work.

@@ -14,8 +14,10 @@ struct Secrets {
   private let files: JSON
   private let trust: Trust
   private let authority: Authority
+  /// Why no node could start with the superuser's secret.
+  let adminFault: String?
 
-  /// - Parameter isNew: whether a missing authority may be made.
+  /// - Parameter isNew: whether a missing authority or password may be made.
   init(_ api: Kubernetes, _ manifests: Manifests, isNew: Bool) throws {
     func entries(of suffix: String, orMake make: () throws -> JSON) throws -> JSON {
       let found = try api.get(.secret, "\(manifests.name)-\(suffix)")
@@ -30,12 +32,37 @@ struct Secrets {
       let made = try Authority.create(days: Authority.defaultDays.authority)
       return ["ca.crt": Self.entry(made.certificate.pem), "ca.key": Self.entry(made.key.pem)]
     }
-    _ = try entries(of: "admin") {
-      ["password": Self.entry(Digest.hex((0..<24).map { _ in UInt8.random(in: 0...255) }).utf8)]
-    }
+    adminFault = try Self.keepAdminPassword(api, manifests, isNew: isNew)
     let trusted = try Certificate.read(pem: files["ca.crt"].bytes ?? [], from: "ca.crt of \(name)")
     trust = try Trust(trusted, revocations: files["ca.crl"].bytes.map { ($0, "ca.crl of \(name)") })
     authority = try Authority(trusted, key: try Key.read(pem: files["ca.key"].bytes ?? [], from: "ca.key of \(name)"))
+  }
+
+  /// The first line of a secret's entry `password`, as a node reads it. Nil where that is empty or not text.
+  static func password(in entries: JSON) -> String? {
+    let lines = try? SecretFile.lines(of: entries.password.bytes ?? [], from: "password")
+    return lines?.first.flatMap { $0.isEmpty ? nil : $0 }
+  }
+
+  /// Keeps a copy of the superuser's secret, and restores a deleted secret from it. Only a new cluster gets a new password.
+  /// - Returns: why the secret is unusable.
+  private static func keepAdminPassword(_ api: Kubernetes, _ manifests: Manifests, isNew: Bool) throws -> String? {
+    let name = "\(manifests.name)-admin"
+    var secret = try api.get(.secret, name)
+    let copy = try api.get(.secret, "\(name)-copy").data
+    if secret == .null {
+      let entries: JSON =
+        isNew ? ["password": entry(Digest.hex((0..<24).map { _ in UInt8.random(in: 0...255) }).utf8)] : copy
+      guard entries != .null else { return "the secret \(name) is missing; create it with the entry password" }
+      secret = try api.send("POST", .secret, "", manifests.object("admin", isKept: true, ["data": entries]))
+    }
+    guard password(in: secret.data) != nil else {
+      return "the secret \(name) needs a line of text in its entry password"
+    }
+    if secret.data != copy {
+      try api.apply(.secret, manifests.object("admin-copy", isKept: true, ["data": secret.data]))
+    }
+    return nil
   }
 
   private static func entry(_ bytes: some Sequence<UInt8>) -> JSON { JSON(Data(bytes).base64EncodedString()) }
@@ -60,7 +87,9 @@ struct Secrets {
       var revision = notes[Manifests.revisionKey]
       var heldUntil = notes["apus.db/held-until"].text.flatMap { Int($0) } ?? 0
       if old != .null, old.data["ca.crt"] != files["ca.crt"] { heldUntil = now + Self.spreadSeconds }
-      var data = more.merging([
+      // Pods read the last rules until they have restarted without them.
+      let kept: JSON = [Manifests.hostRulesEntry: old.data[Manifests.hostRulesEntry]]
+      var data = kept.merging(more).merging([
         "ca.crt": files["ca.crt"], "ca.crl": files["ca.crl"], "\(file).crt": old.data["\(file).crt"],
         "\(file).key": old.data["\(file).key"],
       ])
@@ -86,7 +115,9 @@ struct Secrets {
     for node in ledger.nodes {
       let hosts = [manifests.host(of: node.number)] + manifests.serviceNames + (ledger.spec.tls.names ?? [])
       let settings = Self.entry(JSON.text(of: manifests.settings(of: node, ledger)).utf8)
-      try renew("\(node.number)", file: "node", hosts: hosts, more: ["apus.yaml": settings]) {
+      let rules = ledger.spec.hostRules.map { Self.entry((NodeSettings.ownHostRule + $0).utf8) } ?? .null
+      let more: JSON = ["apus.yaml": settings, Manifests.hostRulesEntry: rules]
+      try renew("\(node.number)", file: "node", hosts: hosts, more: more) {
         try authority.issue(
           node: CertifiedNode(cluster: ledger.id, number: UInt32(node.number)), hosts: hosts, for: $0, days: days)
       }

@@ -1,13 +1,40 @@
 import Foundation
 
 /// What a round has found, for the `status` of the resource.
-struct StatusReport {
+package struct StatusReport {
+  /// An unchanged status gets a new `observedAt` this often, so that a reader can tell that the operator runs.
+  private static let heartbeatSeconds = 30.0
+
   var ledger: Ledger?
   var seen: Observation?
   var verdict: Verdict?
   var errors: [String] = []
   /// Steps, and what they wait for.
   var work: [String] = []
+
+  package init() {}
+
+  /// The status to write, or nil where the resource has it and its time is recent.
+  package func update(of resource: JSON, now: Date) -> JSON? {
+    let status = status(of: resource, now: now)
+    let time = resource.status.observedAt
+    let isRecent = time.date.map { abs(now.timeIntervalSince($0)) < Self.heartbeatSeconds } ?? false
+    if isRecent, status.merging(["observedAt": time]) == resource.status { return nil }
+    return status.merging(["observedAt": JSON(now.formatted(.iso8601))])
+  }
+
+  /// What an operator that ends leaves in place of a status, since nothing will keep that true.
+  package static func farewell(after status: JSON, now: Date) -> JSON {
+    let message: JSON = "the operator has stopped"
+    let unknown: JSON = [
+      "status": "Unknown", "reason": "OperatorStopped", "message": message,
+      "lastTransitionTime": JSON(now.formatted(.iso8601)),
+    ]
+    let conditions = status.conditions.elements.map { $0.type == "Accepted" ? $0 : $0.merging(unknown) }
+    return status.merging([
+      "health": "Unknown", "survives": "unknown", "message": message, "conditions": .array(conditions),
+    ])
+  }
 
   private var health: String {
     guard let seen else { return "Unknown" }
@@ -20,7 +47,7 @@ struct StatusReport {
     return areReady && cluster.groups.allSatisfy { $0.current == $0.voters } ? "Healthy" : "Degraded"
   }
 
-  func status(of resource: JSON) -> JSON {
+  private func status(of resource: JSON, now: Date) -> JSON {
     func condition(_ type: JSON, _ holds: Bool?, _ reason: String, _ lines: [String]) -> JSON {
       let value: JSON = holds.map { $0 ? "True" : "False" } ?? "Unknown"
       let old = resource.status.conditions.elements.first { $0.type == type && $0.status == value }
@@ -28,7 +55,7 @@ struct StatusReport {
         "type": type, "status": value, "reason": JSON(reason),
         "message": JSON(lines.prefix(20).joined(separator: "; ")),
         "observedGeneration": resource.metadata.generation,
-        "lastTransitionTime": old?.lastTransitionTime ?? JSON(Date().formatted(.iso8601)),
+        "lastTransitionTime": old?.lastTransitionTime ?? JSON(now.formatted(.iso8601)),
       ]
     }
     let refusal: [String] = if case .refused(let reason) = verdict { ["refused: \(reason)"] } else { [] }

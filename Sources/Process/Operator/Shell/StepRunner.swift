@@ -12,8 +12,9 @@ struct StepRunner {
     switch step {
     case .createVolume(let number):
       try api.send("POST", .claim, "", manifests.claim(of: node(number), size: spec.storage.size))
-    case .growVolume(let number):
-      let patch: JSON = ["spec": ["resources": ["requests": ["storage": JSON(spec.storage.size)]]]]
+    case .resizeVolume(let number, let bytes):
+      let size = bytes == spec.storage.bytes ? JSON(spec.storage.size) : .number(bytes)
+      let patch: JSON = ["spec": ["resources": ["requests": ["storage": size]]]]
       try api.send("PATCH", .claim, "/\(name)-\(number)", patch, as: "merge-patch+json")
     case .deleteVolume(let number): try api.send("DELETE", .claim, "/\(name)-\(number)")
     case .configure(let number):
@@ -45,6 +46,7 @@ struct StepRunner {
       guard let backups = spec.backups else { return try nodes.run(["backup", "schedule", "--off"]) }
       try run(["backup", "schedule"], with: backups, allowing: "the last attempt has failed")
     case .finalize: try nodes.run(["upgrade", "finalize"])
+    case .declare(_, let statement): try nodes.execute(statement)
     }
   }
 
