@@ -76,7 +76,9 @@ final class Reconciler {
     }
     seen.inventory = inventory(for: ledger, demands, seen, nodes)
     let decision = Decision(ledger, demands, seen: seen)
-    if decision.areDeclarationsMet { settled = (ledger.spec, demands.passwords, seen.now) }
+    if seen.inventory != nil {
+      settled = decision.areDeclarationsMet ? (ledger.spec, demands.passwords, seen.now) : nil
+    }
     ledger = decision.ledger
     report.work = decision.steps.map(\.description) + decision.waits
     try store(ledger)
