@@ -35,7 +35,8 @@ extension ClusterTests {
     try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
   }
 
-  @Test("An encrypted cluster of an earlier release keeps its slot and its standby through an upgrade", arguments: [12])
+  @Test(
+    "An encrypted cluster of an earlier release keeps its slot and its standby through an upgrade", arguments: [12, 13])
   func storedClusterWithStandby(format: Int) throws {
     let fixture = StoredFixture(format: format)
     var primary = try SharedCluster.scratch("stored-primary")
@@ -79,7 +80,8 @@ extension ClusterTests {
   }
 
   @Test(
-    "An encrypted backup of an earlier release restores its end, and a moment inside an increment", arguments: [11, 12])
+    "An encrypted backup of an earlier release restores its end, and a moment inside an increment",
+    arguments: [11, 12, 13])
   func storedBackup(format: Int) throws {
     let fixture = StoredFixture(format: format)
     let cluster = try SharedCluster.scratch("restored")

@@ -1,0 +1,17 @@
+SELECT id, left(body::text, 120), md5(body::text), parts, place FROM documents ORDER BY id;
+SELECT id, body #> '{in,"",2}' FROM documents WHERE body @> '{"tags": ["air"]}' ORDER BY id;
+SELECT word FROM words WHERE lower(word) IN ('ä', 'b') ORDER BY word;
+SELECT * FROM readings WHERE v > 1 ORDER BY v;
+SELECT indexname FROM pg_indexes WHERE tablename = 'early' ORDER BY 1;
+SELECT datcollate, datctype, datistemplate, datallowconn FROM pg_database WHERE datname = 'closed';
+SELECT * FROM accounts ORDER BY id;
+SELECT tenant, count(*), sum(tickets.id) FROM tickets JOIN tenants ON tenants.id = tenant GROUP BY 1 ORDER BY 1;
+SELECT id FROM tickets WHERE tenant = 4 AND state = 'closed';
+SELECT tablename, attnames, rowfilter FROM pg_publication_tables ORDER BY 1;
+SELECT *, to_regclass('never_committed') FROM logged;
+SELECT shop, count(*), sum(cents) FROM sales JOIN shops ON shops.id = shop GROUP BY 1 ORDER BY 1;
+SELECT id FROM sales WHERE shop = 2 AND cents = 2;
+SELECT prices.*, base, count(*) FROM lines JOIN prices ON prices.code = lines.code::bpchar WHERE city + land = 6 GROUP BY 1, 2, 3;
+SELECT * FROM prices ORDER BY code;
+SELECT pg_get_statisticsobjdef(oid) FROM pg_statistic_ext;
+TABLE pairs;
