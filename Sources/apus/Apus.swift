@@ -35,9 +35,26 @@ struct Apus: AsyncParsableCommand {
     if getpid() == 1 { TerminationSignal.failAtOnce() }
     let given = Array(CommandLine.arguments.dropFirst())
     let withHost = given.map { $0 == "-h" ? "--host" : $0 }
-    guard let place = given.firstIndex(of: "-h") else { return await main(given) }
+    guard let place = given.firstIndex(of: "-h") else { return await run(given) }
     // A mistake behind the host has to give its error, not the help.
     let namesHost = [withHost, Array(withHost.prefix(place + 2))].contains { (try? parseAsRoot($0)) != nil }
-    await main(namesHost ? withHost : given)
+    await run(namesHost ? withHost : given)
+  }
+
+  /// Unlike the argument parser's own `main`, this writes an error through `Output`, since it may quote a user's name.
+  private static func run(_ arguments: [String]) async {
+    do {
+      var command = try parseAsRoot(arguments)
+      if var asynchronous = command as? any AsyncParsableCommand {
+        try await asynchronous.run()
+      } else {
+        try command.run()
+      }
+    } catch {
+      let status = exitCode(for: error)
+      let text = fullMessage(for: error)
+      if !text.isEmpty { status.isSuccess ? say(text) : Output.complain(text) }
+      exit(withError: status)
+    }
   }
 }

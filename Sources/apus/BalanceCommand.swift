@@ -28,8 +28,8 @@ struct BalanceCommand: ParsableCommand {
         return ["\(node.id)", "\(node.cloud).\(node.region).\(node.zone)", "\(held)", "\(led.count)"]
           + (node.live ? load : ["-", "silent", "-"])
       }
-      print("balancing is \(status.balancing ? "on" : "off"); tablets to move: \(moves.count)\n")
-      print(
+      say("balancing is \(status.balancing ? "on" : "off"); tablets to move: \(moves.count)\n")
+      say(
         StatusText.table(["node", "place", "replicas", "leaders", "requests/s", "busy", "idle cores"], rows),
         terminator: "")
     }
@@ -53,6 +53,6 @@ struct BalanceCommand: ParsableCommand {
     try server.execute(
       "SELECT apus_set_balance(\(isOn))", at: try await server.status(), hint: "apus balance status shows how it is now"
     )
-    print("balancing is \(isOn ? "on" : "off")")
+    say("balancing is \(isOn ? "on" : "off")")
   }
 }

@@ -29,7 +29,7 @@ struct CertCommand: ParsableCommand {
         let certificate = try sign(authority, key)
         try target.save(
           [certificate] + authority.chain, key, as: name, authorities: try SecretFile.require(directory.file("ca.crt")))
-        print("\(target.file(name)).crt is valid until \(CertCommand.day(certificate.expiry))")
+        say("\(target.file(name)).crt is valid until \(CertCommand.day(certificate.expiry))")
       }
     }
   }
@@ -48,7 +48,7 @@ struct CertCommand: ParsableCommand {
         }
         let authority = try Authority.create(days: days)
         try directory.save(authority)
-        print("\(directory.file("ca.crt")) is valid until \(CertCommand.day(authority.certificate.expiry))")
+        say("\(directory.file("ca.crt")) is valid until \(CertCommand.day(authority.certificate.expiry))")
       }
     }
   }
@@ -110,7 +110,7 @@ struct CertCommand: ParsableCommand {
           throw SecurityError("\(directory.file("node.crt")) names no cluster")
         }
         let expiry = UInt64(Date().timeIntervalSince1970) + UInt64(minutes) * 60
-        print(try JoinToken(by: try directory.authority(), cluster: node.cluster, expiry: expiry).text)
+        say(try JoinToken(by: try directory.authority(), cluster: node.cluster, expiry: expiry).text)
       }
     }
   }
@@ -128,7 +128,7 @@ struct CertCommand: ParsableCommand {
           try Certificate.read(pem: try SecretFile.require(file), from: file)[0], directory.file("ca.crl")
         )
         try SecretFile.write(try directory.authority().revoke(revoked, in: try SecretFile.read(path) ?? []), to: path)
-        print("\(path) lists it; copy that file into the certificate directory of every node")
+        say("\(path) lists it; copy that file into the certificate directory of every node")
       }
     }
   }
@@ -148,7 +148,7 @@ struct CertCommand: ParsableCommand {
             [name, $0.node?.description ?? $0.commonName ?? "", CertCommand.day($0.expiry)]
           }
         }
-        print(StatusText.table(["file", "for", "valid until"], rows), terminator: "")
+        say(StatusText.table(["file", "for", "valid until"], rows), terminator: "")
       }
     }
   }

@@ -76,7 +76,9 @@ struct ChangesCommand: AsyncParsableCommand {
       let changes = lines.compactMap { $0[0] }.filter { line in
         !"BCM".contains { line.hasPrefix(#"{"action":"\#($0)"#) }
       }
-      FileHandle.standardOutput.write(Data(changes.map { $0 + "\n" }.joined().utf8))
+      do { try Output.write(Data(changes.map { $0 + "\n" }.joined().utf8)) } catch {
+        throw PostgresError(message: "the changes cannot be written: \(error.localizedDescription)")
+      }
       // The last line ends a transaction, and has the position behind it.
       let end = lines.last?[1]
       let isAll = lines.count < 10_000

@@ -64,8 +64,7 @@ struct ChaosCommand: ParsableCommand {
     let isGood: Bool
     do {
       isGood = try chaos.run { line in
-        print(line)
-        fflush(nil)
+        say(line)
       }
     } catch {
       throw CleanExit.failure("error: \(error)\nhint: the nodes' logs are in \(directory.path)")
@@ -95,9 +94,9 @@ struct ChaosCommand: ParsableCommand {
       record: record)
     do {
       try page.html.write(toFile: path, atomically: true, encoding: .utf8)
-      print("what happened, as a page: \(path)")
+      say("what happened, as a page: \(path)")
     } catch {
-      print("the page cannot be written to \(path): \(error)")
+      say("the page cannot be written to \(path): \(error)")
     }
   }
 }

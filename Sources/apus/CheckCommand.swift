@@ -38,7 +38,7 @@ struct CheckCommand: AsyncParsableCommand {
         let found = tables.isEmpty ? try connection.execute(Self.allTables).rows : []
         for table in tables + found.filter({ seen.insert($0[1]).inserted }).compactMap({ $0[0] }) {
           let findings = try findings(in: table, connection)
-          for finding in findings { print("\(database): \(table): \(finding)") }
+          for finding in findings { say(Output.oneLine("\(database): \(table): \(finding)")) }
           for notice in connection.takeNotices() {
             _ = CleanExit.failure("note: \(database): \(table): \(notice.message)")
           }
@@ -49,7 +49,7 @@ struct CheckCommand: AsyncParsableCommand {
       throw CleanExit.failure("error: \(error.message)")
     }
     findingCount += await printRepairs()
-    print("tables checked: \(tableCount); findings: \(findingCount)")
+    say("tables checked: \(tableCount); findings: \(findingCount)")
     if findingCount > 0 { throw ExitCode(1) }
   }
 
@@ -64,9 +64,9 @@ struct CheckCommand: AsyncParsableCommand {
     for node in status.nodes {
       let (found, rebuilt) = (node.damagedStores ?? 0, node.rebuiltReplicas ?? 0)
       if found + rebuilt > 0 {
-        print("node \(node.id): since its start, stores found damaged: \(found); replicas rebuilt: \(rebuilt)")
+        say("node \(node.id): since its start, stores found damaged: \(found); replicas rebuilt: \(rebuilt)")
       }
-      if node.damaged > 0 { print("node \(node.id): replicas that wait to be rebuilt: \(node.damaged)") }
+      if node.damaged > 0 { say("node \(node.id): replicas that wait to be rebuilt: \(node.damaged)") }
     }
     return status.nodes.count { $0.damaged > 0 }
   }

@@ -42,9 +42,8 @@ struct DemoCommand: ParsableCommand {
         Redis     redis://127.0.0.1:\(port + RedisConnection.portOffset)
         web page  http://127.0.0.1:\(port + DemoCluster.httpOffset)/
 
-
       """
-    FileHandle.standardError.write(Data(greeting.utf8))
+    Output.complain(greeting)
     let status = Shell(.init(port: port)).run()
     if status != Shell.ExitStatus.good { throw ExitCode(status) }
   }

@@ -23,7 +23,7 @@ struct EncryptionCommand: ParsableCommand {
 
     func run() async throws {
       let (document, bytes) = try await EncryptionCommand.document(at: server, waits: wait, isQuiet: json)
-      print(json ? String(decoding: bytes, as: UTF8.self) : EncryptionCommand.text(of: document), terminator: "")
+      if json { try Output.write(bytes) } else { say(EncryptionCommand.text(of: document), terminator: "") }
       if check, document.nodes.contains(where: { $0.status?.state != .encrypted }) { throw ExitCode.failure }
     }
   }
@@ -43,7 +43,7 @@ struct EncryptionCommand: ParsableCommand {
         "SELECT apus_rotate_encryption_keys()", at: try await server.status(),
         hint: "apus encryption status shows the nodes")
       let (document, _) = try await EncryptionCommand.document(at: server, waits: !noWait, isQuiet: false)
-      print(EncryptionCommand.text(of: document), terminator: "")
+      say(EncryptionCommand.text(of: document), terminator: "")
       if document.nodes.contains(where: { $0.status == nil }) { throw ExitCode.failure }
     }
   }
@@ -62,7 +62,7 @@ struct EncryptionCommand: ParsableCommand {
         for node in busy {
           guard let status = node.status else { continue }
           let line = "node \(node.id): \(size(status.plainBytes + status.oldKeyBytes)) left to rewrite"
-          FileHandle.standardError.write(Data((line + (status.problem.map { "; \($0)" } ?? "") + "\n").utf8))
+          Output.complain(line + (status.problem.map { "; \($0)" } ?? ""))
         }
       }
       try await Task.sleep(for: .milliseconds(200))

@@ -23,7 +23,7 @@ struct KeyValueCommand: ParsableCommand {
     func run() throws {
       guard case .bulk(let value) = try port.connect().reply(to: ["GET", key]) else { throw ExitCode.failure }
       // A file or a pipe gets the bytes as they are.
-      FileHandle.standardOutput.write(Data(value + (isatty(STDOUT_FILENO) == 1 ? [10] : [])))
+      try Output.write(Data(value + (Output.isTerminal ? [10] : [])))
     }
   }
 
@@ -50,7 +50,7 @@ struct KeyValueCommand: ParsableCommand {
     @Argument var keys: [String]
 
     func run() throws {
-      if case .integer(let count) = try port.connect().reply(to: ["DEL"] + keys) { print(count) }
+      if case .integer(let count) = try port.connect().reply(to: ["DEL"] + keys) { say("\(count)") }
     }
   }
 
@@ -65,7 +65,7 @@ struct KeyValueCommand: ParsableCommand {
       var cursor = "0"
       repeat {
         let page = try connection.reply(to: ["SCAN", cursor, "MATCH", pattern, "COUNT", "1000"]).items ?? []
-        for case .bulk(let key) in page.last?.items ?? [] { FileHandle.standardOutput.write(Data(key + [10])) }
+        for case .bulk(let key) in page.last?.items ?? [] { try Output.write(Data(key + [10])) }
         cursor = page.first?.text ?? "0"
       } while cursor != "0"
     }
@@ -80,7 +80,7 @@ struct KeyValueCommand: ParsableCommand {
 
     func run() throws {
       let connection = try port.connect()
-      if file == "-" { return try write(to: .standardOutput, from: connection) }
+      if file == "-" { return try export(from: connection, to: Output.write) }
       var facts = stat()
       guard lstat(file, &facts) != 0 || facts.st_mode & S_IFMT == S_IFREG else {
         throw CleanExit.failure("error: \(file) is not a regular file\nhint: a dash writes to standard output")
@@ -90,16 +90,16 @@ struct KeyValueCommand: ParsableCommand {
       guard descriptor >= 0 else { throw systemFailure }
       defer { unlink(partial) }
       let output = FileHandle(fileDescriptor: descriptor)
-      try write(to: output, from: connection)
+      try export(from: connection) { try output.write(contentsOf: $0) }
       guard fsync(descriptor) == 0, rename(partial, file) == 0 else { throw systemFailure }
       say("Wrote \(try output.offset()) bytes to \(file).")
     }
 
     private var systemFailure: ExitCode { CleanExit.failure("error: \(file): \(String(cString: strerror(errno)))") }
 
-    private func write(to output: FileHandle, from connection: RedisConnection) throws {
+    private func export(from connection: RedisConnection, to write: (Data) throws -> Void) throws {
       do {
-        try connection.export(databases: port.db.map { [$0] }) { try output.write(contentsOf: Data($0)) }
+        try connection.export(databases: port.db.map { [$0] }) { try write(Data($0)) }
       } catch {
         throw CleanExit.failure(
           "error: the export has failed: \((error as? CocoaError)?.localizedDescription ?? "\(error)")")

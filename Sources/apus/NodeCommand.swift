@@ -55,7 +55,7 @@ struct NodeCommand: ParsableCommand {
           return count <= 0
             ? "node \(node) is empty" : "node \(node): \(count) \(count == 1 ? "replica" : "replicas") left"
         }
-        if reasons != explained, !reasons.isEmpty { progress.explain(reasons) }
+        if reasons != explained, !reasons.isEmpty { say(reasons) }
         explained = reasons
         if left.hasSuffix("empty") { return }
         Thread.sleep(forTimeInterval: 0.5)
@@ -79,11 +79,11 @@ struct NodeCommand: ParsableCommand {
       while true {
         do throws(PostgresError) {
           _ = try server.ask("SELECT apus_decommission_node(\(node))")
-          return print("node \(node) has left the cluster; its process can be stopped, and its data removed")
+          return say("node \(node) has left the cluster; its process can be stopped, and its data removed")
         } catch {
           // 55000 says what is left.
           guard error.sqlState == "55000" || Progress.mayPass(error) else { throw Progress.failure(error) }
-          progress.say([error.message, error.detail].compactMap { $0 }.joined(separator: ". "))
+          progress.report([error.message, error.detail].compactMap { $0 }.joined(separator: ". "))
         }
         Thread.sleep(forTimeInterval: 0.5)
       }
@@ -123,13 +123,10 @@ extension ConnectionOptions {
 private struct Progress {
   private var last = ""
 
-  mutating func say(_ text: String) {
-    if text != last { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }
+  mutating func report(_ text: String) {
+    if text != last { say(text) }
     last = text
   }
-
-  /// Says something beside the state.
-  func explain(_ text: String) { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }
 
   /// Whether the same may succeed in a moment.
   static func mayPass(_ error: PostgresError) -> Bool { error.sqlState?.hasPrefix("57") ?? false }
@@ -144,11 +141,11 @@ private struct Progress {
     while true {
       do throws(PostgresError) {
         let text = try ask()
-        say(text)
+        report(text)
         return text
       } catch {
         guard Self.mayPass(error) else { throw Self.failure(error) }
-        say(error.message)
+        report(error.message)
         Thread.sleep(forTimeInterval: 0.5)
       }
     }

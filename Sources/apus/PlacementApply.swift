@@ -66,8 +66,5 @@ extension PlacementCommand {
         try await Task.sleep(for: .milliseconds(500))
       }
     }
-
-    /// Written at once, also into a pipe.
-    private func say(_ text: String) { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }
   }
 }

@@ -46,7 +46,7 @@ struct PlacementCommand: ParsableCommand {
           try placement.survival(on: try Topology(yaml: text, named: topology)).map { "  \($0)" }
         }
       }
-      print(lines.joined(separator: "\n"))
+      say(lines.joined(separator: "\n"))
     }
   }
 
@@ -54,7 +54,7 @@ struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Print a cluster's placement as a file.")
     @OptionGroup var server: NodePages
 
-    func run() async throws { print(try await server.status().file.yaml, terminator: "") }
+    func run() async throws { say(try await server.status().file.yaml, terminator: "") }
   }
 
   struct Plan: AsyncParsableCommand {
@@ -67,7 +67,7 @@ struct PlacementCommand: ParsableCommand {
     func run() async throws {
       let placement = try file.read()
       let status = try await server.status()
-      print(PlacementText(status).text(of: try PlacementCommand.plan(placement, for: status)), terminator: "")
+      say(PlacementText(status).text(of: try PlacementCommand.plan(placement, for: status)), terminator: "")
     }
   }
 
@@ -97,12 +97,12 @@ struct PlacementCommand: ParsableCommand {
 
     func run() async throws {
       let status = try await server.status()
-      guard let table else { return print(PlacementText(status).text(of: try outage(in: status)), terminator: "") }
+      guard let table else { return say(PlacementText(status).text(of: try outage(in: status)), terminator: "") }
       guard let explanation = PlacementExplanation(of: table, in: status) else {
         throw CleanExit.failure(
           "error: there is no table \(table)\nhint: names are as the catalog has them, without quotes")
       }
-      print(PlacementText(status).text(of: explanation), terminator: "")
+      say(PlacementText(status).text(of: explanation), terminator: "")
     }
   }
 
@@ -123,7 +123,7 @@ struct PlacementCommand: ParsableCommand {
         try await Task.sleep(for: .milliseconds(250))
         (status, audit) = try await look()
       }
-      print(PlacementText(status).text(of: audit), terminator: "")
+      say(PlacementText(status).text(of: audit), terminator: "")
       if !audit.isGood { throw ExitCode.failure }
     }
 

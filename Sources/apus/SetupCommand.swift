@@ -38,7 +38,7 @@ struct SetupCommand: ParsableCommand {
       if join == nil { try FounderMark(inCertificates: directory.path).prepare() }
       try write(text)
       if !noStart { try startService() }
-      print(join == nil ? nextSteps(settings, tokens) : "This node joins the cluster. apus status shows when it has.")
+      say(join == nil ? nextSteps(settings, tokens) : "This node joins the cluster. apus status shows when it has.")
     } catch {
       throw CleanExit.failure("error: \(error)")
     }

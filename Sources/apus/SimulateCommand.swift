@@ -176,9 +176,6 @@ struct SimulateCommand: ParsableCommand {
     return ["--workload", workload, "--scale", "\(scale)"] + families + (scenario?.flags ?? [])
   }
 
-  /// Written at once, also into a pipe.
-  private func say(_ text: String) { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }
-
   private func failureText(_ campaign: Campaign, _ seed: UInt64, _ failure: String) -> String {
     """
     FAILED \(campaign.workload(of: seed).rawValue) \(failure)

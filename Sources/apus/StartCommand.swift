@@ -44,15 +44,15 @@ struct StartCommand: AsyncParsableCommand {
     if check {
       do {
         let keys = try configuration.directoryKeys(for: directory)
-        if let weakness = keys?.source?.weakness(for: directory) { print("warning: \(weakness)") }
+        if let weakness = keys?.source?.weakness(for: directory) { say("warning: \(weakness)") }
         if configuration.joinToken.isEmpty { _ = try configuration.securityFiles() }
         try configuration.checkTraceSettings()
       } catch {
         throw CleanExit.failure("error: \(error)")
       }
       let address = Address(host: configuration.sqlHost, port: configuration.sqlPort)
-      print("the settings are good; node \(configuration.node) would serve SQL on \(address)")
-      for name in configuration.faultSwitches { print("warning: a fault switch for tests is on: \(name)") }
+      say("the settings are good; node \(configuration.node) would serve SQL on \(address)")
+      for name in configuration.faultSwitches { say("warning: a fault switch for tests is on: \(name)") }
       return
     }
     let (log, level) = (NodeLog(format: configuration.logFormat), configuration.logLevel)
@@ -137,7 +137,7 @@ struct StartCommand: AsyncParsableCommand {
 /// A message for standard error and exit status 1, without the usage text.
 enum CleanExit {
   static func failure(_ message: String) -> ExitCode {
-    FileHandle.standardError.write(Data((message + "\n").utf8))
+    Output.complain(message)
     return .failure
   }
 }

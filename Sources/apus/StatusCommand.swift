@@ -21,11 +21,11 @@ struct StatusCommand: AsyncParsableCommand {
   func run() async throws {
     let bytes = try await server.get("status")
     if json {
-      FileHandle.standardOutput.write(bytes)
+      try Output.write(bytes)
       if !check { return }
     }
     let status: StatusDocument = try server.document(in: bytes)
-    if !json { print(StatusText(status).text(withTablets: tablets), terminator: "") }
+    if !json { say(StatusText(status).text(withTablets: tablets), terminator: "") }
     if check, !ClusterDocument(status).alarms.isEmpty { throw ExitCode.failure }
   }
 }

@@ -58,6 +58,7 @@ struct StatusText {
   }
 
   static func table(_ head: [String], _ rows: [[String]]) -> String {
+    let rows = rows.map { $0.map(Output.oneLine) }
     let widths = head.indices.map { column in
       ([head] + rows).map { $0[column].count }.max() ?? 0
     }

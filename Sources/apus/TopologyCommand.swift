@@ -17,7 +17,7 @@ struct TopologyCommand: ParsableCommand {
     let topology = try PlacementCommand.File.reading(file) { try Topology(yaml: $0, named: file) }
     for (position, place) in topology.places.enumerated() {
       let delays = topology.linkDelays(of: position + 1)
-      print(place.cloud, place.region, place.zone, delays.isEmpty ? "-" : delays)
+      say("\(place.cloud) \(place.region) \(place.zone) \(delays.isEmpty ? "-" : delays)")
     }
   }
 }

@@ -23,11 +23,11 @@ struct TransactionsCommand: AsyncParsableCommand {
   func run() async throws {
     let bytes = try await server.get("transactions")
     if json {
-      FileHandle.standardOutput.write(bytes)
+      try Output.write(bytes)
       return
     }
     let document: TransactionsDocument = try server.document(in: bytes)
-    print(Self.text(document, waitingOnly: waiting), terminator: "")
+    say(Self.text(document, waitingOnly: waiting), terminator: "")
   }
 
   static func text(_ document: TransactionsDocument, waitingOnly: Bool) -> String {

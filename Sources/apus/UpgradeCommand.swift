@@ -26,12 +26,12 @@ struct UpgradeCommand: ParsableCommand {
         }
         return ["\(node.id)", release, oldest == newest ? "\(newest)" : "\(oldest) to \(newest)"]
       }
-      print("cluster version \(status.clusterVersion)\n")
-      print(StatusText.table(["node", "release", "cluster versions"], rows))
+      say("cluster version \(status.clusterVersion)\n")
+      say(StatusText.table(["node", "release", "cluster versions"], rows))
       if status.target == status.clusterVersion {
-        print("there is nothing to finalize")
+        say("there is nothing to finalize")
       } else {
-        print(
+        say(
           status.obstacle(to: status.target)?.message
             ?? "all nodes know version \(status.target); until `apus upgrade finalize`, each can go back to the old release"
         )
@@ -47,12 +47,12 @@ struct UpgradeCommand: ParsableCommand {
     func run() async throws {
       let status = try await UpgradeCommand.status(at: server)
       guard status.target > status.clusterVersion else {
-        return print("the cluster is at version \(status.clusterVersion); there is nothing to finalize")
+        return say("the cluster is at version \(status.clusterVersion); there is nothing to finalize")
       }
       try server.execute(
         "SELECT apus_finalize_upgrade(\(status.target))", at: try await server.status(),
         hint: "apus upgrade status shows the nodes")
-      print("the cluster is at version \(status.target)")
+      say("the cluster is at version \(status.target)")
     }
   }
 

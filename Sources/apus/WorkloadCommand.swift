@@ -40,7 +40,7 @@ struct WorkloadCommand: ParsableCommand {
     }
     guard (1...86_400).contains(seconds) else { throw ValidationError("--seconds must be 1 to 86400") }
     let seed = seed ?? UInt64.random(in: 1...999_999)
-    print("seed \(seed)")
+    say("seed \(seed)")
     let kinds = workloads.isEmpty ? WorkloadKind.usual.filter { !$0.usesRedis } : workloads
     let first = try server.target()
     let targets = (server.port.map { [$0] } ?? numbers).map { port in
@@ -57,7 +57,7 @@ struct WorkloadCommand: ParsableCommand {
     }
     Thread.sleep(forTimeInterval: TimeInterval(seconds))
     let report = run.finish()
-    print(report.text, terminator: "")
+    say(report.text, terminator: "")
     if !report.isGood { throw ExitCode.failure }
   }
 }

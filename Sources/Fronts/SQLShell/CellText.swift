@@ -1,5 +1,5 @@
 /// One value as a terminal shows it: its lines, and how many places each takes.
-struct CellText: Sendable {
+package struct CellText: Sendable {
   private(set) var lines: [String] = []
   private(set) var widths: [Int] = []
 
@@ -45,7 +45,7 @@ struct CellText: Sendable {
   }
 
   /// The text with escapes for the control characters that a terminal would obey, but for newlines and tabs.
-  static func visible(_ text: String) -> String {
+  package static func visible(_ text: String) -> String {
     var shown = ""
     for scalar in text.unicodeScalars {
       if isControl(scalar), scalar != "\n", scalar != "\t" {

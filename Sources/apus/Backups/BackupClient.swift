@@ -59,7 +59,7 @@ struct BackupClient {
         let job = jobs.first(where: { !others.contains($0.id) })
       else { continue }
       let total = job.totalBytes.map { " of \(PlacementText.size(UInt64($0)))" } ?? ""
-      FileHandle.standardError.write(Data("\(job.phase): \(PlacementText.size(UInt64(job.doneBytes)))\(total)\n".utf8))
+      Output.complain("\(job.phase): \(PlacementText.size(UInt64(job.doneBytes)))\(total)")
     }
   }
 }
@@ -80,9 +80,9 @@ extension CleanExit {
 
 extension RestoreOutcome {
   func show(_ verb: String) {
-    for warning in warnings { print("warning: \(warning)") }
+    for warning in warnings { say("warning: \(warning)") }
     var size = PlacementText.size(UInt64(contentBytes))
     if let linkedBytes { size += " copied, \(PlacementText.size(UInt64(linkedBytes))) linked" }
-    print("\(verb) \(tableCount) table\(tableCount == 1 ? "" : "s") (\(size)) as of \(utc(time))")
+    say("\(verb) \(tableCount) table\(tableCount == 1 ? "" : "s") (\(size)) as of \(utc(time))")
   }
 }

@@ -42,8 +42,8 @@ struct BackupCommand: ParsableCommand {
       var order = try options.order(to: to, standardRate: 0)
       order.isFull = full
       let made: BackupOutcome = try BackupClient(server).ask(.create(order))
-      for warning in made.warnings { print("warning: \(warning)") }
-      print(
+      for warning in made.warnings { say("warning: \(warning)") }
+      say(
         "\(made.isFull ? "full backup" : "increment") as of \(utc(made.time)): "
           + "\(PlacementText.size(UInt64(made.contentBytes))) of rows in \(PlacementText.size(UInt64(made.storedBytes)))"
           + (order.access.key == nil ? ", not encrypted" : ""))
@@ -74,17 +74,17 @@ struct BackupCommand: ParsableCommand {
           fullSeconds: fullEvery.seconds, keepSeconds: keep.seconds)
       }
       if let access = schedule?.order.access, access.location.hasPrefix("s3://"), access.store.hasSessionToken {
-        print("warning: these credentials will expire; from then on the schedule needs the nodes' own")
+        say("warning: these credentials will expire; from then on the schedule needs the nodes' own")
       }
       let status: BackupStatus = try BackupClient(server).ask(schedule != nil || off ? .schedule(schedule) : .status)
-      guard let shown = status.schedule else { return print("there is no schedule") }
-      print(
+      guard let shown = status.schedule else { return say("there is no schedule") }
+      say(
         "to \(shown.location)\(shown.database.map { ", database \($0)" } ?? "")\(shown.isEncrypted ? ", encrypted" : ", not encrypted")"
       )
-      print(
+      say(
         "every \(TimeSpan(seconds: shown.intervalSeconds)), full every \(TimeSpan(seconds: shown.fullSeconds)), "
           + "kept for \(TimeSpan(seconds: shown.keepSeconds))")
-      print(status.record.scheduled.map { "newest: \(utc($0))" } ?? "the first backup is not complete yet")
+      say(status.record.scheduled.map { "newest: \(utc($0))" } ?? "the first backup is not complete yet")
       if let failure = status.record.failure {
         throw CleanExit.failure("error: the last attempt has failed: \(failure)")
       }
@@ -134,7 +134,7 @@ struct BackupCommand: ParsableCommand {
             (try? chains.chain(of: name)) == nil ? "nothing: a backup before it is missing" : times,
           ]
         }
-        print(StatusText.table(["kind", "of", "size", "restores"], rows), terminator: "")
+        say(StatusText.table(["kind", "of", "size", "restores"], rows), terminator: "")
       }
     }
   }
@@ -153,12 +153,12 @@ struct BackupCommand: ParsableCommand {
         try repository.verify { verdict in
           guard shown.duration(to: .now) > .seconds(5) else { return }
           shown = .now
-          FileHandle.standardError.write(Data("read: \(PlacementText.size(UInt64(verdict.byteCount)))\n".utf8))
+          Output.complain("read: \(PlacementText.size(UInt64(verdict.byteCount)))")
         }
       }
-      for note in verdict.notes { print("note: \(note)") }
-      for problem in verdict.problems { print("problem: \(problem)") }
-      print(
+      for note in verdict.notes { say("note: \(note)") }
+      for problem in verdict.problems { say("problem: \(problem)") }
+      say(
         "backups: \(verdict.backupCount); data files: \(verdict.fileCount) (\(PlacementText.size(UInt64(verdict.byteCount)))); "
           + "problems: \(verdict.problems.count)")
       if !verdict.problems.isEmpty { throw ExitCode(1) }
@@ -182,7 +182,7 @@ struct BackupCommand: ParsableCommand {
         return try repository.prune(before: start, isDryRun: dryRun)
       }
       let span = expired.first.map { ", from \((expired.last ?? $0).time.utc) to \($0.time.utc)" } ?? ""
-      print("\(dryRun ? "would delete" : "deleted") \(expired.count) backup\(expired.count == 1 ? "" : "s")\(span)")
+      say("\(dryRun ? "would delete" : "deleted") \(expired.count) backup\(expired.count == 1 ? "" : "s")\(span)")
     }
   }
 }

@@ -30,7 +30,7 @@ struct BranchCommand: ParsableCommand {
     func run() throws {
       let branches: [Branch] = try BackupClient(server).ask(.branches)
       let rows = branches.map { [$0.name, $0.origin.isEmpty ? "(dropped)" : $0.origin, utc($0.time)] }
-      print(StatusText.table(["branch", "of", "as of"], rows), terminator: "")
+      say(StatusText.table(["branch", "of", "as of"], rows), terminator: "")
     }
   }
 
@@ -52,7 +52,7 @@ struct BranchCommand: ParsableCommand {
       let target = try server.targetWithPassword()
       do throws(PostgresError) {
         let comparison = try DatabaseComparison(origin, name, at: target, shownRowsMax: Int(clamping: rows))
-        if try !comparison.run() { return print("no differences") }
+        if try !comparison.run() { return say("no differences") }
       } catch {
         throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
       }
@@ -73,7 +73,7 @@ struct BranchCommand: ParsableCommand {
       } catch {
         throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
       }
-      print("deleted \(name)")
+      say("deleted \(name)")
     }
   }
 

@@ -109,7 +109,7 @@ struct DatabaseComparison {
     for query in Self.definitions {
       let (before, after) = (try old.execute(query).rows, try new.execute(query).rows)
       for (mark, lines) in [("-", Set(before).subtracting(after)), ("+", Set(after).subtracting(before))] {
-        for line in lines.compactMap({ $0[0] }).sorted() { print(mark, line.replacing("\n", with: "\n\(mark) ")) }
+        for line in lines.compactMap({ $0[0] }).sorted() { say("\(mark) " + line.replacing("\n", with: "\n\(mark) ")) }
         differs = differs || !lines.isEmpty
       }
     }
@@ -144,7 +144,7 @@ struct DatabaseComparison {
     }
     for connection in [old, new] { _ = try connection.execute("CLOSE compared") }
     guard removed + added + changed > 0 else { return false }
-    print(
+    say(
       (["rows of \(table): \(added) added, \(removed) removed, \(changed) changed"] + shown).joined(separator: "\n  "))
     return true
   }

@@ -49,9 +49,9 @@ struct RecoverCommand: AsyncParsableCommand {
         directories: copies.directories, runtime: runtime, engine: engine(with: keys), logCipher: keys)
       defer { salvage.close() }
       show(salvage.report)
-      guard let target else { return print("\nNothing is changed. Give --into DIRECTORY to make the new cluster.") }
+      guard let target else { return say("\nNothing is changed. Give --into DIRECTORY to make the new cluster.") }
       if !yes {
-        print("\nMake a new cluster of this in \(target)? Type yes:")
+        say("\nMake a new cluster of this in \(target)? Type yes:")
         guard readLine()?.trimmingCharacters(in: .whitespacesAndNewlines) == "yes" else {
           throw CleanExit.failure("Nothing is changed.")
         }
@@ -110,17 +110,17 @@ struct RecoverCommand: AsyncParsableCommand {
     func list(_ nodes: [NodeID]) -> String {
       nodes.isEmpty ? "none" : nodes.map { "\($0.rawValue)" }.joined(separator: ", ")
     }
-    print("Nodes that are left: \(list(report.survivors.map(\.id))). Lost: \(list(report.lostNodes)).")
-    print("What survives: \(report.tableCount) table\(report.tableCount == 1 ? "" : "s"), as of \(report.time.utc).")
+    say("Nodes that are left: \(list(report.survivors.map(\.id))). Lost: \(list(report.lostNodes)).")
+    say("What survives: \(report.tableCount) table\(report.tableCount == 1 ? "" : "s"), as of \(report.time.utc).")
     if report.time < report.newest {
-      print(
+      say(
         "Left out: what was written up to \(report.newest.utc), since a replica lacks its part of a change of that time."
       )
     }
     if !report.lostNodes.isEmpty {
-      print("May be lost: what the lost nodes acknowledged after that time, or just before it without these nodes.")
+      say("May be lost: what the lost nodes acknowledged after that time, or just before it without these nodes.")
     }
-    for loss in report.losses { print("Lost: \(loss).") }
+    for loss in report.losses { say("Lost: \(loss).") }
   }
 
   /// The directory gets its name when it is complete.
@@ -169,7 +169,7 @@ struct RecoverCommand: AsyncParsableCommand {
     try files.syncDirectory(URL(fileURLWithPath: target).deletingLastPathComponent().path)
     outcome.show("recovered")
     let key = keySettings.isEmpty || keyFile != nil ? "" : " --set encryption_key=exec:COMMAND"
-    print(
+    say(
       """
 
       The new cluster \(cluster) has one node, which listens on this machine only, and has no certificates.

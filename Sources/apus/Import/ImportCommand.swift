@@ -135,9 +135,6 @@ struct ImportCommand: AsyncParsableCommand {
   }
 }
 
-/// Unbuffered, so that progress shows in a pipe, too.
-func say(_ line: String) { FileHandle.standardOutput.write(Data((line + "\n").utf8)) }
-
 /// Prints a line at most every two seconds, and none twice.
 struct ProgressLines {
   private var (time, last): (ContinuousClock.Instant, String) = (.now, "")

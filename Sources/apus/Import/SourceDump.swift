@@ -121,10 +121,18 @@ struct SourceDump {
     process.arguments = [program] + arguments
     process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
     process.standardOutput = pipe
-    if arguments == ["--version"] { process.standardError = FileHandle.nullDevice }
+    // Its messages quote the source's names. A file takes any amount of them while this process reads the pipe.
+    guard let file = tmpfile() else { throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
+    defer { fclose(file) }
+    let messages = FileHandle(fileDescriptor: fileno(file))
+    process.standardError = messages
     try process.run()
     let output = pipe.fileHandleForReading.readDataToEndOfFile()
     process.waitUntilExit()
+    try messages.seek(toOffset: 0)
+    if arguments != ["--version"], let text = try messages.readToEnd() {
+      Output.complain(String(decoding: text, as: UTF8.self).trimmingCharacters(in: .newlines))
+    }
     return (process.terminationStatus, String(decoding: output, as: UTF8.self))
   }
 }

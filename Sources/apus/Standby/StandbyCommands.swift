@@ -52,7 +52,7 @@ struct StandbyCommands: ParsableCommand {
       while wait, status.state == .copying || isBehind {
         Thread.sleep(forTimeInterval: 0.2)
         let next = try client.ask(.status)
-        if let failure = next.failure, failure != status.failure { print("warning: \(failure)") }
+        if let failure = next.failure, failure != status.failure { say("warning: \(failure)") }
         status = next
       }
       status.show()
@@ -62,7 +62,7 @@ struct StandbyCommands: ParsableCommand {
     private func saveLostWrites(to path: String, _ given: SourceSettings, _ client: StandbyClient) throws -> Fork? {
       let file = try LostWritesFile(path)
       guard let fork = try client.ask(.giveWay(given, rewinds: !replace)).fork else {
-        print("this cluster has no writes that the source lacks; \(path) is left alone")
+        say("this cluster has no writes that the source lacks; \(path) is left alone")
         return nil
       }
       var resume: [UInt8]?
@@ -72,7 +72,7 @@ struct StandbyCommands: ParsableCommand {
         resume = page?.resume
       } while resume != nil
       try file.finish()
-      print("lost after \(utc(fork.time)), and saved in \(path):\n\(file.summary)")
+      say("lost after \(utc(fork.time)), and saved in \(path):\n\(file.summary)")
       return fork
     }
   }
@@ -85,7 +85,7 @@ struct StandbyCommands: ParsableCommand {
 
     func run() throws {
       let status = try StandbyClient(server).ask(.status)
-      if json { print(String(decoding: try status.json, as: UTF8.self)) } else { status.show() }
+      if json { try Output.write(Data(status.json + [UInt8(ascii: "\n")])) } else { status.show() }
     }
   }
 
@@ -125,9 +125,9 @@ private struct StandbyClient {
 
 extension StandbyStatus {
   fileprivate func show() {
-    print("state: \(state.rawValue)")
-    if let time { print("\(state == .primary ? "took over" : "has its source") as of: \(utc(time))") }
-    if let lagSeconds { print("lag: \(String(format: "%.1f", lagSeconds)) s") }
-    if let failure { print("failure: \(failure)") }
+    say("state: \(state.rawValue)")
+    if let time { say("\(state == .primary ? "took over" : "has its source") as of: \(utc(time))") }
+    if let lagSeconds { say("lag: \(String(format: "%.1f", lagSeconds)) s") }
+    if let failure { say("failure: \(failure)") }
   }
 }

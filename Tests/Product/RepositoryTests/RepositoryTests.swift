@@ -111,6 +111,15 @@ struct RepositoryTests {
     }
   }
 
+  @Test("the commands write only through Output, which escapes control characters")
+  func commandsUseOutput() {
+    for file in Self.files(under: "Sources/apus") where file.path != "Sources/apus/Output.swift" {
+      for name in ["print(", "FileHandle.standardOutput", "FileHandle.standardError", "fputs("] where file.has(name) {
+        #expect(!Self.mentions(file.text, name), "\(file.path) uses \(name)")
+      }
+    }
+  }
+
   @Test("tests wait for conditions, they do not sleep")
   func testsDoNotSleep() {
     // Other processes can only be asked again and again: `ClusterTests` polls for its conditions, with a pause.
