@@ -13,13 +13,14 @@ extension ExpressionBinder {
       throw .unsupported("\(name) WITHIN GROUP", at: call.location)
     }
     let sorted = call.orderBy[0].expression
-    let isThere = ExpressionSyntax.isNull(sorted, isNegated: true, at: nil)
+    // A row with a NULL field counts, too.
+    let isThere = ExpressionSyntax.isNull(.row([sorted], at: nil), isNegated: true, at: nil)
     let collected = FunctionCallSyntax(
       name: ["array_agg"], arguments: [sorted], filter: call.filter.map { .and([$0, isThere], at: nil) } ?? isThere,
       orderBy: call.orderBy, location: call.location)
     var values = try aggregate("array_agg", collected)
     guard let element = values.type.kind.element else { throw SQLError(.internalError, "array_agg yields no array") }
-    var result = SQLType(element)
+    var result = values.type.holdsRows ? SQLType(element, values.type.modifier) : SQLType(element)
     if function == .continuousPercentile, element != .interval {
       guard FunctionCatalog.canCoerce(element, to: .float8, .implicit), let floats = TypeKind.float8.array else {
         throw try undefinedFunction(call)

@@ -10,7 +10,11 @@ extension ExpressionBinder {
   /// The columns of what is written as a row; nil for all else.
   func rowElements(of syntax: ExpressionSyntax) -> [ExpressionSyntax]? {
     switch syntax {
-    case .row(let elements, _): (try? expandingVariables(elements)) ?? elements
+    case .row(let elements, _):
+      ((try? expandingVariables(elements)) ?? elements).flatMap { element -> [ExpressionSyntax] in
+        guard case .star = element, let row = namedRow(element, isExpanded: true) else { return [element] }
+        return row.columns.map(\.value)
+      }
     case .column, .star: namedRow(syntax).map { $0.columns.map(\.value) }
     default: nil
     }

@@ -90,13 +90,36 @@ extension ExpressionBinder {
     return .and(implied + [.or(tests)])
   }
 
-  /// Whether all of a row's columns are NULL, or none is.
-  mutating func rowNullTest(
-    _ elements: [ExpressionSyntax], isNegated: Bool, at location: Int?
-  ) throws(SQLError) -> Expression {
-    var tests: [Expression] = []
-    for element in elements { tests.append(try bindUnsettled(.isNull(element, isNegated: isNegated, at: location))) }
-    return .and(tests)
+  /// `IS NULL` and `IS NOT NULL`. Of a row they ask whether all of its fields are NULL, or none is. A field that is itself a row
+  /// counts as one value.
+  @inline(never)
+  mutating func nullTest(_ operand: ExpressionSyntax, isNegated: Bool, at location: Int?) throws(SQLError) -> Expression
+  {
+    func test(_ value: Expression) -> Expression { isNegated ? .not(.isNull(value)) : .isNull(value) }
+    if let elements = rowElements(of: operand) {
+      var tests: [Expression] = []
+      for element in elements { tests.append(test(try testedValue(element, at: location))) }
+      return tests.isEmpty ? .constant(.bool(true), .boolean) : .and(tests)
+    }
+    let value = try testedValue(operand, at: location)
+    guard value.type.kind == .record else { return test(value) }
+    if let fields = fields(of: value), !value.isVolatile {
+      return Expression.conjunction(fields.map { test($0.value) })
+        ?? (isNegated ? test(value) : .constant(.bool(true), .boolean))
+    }
+    // The fields are not known, or the row may be computed only once. In a row's text, just the NULL fields are empty.
+    let field = #"([^",]+|("[^"]*")+)"#
+    let pattern = isNegated ? #"^\(\#(field)(,\#(field))*\)$"# : #"^\(,*\)$"#
+    let matches = try FunctionCatalog.bindOperator(
+      "~", left: try FunctionCatalog.coerce(value, to: .text, context: .explicit),
+      right: .constant(.text(pattern), .text))
+    return .coalesce([matches, .constant(.bool(!isNegated), .boolean)], .boolean)
+  }
+
+  private mutating func testedValue(_ syntax: ExpressionSyntax, at location: Int?) throws(SQLError) -> Expression {
+    let value = try bindUnsettled(syntax)
+    guard case .parameter = value, value.type.kind == .unknown else { return value }
+    return try coerce(value, to: .text, .implicit, at: location)
   }
 
   /// `(a, b) IS DISTINCT FROM (x, y)`; nil unless both sides are rows.

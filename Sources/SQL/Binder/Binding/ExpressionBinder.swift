@@ -267,23 +267,6 @@ package struct ExpressionBinder {
     }
   }
 
-  @inline(never)
-  private mutating func nullTest(_ operand: ExpressionSyntax, isNegated: Bool, at: Int?) throws(SQLError) -> Expression
-  {
-    if let elements = rowElements(of: operand) { return try rowNullTest(elements, isNegated: isNegated, at: at) }
-    var bound = try bindUnsettled(operand)
-    if case .parameter = bound, bound.type.kind == .unknown {
-      bound = try coerce(bound, to: .text, .implicit, at: at)
-    }
-    if let fields = fields(of: bound), !bound.isVolatile,
-      let all = Expression.conjunction(fields.map { isNegated ? .not(.isNull($0.value)) : .isNull($0.value) })
-    {
-      return all
-    }
-    let test = Expression.isNull(bound)
-    return isNegated ? .not(test) : test
-  }
-
   private mutating func cast(
     _ operand: ExpressionSyntax, to type: TypeNameSyntax, at location: Int?
   ) throws(SQLError) -> Expression {
