@@ -11,7 +11,9 @@ import Values
 struct RowRecheck {
   /// The query without its locks, its order and its limit. All its output columns are visible.
   private let query: SelectPlan
-  private let locks: [JoinLock]
+  private let join: RecheckedJoin
+  /// Their offsets count in the source of `query`, to which `LATERAL` subqueries have added columns.
+  let locks: [JoinLock]
   /// The source's columns that it needs, in their order.
   let columnsRead: [Int]
 
@@ -19,14 +21,15 @@ struct RowRecheck {
     var query = plan.unordered
     query.showColumns()
     query.pruneFirstSubqueries()
-    var expressions = query.ownExpressions + query.subqueriesAsked.flatMap { query.subqueries[$0].inputs }
-    if case .joined(let tree) = query.source {
-      expressions += tree.conditions + tree.leaves.flatMap(\.lateral).map(\.value)
+    let read = query.columnsRead(for: query.ownExpressions).union(locks.flatMap(\.columns))
+    query.joinLocks = locks
+    let join = RecheckedJoin(query, wanted: read) { leaf in
+      !leaf.lateral.isEmpty && !locks.contains { leaf.range.contains($0.offset) }
     }
-    let read = expressions.columnsUsed.union(locks.flatMap(\.columns))
-    self.query = query
-    self.locks = locks
-    columnsRead = query.source.types.indices.filter(read.contains)
+    self.join = join
+    self.query = join.query.unordered
+    self.locks = join.query.joinLocks
+    columnsRead = join.query.source.types.indices.filter(join.columnsRead.contains)
   }
 
   var outputCount: Int { query.visibleCount }
@@ -78,20 +81,14 @@ struct RowRecheck {
 
   /// A relation that an outer join has left out yields a row of NULLs. Whether that passes or not, its columns stay NULL.
   private func reading(_ row: [Expression], _ found: [Expression], in tree: JoinTree) -> JoinTree {
-    switch tree {
-    case .join(var join):
-      join.left = reading(row, found, in: join.left)
-      join.right = reading(row, found, in: join.right)
-      return .join(join)
-    case .leaf(var leaf):
-      if let lock = locks.first(where: { leaf.range.contains($0.offset) }) {
-        let places = lock.offset..<leaf.range.upperBound
-        leaf.source = leaf.source.withTable(replacedBy: row[places], foundAs: found[places])
-      } else {
-        leaf.source = .values([Array(row[leaf.range])])
-        leaf.lateral = []
+    tree.mappingLeaves { given in
+      guard let lock = locks.first(where: { given.range.contains($0.offset) }) else {
+        return join.leaf(given, over: row)
       }
-      return .leaf(leaf)
+      let places = lock.offset..<given.range.upperBound
+      var leaf = given
+      leaf.source = leaf.source.withTable(replacedBy: row[places], foundAs: found[places])
+      return leaf
     }
   }
 }

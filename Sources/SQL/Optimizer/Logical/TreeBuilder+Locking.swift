@@ -12,6 +12,7 @@ extension TreeBuilder {
       locks.append(JoinLock(table: table, offset: 0, locking: locking))
     }
     let recheck = RowRecheck(query, locks: locks)
+    locks = recheck.locks
     let leftOut = leftOut(of: query, recheck)
     let allowsTablets = query.joinLocks.isEmpty && leftOut == .nothing && planning.context.optimizes
     var search = rows(of: recheck.search(sortedBy: query.sort, leavingOut: leftOut), isLocked: allowsTablets)
