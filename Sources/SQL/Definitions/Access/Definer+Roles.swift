@@ -123,7 +123,7 @@ extension Definer {
       case ("password", .text(let password)): role.passwordVerifier = try await verifier(of: password)
       case ("password", _): role.passwordVerifier = nil
       case ("validUntil", .text(let text)):
-        let time = try TextFormat.parse(text, as: .timestampTZ, settings: settings.format, now: session.now())
+        let time = try TextFormat.parse(text, as: .timestampTZ, settings: settings.format, now: bindingContext().now)
         guard case .timestampTZ(let value) = time else { continue }
         let (sum, overflows) = value.addingReportingOverflow(SystemTime.epochMicroseconds)
         role.validUntilMicroseconds = value == .min || overflows ? (value < 0 ? .min : .max) : sum

@@ -21,7 +21,7 @@ struct CopyFields: Sendable {
     self.table = table.name
     names = targets.map { table.columns[$0].name }
     types = targets.map { table.columns[$0].type }
-    (settings, now) = (evaluation.settings, evaluation.statementTime)
+    (settings, now) = (evaluation.settings, evaluation.transactionTime)
   }
 
   func values(of row: CopyRow, readBy reader: CopyReader) throws(SQLError) -> Row {

@@ -52,7 +52,7 @@ extension SQLSession {
         session.transaction == nil || session.transaction?.phase == .block
       else { return nil }
       session.portals[""] = nil
-      session.statementTime = session.now()
+      session.beginStatementTime()
       guard let statements = try? session.statements(of: sql) else { return nil }
       if statements.count == 1, let portal = statements.first {
         let result = session.measured(session.beginRun(of: portal, isLast: true)) {
@@ -144,9 +144,14 @@ extension SQLSession {
       declinedStatement = statement
       return nil
     }
-    counts.commits += 1
+    countCommitWithoutTransaction()
     return ImmediateResult(
       rows: rows, columns: columns, settings: format, tag: CommandTag.select.tag(count: rows.count))
+  }
+
+  private func countCommitWithoutTransaction() {
+    counts.commits += 1
+    nextTransactionTime = nil
   }
 
   private var readsThePresent: Bool {
@@ -180,7 +185,7 @@ extension SQLSession {
         // Another Execute of it has nothing left to yield.
         portal.rows = PortalRows(cursor: ListedRows([]), tagName: .select, count: nil, limits: nil)
       } else {
-        counts.commits += 1
+        countCommitWithoutTransaction()
       }
       return ImmediateResult(
         rows: found, columns: portal.columns, settings: formatSettings,

@@ -133,7 +133,7 @@ extension SQLSession {
     }
     let plan = if let long { long } else { try plan(of: statement) }
     let values = try plan.values(
-      of: parameters, parameterFormats, named: name, formatSettings, settings.clientEncoding, now: now(),
+      of: parameters, parameterFormats, named: name, formatSettings, settings.clientEncoding, now: fixTransactionTime(),
       lifted: lifted?.values)
     let memory = try memory(for: parameters)
     let columns = try columns(of: statement, plan)?.formatted(resultFormats)
@@ -280,6 +280,7 @@ extension SQLSession {
   package func close(portal name: String) { portals[name] = nil }
 
   package func sync() async throws(SQLError) {
+    nextTransactionTime = nil
     // A block goes on, and its portals with it.
     guard transaction?.phase ?? .implicit == .implicit else { return }
     do throws(SQLError) {

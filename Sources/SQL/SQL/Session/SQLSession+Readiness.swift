@@ -7,6 +7,7 @@ import Values
 
 extension SQLSession {
   package func ready() -> SessionReadiness {
+    nextTransactionTime = nil
     trace?.follow(transaction)
     let status: TransactionStatus =
       switch transaction?.phase {

@@ -16,6 +16,7 @@ extension SQLSession {
   /// Every statement runs in a transaction; where there is none, it gets an implicit one.
   func beginImplicitTransaction() {
     guard transaction == nil else { return }
+    nextTransactionTime = nil
     settings.isOnStandby = dataPlane.catalog.isStandby
     transaction = SessionTransaction(
       startTime: statementTime, startNanoseconds: clock.monotonicNanoseconds(), settingsBefore: settings)

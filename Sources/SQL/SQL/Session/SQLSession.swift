@@ -58,6 +58,8 @@ package actor SQLSession: Session {
   var statementTime: Int64 = 0 {
     didSet { routines.doubtEnvironment() }
   }
+  /// The start of a transaction that has yet to begin, once a literal or a parameter may have read it as `'now'`.
+  var nextTransactionTime: Int64?
   /// What the client was last told of the settings that it is told.
   var reported: (generation: Int, values: [(name: String, value: String)])
   /// As of the settings' `changeCount`.
@@ -172,6 +174,7 @@ package actor SQLSession: Session {
     let sql = standardText(sent)
     portals[""] = nil
     messageCame(sql)
+    defer { nextTransactionTime = nil }
     do throws(SQLError) {
       if facts.isForReplication, try await runReplicationCommand(sent, sink: sink) { return }
       let statements =
@@ -206,8 +209,19 @@ package actor SQLSession: Session {
   /// A client's text, with its strings as the parser reads them.
   func standardText(_ sql: String) -> String { settings.hasStandardStrings ? sql : SQLParser.withStandardStrings(sql) }
 
+  /// The start of the session's transaction. Without one, this call fixes the start of the next.
+  func fixTransactionTime() -> Int64 {
+    if let transaction { return transaction.startTime }
+    let time = nextTransactionTime ?? now()
+    nextTransactionTime = time
+    return time
+  }
+
+  /// Sets `statementTime`. The first statement of a transaction has the time of that transaction.
+  func beginStatementTime() { statementTime = transaction == nil ? fixTransactionTime() : now() }
+
   func messageCame(_ sql: String) {
-    statementTime = now()
+    beginStatementTime()
     admission?.queryLoop.beginStatement()
     let start = transaction?.startTime ?? statementTime
     activity.began(

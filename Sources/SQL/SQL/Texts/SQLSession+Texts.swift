@@ -65,7 +65,7 @@ extension SQLSession {
     guard knownStatements(of: sql) == nil else {
       return false
     }
-    statementTime = now()
+    beginStatementTime()
     var script: ParsedScript?
     guard let portal = try lifted(sql, script: &script) else {
       if let script { _ = cache.add(script, of: sql) }
