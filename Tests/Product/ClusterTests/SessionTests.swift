@@ -178,6 +178,17 @@ extension ClusterTests {
     #expect(try scene.rows("SELECT pid FROM sys.transactions WHERE pid IN (\(holder), \(waiter))").isEmpty)
   }
 
+  @Test("No handler keeps a session alive that terminates itself")
+  func ownTermination() throws {
+    let connection = try PostgresConnection(try SharedCluster.running().targets[0])
+    let error = #expect(throws: PostgresError.self) {
+      try connection.execute(
+        "DO $$ BEGIN PERFORM pg_terminate_backend(pg_backend_pid()); EXCEPTION WHEN OTHERS THEN NULL; END $$")
+    }
+    #expect(error?.sqlState == "57P01")
+    #expect(throws: PostgresError.self) { try connection.execute("SELECT 1") }
+  }
+
   @Test("The statistics count how sessions end, and what they spill")
   func endings() throws {
     var target = try SharedCluster.running().targets[0]

@@ -273,7 +273,12 @@ extension SQLSession {
   ) async throws(SQLError) -> Datum {
     guard case .int4(let processID) = try await evaluate(processID, context) else { return .null }
     if try await maySend(signal, to: processID, by: rights) {
-      if signal == .terminate, processID == facts.processID { throw RunningStatement.Reason.termination.error }
+      if processID == facts.processID {
+        _ = registry.signal(signal, to: processID)
+        // The signal reaches the statement's task only once that has been suspended.
+        await Task.yield()
+        throw (signal == .terminate ? RunningStatement.Reason.termination : .userRequest).error
+      }
       if registry.signal(signal, to: processID) { return .bool(true) }
       if await dataPlane.signal(signal, to: processID) { return .bool(true) }
     }

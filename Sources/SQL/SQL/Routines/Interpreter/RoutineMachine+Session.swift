@@ -110,7 +110,7 @@ extension RoutineMachine {
           // PostgreSQL has no such error, so no handler expects it.
           if failure.isSnapshotMiss { continue }
           // The whole statement is stopped, so no handler could go on.
-          if failure.state == .queryCanceled, Task.isCancelled { continue }
+          if failure.state == .queryCanceled || failure.state == .adminShutdown, Task.isCancelled { continue }
           // The error is that of the query of a loop around this block. PostgreSQL raises it between the loop's rounds.
           if session.routines.loopPortals.contains(where: \.hasFailedAhead) { continue }
           let (protection, state) = (frame.routine.code.protections[block], failure.state)
