@@ -21,7 +21,7 @@ extension Definer {
       let schema = try TableBuilder.targetSchema(syntax.name, context)
       let function = try FunctionBuilder(
         context: context, skipsBody: try settings.value("check_function_bodies") == "off"
-      ).build(syntax) { [properties = syntax.properties] function throws(SQLError) in
+      ).build(syntax, in: schema) { [properties = syntax.properties] function throws(SQLError) in
         try apply(properties, to: &function)
       }
       guard let known = context.catalog.relation(schema: schema, name: function.objectName) else {

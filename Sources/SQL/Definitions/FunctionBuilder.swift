@@ -14,7 +14,9 @@ struct FunctionBuilder {
   let skipsBody: Bool
 
   /// - Parameter complete: gives the function its properties.
-  func build(_ syntax: CreateFunctionSyntax, complete: (inout FunctionDescriptor) throws(SQLError) -> Void)
+  func build(
+    _ syntax: CreateFunctionSyntax, in schema: String, complete: (inout FunctionDescriptor) throws(SQLError) -> Void
+  )
     throws(SQLError) -> FunctionDescriptor
   {
     var inputs: [FunctionDescriptor.Parameter] = []
@@ -78,24 +80,20 @@ struct FunctionBuilder {
     if !syntax.isStandardBody { inner.enter(FunctionContext(searchPath: function.searchPath)) }
     guard function.traits.language == .sql else {
       for variable in try Program(function).variables {
-        if case .named(let type) = variable.type { _ = try inner.variableType(type) }
+        if case .named(let type) = variable.type { _ = try inner.type(of: variable, named: type, in: function) }
       }
       return function
     }
-    do throws(SQLError) {
-      let names = syntax.isStandardBody ? NameLog() : nil
-      let statements = try FunctionBuilder(context: inner, skipsBody: false).check(
-        context.shaped(function), noting: names)
-      if let names {
-        (function.body, function.dependencies) = (
-          StoredQuery.text(of: statements, names), names.dependencies(in: context.catalog)
-        )
-      }
-    } catch {
-      // It calls itself, and so it can only be bound once it is there.
-      let isItself =
-        error.message.hasPrefix("function \(function.name)(") || error.message.contains(".\(function.name)(")
-      guard error.state == .undefinedFunction, isItself, !syntax.isStandardBody else { throw error }
+    // As in PostgreSQL, only a body in a string may call its own function.
+    if !syntax.isStandardBody {
+      inner.newFunction = TableDescriptor(.function(function), schema: schema, name: function.objectName)
+    }
+    let names = syntax.isStandardBody ? NameLog() : nil
+    let statements = try FunctionBuilder(context: inner, skipsBody: false).check(
+      context.shaped(function), noting: names)
+    if let names {
+      function.body = StoredQuery.text(of: statements, names)
+      function.dependencies = names.dependencies(in: context.catalog)
     }
     return function
   }
@@ -172,6 +170,7 @@ extension BindingContext {
     if type.kind == .any || type.kind == .anyCompatibleRange || shown == "anycompatiblemultirange" {
       throw .unsupported("a parameter of type \(shown)", at: syntax.location)
     }
-    return FunctionDescriptor.Parameter(name: name, type: SQLType(type.kind), declared: declared)
+    let kind = type.kind.order == nil ? type.kind.collated(by: nil) : type.kind
+    return FunctionDescriptor.Parameter(name: name, type: SQLType(kind), declared: declared)
   }
 }

@@ -72,11 +72,6 @@ extension TreeReader {
     }
   }
 
-  /// The collations whose order is that of the bytes.
-  static func isByteOrder(_ collation: String) -> Bool {
-    ["C", "POSIX", "default", "ucs_basic"].contains(collation)
-  }
-
   /// The operator classes whose order is that of an index without one: text is in the order of its bytes already.
   static func isStandard(_ operatorClass: String) -> Bool {
     ["text_pattern_ops", "varchar_pattern_ops", "bpchar_pattern_ops"].contains(operatorClass)

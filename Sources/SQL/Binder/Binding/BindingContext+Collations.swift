@@ -166,7 +166,7 @@ extension TypeKind {
 
 extension SQLType {
   /// - Throws: 42804 for a type without collations, 0A000 for one that takes only the order of bytes here.
-  fileprivate func require(_ collation: Collation, at location: Int?) throws(SQLError) {
+  func require(_ collation: Collation, at location: Int?) throws(SQLError) {
     if kind.isCollatable, (kind.element ?? kind) != .citext { return }
     let shown = TypeCatalog.format(unmodified)
     guard TypeCatalog.entry(kind).collation != 0 else {

@@ -50,6 +50,8 @@ package struct BindingContext: Sendable {
   package var skipsTriggers = false
   /// Notes that the session has to run functions or triggers during the statement.
   let routineUse = SessionUse()
+  /// The function whose body `CREATE FUNCTION` is checking. It is not in the catalog yet, but the body may call it.
+  package var newFunction: TableDescriptor?
   /// The functions whose bodies are being bound, the outermost first.
   var enteredFunctions: [TableID] = []
   /// Whether the session has called `setseed`.

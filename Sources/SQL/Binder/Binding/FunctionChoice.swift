@@ -154,7 +154,10 @@ extension BindingContext {
     if isStored, names.count == 1, let id = StoredQuery.id(of: RelationSyntax(name: name)) {
       return catalog.tables[id].map { [$0] } ?? []
     }
-    let named = catalog.tables.objects(.function(named: name))
+    var named = catalog.tables.objects(.function(named: name))
+    if let new = newFunction, new.function?.name == name {
+      named = named.filter { $0.schema != new.schema || $0.name != new.name } + [new]
+    }
     // Stored SQL calls the functions of users by their ids, so no later namesake changes its meaning.
     if named.isEmpty || isStored && FunctionCatalog.knows(name) { return [] }
     return searchPath.routineSchemas(for: names).flatMap { schema in named.filter { $0.schema == schema } }

@@ -134,7 +134,9 @@ extension ExpressionBinder {
     var own = OwnCall(function: function, arguments: arguments, context: body, location: call.location)
     (own.id, own.column) = (object.id, function.columns.first?.name ?? function.name)
     let entered = context.enteredFunctions
-    own.isRecursive = entered.contains(own.id) || entered.count >= BindingContext.functionDepthMax
+    own.isRecursive =
+      entered.contains(own.id) || own.id == context.newFunction?.id || entered.count >= BindingContext.functionDepthMax
+    try passCollation(of: given, to: &own)
     return context.skipsBodies ? own.withoutBody : own
   }
 

@@ -25,6 +25,7 @@ struct ProgramInliner {
     }
   }
 
+  private let function: FunctionDescriptor
   private let program: Program
   private let context: BindingContext
   private var declared: [DeclaredType?]
@@ -40,6 +41,7 @@ struct ProgramInliner {
     guard function.traits.settings.isEmpty, !function.returnsSet, function.columns.isEmpty,
       let program = try? Program(function)
     else { return nil }
+    self.function = function
     (self.program, self.context) = (program, context)
     declared = program.variables.indices.map { function.parameters.dropFirst($0).first?.declared }
   }
@@ -177,7 +179,8 @@ struct ProgramInliner {
 
   private mutating func declare(_ number: Int, in values: inout [Expression]) -> Bool {
     let variable = program.variables[number]
-    guard case .named(let name) = variable.type, let type = try? context.variableType(name), !type.type.holdsRows,
+    guard case .named(let name) = variable.type, let type = try? context.type(of: variable, named: name, in: function),
+      !type.type.holdsRows,
       variable.cursor == nil, variable.initial != nil || type.declared == nil
     else { return false }
     let initial = variable.initial.map { bind($0, values) } ?? .constant(.null, type.type)
@@ -200,7 +203,7 @@ struct ProgramInliner {
         return false
       }
       if !new.operands.isEmpty { fallible.insert(number) }
-      values[number] = new
+      values[number] = program.variables[number].collation == nil ? new : new.collated(like: old.type.kind)
       return true
     }
     guard target.fields.count == 1, case .call(.record, var operands, let type) = old,

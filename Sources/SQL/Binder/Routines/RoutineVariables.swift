@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Plan
 import Schema
 import SessionState
@@ -45,7 +46,7 @@ extension BindingContext {
       switch try relation(RelationSyntax(schema: names.dropLast(2).last, name: table)) {
       case .table(let object), .query(let object, _):
         withDomains(catalog.shape(of: object)).visibleColumns.first { $0.name == name }.map {
-          ($0.type, $0.domain?.type)
+          ($0.collatedType, $0.domain?.type)
         }
       case .view(let view): view.columns.first { $0.name == name }.map { ($0.type, nil) }
       }
@@ -73,7 +74,11 @@ extension ExpressionBinder {
         if isColumn { return nil }
         throw .missingField(name, of: names[names.count - target.fields.count + place - 1], isAssigned: known != nil)
       }
-      value = field.value
+      // The type of a field does not keep a collation that orders by bytes. Its column does.
+      let declared = place == 0 ? variables.declared.dropFirst(target.variable).first ?? nil : nil
+      let relation = (value.type.composite.map { TableID($0) } ?? declared?.id).flatMap { context.catalog.tables[$0] }
+      let column = relation?.columns.first { $0.name == name && !$0.isHidden && $0.collation != nil }
+      value = column.map { field.value.collated(like: $0.collatedType.kind) } ?? field.value
     }
     guard !isColumn else {
       throw SQLError(

@@ -15,6 +15,8 @@ final class CompiledRoutine {
     var types: [TypeKind] = []
     var declared: [DeclaredType?] = []
     var fields: [RecordValue.Field]?
+    /// The id of `FunctionDescriptor.inputCollation`.
+    var collation: UInt32?
     var table: TableID?
     /// The trigger whose `WHEN` it is, or for whose arguments a built-in function is written.
     var trigger: String?

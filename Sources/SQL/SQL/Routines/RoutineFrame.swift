@@ -162,7 +162,11 @@ final class RoutineFrame {
   func declare(_ variable: Int, _ value: TypedValue, as own: DeclaredType? = nil) {
     values[variable] = value.datum
     let old = declarations[variable]
-    if old.type.isSame(as: value.type), old.declared == own, old.takesAnyRow == old.type.isSame(as: .record) { return }
+    if old.type.isSame(as: value.type), old.type.kind.hasSameCollation(as: value.type.kind), old.declared == own,
+      old.takesAnyRow == old.type.isSame(as: .record)
+    {
+      return
+    }
     declarations[variable] = Declaration(value.type, own)
     routine.declarations[variable] = declarations[variable]
   }

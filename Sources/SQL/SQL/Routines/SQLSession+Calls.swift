@@ -128,7 +128,7 @@ extension SQLSession {
     let (function, catalog) = (call.function, catalog)
     let key = CompiledRoutine.Key(
       id: call.id, types: function.parameters.map(\.type.kind), declared: function.parameters.map(\.declared),
-      fields: call.fields)
+      fields: call.fields, collation: function.inputCollation?.oid)
     let routine = try routines.routine(key, in: catalog, bindingContext()) { context throws(SQLError) in
       // The plan of a cursor may be older than the catalog.
       var current = function

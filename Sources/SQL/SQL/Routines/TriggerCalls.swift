@@ -190,9 +190,10 @@ final class PreparedTrigger {
       trigger: trigger.builtIn.map { _ in trigger.name })
     routine = try session.routines.routine(key, in: catalog, session.bindingContext()) {
       [layout] context throws(SQLError) in
-      try CompiledRoutine(
-        function, fields: key.fields, domains: layout.positions.map { table.columns[$0].domain?.type },
-        in: context)
+      let columns = layout.positions.map { table.columns[$0] }
+      return try CompiledRoutine(
+        function, fields: columns.map { RecordValue.Field(name: $0.name, type: $0.collatedType) },
+        domains: columns.map { $0.domain?.type }, in: context)
     }
     for (place, variable) in TriggerVariable.allCases.enumerated()
     where ![.new, .old, .newTable, .oldTable].contains(variable) {

@@ -16,6 +16,8 @@ package struct Program: Sendable {
   package struct Variable: Sendable {
     package var name: String
     package var type: VariableType
+    /// As `COLLATE` names it.
+    package var collation: [String]?
     package var isConstant = false
     package var isNotNull = false
     package var initial: Fragment?

@@ -130,10 +130,7 @@ struct ProgramParser {
     } else {
       variable.isConstant = text.take("constant")
       variable.type = try type(before: [";", "collate", "not", ":=", "=", "default"])
-      if text.take("collate"), let collation = try text.takeNames().last, !TreeReader.isByteOrder(collation) {
-        throw .unsupported(
-          "a variable with the collation \"\(collation)\"", hint: "Write COLLATE where it is compared.")
-      }
+      if text.take("collate") { variable.collation = try text.takeNames() }
       variable.isNotNull = text.take("not", "null")
       if text.takeAssignment() || text.take("default") { variable.initial = try expression(before: ";") }
       if variable.isNotNull, variable.initial == nil {

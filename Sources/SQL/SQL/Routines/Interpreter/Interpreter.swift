@@ -93,7 +93,7 @@ struct Interpreter {
   private func resolveType(of number: Int, _ session: isolated SQLSession) throws(SQLError) {
     let variable = frame.program.variables[number]
     guard case .named(let name) = variable.type else { return }
-    let (type, declared) = try context(of: session).variableType(name)
+    let (type, declared) = try context(of: session).type(of: variable, named: name, in: frame.function)
     guard type.representation != .none else {
       throw SQLError(.featureNotSupported, "variable \"\(variable.name)\" has pseudo-type \(TypeCatalog.format(type))")
     }

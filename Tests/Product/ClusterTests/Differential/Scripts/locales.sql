@@ -96,3 +96,7 @@ SELECT unnest(partcollation)::regcollation FROM pg_partitioned_table WHERE partr
 CREATE INDEX ON words (lower(word))
 SELECT id FROM words WHERE lower(word COLLATE "C") = 'É'
 SELECT id FROM words WHERE lower(word COLLATE "C") IN ('é', 'a', 'B')
+-- A variable's own collation comes before the database's.
+CREATE TABLE codes (code text COLLATE "C")
+CREATE FUNCTION compared(given text) RETURNS text LANGUAGE plpgsql AS $$ DECLARE a text COLLATE "C" := given; b text := given; c codes.code%TYPE := given; r codes := ROW(given); BEGIN RETURN concat(given < 'B', a < 'B', b < 'B', c < 'B', r.code < 'B', a < upper(b)); END $$
+SELECT compared('a'), compared('a' COLLATE "C")
