@@ -6,7 +6,7 @@ import Schema
 import Values
 
 extension NearLookup {
-  /// Whether each of its values has an entry in the statement's snapshot, which it takes.
+  /// Whether each of its values has a visible row in the statement's snapshot, which it takes.
   package func findsAll(by executor: Executor) async throws(SQLError) -> Bool {
     guard let transaction = executor.transaction, let (keys, valueCount) = entries(executor.evaluation),
       (try? executor.requireReadable(key.index)) != nil
@@ -18,9 +18,23 @@ extension NearLookup {
       return false
     }
     try await transaction.takeSnapshot()
-    let pipeline = RowPipeline(filter: nil, output: .rows(projection: [], limit: nil))
-    let found = try await executor.allRows(
-      of: executor.tableRead(key.relation, .points(keys), pipeline, direction: nil))
-    return found.count == valueCount
+    guard case .rows(let condition) = visibility else {
+      return try await read([], of: key.relation, at: keys, executor).count == valueCount
+    }
+    let layout = key.index.layout(of: table)
+    let primaryKey = layout.primaryKeyPositions.map { Expression.column($0, layout.columns[$0].type) }
+    let entries = try await read(primaryKey, of: key.relation, at: keys, executor)
+    guard entries.count == valueCount else { return false }
+    let rows = try table.documentKeys(entries).sorted(by: KeyRange.isLess)
+    let filter = condition.foldConstants(executor.evaluation)
+    return try await read([], of: table, at: rows, where: filter, executor).count == valueCount
+  }
+
+  private func read(
+    _ columns: [Expression], of relation: TableDescriptor, at keys: [[UInt8]], where filter: Expression? = nil,
+    _ executor: Executor
+  ) async throws(SQLError) -> [Row] {
+    let pipeline = RowPipeline(filter: filter, output: .rows(projection: columns, limit: nil))
+    return try await executor.allRows(of: executor.tableRead(relation, .points(keys), pipeline, direction: nil))
   }
 }

@@ -45,6 +45,7 @@ final class Relation {
     var isLocked = false
     /// Set where it reads only about so many rows, which an index proposes.
     var proposedCount: Double?
+    var visibility = NearLookup.Visibility.all
 
     func onTable(_ expression: Expression) -> Expression { expression.mapColumns { $0 - firstID } }
 

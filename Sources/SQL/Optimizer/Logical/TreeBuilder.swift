@@ -30,6 +30,8 @@ final class TreeBuilder {
   var latestOuterParameters: [Int] = []
   /// How many queries lie around the one at hand.
   private(set) var depth = 0
+  /// What the barriers around the query at hand let its reader see of a table.
+  private var visibility = NearLookup.Visibility.all
 
   init(_ planning: Planning, planningTables plan: @escaping (CommonTable) -> CommonTable) {
     self.planning = planning
@@ -63,6 +65,9 @@ final class TreeBuilder {
   }
 
   private func plainRows(of query: SelectPlan, isLocked: Bool) -> Rows {
+    let around = visibility
+    defer { visibility = around }
+    if query.isBarrier { visibility = around.limited(by: query) }
     var block = Block(query)
     addSource(to: &block)
     if isLocked, case .scan(var scan) = block.relation.operation {
@@ -179,7 +184,8 @@ final class TreeBuilder {
     case .table(let table):
       let facts = TableFacts(table, in: planning.catalog)
       let columns = zip(table.types, facts.columns).map { planning.newColumn($0, $1) }
-      let scan = Relation.Scan(table: table, facts: facts, alias: alias, firstID: columns.first?.id ?? 0)
+      var scan = Relation.Scan(table: table, facts: facts, alias: alias, firstID: columns.first?.id ?? 0)
+      scan.visibility = visibility
       return Rows(relation: Relation(.scan(scan)), output: columns.map(\.value))
     case .view(let view):
       let known = SystemRows(of: view, in: planning.catalog)

@@ -79,7 +79,15 @@ struct NearPartitions: RewriteRule {
       return nil
     }
     keys.addEmptyTie()
-    return NearLookup(key, keys: keys, partitionCount: scope.numbers.count)
+    var visibility = scan.visibility
+    if case .rows(let condition) = visibility, !isTestable(condition) { visibility = .unknown }
+    return NearLookup(key, of: table, visibility, keys: keys, partitionCount: scope.numbers.count)
+  }
+
+  /// Whether a tablet can test a condition before the statement runs. The session's loop computes the parts that read no row.
+  private func isTestable(_ condition: Expression) -> Bool {
+    !condition.isVolatile && !condition.hasPlaceholder() && !condition.mayNeedCatalog
+      && !planning.values.isSetLater(condition) && !condition.contains { !$0.readsColumns && !$0.isCheap }
   }
 
   /// The value of the partition key, where these partitions have just one. Joins on that key then stay in the region, too.
@@ -95,5 +103,15 @@ struct NearPartitions: RewriteRule {
   private static func equality(for list: Expression) -> Expression? {
     guard case .inList(let key, let values) = list, case .column = key, values.count == 1 else { return nil }
     return try? FunctionCatalog.bindOperator("=", left: key, right: values[0])
+  }
+}
+
+extension NearLookup.Visibility {
+  /// The visibility inside of a query that is a barrier.
+  func limited(by barrier: SelectPlan) -> Self {
+    guard case .all = self, barrier.source.isTable, barrier.subqueries.isEmpty,
+      case .plain = barrier.shape
+    else { return .unknown }
+    return barrier.filter.map { .rows($0) } ?? .all
   }
 }

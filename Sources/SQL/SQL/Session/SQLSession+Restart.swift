@@ -53,7 +53,7 @@ extension SQLSession {
       execution.executor.commonRows = CommonRows()
       do throws(SQLError) {
         if let data, let near = planned.near {
-          if try await near.findsNearRows(for: execution.executor) {
+          if mayLookUp(near.nearLookups, for: execution.plan), try await near.findsNearRows(for: execution.executor) {
             execution.plan = near.plan
             execution.planned = near
           } else if choosesSnapshot {
@@ -90,6 +90,13 @@ extension SQLSession {
       if wasLifted, !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
       planned = try await optimize(execution)
     }
+  }
+
+  /// False where the choice of the plan would tell the client of a row that it may not read: `EXPLAIN` shows the plan, and
+  /// `apus.home_region_only` refuses the general one.
+  private func mayLookUp(_ lookups: [NearLookup], for plan: StatementPlan) -> Bool {
+    if case .explain = plan.body { return lookups.allSatisfy { $0.mayBeShown(to: rights) } }
+    return !settings.isHomeRegionOnly || !lookups.contains(where: \.mayFindHiddenRows)
   }
 
   /// Whether PostgreSQL's client gets this 40001, too. The snapshot of a block is that of its first statement, also if that loses.
