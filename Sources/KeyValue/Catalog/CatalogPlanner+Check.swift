@@ -8,12 +8,34 @@ extension CatalogPlanner {
   ///   release has left stands in the way of no change.
   package func check(_ plan: Plan) throws(SQLError) {
     if plan.isEmpty { return }
+    try checkNewReplicas(of: plan)
     let after = catalog.applying(plan)
     let scope = scope(of: plan, after: after)
     let found = after.problems(in: scope)
     if found.isEmpty { return }
     let known = Set(catalog.problems(in: scope))
     if let problem = found.first(where: { !known.contains($0) }) { throw problem.error(in: after, before: catalog) }
+  }
+
+  /// I-PLACE: the rule of its tablet admits each replica whose number the plan allocates. An older replica has its data already,
+  /// so a plan may name it on any node, as a split does for its child.
+  /// - Throws: 55000 with the tablet, the node and the rule.
+  func checkNewReplicas(of plan: Plan) throws(SQLError) {
+    let firstNew = ReplicaDescriptor(number: counters.replica + 1, on: NodeID(0)).replica
+    var added: [(tablet: TabletDescriptor, replica: ReplicaDescriptor)] = []
+    for case .tablet(let tablet) in plan.puts {
+      added += tablet.replicas.filter { $0.replica >= firstNew }.map { (tablet, $0) }
+    }
+    if added.isEmpty { return }
+    let after = catalog.applying(plan)
+    for (tablet, replica) in added {
+      guard let rule = after.rule(for: tablet) else { continue }
+      if let node = after.nodes[replica.node], rule.admits(node.place, asReader: replica.isReader) { continue }
+      throw SQLError(
+        .objectNotInPrerequisiteState,
+        "tablet \(tablet.id.rawValue) may have no replica on node \(replica.node.rawValue)",
+        detail: "Its rule is: \(rule.words).")
+    }
   }
 
   private func scope(of plan: Plan, after: CatalogSnapshot) -> CatalogScope {

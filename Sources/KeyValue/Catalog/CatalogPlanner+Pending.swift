@@ -38,7 +38,11 @@ extension CatalogPlanner {
     if owner != nil, case .restartSequence(let id, _) = change, let lasting = lasting(plan, of: id) {
       return .plan(lasting)
     }
-    if let owner, !plan.isEmpty { return .plan(pending(plan, of: owner)) }
+    if let owner, !plan.isEmpty {
+      // The commit checks the objects. The nodes make the replicas before that.
+      try view.checkNewReplicas(of: plan)
+      return .plan(pending(plan, of: owner))
+    }
     try check(plan)
     return .plan(plan)
   }

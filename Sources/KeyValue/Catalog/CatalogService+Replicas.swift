@@ -48,6 +48,7 @@ extension CatalogService {
     var changed = tablet
     changed.replicas = replicas
     let records: [CatalogRecord] = [.tablet(changed), .counters(counters), .version(catalog.version + 1)]
+    guard passesCheck(CatalogPlanner.Plan(putting: records)) else { return }
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
     _ = await write(records.map(\.document), id: ticket.id, floor: ticket.loggedFloor)

@@ -373,7 +373,7 @@ package actor CatalogService {
   }
 
   /// Whether a change that this service has decided on itself keeps the catalog whole.
-  private func passesCheck(_ plan: CatalogPlanner.Plan) -> Bool {
+  func passesCheck(_ plan: CatalogPlanner.Plan) -> Bool {
     do throws(SQLError) {
       try planner.check(plan)
       return true

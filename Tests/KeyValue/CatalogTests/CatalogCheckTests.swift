@@ -22,7 +22,7 @@ struct CatalogCheckTests {
 
   private func refusal(of plan: CatalogPlanner.Plan, on catalog: CatalogSnapshot? = nil) -> String? {
     let planner = CatalogPlanner(
-      catalog: catalog ?? planned.catalog, counters: .initial, liveNodes: [], replicationFactor: 3, time: .zero)
+      catalog: catalog ?? planned.catalog, counters: planned.counters, liveNodes: [], replicationFactor: 3, time: .zero)
     do {
       try planner.check(plan)
       return nil
@@ -54,6 +54,26 @@ struct CatalogCheckTests {
     let stray = TabletDescriptor(id: TabletID(9_000), table: TableID(9_000), lower: [9], upper: [10], replicas: [])
     #expect(problems(after: CatalogPlanner.Plan(putting: [.tablet(stray)])).contains(.unusedTablet(stray.id)))
     #expect(refusal(of: CatalogPlanner.Plan(putting: [.tablet(stray)])) == "XX000")
+  }
+
+  @Test("refuses a new replica on a node that its rule forbids, and lets an older one stay there")
+  mutating func forbiddenReplica() throws {
+    try planned.tablespace(
+      "first",
+      #"{"num_replicas": 1, "placement_blocks": [{"cloud": "c", "region": "r", "zone": "a", "min_num_replicas": 1}]}"#)
+    _ = try planned.table("u", in: "first")
+    let confined = try #require(planned.catalog.table(schema: "public", name: "u"))
+    let tablet = try #require(planned.catalog.parts(of: confined).first).tablet
+    func refusal(ofReplica number: UInt64, on node: UInt32, isReader: Bool = false) -> String? {
+      var changed = tablet
+      changed.replicas.append(ReplicaDescriptor(number: number, on: NodeID(node), isJoining: true, isReader: isReader))
+      return self.refusal(of: CatalogPlanner.Plan(putting: [.tablet(changed)]))
+    }
+    let last = planned.counters.replica
+    #expect(refusal(ofReplica: last + 1, on: 1) == nil)
+    #expect(refusal(ofReplica: last + 1, on: 2) == "55000")
+    #expect(refusal(ofReplica: last + 1, on: 1, isReader: true) == "55000")
+    #expect(refusal(ofReplica: last, on: 2) == nil)
   }
 
   @Test("lets an object be changed and dropped that an earlier release has left damaged")

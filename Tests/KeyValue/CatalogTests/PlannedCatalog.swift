@@ -8,7 +8,7 @@ import Values
 /// A catalog that changes are planned for, one after the other, as its leader does.
 struct PlannedCatalog {
   private(set) var catalog: CatalogSnapshot
-  private var counters = CatalogCounters.initial
+  private(set) var counters = CatalogCounters.initial
   var liveNodes: Set<NodeID>
 
   /// - Parameter places: of nodes 1, 2, …, each `cloud.region.zone`.
