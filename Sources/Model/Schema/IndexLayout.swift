@@ -120,7 +120,7 @@ package struct IndexEntries: Sendable {
     (access, hasModels) = (index.access, index.nearest != nil)
     copied = index.includes + table.keyPositions
     keys = index.keys.map { CompiledExpression($0.expression) }
-    predicate = index.predicate.map { CompiledExpression($0.expression) }
+    predicate = index.predicate.map { CompiledExpression(condition: $0.expression) }
   }
 
   /// The values of the keys; nil where the predicate leaves the row out.

@@ -60,6 +60,8 @@ final class Optimizer {
       return .insert(plan)
     case .change(let given):
       var plan = given.withFixedValues(planning)
+      let order = ConditionOrder(planning, subqueries: plan.subqueries)
+      plan.conditions = plan.conditions.compactMap { .conjunction(order.sorted($0.conjuncts)) }
       plan.search = planned(plan.search)
       plan.subqueries = planned(plan.subqueries, where: given.equalities)
       for place in plan.clauses.indices { plan.clauses[place].checks = planned(plan.clauses[place].checks) }
@@ -153,7 +155,8 @@ final class Optimizer {
       given.filter?.mayNeedCatalog != true
     else { return nil }
     var scan = Relation.Scan(table: table, facts: TableFacts(table, in: planning.catalog), alias: nil, firstID: 0)
-    scan.conditions = Simplifier(planning: planning).conditions(given.filter?.conjuncts ?? [])
+    let simplified = Simplifier(planning: planning).conditions(given.filter?.conjuncts ?? [])
+    scan.conditions = ConditionOrder(planning).sorted(simplified)
     scan.isLocked = true
     var relation = KnownValuesAsConstants(planning).apply(to: Relation(.scan(scan)), needing: [])
     if planning.assumesNearRows { relation = NearPartitions(planning).apply(to: relation, needing: []) }

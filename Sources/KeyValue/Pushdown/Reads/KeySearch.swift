@@ -15,7 +15,7 @@ struct KeySearch {
   let countMax: Int
 
   func keys(_ selection: KeySelection, _ condition: Expression?) throws(MVCCError) -> FoundKeys {
-    let filter = condition.map { CompiledExpression($0) }
+    let filter = condition.map { CompiledExpression(condition: $0) }
     let columns = condition?.columnsUsed.sorted() ?? []
     var row = Row(repeating: .null, count: reader.codec.columnCount)
     var found: [[UInt8]] = []

@@ -61,7 +61,7 @@ struct MutationRun {
     of selection: KeySelection, filter: Expression?,
     _ body: (inout Self, [UInt8], Row) throws(MVCCError) -> Void
   ) throws(MVCCError) {
-    let filter = filter.map { CompiledExpression($0) }
+    let filter = filter.map { CompiledExpression(condition: $0) }
     switch selection {
     case .points(let keys) where keys.count == 1:
       guard let row = try storedRow(at: keys[0]), try passes(row, filter) else { return }

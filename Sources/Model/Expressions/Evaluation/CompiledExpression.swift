@@ -17,6 +17,30 @@ package struct CompiledExpression: Sendable {
       : compile(expression)
   }
 
+  /// For the condition of a scan or a filter, which stops at the first conjunct that is not true. AND as a value goes on behind a
+  /// NULL, and would show a later conjunct the rows that an earlier one rejects.
+  package init(condition: Expression) {
+    guard case .and = condition, !condition.isDeeper(than: Expression.depthMax) else {
+      self.init(condition)
+      return
+    }
+    self.init(truth: Self.allTrue(condition))
+  }
+
+  private init(truth: @escaping TruthBody) {
+    type = .boolean
+    lane = .truth(truth)
+  }
+
+  private static func allTrue(_ condition: Expression) -> TruthBody {
+    guard case .and(let operands) = condition else { return compile(condition).truth }
+    let bodies = operands.map { allTrue($0) }
+    return { (row, context) throws(SQLError) -> Truth in
+      for body in bodies where try body(row, context) != .true { return .false }
+      return .true
+    }
+  }
+
   /// - Throws: what the functions throw; XX000 where the row does not have the shape that the expression says.
   package func evaluate(_ row: [Datum], _ context: EvaluationContext) throws(SQLError) -> Datum {
     switch lane {

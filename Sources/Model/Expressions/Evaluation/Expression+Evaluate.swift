@@ -17,9 +17,12 @@ extension Expression {
     try evaluate(row, context, depth: 0)
   }
 
-  /// Whether it is true for the row: neither false nor NULL.
+  /// Whether it is true for the row: neither false nor NULL. It stops at the first conjunct that is not true.
   package func isTrue(row: [Datum], _ context: EvaluationContext) throws(SQLError) -> Bool {
-    if case .bool(true) = try evaluate(row, context, depth: 0) { true } else { false }
+    for conjunct in conjuncts {
+      guard case .bool(true) = try conjunct.evaluate(row, context, depth: 0) else { return false }
+    }
+    return true
   }
 
   /// Only finds out what kind of node it is: the work is done in functions of their own, so that a level of nesting

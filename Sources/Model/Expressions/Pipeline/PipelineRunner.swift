@@ -28,7 +28,7 @@ package struct PipelineRunner: Sendable {
   ) throws(SQLError) {
     self.context = context
     self.memoryMax = memoryMax
-    filter = pipeline.filter.map { CompiledExpression($0) }
+    filter = pipeline.filter.map { CompiledExpression(condition: $0) }
     switch pipeline.output {
     case .rows(let projection, let limit):
       output = .rows(projection: projection.map { CompiledExpression($0) }, remaining: limit.map { max(0, $0) })

@@ -34,7 +34,7 @@ package struct RoutineTraits: Hashable, Sendable {
   package var modes: [Mode] = []
   /// `SET` clauses other than the search path.
   package var settings: [Setting] = []
-  /// `COST`, `ROWS`, `PARALLEL` and `LEAKPROOF`. The catalog shows them, and nothing else reads them.
+  /// `COST`, `ROWS`, `PARALLEL` and `LEAKPROOF`. The catalog shows them. `COST` also orders the conditions of a query.
   package var hints: [Setting] = []
 
   package init() {}

@@ -52,7 +52,8 @@ final class HashedPart: Operator {
     let keys = join.keys.map { (left: $0.left.foldConstants(context), right: $0.right.foldConstants(context)) }
     prober = JoinProber(
       table: try JoinTable(rows, keys: keys.map(\.right), context), keys: keys.map { BatchExpression($0.left) },
-      condition: join.condition.map { BatchExpression($0.foldConstants(context)) }, context: context,
+      conditions: (join.condition?.foldConstants(context).conjuncts ?? []).map { BatchExpression($0) },
+      context: context,
       wantsOnePartner: !type.yieldsPartners)
     let isVolatile = join.condition?.isVolatile == true || keys.contains(where: \.left.isVolatile)
     threads = isVolatile ? [] : run.executor?.threads ?? []

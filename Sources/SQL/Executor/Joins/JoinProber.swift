@@ -7,7 +7,8 @@ struct JoinProber: Sendable {
   let table: JoinTable
   /// Over the streaming side.
   let keys: [BatchExpression]
-  let condition: BatchExpression?
+  /// Each one sees the pairs that those before it leave.
+  let conditions: [BatchExpression]
   let context: EvaluationContext
   /// Whether it only matters that a row has a partner.
   let wantsOnePartner: Bool
@@ -52,7 +53,7 @@ struct JoinProber: Sendable {
 
   private func step(_ probed: inout Probed) throws(SQLError) -> Pairs? {
     if probed.probe.isOver { return nil }
-    if wantsOnePartner, condition == nil {
+    if wantsOnePartner, conditions.isEmpty {
       let (probedRows, tableRows) = table.firstPairs(&probed.probe)
       return Pairs(
         batch: Batch(count: 0, columns: []), probedRows: probedRows, tableRows: tableRows, testedCount: probedRows.count
@@ -62,7 +63,7 @@ struct JoinProber: Sendable {
     let isEachOnce = table.hasUniqueKeys && probedRows.count == probed.batch.count
     let both = (isEachOnce ? probed.batch : probed.batch.taking(probedRows)).merged(with: table.rows.taking(tableRows))
     var pairs = Pairs(batch: both, probedRows: probedRows, tableRows: tableRows, testedCount: both.count)
-    if let condition { pairs.keep(try condition.truths(both, context)) }
+    for condition in conditions where pairs.batch.count > 0 { pairs.keep(try condition.truths(pairs.batch, context)) }
     if wantsOnePartner { table.endRound(of: &probed.probe, matched: pairs.probedRows) }
     return pairs
   }

@@ -101,7 +101,7 @@ struct PlanCompiler {
       let projection = Projection(output.map(input.settled), where: filter.map(input.settled))
       let passed = Self.passedColumns(node.columns, output)
       let gates = (filter?.conjuncts ?? []).filter { !$0.readsColumns && !$0.isVolatile && $0.isLeakproof }
-      let gate = Expression.conjunction(gates).map { CompiledExpression($0) }
+      let gate = Expression.conjunction(gates).map { CompiledExpression(condition: $0) }
       let isLong =
         node.inputs[0].estimate.rows > Double(RowBudget.rowsMax) && !node.expressions.contains(where: \.isVolatile)
       return { run, context, demand throws(SQLError) in

@@ -20,7 +20,7 @@ final class Projection: Sendable {
   init(_ output: [Expression], where filter: Expression?) {
     expressions = output
     condition = filter
-    self.filter = filter.map { CompiledExpression($0) }
+    self.filter = filter.map { CompiledExpression(condition: $0) }
     let positions = output.compactMap { if case .column(let position, _) = $0 { position } else { nil } }
     self.positions = positions.count == output.count ? positions : nil
     self.output = positions.count == output.count ? [] : output.map { CompiledExpression($0) }

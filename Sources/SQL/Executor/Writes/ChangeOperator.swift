@@ -151,8 +151,7 @@ final class ChangeOperator: WriteOperator {
         $0 < columnCount && !row[$0].isIdentical(to: found[$0])
       } ?? true
     }
-    let test =
-      rechecks[places] ?? program(places.count == conjuncts.count ? plan.conditions : places.map { conjuncts[$0] })
+    let test = rechecks[places] ?? program(places.map { conjuncts[$0] })
     rechecks[places] = test
     return test
   }
@@ -268,7 +267,7 @@ final class ChangeOperator: WriteOperator {
 
   private func clause(of planned: ChangePlan.Clause, _ operations: [RowOperation]) -> Clause {
     var clause = Clause(
-      isMatched: planned.isMatched, condition: planned.condition.map { program([$0]) }, action: .nothing)
+      isMatched: planned.isMatched, condition: planned.condition.map { program($0.conjuncts) }, action: .nothing)
     guard let operation = operations.first(where: { $0.kind == planned.action.operation }) else { return clause }
     func assigning(_ assignments: [Assignment]) -> AssignmentProgram {
       AssignmentProgram(assignments, of: plan.table, plan.subqueries, behind: plan.width, executor)

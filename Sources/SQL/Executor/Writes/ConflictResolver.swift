@@ -1,3 +1,4 @@
+import Expressions
 import KeyValueLayer
 import Keys
 import Operations
@@ -49,7 +50,7 @@ final class ConflictResolver {
     }
     let width = 2 * plan.table.columns.count
     self.update = (
-      update, filter.map { RowProgram([$0], plan.subqueries, behind: width, executor) },
+      update, filter.map { RowProgram($0.conjuncts, plan.subqueries, behind: width, executor) },
       AssignmentProgram(assignments, of: plan.table, plan.subqueries, behind: width, executor)
     )
   }

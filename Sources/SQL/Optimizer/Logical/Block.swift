@@ -6,7 +6,7 @@ struct Block {
   /// Where values are computed. Window functions and set-returning functions run at theirs also where nothing reads them.
   enum Stage { case groups, output, behindLimit }
 
-  let query: SelectPlan
+  private(set) var query: SelectPlan
   var relation = Relation.oneRow
   /// The columns of its source, and later those of its groups.
   var row: [Expression] = []
@@ -25,6 +25,26 @@ struct Block {
   func missingSubqueries(of expressions: [Expression]) -> [Int] {
     guard !query.subqueries.isEmpty else { return [] }
     return query.subqueries.asked(by: expressions).sorted().filter { values[.subquery($0)] == nil }
+  }
+
+  /// The entries of FROM that some conditions and their subqueries read, by their places. None where there is only one entry.
+  func sources(of conditions: [Expression]) -> Set<Int> {
+    guard case .joined(let tree) = query.source else { return [] }
+    let read = (conditions + query.subqueries.inputs(of: conditions)).columnsUsed
+    let leaves = tree.leaves
+    return Set(leaves.indices.filter { leaf in read.contains { leaves[leaf].range.contains($0) } })
+  }
+
+  /// The binder guards a call with the operands of AND that are written before it. The conjuncts of a condition are tested one after
+  /// the other and in the order of their costs, so a call among them must not wait for those guards.
+  mutating func removeGuards(among conjuncts: [Expression]) {
+    for number in missingSubqueries(of: conjuncts) where query.subqueries[number].isCall {
+      query.subqueries[number].guards.removeAll { test in
+        guard case .not(.isBool(.not(let operand), expected: true)) = test else { return false }
+        let others = conjuncts.filter { !$0.subqueriesUsed.contains(number) }
+        return operand.conjuncts.allSatisfy { others.contains(where: $0.isSame) }
+      }
+    }
   }
 
   /// The conditions under which `OR` and `AND` ask for the value of a subquery: no operand before it has decided.

@@ -44,6 +44,7 @@ extension Expression {
     case .and, .or, .not, .isNull, .isBool, .when, .coalesce, .inSession: break
     case .call(let id, _, _) where Self.totalFunctions.contains(FunctionCatalog.function(id)?.name ?? ""): break
     case .cast(let operand, .text, _) where KeyPlanner.hasExactKeys(operand.type.kind): break
+    case .cast(let operand, let type, _) where Self.totalCasts[operand.type.kind]?.contains(type.kind) == true: break
     // Only a pattern that ends in an escape is wrong.
     case .call(let id, let own, _) where FunctionCatalog.operatorName(of: id)?.contains("~~") == true:
       guard case .constant(.text(let pattern), _) = own[1], pattern.utf8.last != UInt8(ascii: "\\") else { return true }
@@ -51,6 +52,12 @@ extension Expression {
     }
     return operands.contains(where: \.mayFail)
   }
+
+  /// These targets have a value for each value of the source.
+  private static let totalCasts: [TypeKind: [TypeKind]] = [
+    .int2: [.float4, .float8], .int4: [.float4, .float8], .int8: [.float4, .float8], .float4: [.float8],
+    .timestamp: [.date],
+  ]
 
   /// They have a value for all arguments.
   private static let totalFunctions: Set<String> = [
@@ -158,8 +165,13 @@ extension AggregateCall {
   /// Whether it has a result for any values of its arguments.
   var cannotFail: Bool {
     switch FunctionCatalog.aggregate(function)?.name {
-    case "count", "min", "max", "bool_and", "bool_or", "every": true
-    case "sum", "avg": type.kind == .int8 || type.kind == .numeric
+    case "count", "min", "max", "bool_and", "bool_or", "every", "any_value", "bit_and", "bit_or", "bit_xor",
+      "string_agg", "json_agg", "jsonb_agg":
+      true
+    // Arrays have to agree in their dimensions.
+    case "array_agg": arguments.allSatisfy { $0.type.kind.element == nil }
+    case "sum", "avg", "variance", "var_samp", "var_pop", "stddev", "stddev_samp", "stddev_pop":
+      type.kind == .int8 || type.kind == .numeric
     default: false
     }
   }

@@ -88,9 +88,17 @@ final class Relation {
     var isMovable = true
     /// Columns whose relations have to be joined before it, as its right side might fail for a row that these joins remove.
     var awaited: Set<Int> = []
+    /// Of an apply join: whether PostgreSQL makes a plain join of it. A condition of its right side may then fail for any row.
+    var mayTestAllRows = false
 
     /// Whether it only tests left rows, or adds a value to them.
     var isOfSubquery: Bool { type.partnersWanted != nil || type.value != nil }
+
+    /// Of a subquery: whether some left row may make it raise an error.
+    func mayFail(over right: Relation, in catalog: CatalogSnapshot) -> Bool {
+      if !right.isHarmless || right.mayFail(for: parameters) || expressions.contains(where: \.mayFail) { return true }
+      return if case .single = type { !right.hasOneRowAtMost(in: catalog) } else { false }
+    }
 
     var expressions: [Expression] {
       conditions + parameters.map(\.value) + [premise, element, type.comparison].compactMap { $0 }
@@ -217,11 +225,18 @@ final class Relation {
   /// Whether it has no effects, and no row makes it fail. Then it may also run for rows that do not ask for it.
   private(set) lazy var isHarmless: Bool = {
     if case .join(let join) = operation, case .single = join.type { return false }
+    if case .join(let join) = operation, inputs[1].mayFail(for: join.parameters) { return false }
     if case .group(let group) = operation, !group.aggregates.allSatisfy(\.call.cannotFail) { return false }
     if case .window = operation { return false }
     if case .source(let source) = operation, case .common = source.operation { return false }
     return !isVolatile && !callsSession && !expressions.contains(where: \.mayFail) && inputs.allSatisfy(\.isHarmless)
   }()
+
+  /// Whether some outer row may make one of its expressions fail, as `100 / $outer` does.
+  func mayFail(for outer: [OuterValue]) -> Bool {
+    guard outer.contains(where: { parameters.contains($0.parameter) }) else { return false }
+    return expressions.contains { $0.putting(parameters: outer).mayFail } || inputs.contains { $0.mayFail(for: outer) }
+  }
 
   private(set) lazy var callsSession: Bool = {
     if case .call = operation { return true }

@@ -29,7 +29,8 @@ extension TreeBuilder {
     var rows = rows(of: leaf.source, alias: leaf.name.isEmpty ? nil : leaf.name, in: block)
     if !parameters.isEmpty {
       rows = placingInitValues(from: mark, over: materialized(rows)) { _ in true }
-      rows.relation = Relation(.join(.init(type: .inner, parameters: parameters)), [.oneRow, rows.relation])
+      let join = Relation.Join(type: .inner, parameters: parameters, mayTestAllRows: true)
+      rows.relation = Relation(.join(join), [.oneRow, rows.relation])
     }
     for (place, value) in zip(leaf.range, rows.output) { block.row[place] = value }
     return rows.relation
@@ -40,7 +41,7 @@ extension TreeBuilder {
     if case .full = type { left = materializing(node.left, over: left, in: &block) }
     let mark = initValues.count
     let read = node.right.leaves.reduce(into: Set<Int>()) { $0.formUnion($1.columnsRead) }
-    var join = Relation.Join(type: type)
+    var join = Relation.Join(type: type, mayTestAllRows: true)
     var right = withParameters(for: read, of: node.left, &join, in: &block) { relation(of: node.right, in: &$0) }
     // `LATERAL (SELECT a + b)` only names values.
     if right.isOneRow, initValues.count == mark, planning.context.optimizes,

@@ -21,7 +21,8 @@ extension TreeBuilder {
       return false
     }
     let known = conditions.filter(block.knows).map { translated($0, in: block) }
-    return block.relation.hasOneRowAtMost(where: known, in: planning.catalog)
+    // A comparison with the value of a subquery may be what keeps another condition from failing.
+    return !known.contains(where: \.mayFail) && block.relation.hasOneRowAtMost(where: known, in: planning.catalog)
   }
 
   /// Leaves out the subqueries that a switch turns off, unless some have effects.
@@ -40,13 +41,30 @@ extension TreeBuilder {
       untested = rest
     }
     testKnown(&block)
-    while let number = block.missingSubqueries(of: untested).first {
+    // Calls run in the order of their costs, and a hashed subquery runs before those that run for each row.
+    let asked = block.missingSubqueries(of: untested).map { block.query.subqueries[$0] }
+    let isByCost =
+      asked.allSatisfy(\.isCall) || !asked.contains(where: \.isCall) && asked.contains(where: \.isValueOfRow)
+    if asked.allSatisfy(\.isCall), !asked.isEmpty { block.removeGuards(among: conditions) }
+    if isByCost { untested = ConditionOrder(planning, subqueries: block.query.subqueries).sorted(untested) }
+    var earlier: [(value: Set<Int>, sources: Set<Int>)] = []
+    while let number = block.missingSubqueries(of: isByCost ? Array(untested.prefix(1)) : untested).first {
       if !addSemiJoin(number, taking: &untested, to: &block) {
         // One side of an equality may choose the keys of the other.
         let parts = untested.flatMap { $0.isEquality ? $0.operands : [$0] }
         let places = parts.filter { block.missingSubqueries(of: [$0]).contains(number) }.columnsUsed
         let awaited = places.map { block.row[$0] }.columnsUsed
+        let sources = block.sources(of: untested.filter { block.missingSubqueries(of: [$0]).contains(number) })
         addSubquery(number, isOfCondition: true, behind: awaited, to: &block)
+        // An earlier subquery on the same tables may be what keeps this one from failing.
+        let guards = earlier.filter { $0.sources.isSubset(of: sources) }.flatMap(\.value)
+        if !guards.isEmpty, case .join(var join) = block.relation.operation,
+          join.mayFail(over: block.relation.input, in: planning.catalog)
+        {
+          join.awaited.formUnion(guards)
+          block.relation = Relation(.join(join), block.relation.inputs)
+        }
+        earlier.append((block.values[.subquery(number)]?.columnsUsed ?? [], sources))
       }
       testKnown(&block)
     }
@@ -224,6 +242,7 @@ extension TreeBuilder {
     }
     var (right, join) = inner(subquery, in: block)
     join.type = isNegated ? .anti : .semi
+    join.mayTestAllRows = subquery.isPlainExists
     join.conditions = subquery.comparison.map { translated($0, in: block, results: right.output).conjuncts } ?? []
     block.relation = Relation(.join(join), [block.relation, right.relation])
     conditions.remove(at: place)
@@ -270,6 +289,28 @@ extension SelectPlan {
   fileprivate var readsVaryingTable: Bool {
     if case .common(let table) = source, table.varies, table.inlined == nil { return true }
     return inner.contains(where: \.readsVaryingTable)
+  }
+}
+
+extension SubqueryPlan {
+  /// Whether it is an `EXISTS` without `HAVING` that reads the outer row only outside of its FROM.
+  fileprivate var isPlainExists: Bool {
+    guard case .exists = kind else { return false }
+    if case .grouped(_, _, _?, _) = query.shape { return false }
+    return !query.source.reads(Set(outer.map(\.parameter)))
+  }
+
+  /// Whether it yields a value for each outer row, and is no `EXISTS`.
+  fileprivate var isValueOfRow: Bool { if case .exists = kind { false } else { isCorrelated } }
+}
+
+extension RowSource {
+  /// Whether a query in it, or a condition of its joins, reads one of these parameters.
+  fileprivate func reads(_ parameters: Set<Int>) -> Bool {
+    if case .common = self { return false }
+    var expressions = queries.flatMap { $0.ownExpressions + $0.subqueries.flatMap(\.inputs) }
+    if case .joined(let tree) = self { expressions += tree.conditions }
+    return !expressions.parametersUsed.isDisjoint(with: parameters) || queries.contains { $0.source.reads(parameters) }
   }
 }
 

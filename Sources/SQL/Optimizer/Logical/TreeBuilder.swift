@@ -52,7 +52,7 @@ final class TreeBuilder {
       } else if query.locking != nil || !query.joinLocks.isEmpty {
         lockedRows(of: query)
       } else {
-        plainRows(of: query, isLocked: isLocked)
+        plainRows(of: planning.context.optimizes ? OutputGuards(of: query).query : query, isLocked: isLocked)
       }
     return placingInitValues(from: mark, over: rows) { $0.isVolatile || $0.readsVaryingTable }
   }

@@ -22,9 +22,12 @@ struct Decorrelation: RewriteRule {
     }
     if join.parameters.isEmpty { return asInner(join, of: relation.inputs) ?? relation }
     guard join.type.yieldsPartners || !join.conditions.contains(where: \.mayFail),
-      let plain = Self.pulling(join, outOf: right)
+      let plain = pulling(join, outOf: right)
     else { return relation }
     join.conditions += plain.conditions
+    guard join.mayTestAllRows || !plain.failsForOtherRows && !join.conditions.contains(where: \.mayFail) else {
+      return relation
+    }
     join.parameters = []
     let sides = [relation.inputs[0], plain.relation]
     return asInner(join, of: sides) ?? Relation(.join(join), sides)
@@ -58,22 +61,30 @@ struct Decorrelation: RewriteRule {
     }
   }
 
-  /// The right side of a join without the conditions that read its parameters, and these conditions over the columns of both sides.
+  /// The right side of a join without the conditions that read its parameters.
+  private struct Plain {
+    var relation: Relation
+    /// These conditions, over the columns of both sides.
+    var conditions: [Expression]
+    /// Whether an operator that may fail now sees rows that these conditions have kept from it.
+    var failsForOtherRows: Bool
+  }
+
   /// - Parameter withFailing: whether the conditions that may fail go, too.
   /// - Returns: nil where anything else reads a parameter.
-  private static func pulling(_ join: Relation.Join, outOf right: Relation, withFailing: Bool = false) -> (
-    relation: Relation, conditions: [Expression]
-  )? {
+  private func pulling(_ join: Relation.Join, outOf right: Relation, withFailing: Bool = false) -> Plain? {
     guard !join.runsForEachRow, join.premise == nil, !right.isVolatile, !right.readsVaryingTable,
       !join.parameters.contains(where: \.value.isVolatile)
     else { return nil }
     let numbers = Set(join.parameters.map(\.parameter))
     var pulled: [Expression] = []
+    var failsForOtherRows = false
     func staying(_ conditions: [Expression]) -> [Expression] {
-      let (own, others) = conditions.divided {
+      let (own, others) = ConditionOrder(planning).sorted(conditions).divided {
         [$0].parametersUsed.isDisjoint(with: numbers) && !(withFailing && $0.mayFail)
       }
       pulled += others
+      if own.contains(where: \.mayFail) { failsForOtherRows = true }
       return own
     }
     func pull(_ relation: Relation) -> Relation {
@@ -90,8 +101,20 @@ struct Decorrelation: RewriteRule {
         if case .full = inner.type { return relation }
         // A scalar subquery may fail for any row.
         if case .single = inner.type, !inner.parameters.isEmpty { return relation }
+        if inner.type.value != nil, !inner.parameters.isEmpty, inner.mayFail(over: relation.input, in: planning.catalog)
+        {
+          return relation
+        }
         let left = pull(relation.inputs[0])
-        guard inner.type.isInner, inner.parameters.isEmpty else { return relation.over([left, relation.inputs[1]]) }
+        guard inner.type.isInner, inner.parameters.isEmpty else {
+          let runsOnDemand = !inner.parameters.isEmpty || inner.premise != nil || inner.type.partnersWanted == 2
+          if inner.expressions.contains(where: \.mayFail)
+            || runsOnDemand && !relation.over([.oneRow, relation.inputs[1]]).isHarmless
+          {
+            failsForOtherRows = true
+          }
+          return relation.over([left, relation.inputs[1]])
+        }
         let right = pull(relation.inputs[1])
         inner.conditions = staying(inner.conditions)
         return Relation(.join(inner), [left, right])
@@ -100,7 +123,9 @@ struct Decorrelation: RewriteRule {
     }
     let plain = pull(right)
     guard plain.parameters.isDisjoint(with: numbers) else { return nil }
-    return (plain, pulled.map { $0.putting(parameters: join.parameters) })
+    return Plain(
+      relation: plain, conditions: pulled.map { $0.putting(parameters: join.parameters) },
+      failsForOtherRows: failsForOtherRows)
   }
 
   /// An apply join as a hash join and some values over its rows. It pays for many left rows, so the search compares both.
@@ -137,13 +162,17 @@ struct Decorrelation: RewriteRule {
 
   /// A join that tests what may fail only for the pairs whose keys agree. A row that fails the premise has NULL keys, and so no pairs.
   private func paired(_ join: Relation.Join, _ right: Relation, under given: Expression?) -> Unnested? {
-    guard let plain = Self.pulling(join, outOf: right, withFailing: true), !plain.relation.hasConditionThatMayFail,
+    guard let plain = pulling(join, outOf: right, withFailing: true), !plain.failsForOtherRows,
+      !plain.relation.hasConditionThatMayFail,
       given == nil || plain.relation.isHarmless
     else { return nil }
     let ids = plain.relation.ids
     // A condition on the left row alone may be what keeps a key from failing.
     let (ofLeft, others) = plain.conditions.divided { $0.columnsUsed.isDisjoint(with: ids) }
     let premise = ofLeft.reduce(given) { before, own in before.map { own.guarded(by: $0) } ?? own }
+    // A key is computed for each left row, and another condition may leave the row no pair that needs this value.
+    let keys = others.compactMap { JoinKey($0, isOfRight: ids.contains) }
+    guard others.count == 1 || !keys.contains(where: \.left.mayFail) else { return nil }
     let conditions = others.map { condition -> Expression in
       let key = JoinKey(condition, isOfRight: ids.contains)
       guard let key, case .call = condition, !key.right.mayFail || plain.conditions.count == 1 && premise == nil else {
@@ -158,7 +187,8 @@ struct Decorrelation: RewriteRule {
     return conditions.isEmpty ? nil : Unnested(type: join.type, right: plain.relation, conditions: conditions)
   }
 
-  /// `(SELECT sum(a) FROM i WHERE i.k = o.x)` as a left join with `SELECT k, sum(a) FROM i GROUP BY k`.
+  /// `(SELECT sum(a) FROM i WHERE i.k = o.x)` as a left join with `SELECT k, sum(a) FROM i GROUP BY k`. That computes the
+  /// groups that no left row asks for, too. So nothing in a group may fail.
   private func grouped(_ join: Relation.Join, _ right: Relation) -> Unnested? {
     var computed: [[Relation.Computed]] = []
     var top = right
@@ -167,9 +197,10 @@ struct Decorrelation: RewriteRule {
       top = top.input
     }
     guard case .group(var group) = top.operation, group.keys.isEmpty, group.sets == nil, !right.isVolatile,
-      !top.expressions.contains(where: \.mayFail),
+      !top.expressions.contains(where: \.mayFail), group.aggregates.allSatisfy(\.call.cannotFail),
       top.expressions.parametersUsed.isDisjoint(with: join.parameters.map(\.parameter)),
-      let plain = Self.pulling(join, outOf: top.input), !plain.conditions.isEmpty,
+      let plain = pulling(join, outOf: top.input), !plain.conditions.isEmpty, !plain.failsForOtherRows,
+      plain.conditions.count == 1 || !plain.conditions.contains(where: \.mayFail),
       var nothing = try? GroupMerger(by: [], aggregates: group.aggregates.map(\.call)),
       let missing = try? nothing.finish().first
     else { return nil }

@@ -15,7 +15,9 @@ struct FilterPushdown: RewriteRule {
   init(_ planning: Planning) { self.planning = planning }
 
   func apply(to root: Relation, needing: Set<Int>) -> Relation {
-    let pushed = push([], into: root, everywhere: true)
+    // The first pass finds the conditions that would pass a barrier, and the second one those that pushdown has brought together.
+    let guarding = GuardingSubqueries(planning)
+    let pushed = guarding.apply(to: push([], into: guarding.apply(to: root), everywhere: true))
     return planning.context.optimizes ? CarriedPartitionKeys(catalog: planning.catalog).apply(to: pushed) : pushed
   }
 
@@ -36,8 +38,11 @@ struct FilterPushdown: RewriteRule {
     switch relation.operation {
     case .scan(var scan):
       guard planning.context.optimizes, !conditions.isEmpty else { return relation.filtered(by: conditions) }
-      scan.conditions += conditions.filter { own in !scan.conditions.contains { $0.isSame(as: own) && !own.isVolatile }
-      }
+      let added = conditions.filter { own in !scan.conditions.contains { $0.isSame(as: own) && !own.isVolatile } }
+      // The conditions that a loop adds are those of a join, which PostgreSQL tests behind the table's own.
+      let order = ConditionOrder(planning)
+      scan.conditions =
+        everywhere ? order.sorted(scan.conditions + added) : order.appending(order.sorted(added), to: scan.conditions)
       return Relation(.scan(scan))
     case .source: return relation.filtered(by: conditions)
     case .filter(let own):
@@ -100,7 +105,7 @@ struct FilterPushdown: RewriteRule {
   private func push(_ conditions: [Expression], throughBarrier barrier: Relation, everywhere: Bool) -> Relation {
     let (safe, others) = conditions.divided(by: \.isLeakproof)
     let input = push(safe, into: barrier.input, everywhere: everywhere)
-    guard case .scan(let scan) = input.operation, !input.isVolatile, let test = Expression.conjunction(others),
+    guard case .scan(let scan) = input.operation, !input.isVolatile, let test = ConditionOrder(planning).nested(others),
       let hiding = Expression.conjunction(scan.conditions)
     else { return barrier.over(input).filtered(by: others) }
     return barrier.over(push([test.guarded(by: hiding)], into: input, everywhere: false))

@@ -26,7 +26,8 @@ extension [Expression] {
     for branch in branches {
       let parts = branch.conjuncts.filter { part in
         let used = part.columnsUsed
-        return !used.isEmpty && used.allSatisfy(columns.contains)
+        // A part on another relation may be what keeps this one from failing.
+        return !used.isEmpty && used.allSatisfy(columns.contains) && !part.mayFail
       }
       // Where a branch says nothing of the relation, all of its rows may pass.
       guard let part = Expression.conjunction(parts) else { return nil }
@@ -38,7 +39,7 @@ extension [Expression] {
 
 extension Expression {
   /// An OR as what all of its branches have in common, and the rest; anything else as it is.
-  fileprivate var commonFactors: [Expression] {
+  var commonFactors: [Expression] {
     guard case .or(let branches) = self, let first = branches.first else { return [self] }
     let common = first.conjuncts.filter { part in
       !part.isVolatile && branches.dropFirst().allSatisfy { $0.conjuncts.contains { $0.isSame(as: part) } }

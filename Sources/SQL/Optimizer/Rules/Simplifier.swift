@@ -13,8 +13,13 @@ struct Simplifier {
   private var isOn: Bool { planning.context.optimizes && planning.context.settings.disabledRule != .knownValues }
 
   func conditions(_ given: [Expression]) -> [Expression] {
-    isOn
-      ? given.flatMap { simplified($0).conjuncts }.filter { !$0.isSame(as: .constant(.bool(true), .boolean)) } : given
+    guard isOn else { return given }
+    let all = given.flatMap { simplified($0).conjuncts }.filter { !$0.isSame(as: .constant(.bool(true), .boolean)) }
+    // As in PostgreSQL, what all branches of an OR test is a guard of each branch.
+    return all.flatMap { condition -> [Expression] in
+      guard case .or = condition, condition.mayFail, !condition.hasPlaceholder() else { return [condition] }
+      return condition.commonFactors
+    }
   }
 
   func simplified(_ expression: Expression) -> Expression {

@@ -105,11 +105,13 @@ struct JoinGraph {
       units[number].rows = estimator.rows(of: unit.relation)
       units[number].storedRows = unit.relation.scannedTable?.facts.rowCount ?? units[number].rows
     }
+    let order = ConditionOrder(planning)
     for number in units.indices {
+      units[number].join.conditions = order.sorted(units[number].join.conditions)
       units[number].needs =
         mask(of: units[number].join.expressions.columnsUsed.union(units[number].join.awaited)) & ~(1 << number)
     }
-    for value in pooled { append(value) }
+    for value in order.sorted(pooled) { append(value) }
     // A full join makes rows of NULLs for each of its sides.
     if case .full = units[units.count - 1].join.type {
       for place in conditions.indices { conditions[place].units = 0b11 }

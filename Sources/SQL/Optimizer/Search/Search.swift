@@ -166,10 +166,11 @@ final class Search {
     return PlanNode(operation, columns: source.columns, estimate)
   }
 
-  private func path(ofFilter relation: Relation, _ conditions: [Expression], _ goal: Goal) -> Path? {
+  private func path(ofFilter relation: Relation, _ given: [Expression], _ goal: Goal) -> Path? {
     if case .join = relation.input.operation, let graph = JoinGraph(relation, planning) {
       return JoinSearch(graph, goal, self).best()
     }
+    let conditions = ConditionOrder(planning).sorted(given)
     var below: Path?
     if case .source(let source) = relation.input.operation, goal.order.isEmpty {
       below = Path(node: node(of: source, where: conditions, goal))

@@ -188,9 +188,17 @@ struct TableAccess {
     if isWhole, order.count == 0, planning.penalty(.sequentialScan) == 0 { return nil }
     let chosen = used.sorted().map { pairs[$0].onTable }
     let lookedAt = count(of: chosen + predicate.filter { !chosen.imply($0) }, by: keys, isUnique: index.isUnique)
-    let tested = pairs.indices.filter { !used.contains($0) && !table.index(index, guarantees: pairs[$0].onTable) }
+    let waiting = conditionsWaitingForRow(among: conditions, index, translation)
+    if !waiting.isEmpty {
+      filter = .conjunction(filter?.conjuncts.filter { !waiting.contains(where: $0.isSame) } ?? [])
+    }
+    let tested = pairs.indices.filter { place in
+      !used.contains(place) && !table.index(index, guarantees: pairs[place].onTable)
+        && !waiting.contains(where: pairs[place].onEntry.isSame)
+    }
     let fetched = max(min(rows, lookedAt), lookedAt * selectivity.fraction(of: tested.map { pairs[$0].onTable }))
-    let isWholeCondition = conditions.allSatisfy { translation($0) != nil || table.index(index, guarantees: $0) }
+    let isWholeCondition =
+      waiting.isEmpty && conditions.allSatisfy { translation($0) != nil || table.index(index, guarantees: $0) }
     let path = IndexPath(
       table: table, index: index, relation: relation, keys: keys, entryFilter: filter,
       isWholeCondition: isWholeCondition)
@@ -209,6 +217,22 @@ struct TableAccess {
       direction: order.direction, sortedCount: order.count, rowsLookedAt: lookedAt,
       estimate: estimate(seeks: seekCount(of: keys), work: work, goal).delayed(by: before), isWhole: isWhole,
       isGuess: !keys.isPoints && !chosen.allSatisfy(selectivity.knows))
+  }
+
+  /// The conditions, over an entry, that the index has the columns for and still must not test: they may fail, and an earlier condition
+  /// that the index does not test may reject the rows for which they would.
+  /// - Parameter offered: all conditions, or those of one branch of an OR.
+  private func conditionsWaitingForRow(
+    among offered: [Expression], _ index: IndexDescriptor, _ translation: IndexTranslation
+  ) -> [Expression] {
+    let failing = offered.filter { $0.mayFail && translation($0)?.mayFailBesidePatterns == true }
+    if failing.isEmpty { return [] }
+    let tested = written.prefix { condition in
+      table.index(index, guarantees: condition)
+        || translation(condition) != nil && offered.contains(where: condition.isSame)
+    }
+    if tested.count == written.count { return [] }
+    return failing.filter { !tested.contains(where: $0.isSame) }.compactMap { translation($0) }
   }
 
   /// Of ways that are about equal, the one within the gateway's region wins.
@@ -377,9 +401,11 @@ struct TableAccess {
       if sampled.count < Self.branchesMax { sampled.append(selectivity.fraction(of: used.sorted().map { tested[$0] })) }
     }
     let entries = facts.rowCount * min(1, sampled.reduce(0, +) * Double(branches.count) / Double(sampled.count))
+    let waiting = conditionsWaitingForRow(among: conditions, index, translation)
+    let filter = conditions.compactMap { translation($0) }.filter { !waiting.contains(where: $0.isSame) }
     let path = IndexPath(
-      table: table, index: index, relation: relation, keys: keys,
-      entryFilter: .conjunction(conditions.compactMap { translation($0) }), isWholeCondition: false)
+      table: table, index: index, relation: relation, keys: keys, entryFilter: .conjunction(filter),
+      isWholeCondition: false)
     let work = entries * (Cost.scanned + Cost.fetch + Cost.of(written)) + rows * Cost.row
     let before = Cost.repeatedRead + distance(of: [relation, table], goal) + planning.penalty(.indexScan)
     return Way(
@@ -413,6 +439,16 @@ struct TableAccess {
 }
 
 extension Expression {
+  /// As `mayFail`, without the errors of a pattern that is the same for all rows.
+  fileprivate var mayFailBesidePatterns: Bool {
+    replacing { node in
+      guard case .call(let id, let operands, _) = node, operands.count == 2, !operands[1].readsColumns,
+        operands[0].type.representation == .text, FunctionCatalog.operatorName(of: id)?.contains("~") == true
+      else { return nil }
+      return .isNull(operands[0])
+    }.mayFail
+  }
+
   fileprivate var disjuncts: [Expression] {
     if case .or(let branches) = self { branches.flatMap(\.disjuncts) } else { [self] }
   }

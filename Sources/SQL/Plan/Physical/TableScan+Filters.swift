@@ -12,7 +12,13 @@ extension TableScan {
     case .index(let path) where !path.isOneRead: break
     case .index(var path):
       let translation = IndexTranslation(path.index, of: path.table)
-      scan.filter = Expression.conjunction(filter?.conjuncts.filter { translation($0) == nil } ?? [])
+      scan.filter = Expression.conjunction(
+        filter?.conjuncts.filter { condition in
+          guard let onEntry = translation(condition) else { return true }
+          // A condition that may fail waits for the row if an earlier condition needs the row.
+          return !path.isWholeCondition && !onEntry.isLeakproof
+            && path.entryFilter?.conjuncts.contains(where: onEntry.isSame) != true
+        } ?? [])
       path.entryFilter = path.keys.unimplied(of: path.entryFilter, in: path.relation)
       scan.access = .index(path)
     }

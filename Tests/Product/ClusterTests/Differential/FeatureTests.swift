@@ -31,7 +31,7 @@ extension ClusterTests {
         "composed_functions", "system_information", "listed_objects", "rest_servers",
         "written_rows", "schema_habits", "write_order", "evaluation_order", "own_changes",
         "trigger_order", "join_methods", "programs", "function_settings", "earlier_calls", "restored_predicates",
-        "skipped_values", "spilled_windows", "recursions", "early_ends",
+        "skipped_values", "guarded_conditions", "spilled_windows", "recursions", "early_ends",
         "kept_plans", "plans_by_values", "statistics_objects", "locking_cursors", "catalog_in_definitions",
       ])
     func script(_ name: String) throws { try play(name, on: try Trial(schema: "feature_\(name)")) }

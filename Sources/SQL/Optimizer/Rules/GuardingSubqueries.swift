@@ -1,0 +1,93 @@
+import Expressions
+import Plan
+import Schema
+
+/// Lets a cheap subquery or call guard the conditions of a scan, as it does in PostgreSQL.
+///
+/// In `v::int > 1 AND id NOT IN (SELECT id FROM bad)` a hash table answers the second condition, so PostgreSQL tests it first. Here the
+/// subquery is a join above the scan. The cast moves above that join, as `CASE WHEN id NOT IN (…) THEN v::int > 1 END`, which no later
+/// pushdown can take back. A function with a low `COST` guards in the same way.
+struct GuardingSubqueries {
+  private let order: ConditionOrder
+
+  init(_ planning: Planning) { order = ConditionOrder(planning) }
+
+  func apply(to root: Relation) -> Relation {
+    let relation = root.over(root.inputs.map { apply(to: $0) })
+    guard case .filter(let conditions) = relation.operation, let added = addedValue(of: relation.input),
+      !relation.isVolatile
+    else { return relation }
+    let subquery = relation.input
+    var rows = subquery.inputs[0]
+    var moved: [Expression] = []
+    for condition in conditions where condition.columnsUsed.contains(added.id) {
+      let read = condition.columnsUsed.union(subquery.columnsRead).intersection(rows.ids)
+      var taken: [Expression] = []
+      rows = taking(from: rows, scanWith: read, costing: added.cost + order.cost(of: condition), into: &taken)
+      moved += taken.map { $0.guarded(by: condition) }
+    }
+    if moved.isEmpty { return relation }
+    return subquery.over([rows] + subquery.inputs.dropFirst()).filtered(by: conditions + moved)
+  }
+
+  /// Of a call, or of a comparison with a subquery that runs once: the column of its value, and its cost for one row.
+  private func addedValue(of relation: Relation) -> (id: Int, cost: Double)? {
+    switch relation.operation {
+    case .call(let call, let column): return (column.id, order.cost(of: call))
+    case .join(let join) where join.parameters.isEmpty:
+      guard case .quantified(let column, let comparison, _) = join.type, !comparison.mayFail else { return nil }
+      return (column.id, order.cost(of: comparison))
+    default: return nil
+    }
+  }
+
+  /// A relation without those conditions of one table that may fail, and have at least this cost.
+  /// - Parameter read: columns of that table.
+  private func taking(
+    from relation: Relation, scanWith read: Set<Int>, costing cost: Double, into taken: inout [Expression]
+  )
+    -> Relation
+  {
+    guard !read.isEmpty, read.isSubset(of: relation.ids) else { return relation }
+    func staying(_ conditions: [Expression], of scan: Relation.Scan) -> [Expression] {
+      let (moved, rest) = conditions.divided {
+        scan.onTable($0).failsBesideIndexes(of: scan.table) && order.cost(of: $0) >= cost
+      }
+      taken += moved
+      return rest
+    }
+    if case .filter(let conditions) = relation.operation, let scan = relation.input.scannedTable {
+      return relation.input.filtered(by: staying(conditions, of: scan))
+    }
+    if case .scan(var scan) = relation.operation {
+      scan.conditions = staying(scan.conditions, of: scan)
+      return Relation(.scan(scan))
+    }
+    // The operators in between see more rows from now on.
+    guard !relation.expressions.contains(where: \.mayFail) else { return relation }
+    var inputs = relation.inputs
+    switch relation.operation {
+    case .filter, .compute: break
+    case .join(let join) where join.parameters.isEmpty:
+      if case .full = join.type { return relation }
+      if join.type.isInner { inputs[1] = taking(from: inputs[1], scanWith: read, costing: cost, into: &taken) }
+    default: return relation
+    }
+    inputs[0] = taking(from: inputs[0], scanWith: read, costing: cost, into: &taken)
+    return relation.over(inputs)
+  }
+}
+
+extension Expression {
+  /// Of a condition on a table: whether it tests a computed value that may fail, and by which no index can choose rows.
+  fileprivate func failsBesideIndexes(of table: TableDescriptor) -> Bool {
+    switch self {
+    case .and(let parts), .or(let parts): return parts.contains { $0.failsBesideIndexes(of: table) }
+    case .not(let operand): return operand.failsBesideIndexes(of: table)
+    default:
+      return operands.contains { value in
+        value.mayFail && !table.indexes.contains { IndexTranslation($0, of: table)(value)?.mayFail == false }
+      }
+    }
+  }
+}
