@@ -10,9 +10,17 @@ from parts.judging.ways import administer, tablespaces
 from parts.regression import servers
 from parts.regression.client import Session
 
+from . import traps
 from .shop import LOGIN, ROLE, Shop, must
 
 OTHER_PLANS = "SET enable_hashjoin = off; SET enable_hashagg = off; SET enable_seqscan = off"
+# Where a value may fail, PostgreSQL has to answer with each of these, and with its own choice.
+PLANS = (
+    "enable_hashjoin = off, enable_mergejoin = off, enable_hashagg = off, enable_seqscan = off",
+    "enable_nestloop = off, enable_mergejoin = off, enable_indexscan = off, enable_bitmapscan = off",
+    "enable_nestloop = off, enable_hashjoin = off, plan_cache_mode = force_generic_plan",
+    "enable_hashjoin = off, enable_mergejoin = off, enable_indexscan = off, enable_bitmapscan = off",
+)
 RULES = ("filter_pushdown", "decorrelation", "known_values", "pruning", "limit_below_window", "late_subqueries", "late_rows")
 # The server and the settings of each way to run a statement.
 WAYS = {
@@ -27,6 +35,12 @@ WAYS = {
     "gathering": ("colocated", "SET force_parallel_mode = on"),
     "self-check": ("postgresql", OTHER_PLANS),
 }
+
+
+def merges_views(way: str, seed: int) -> bool:
+    """Whether the way has the rules that keep a query in FROM from computing the rows and columns that its reader leaves out."""
+    lacks_rule = way == "without-rule" and RULES[seed % len(RULES)] in ("filter_pushdown", "pruning", "late_subqueries")
+    return way != "unoptimized" and not lacks_rule
 
 
 @contextmanager
@@ -58,6 +72,7 @@ def sessions(shop: Shop, ways: list[str], port: int, timeout: float) -> Iterator
                 with closing(Session(server.port, layout, timeout=600)) as loader:
                     places = {"split": TABLESPACES, "spread": ("pg_default",)}.get(layout, ())
                     shop.load(loader, places, is_distributed=layout == "colocated")
+                    traps.load(shop, loader, places)
             session = stack.enter_context(closing(Session(server.port, layout, timeout + 60)))
             own = settings.format(rule=RULES[shop.seed % len(RULES)])
             must(session, f"{LOGIN}; {own}; SET statement_timeout = {int(timeout * 1000)}")

@@ -10,7 +10,7 @@ from .shop import TABLES, Shop
 
 SHAPES = (
     "join outer-join loose-join subquery derived lateral with recursion function group grouping-sets window distinct distinct-on"
-    " set-operation view limit lock write"
+    " set-operation view limit lock write trap"
 ).split()
 
 
