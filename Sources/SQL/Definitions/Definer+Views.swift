@@ -1,5 +1,6 @@
 import Binder
 import CatalogChanges
+import Executor
 import Expressions
 import Keys
 import Plan
@@ -25,9 +26,8 @@ extension Definer {
       guard statement.parameterCount == 0 else {
         throw SQLError(.undefinedParameter, "there is no parameter $1")
       }
-      var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
       try syntax.query.requireNoChanges()
-      let plan = try binder.bindSelect(syntax.query)
+      let plan = try await bind(query: syntax.query, in: context)
       let dependencies = names.dependencies(in: context.catalog)
       var schema = try TableBuilder.targetSchema(syntax.relation, context)
       if let own = context.temporarySchema, schema != own,
@@ -71,6 +71,15 @@ extension Definer {
     try await protectOldViews(reading: replaced, changes)
     try await changes.redefine(replaced.id) { object throws(SQLError) in
       (object.kind, object.columns, object.traits) = (view.kind, view.columns, view.traits)
+    }
+  }
+
+  /// A thread for queries binds a long one.
+  private func bind(query: SelectSyntax, in context: BindingContext) async throws(SQLError) -> SelectPlan {
+    let count = statement.parameterCount
+    return try await session.queryLoop.compute(unless: !statement.isLong) { () throws(SQLError) in
+      var binder = StatementBinder(context: context, parameters: ParameterTypes(count: count, given: []))
+      return try binder.bindSelect(query)
     }
   }
 
@@ -136,9 +145,7 @@ extension Definer {
         try await skip(existing, .duplicateTable)
         return nil
       }
-      let count = statement.parameterCount
-      var binder = StatementBinder(context: context, parameters: ParameterTypes(count: count, given: []))
-      let plan = try binder.bindSelect(syntax.query)
+      let plan = try await bind(query: syntax.query, in: context)
       var columns = try columns(of: plan, named: syntax.columnNames)
       for (place, column) in plan.columns.enumerated() where !syntax.isMaterializedView {
         guard let declared = column.domain, let domain = context.catalog.tables[declared.id]?.domain else { continue }
@@ -194,8 +201,9 @@ extension Definer {
     let insert = InsertSyntax(
       relation: RelationSyntax(schema: table.schema, name: table.name), columns: [], source: query,
       onConflict: nil, returning: [])
-    let filling = ParsedScript.Statement(
+    var filling = ParsedScript.Statement(
       syntax: .insert(insert), text: statement.text, parameterCount: statement.parameterCount)
+    filling.isLong = statement.isLong
     guard let count = try await session.runLast(filling, stored: stored, before: before)?.split(separator: " ").last
     else {
       throw SQLError(.internalError, "an INSERT that answers with rows")

@@ -2,6 +2,9 @@ import Values
 
 /// The statements of one text, and what is needed to point into it.
 package struct ParsedScript: Sendable {
+  /// A longer text would hold an event loop while it is parsed or bound.
+  package static let shortTextBytesMax = 32 << 10
+
   package struct Statement: Sendable {
     package var syntax: StatementSyntax
     /// The statement's own text, trimmed of blanks.
@@ -12,12 +15,15 @@ package struct ParsedScript: Sendable {
     package var readTime: String?
     /// The databases that its names begin with, as in `shop.public.orders`.
     package var databases: [String] = []
+    /// Whether its syntax comes from a text above `shortTextBytesMax`.
+    package var isLong: Bool
 
     package init(syntax: StatementSyntax, text: String, parameterCount: Int, readTime: String? = nil) {
       self.syntax = syntax
       self.text = text
       self.parameterCount = parameterCount
       self.readTime = readTime
+      isLong = text.utf8.count > ParsedScript.shortTextBytesMax
     }
   }
   package var statements: [Statement]

@@ -219,5 +219,26 @@ extension ClusterTests {
     try connection.execute("PREPARE long AS " + query, timeout: .seconds(600))
     try other.execute("ALTER TABLE long_read ADD v int")
     try expectFreeLoop("after a change of its table") { try connection.execute("EXECUTE long", timeout: .seconds(600)) }
+    try expectFreeLoop("in COPY") {
+      try connection.send("COPY (\(query)) TO STDOUT")
+      _ = try connection.nextResult(timeout: .seconds(600))
+      var copied: [UInt8] = []
+      while let row = try connection.copyRow() { copied += row }
+      while try connection.nextResult() != nil {}
+      return try connection.execute("SELECT " + String(decoding: copied, as: UTF8.self))
+    }
+    // Each of these has the query within it, and a second statement shows what it has done.
+    let wrappers = [
+      ("DECLARE", "BEGIN; DECLARE long_cursor CURSOR FOR \(query); FETCH long_cursor", "COMMIT; SELECT 100000"),
+      ("CREATE TABLE AS", "CREATE TEMP TABLE long_made AS \(query)", "TABLE long_made"),
+      ("CREATE TABLE AS EXECUTE", "CREATE TEMP TABLE long_run AS EXECUTE long", "TABLE long_run"),
+      ("EXPLAIN EXECUTE", "EXPLAIN EXECUTE long", "SELECT 100000"),
+    ]
+    for (name, statement, check) in wrappers {
+      try expectFreeLoop("in \(name)") {
+        try connection.execute(statement, timeout: .seconds(600))
+        return try connection.execute(check)
+      }
+    }
   }
 }

@@ -5,6 +5,7 @@ import Keys
 import MVCC
 import Operations
 import Plan
+import Runtime
 import Schema
 import SessionState
 import Syntax
@@ -41,7 +42,10 @@ extension SQLSession {
   ) async throws(SQLError) -> Int {
     // Names mean what they meant at that time.
     if readTime != nil { try beginData() }
-    let (plan, slots) = try outputPlan(copy)
+    let context = bindingContext()
+    let (plan, slots) = try await queryLoop.compute(unless: !execution.statement.isLong) { () throws(SQLError) in
+      try Self.outputPlan(copy, in: context)
+    }
     try requireLockedNames()
     try plan.columns.requireSendable()
     // COPY names no types, so the client would read the text as the six bytes of a `tid`.
@@ -91,8 +95,10 @@ extension SQLSession {
     return count
   }
 
-  private func outputPlan(_ copy: CopySyntax) throws(SQLError) -> (SelectPlan, [SlotSource]) {
-    var binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
+  private static func outputPlan(_ copy: CopySyntax, in context: BindingContext) throws(SQLError) -> (
+    SelectPlan, [SlotSource]
+  ) {
+    var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     guard let relation = copy.relation else {
       guard case .select(let select) = copy.query else {
         throw .unsupported("COPY of a statement other than SELECT", hint: "Copy the table afterwards.")
@@ -118,7 +124,7 @@ extension SQLSession {
   }
 
   /// - Returns: the plan, and the values that it takes from the session.
-  private func outputPlan(
+  private static func outputPlan(
     _ select: SelectSyntax, _ binder: inout StatementBinder
   ) throws(SQLError) -> (SelectPlan, [SlotSource]) {
     let plan = try binder.bindSelect(select)

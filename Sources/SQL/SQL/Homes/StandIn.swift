@@ -37,7 +37,7 @@ final class StandIn {
       session.transaction = nil
       session.giveBackMemory()
     }
-    guard let execution = try? begin(sent, in: data, session),
+    guard let execution = try? await begin(sent, in: data, session),
       execution.statement.catalogVersion == borrowed.lendersCatalogVersion,
       let transaction = session.transaction
     else { return nil }
@@ -93,7 +93,7 @@ final class StandIn {
     return report.notices.isEmpty && (report.rows.isEmpty || plan.returnsOnlyItsRows)
   }
 
-  private func begin(_ sent: SentStatement, in data: any Transaction, _ session: isolated SQLSession) throws
+  private func begin(_ sent: SentStatement, in data: any Transaction, _ session: isolated SQLSession) async throws
     -> Execution
   {
     if ownSettings.bytes != sent.ownSettings {
@@ -112,7 +112,7 @@ final class StandIn {
     session.transaction?.statementCount = 1
     session.transaction?.hasQueried = true
     session.transaction?.data = data
-    let execution = try session.begin(try statement(of: sent.form, session), parameters: sent.parameters)
+    let execution = try await session.begin(try statement(of: sent.form, session), parameters: sent.parameters)
     let plan = execution.plan
     guard plan.writes, plan.userParameterCount + plan.slots.count == sent.parameters.count else {
       throw SQLError.needsGateway

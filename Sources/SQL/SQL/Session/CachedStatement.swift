@@ -75,7 +75,7 @@ final class CachedStatement {
     keep(BoundPlan(plan: lifted.plan, basis: basis), catalogVersion, nil, settingsGeneration, nanoseconds: 0)
   }
 
-  var isLong: Bool { statement.text.utf8.count > SQLSession.shortTextBytesMax }
+  var isLong: Bool { statement.isLong }
 
   /// Whether it is a query or a write of a client or a function. Other statements are bound anew after each change of the catalog.
   var mayOutliveCatalog: Bool {

@@ -46,18 +46,18 @@ extension SQLSession {
   /// Begins the query of a cursor, with the keys of its rows where they have some.
   func beginQuery(
     of cursor: DeclareCursorSyntax, _ statement: (StatementSyntax) -> CachedStatement, parameters: [Datum]
-  ) throws(SQLError) -> (Execution, CurrentRow?) {
+  ) async throws(SQLError) -> (Execution, CurrentRow?) {
     let context = bindingContext()
     let table = { (relation: RelationSyntax) -> TableDescriptor? in
       context.object(relation).flatMap { $0.isTable && !$0.isIndex ? $0 : nil }
     }
     if case .select(let query) = cursor.query, let (keyed, table) = query.yielding(keyOf: table),
       // A query with an aggregate has no rows of the table, and says so here.
-      let begun = try? begin(statement(.select(keyed)), parameters: parameters)
+      let begun = try? await begin(statement(.select(keyed)), parameters: parameters)
     {
       return (begun, CurrentRow(moves: RowMoves(of: table.id, begun.executor.limits), count: table.keyPositions.count))
     }
-    return (try begin(statement(cursor.query), parameters: parameters), nil)
+    return (try await begin(statement(cursor.query), parameters: parameters), nil)
   }
 
   /// One column of the key of the row that a cursor stands on.

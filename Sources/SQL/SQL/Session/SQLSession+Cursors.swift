@@ -36,7 +36,7 @@ extension SQLSession {
       if !cursor.isHeld { statement.reader = .cursor }
       return statement
     }
-    let (begun, current) = try beginQuery(of: cursor, statement, parameters: parameters)
+    let (begun, current) = try await beginQuery(of: cursor, statement, parameters: parameters)
     try ForeignScan.refuseAddresses(among: begun.plan.columns ?? [], ofCursor: cursor.name, settings)
     guard begun.plan.changes.isEmpty else {
       throw SQLError(.featureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH")

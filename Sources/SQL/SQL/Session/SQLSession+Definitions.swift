@@ -43,7 +43,7 @@ extension SQLSession {
     place.callerOfPart = place.callerOfPart ?? settings.function
     (place.isLast, place.isPart, settings.function.role) = (false, true, .superuser)
     defer { (place, settings.function) = outer }
-    _ = try await start(try begin(CachedStatement(statement, text: sql), parameters: []), sink: sink)
+    _ = try await start(try await begin(CachedStatement(statement, text: sql), parameters: []), sink: sink)
   }
 
   fileprivate func runLast(
@@ -59,7 +59,8 @@ extension SQLSession {
     defer { place.isLast = isLast }
     let restricted = stored == nil ? nil : RestrictedOperation(in: self)
     defer { restricted?.end(in: self) }
-    guard case .command(let tag) = try await start(try begin(statement, parameters: parameters), sink: sink) else {
+    guard case .command(let tag) = try await start(try await begin(statement, parameters: parameters), sink: sink)
+    else {
       return nil
     }
     try restricted?.requireNothingDeferred(in: self)

@@ -28,7 +28,7 @@ extension SQLSession {
     let outer = (place, settings.function)
     (place.isLast, settings.function.role) = (false, function.role ?? settings.function.role)
     defer { (place, settings.function) = outer }
-    _ = try await start(try begin(CachedStatement(statement, text: text), parameters: []), sink: sink)
+    _ = try await start(try await begin(CachedStatement(statement, text: text), parameters: []), sink: sink)
     return .text("")
   }
 

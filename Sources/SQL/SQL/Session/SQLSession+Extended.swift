@@ -253,8 +253,7 @@ extension SQLSession {
   func start(_ portal: Portal, sink: any ResultSink) async throws(SQLError) -> String? {
     portal.isStarted = true
     try await requireCurrentCatalog(for: portal.statement)
-    let long = try await planIfLong(portal.statement)
-    var execution = try begin(portal.statement, parameters: portal.parameters, long: long)
+    var execution = try await begin(portal.statement, parameters: portal.parameters)
     if portal.sentText != nil,
       !mayUseLiftedPlans || !isCurrent(portal.statement)
     {

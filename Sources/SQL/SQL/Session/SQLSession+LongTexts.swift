@@ -5,7 +5,7 @@ import Values
 
 /// A long text is parsed and bound on the thread for queries.
 extension SQLSession {
-  static let shortTextBytesMax = 32 << 10
+  static let shortTextBytesMax = ParsedScript.shortTextBytesMax
   /// How often a changed catalog may outdate a plan that the thread is making. Then the session binds on its loop, where that cannot happen.
   private static let bindingsMax = 4
 

@@ -141,10 +141,9 @@ extension SQLSession {
   }
 
   /// Plans a statement and fixes what one execution sees.
-  /// - Parameter long: what `planIfLong` has just returned.
-  func begin(_ statement: CachedStatement, parameters: [Datum], long: StatementPlan? = nil) throws(SQLError)
-    -> Execution
-  {
+  /// It waits only for a long statement, which a thread for queries binds.
+  func begin(_ statement: CachedStatement, parameters: [Datum]) async throws(SQLError) -> Execution {
+    let long = statement.isLong ? try await planIfLong(statement) : nil
     try requireNotFailed(statement)
     routines.doubtEnvironment()
     beginImplicitTransaction()

@@ -314,13 +314,12 @@ extension SQLSession {
   ) async throws(SQLError) -> StatementResult {
     let (statement, values, types) = try await bindPrepared(name: name, arguments, execution, sink: sink)
     guard let options else {
-      let long = try await planIfLong(statement)
-      return try await start(try begin(statement, parameters: values, long: long), sink: sink)
+      return try await start(try await begin(statement, parameters: values), sink: sink)
     }
     var explained = statement.statement
     explained.syntax = .explain(explained.syntax, options)
     return try await start(
-      try begin(CachedStatement(explained, text: statement.text, given: types), parameters: values), sink: sink)
+      try await begin(CachedStatement(explained, text: statement.text, given: types), parameters: values), sink: sink)
   }
 
   private func createTable(fromPrepared given: CreateTableAsSyntax, _ execution: Execution, sink: any ResultSink)
@@ -334,12 +333,13 @@ extension SQLSession {
     var (create, parsed) = (given, execution.statement.statement)
     (create.query, create.prepared) = (query, nil)
     (parsed.syntax, parsed.parameterCount) = (.createTableAs(create), 0)
+    parsed.isLong = source.isLong
     // The definition plans its query later, so the arguments go into it as constants.
     var variables = RoutineVariables(VariableNames(), conflict: .error, shapes: bindingContext().shapes)
     variables.values = zip(values, types).map { .constant($0, $1) }
     let statement = CachedStatement(parsed, text: source.text)
     statement.arguments = variables
-    return try await start(try begin(statement, parameters: []), sink: sink)
+    return try await start(try await begin(statement, parameters: []), sink: sink)
   }
 
   /// The statement that `EXECUTE` names, with the values and types of its parameters.

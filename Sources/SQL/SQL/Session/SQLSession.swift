@@ -235,8 +235,7 @@ package actor SQLSession: Session {
     guard let portal = runningPortal else { throw SQLError(.internalError, "no statement to run") }
     let statement = portal.statement
     try await requireCurrentCatalog(for: statement)
-    let long = try await planIfLong(statement)
-    let result = try await start(try begin(statement, parameters: portal.parameters, long: long), sink: sink)
+    let result = try await start(try await begin(statement, parameters: portal.parameters), sink: sink)
     let tag: String
     switch result {
     case .command(let done): tag = done

@@ -154,7 +154,7 @@ extension Interpreter {
     guard all.count == 1 else { throw SQLError("42P11", "cannot open multi-query plan as cursor") }
     guard case .execute(let name, let arguments) = all[0].statement.statement.syntax else { return all[0] }
     let bound = try await session.bindPrepared(
-      name: name, arguments, try session.begin(all[0].statement, parameters: all[0].parameters), sink: frame.sink)
+      name: name, arguments, try await session.begin(all[0].statement, parameters: all[0].parameters), sink: frame.sink)
     return (bound.statement, bound.values)
   }
 

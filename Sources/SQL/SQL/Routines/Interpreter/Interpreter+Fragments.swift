@@ -107,7 +107,7 @@ extension Interpreter {
     default: break
     }
     do throws(SQLError) {
-      let execution = try session.begin(statement, parameters: parameters)
+      let execution = try await session.begin(statement, parameters: parameters)
       if frame.routine.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
       if frame.isOfPolicy, execution.plan.rowAccess != .none, session.transaction?.data?.options.chosenTime != nil {
         throw SQLError(
