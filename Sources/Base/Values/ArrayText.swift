@@ -7,21 +7,29 @@ enum ArrayText {
   ) throws(SQLError) -> ArrayValue {
     var reader = ArrayReader(text, delimiter: delimiter)
     let dimensions = try reader.readDimensions()
-    let (texts, counts) = try reader.readElements()
+    var elements = try ValueList(capacity: text.utf8.count > countedBytesMin ? try reader.countElements() : 0)
+    // As in PostgreSQL, an error in the array's syntax goes before one of an element.
+    var failure: SQLError?
+    let counts = try reader.readElements { text in
+      guard failure == nil else { return }
+      do throws(SQLError) { try elements.append(try text.map(element) ?? .null) } catch { failure = error }
+    }
     if let dimensions, dimensions.map(\.count) != counts {
       throw reader.malformed("Specified array dimensions do not match array contents.")
     }
-    let shape = texts.isEmpty ? [] : dimensions ?? counts.map { ArrayValue.Dimension(count: $0) }
+    let shape = counts.isEmpty ? [] : dimensions ?? counts.map { ArrayValue.Dimension(count: $0) }
     try ArrayValue.requireFeasible(shape)
-    var elements: [Datum] = []
-    elements.reserveCapacity(texts.count)
-    for text in texts { elements.append(try text.map(element) ?? .null) }
-    return ArrayValue(elements, of: type, dimensions: shape)
+    if let failure { throw failure }
+    return ArrayValue(elements.values, of: type, dimensions: shape)
   }
 
+  /// The elements of a longer text are counted first, so that their array is allocated once.
+  private static var countedBytesMin: Int { 1 << 20 }
+
   static func write(
-    _ array: ArrayValue, delimiter: UInt8, into bytes: inout [UInt8], _ element: (Datum, inout [UInt8]) -> Void
-  ) {
+    _ array: ArrayValue, delimiter: UInt8, into bytes: inout [UInt8],
+    _ element: (Datum, inout [UInt8]) throws(SQLError) -> Void
+  ) throws(SQLError) {
     if array.elements.isEmpty { return bytes.append(contentsOf: "{}".utf8) }
     if array.dimensions.contains(where: { $0.lowerBound != 1 }) {
       for dimension in array.dimensions {
@@ -30,26 +38,26 @@ enum ArrayText {
       bytes.append(UInt8(ascii: "="))
     }
     var next = 0
-    func writeLevel(_ level: Int, into bytes: inout [UInt8]) {
+    func writeLevel(_ level: Int, into bytes: inout [UInt8]) throws(SQLError) {
       bytes.append(UInt8(ascii: "{"))
       for index in 0..<array.dimensions[level].count {
         if index > 0 { bytes.append(delimiter) }
         if level + 1 < array.dimensions.count {
-          writeLevel(level + 1, into: &bytes)
+          try writeLevel(level + 1, into: &bytes)
           continue
         }
         if array.elements[next].isNull {
           bytes.append(contentsOf: "NULL".utf8)
         } else {
           let start = bytes.count
-          element(array.elements[next], &bytes)
+          try element(array.elements[next], &bytes)
           quote(&bytes, from: start, delimiter: delimiter)
         }
         next += 1
       }
       bytes.append(UInt8(ascii: "}"))
     }
-    writeLevel(0, into: &bytes)
+    try writeLevel(0, into: &bytes)
   }
 
   /// Puts an element in quotes if it could be read as something else.
@@ -161,9 +169,16 @@ private struct ArrayReader {
     return isNegative ? -value : min(value, Int(Int32.max))
   }
 
-  /// The elements' texts, nil for NULL, and the count of each dimension.
-  mutating func readElements() throws(SQLError) -> ([String?], [Int32]) {
-    var elements: [String?] = []
+  func countElements() throws(SQLError) -> Int {
+    var reader = self
+    var count = 0
+    _ = try reader.readElements { _ in count += 1 }
+    return count
+  }
+
+  /// - Parameter take: gets each element's text, nil for NULL.
+  /// - Returns: the count of each dimension; none where there are no elements.
+  mutating func readElements(_ take: (String?) -> Void) throws(SQLError) -> [Int32] {
     var state = State.start
     var depth = 0
     /// At which depth elements stand; known from the first one on.
@@ -195,7 +210,7 @@ private struct ArrayReader {
         if depth == 0 {
           skipSpaces()
           guard current == nil else { throw malformed("Junk after closing right brace.") }
-          return (elements, elements.isEmpty ? [] : Array(counts[..<(elementDepth ?? 0)]))
+          return Array(counts[..<(elementDepth ?? 0)])
         }
         counts[depth - 1] += 1
       case delimiter:
@@ -212,10 +227,10 @@ private struct ArrayReader {
         elementDepth = depth
         counts[depth - 1] += 1
         if byte == UInt8(ascii: "\"") {
-          elements.append(try readQuoted())
+          take(try readQuoted())
           state = .quotedCompleted
         } else {
-          elements.append(try readPlain())
+          take(try readPlain())
           state = .elementStarted
         }
       }
@@ -274,10 +289,13 @@ extension ArrayText {
   static func parseVector(
     _ text: String, of type: TypeKind, _ element: (String) throws(SQLError) -> Datum
   ) throws(SQLError) -> ArrayValue {
-    var elements: [Datum] = []
-    for part in text.utf8.split(whereSeparator: \.isASCIISpace) {
-      elements.append(try element(String(decoding: part, as: UTF8.self)))
+    var elements = ValueList()
+    var rest = Array(text.utf8).drop(while: \.isASCIISpace)
+    while !rest.isEmpty {
+      let part = rest.prefix { !$0.isASCIISpace }
+      try elements.append(try element(String(decoding: part, as: UTF8.self)))
+      rest = rest[part.endIndex...].drop(while: \.isASCIISpace)
     }
-    return ArrayValue(elements, of: type, lowerBound: 0)
+    return ArrayValue(elements.values, of: type, lowerBound: 0)
   }
 }

@@ -1,3 +1,5 @@
+import Synchronization
+
 /// A value of an array type: its elements row by row, and how they are numbered.
 public final class ArrayValue: Sendable {
   /// One dimension: how many subscripts it has, and the first of them.
@@ -16,6 +18,8 @@ public final class ArrayValue: Sendable {
   /// None where there are no elements.
   public let dimensions: [Dimension]
   public let elements: [Datum]
+  /// 0 until it is first asked for.
+  private let knownSize = Atomic<Int>(0)
 
   /// - Parameter dimensions: their counts multiply to the number of elements, and none is 0.
   public init(_ elements: [Datum], of elementType: TypeKind, dimensions: [Dimension]) {
@@ -33,6 +37,23 @@ public final class ArrayValue: Sendable {
     self.init(
       elements, of: elementType,
       dimensions: elements.isEmpty ? [] : [Dimension(count: Int32(elements.count), lowerBound: lowerBound)])
+  }
+
+  /// - Parameter heapSizeEstimate: for a caller that has changed a few elements of another array, and so knows it.
+  package convenience init(
+    _ elements: [Datum], of elementType: TypeKind, dimensions: [Dimension], heapSizeEstimate: Int
+  ) {
+    self.init(elements, of: elementType, dimensions: dimensions)
+    knownSize.store(heapSizeEstimate, ordering: .relaxed)
+  }
+
+  /// Elements that share their storage count one by one, as they do in the array's text and in a row.
+  var heapSizeEstimate: Int {
+    let known = knownSize.load(ordering: .relaxed)
+    if known > 0 { return known }
+    let size = elements.reduce(96) { $0 + MemoryLayout<Datum>.stride + $1.heapSizeEstimate }
+    knownSize.store(size, ordering: .relaxed)
+    return size
   }
 
   /// The most dimensions, and the most elements, that an array has in PostgreSQL.

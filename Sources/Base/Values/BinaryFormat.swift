@@ -9,12 +9,19 @@ package enum BinaryFormat {
     guard reader.isAtEnd else {
       throw SQLError(.invalidBinaryRepresentation, "incorrect binary data format")
     }
-    return try datum.applyingModifier(of: type, explicitCast: false)
+    let value = try datum.applyingModifier(of: type, explicitCast: false)
+    if bytes.count > TextFormat.shortBytesMax { try ValueLedger.shared.count(value) }
+    return value
   }
 
   private static func read(
     _ reader: inout BigEndianReader, as type: SQLType, _ settings: FormatSettings
   ) throws(SQLError) -> Datum {
+    var claim = MemoryClaim()
+    defer { claim.end() }
+    if reader.remainingCount > TextFormat.shortBytesMax {
+      try claim.cover(reader.remainingCount * type.kind.parsingFactor)
+    }
     switch type.representation {
     case .boolean: return .bool(try reader.read(UInt8.self) != 0)
     case .int2: return .int2(try reader.read())
@@ -159,22 +166,21 @@ package enum BinaryFormat {
     if count == 0 { return ArrayValue([], of: kind) }
     // Each element has a length at least.
     guard count <= reader.remainingCount / 4 else { throw malformed("insufficient data left in message") }
-    var elements: [Datum] = []
-    elements.reserveCapacity(count)
+    var elements = try ValueList(capacity: count)
     for _ in 0..<count {
       let length: Int32 = try reader.read()
       if length == -1 {
-        elements.append(.null)
+        try elements.append(.null)
         continue
       }
       guard length >= 0, Int(length) <= reader.remainingCount else {
         throw malformed("insufficient data left in message")
       }
       var part = reader.take(Int(length))
-      elements.append(try read(&part, as: type.element(kind), settings))
-      guard part.isAtEnd else { throw malformed("improper binary format in array element \(elements.count)") }
+      try elements.append(try read(&part, as: type.element(kind), settings))
+      guard part.isAtEnd else { throw malformed("improper binary format in array element \(elements.values.count)") }
     }
-    return ArrayValue(elements, of: kind, dimensions: dimensions)
+    return ArrayValue(elements.values, of: kind, dimensions: dimensions)
   }
 
   private static func readTimestamp(_ reader: inout BigEndianReader) throws(SQLError) -> Int64 {

@@ -38,12 +38,11 @@ extension Datum {
       return .interval(value)
     case (.array(let value), let modifier) where modifier != .none || value.elementType == .name:
       let type = SQLType(value.elementType, modifier)
-      var elements: [Datum] = []
-      elements.reserveCapacity(value.elements.count)
+      var elements = try ValueList(capacity: value.elements.count)
       for element in value.elements {
-        elements.append(try element.applyingModifier(of: type, explicitCast: explicitCast))
+        try elements.append(try element.applyingModifier(of: type, explicitCast: explicitCast))
       }
-      return .array(ArrayValue(elements, of: value.elementType, dimensions: value.dimensions))
+      return .array(ArrayValue(elements.values, of: value.elementType, dimensions: value.dimensions))
     default: return self
     }
   }

@@ -6,8 +6,7 @@ extension Datum {
     case .jsonb(let document): document.byteCount + 32
     case .bytes(let bytes): bytes.count + 32
     case .numeric(let value): value.smallForm == nil ? value.baseDigits.count * 2 + 48 : 0
-    case .array(let array):
-      array.elements.reduce(96) { $0 + MemoryLayout<Datum>.stride + $1.heapSizeEstimate }
+    case .array(let array): array.heapSizeEstimate
     case .record(let record): 64 * record.fields.count + record.values.sizeEstimate
     case .range(let range): 80 + (range.lower?.value.heapSizeEstimate ?? 0) + (range.upper?.value.heapSizeEstimate ?? 0)
     case .null, .bool, .int2, .int4, .int8, .oid, .float4, .float8, .uuid, .date, .time, .timestamp, .timestampTZ,

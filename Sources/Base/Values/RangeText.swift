@@ -18,23 +18,26 @@ enum RangeText {
     return try RangeValue.made(of: subtype, from: from, to: try bound(upper), keepsBounds: type.ownRange != nil)
   }
 
-  static func write(_ range: RangeValue, settings: FormatSettings, into bytes: inout [UInt8]) {
+  static func write(_ range: RangeValue, settings: FormatSettings, into bytes: inout [UInt8], claim: inout MemoryClaim)
+    throws(SQLError)
+  {
     if range.isEmpty { return bytes.append(contentsOf: "empty".utf8) }
     bytes.append(range.lower?.isInclusive ?? false ? UInt8(ascii: "[") : UInt8(ascii: "("))
-    write(range.lower, SQLType(range.subtype), settings, into: &bytes)
+    try write(range.lower, SQLType(range.subtype), settings, into: &bytes, claim: &claim)
     bytes.append(UInt8(ascii: ","))
-    write(range.upper, SQLType(range.subtype), settings, into: &bytes)
+    try write(range.upper, SQLType(range.subtype), settings, into: &bytes, claim: &claim)
     bytes.append(range.upper?.isInclusive ?? false ? UInt8(ascii: "]") : UInt8(ascii: ")"))
   }
 
   private static let marks = Set("\"\\()[],".utf8)
 
   private static func write(
-    _ bound: RangeValue.Bound?, _ type: SQLType, _ settings: FormatSettings, into bytes: inout [UInt8]
-  ) {
+    _ bound: RangeValue.Bound?, _ type: SQLType, _ settings: FormatSettings, into bytes: inout [UInt8],
+    claim: inout MemoryClaim
+  ) throws(SQLError) {
     guard let bound else { return }
     let start = bytes.count
-    TextFormat.write(bound.value, as: type, settings: settings, into: &bytes)
+    try TextFormat.write(bound.value, as: type, settings: settings, into: &bytes, claim: &claim)
     if bytes.count == start || bytes[start...].contains(where: { marks.contains($0) || $0.isASCIISpace }) {
       bytes.quote(from: start)
     }

@@ -50,13 +50,15 @@ public final class RecordValue: Sendable {
 enum RecordText {
   private static let marks = Set("\"\\(),".utf8)
 
-  static func write(_ record: RecordValue, settings: FormatSettings, into bytes: inout [UInt8]) {
+  static func write(
+    _ record: RecordValue, settings: FormatSettings, into bytes: inout [UInt8], claim: inout MemoryClaim
+  ) throws(SQLError) {
     bytes.append(UInt8(ascii: "("))
     for (place, (value, field)) in zip(record.values, record.fields).enumerated() {
       if place > 0 { bytes.append(UInt8(ascii: ",")) }
       if value.isNull { continue }
       let start = bytes.count
-      TextFormat.write(value, as: field.type, settings: settings, into: &bytes)
+      try TextFormat.write(value, as: field.type, settings: settings, into: &bytes, claim: &claim)
       let text = bytes[start...]
       if text.isEmpty || text.contains(where: { marks.contains($0) || $0.isASCIISpace }) { bytes.quote(from: start) }
     }

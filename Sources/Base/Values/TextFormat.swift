@@ -11,13 +11,21 @@ package enum TextFormat {
       throw SQLError(.characterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00")
     }
     let datum = try parseUnmodified(text, as: type, settings: settings, now: now)
-    if case .none = type.modifier, type.kind != .name, type.representation != .array { return datum }
-    return try datum.applyingModifier(of: type, explicitCast: false)
+    let isFinished = type.modifier == .none && type.kind != .name && type.representation != .array
+    let value = isFinished ? datum : try datum.applyingModifier(of: type, explicitCast: false)
+    if text.utf8.count > shortBytesMax { try ValueLedger.shared.count(value) }
+    return value
   }
+
+  /// No type needs more than the free part of a `MemoryClaim` to read so short a text.
+  static var shortBytesMax: Int { 4_096 }
 
   private static func parseUnmodified(
     _ text: String, as type: SQLType, settings: FormatSettings, now: Int64
   ) throws(SQLError) -> Datum {
+    var claim = MemoryClaim()
+    defer { claim.end() }
+    if text.utf8.count > shortBytesMax { try claim.cover(text.utf8.count * type.kind.parsingFactor) }
     switch type.representation {
     case .boolean: return .bool(try parseBoolean(text))
     case .int2: return .int2(try parseInteger(text, typeName: "smallint"))
@@ -197,23 +205,44 @@ package enum TextFormat {
     case .timestamp(let value): writeTimestamp(value, settings: settings, into: &bytes)
     case .timestampTZ(let value): writeInstant(value, settings: settings, into: &bytes)
     case .interval(let value): IntervalText.write(value, style: settings.intervalStyle, into: &bytes)
-    case .range(let value): RangeText.write(value, settings: settings, into: &bytes)
+    case .range, .record, .array:
+      var claim = MemoryClaim.exempt
+      try? write(datum, as: type, settings: settings, into: &bytes, claim: &claim)
+    }
+  }
+
+  /// The same within the node's memory, for a value that a statement has computed. Its text can be far larger than the value: each
+  /// level of rows doubles the quotes within it.
+  /// - Parameter claim: grows to cover `bytes`.
+  /// - Throws: 53200.
+  package static func write(
+    _ datum: Datum, as type: SQLType, settings: FormatSettings, into bytes: inout [UInt8], claim: inout MemoryClaim
+  ) throws(SQLError) {
+    switch datum {
+    case .range(let value): try RangeText.write(value, settings: settings, into: &bytes, claim: &claim)
     case .record(let value) where type.kind.rangeOfParts != nil:
-      Multirange.write(value, settings: settings, into: &bytes)
-    case .record(let value): RecordText.write(value, settings: settings, into: &bytes)
+      try Multirange.write(value, settings: settings, into: &bytes, claim: &claim)
+    case .record(let value): try RecordText.write(value, settings: settings, into: &bytes, claim: &claim)
     case .array(let value):
       let element = SQLType(value.elementType)
       if type.kind.isVector {
         for (index, datum) in value.elements.enumerated() {
           if index > 0 { bytes.append(UInt8(ascii: " ")) }
-          write(datum, as: element, settings: settings, into: &bytes)
+          try write(datum, as: element, settings: settings, into: &bytes, claim: &claim)
         }
       } else {
-        ArrayText.write(value, delimiter: TypeCatalog.entry(element.kind).delimiter, into: &bytes) { datum, bytes in
-          write(datum, as: element, settings: settings, into: &bytes)
+        try ArrayText.write(value, delimiter: TypeCatalog.entry(element.kind).delimiter, into: &bytes) {
+          datum, bytes throws(SQLError) in
+          try write(datum, as: element, settings: settings, into: &bytes, claim: &claim)
         }
       }
+    case .text, .json, .jsonb, .bytes:
+      try claim.cover(bytes.count + datum.heapSizeEstimate * type.kind.unpackingFactor)
+      write(datum, as: type, settings: settings, into: &bytes)
+    default: write(datum, as: type, settings: settings, into: &bytes)
     }
+    // This also covers the quotes that an outer value may put around it.
+    try claim.cover(growing: bytes.count)
   }
 
   static func writeInteger(_ value: Int64, into bytes: inout [UInt8]) {

@@ -12,8 +12,8 @@ struct DataRowWriter {
   private static let headerBytes = 7
 
   /// Appends one row.
-  /// - Throws: 54000 for a row that no message can hold, 22P05 for text that the client's encoding lacks. Nothing of
-  ///   the row is in the buffer then.
+  /// - Throws: 54000 for a row that no message can hold, 22P05 for text that the client's encoding lacks, 53200 for a text
+  ///   that the node has no memory for. Nothing of the row is in the buffer then.
   mutating func write(
     _ row: Row, columns: [ResultColumn], settings: FormatSettings, into out: inout ByteBuffer
   ) throws(SQLError) {
@@ -33,7 +33,7 @@ struct DataRowWriter {
             of: row[index], as: columns[index].type, columns[index].format, settings: settings)
           writeScratch(into: &out)
         } else {
-          write(row[index], as: columns[index].type, columns[index].format, settings: settings, into: &out)
+          try write(row[index], as: columns[index].type, columns[index].format, settings: settings, into: &out)
         }
       }
     } catch {
@@ -51,7 +51,7 @@ struct DataRowWriter {
   @inline(__always)
   private mutating func write(
     _ datum: Datum, as type: SQLType, _ format: DataFormat, settings: FormatSettings, into out: inout ByteBuffer
-  ) {
+  ) throws(SQLError) {
     switch (datum, format) {
     case (.null, _): out.writeInteger(-1 as Int32)
     case (.int4(let value), .text): out.writeDecimalValue(Int64(value))
@@ -70,7 +70,10 @@ struct DataRowWriter {
     case (.bool(let value), .binary): out.writeMultipleIntegers(1 as Int32, value ? 1 as UInt8 : 0)
     case (_, .text):
       scratch.removeAll(keepingCapacity: true)
-      TextFormat.write(datum, as: type, settings: settings, into: &scratch)
+      var claim = MemoryClaim()
+      defer { claim.end() }
+      try TextFormat.write(datum, as: type, settings: settings, into: &scratch, claim: &claim)
+      if scratch.count > ValueLedger.largeBytes { try claim.cover(growing: out.writerIndex + scratch.count) }
       writeScratch(into: &out)
     case (_, .binary):
       scratch.removeAll(keepingCapacity: true)
@@ -79,8 +82,10 @@ struct DataRowWriter {
     }
   }
 
-  private func writeScratch(into out: inout ByteBuffer) {
+  private mutating func writeScratch(into out: inout ByteBuffer) {
     scratch.withUnsafeBytes { out.writeValue($0) }
+    // An idle connection must not keep the room for the largest value that it has sent.
+    if scratch.count > ValueLedger.largeBytes { scratch = [] }
   }
 }
 

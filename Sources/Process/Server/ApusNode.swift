@@ -93,6 +93,7 @@ package final class ApusNode: Sendable {
     var runtime = RealRuntime.make(loops: loops, queries: max(2, loops), memory: memory) {
       standstills.add($0)
     }
+    ValueLedger.shared.charge(to: NodeValueAccount(memory, sweepingOn: runtime.loops[0]))
     let audit = AuditLog(logger: logger, clock: runtime.clock)
     if let files {
       runtime.network = SecureNetwork(

@@ -12,7 +12,7 @@ extension ClientEncoding {
     let isText = [.text, .json, .jsonb].contains(type.kind.representation) || type.kind.enumeration != nil
     if isText { return try BinaryFormat.parse(decoded(Array(bytes))[...], as: type, settings: settings) }
     let value = try BinaryFormat.parse(bytes, as: type, settings: settings)
-    guard Self.text(of: value, type, settings).allSatisfy({ $0 < 0x80 }) else { throw nestedText }
+    guard try Self.text(of: value, type, settings).allSatisfy({ $0 < 0x80 }) else { throw nestedText }
     return value
   }
 
@@ -20,7 +20,7 @@ extension ClientEncoding {
   package func bytes(of value: Datum, as type: SQLType, _ format: DataFormat, settings: FormatSettings) throws(SQLError)
     -> [UInt8]
   {
-    let text = Self.text(of: value, type, settings)
+    let text = try Self.text(of: value, type, settings)
     if format == .text { return try encoded(text) }
     var bytes: [UInt8] = []
     BinaryFormat.write(value, as: type, settings: settings, into: &bytes)
@@ -29,9 +29,10 @@ extension ClientEncoding {
     return try encoded(bytes)
   }
 
-  private static func text(of value: Datum, _ type: SQLType, _ settings: FormatSettings) -> [UInt8] {
+  private static func text(of value: Datum, _ type: SQLType, _ settings: FormatSettings) throws(SQLError) -> [UInt8] {
     var text: [UInt8] = []
-    TextFormat.write(value, as: type, settings: settings, into: &text)
+    var claim = MemoryClaim()
+    try TextFormat.write(value, as: type, settings: settings, into: &text, claim: &claim)
     return text
   }
 

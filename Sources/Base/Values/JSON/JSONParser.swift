@@ -35,38 +35,78 @@ struct JSONParser {
   /// The bytes of a part of the document's value: the last member of that name, or the element at that place. Nil where
   /// there is none.
   mutating func find(_ step: JSONText.Step) throws(SQLError) -> Range<Int>? {
+    var found: Range<Int>?
     switch step {
-    case .name(let name): return try members()?.last { $0.name.utf8.elementsEqual(name.utf8) }?.value
-    case .index(let index):
-      guard let elements = try elements() else { return nil }
-      let place = index < 0 ? index + elements.count : index
-      return elements.indices.contains(place) ? elements[place] : nil
+    case .name(let wanted):
+      _ = try forEachMember { name, value in if name.utf8.elementsEqual(wanted.utf8) { found = value } }
+    case .index(var left):
+      if left < 0 {
+        _ = try forEachElement { _ in left += 1 }
+        position = 0
+      }
+      _ = try forEachElement { element in
+        if left == 0 { found = element }
+        left -= 1
+      }
     }
+    return found
   }
 
-  /// Where the members of the document's object lie; nil if it is none.
-  mutating func members() throws(SQLError) -> [(name: String, value: Range<Int>)]? {
-    guard try begins(with: UInt8(ascii: "{")) else { return nil }
+  /// Tells where the members of the document's object lie.
+  /// - Returns: false if it is no object.
+  mutating func forEachMember(_ take: (String, Range<Int>) throws(SQLError) -> Void) throws(SQLError) -> Bool {
+    guard try begins(with: UInt8(ascii: "{")) else { return false }
     try enter(1)
-    var members: [(name: String, value: Range<Int>)] = []
-    if closes(with: UInt8(ascii: "}")) { return members }
+    if closes(with: UInt8(ascii: "}")) { return true }
     repeat {
       skipSpaces()
       let name = try parseString()
       try expectColon()
-      members.append((name, try skipValue()))
+      try take(name, try skipValue())
     } while try continues(until: UInt8(ascii: "}"), named: "}")
-    return members
+    return true
   }
 
-  /// Where the elements of the document's array lie; nil if it is none.
-  mutating func elements() throws(SQLError) -> [Range<Int>]? {
-    guard try begins(with: UInt8(ascii: "[")) else { return nil }
+  /// Tells where the elements of the document's array lie.
+  /// - Returns: false if it is no array.
+  mutating func forEachElement(_ take: (Range<Int>) throws(SQLError) -> Void) throws(SQLError) -> Bool {
+    guard try begins(with: UInt8(ascii: "[")) else { return false }
     try enter(1)
-    var elements: [Range<Int>] = []
-    if closes(with: UInt8(ascii: "]")) { return elements }
-    repeat { elements.append(try skipValue()) } while try continues(until: UInt8(ascii: "]"), named: "]")
-    return elements
+    if closes(with: UInt8(ascii: "]")) { return true }
+    repeat { try take(try skipValue()) } while try continues(until: UInt8(ascii: "]"), named: "]")
+    return true
+  }
+
+  /// Writes the next value without blanks, and without the members that are null.
+  mutating func writeWithoutNulls(depth: Int, into out: inout [UInt8]) throws(SQLError) {
+    let isObject = try begins(with: UInt8(ascii: "{"))
+    let isContainer = isObject || bytes[position] == UInt8(ascii: "[")
+    guard isContainer else { return try parseValue(depth: depth).write(into: &out) }
+    let closing = isObject ? UInt8(ascii: "}") : UInt8(ascii: "]")
+    out.append(bytes[position])
+    try enter(depth + 1)
+    let start = out.count
+    var hasMore = !closes(with: closing)
+    while hasMore {
+      var name: String?
+      if isObject {
+        try expectName(isFirst: false)
+        name = try parseString()
+        try expectColon()
+      }
+      if isObject, try begins(with: UInt8(ascii: "n")) {
+        _ = try skipValue()
+      } else {
+        if out.count > start { out.append(UInt8(ascii: ",")) }
+        if let name {
+          JSONText.writeQuoted(name, into: &out)
+          out.append(UInt8(ascii: ":"))
+        }
+        try writeWithoutNulls(depth: depth + 1, into: &out)
+      }
+      hasMore = try continues(until: closing, named: isObject ? "}" : "]")
+    }
+    out.append(closing)
   }
 
   private mutating func begins(with bracket: UInt8) throws(SQLError) -> Bool {

@@ -153,18 +153,36 @@ package enum JSONText {
     return current
   }
 
-  /// The elements of an array as they are written there; nil if the value is none.
-  package static func elements(of text: String) throws(SQLError) -> [String]? {
+  /// Passes on the elements of an array as they are written there.
+  /// - Returns: false if the value is no array.
+  package static func forEachElement(of text: String, _ take: (String) throws(SQLError) -> Void) throws(SQLError)
+    -> Bool
+  {
     let bytes = Array(text.utf8)
     var parser = JSONParser(bytes, depthMax: JSONValue.depthMax, typeName: "json")
-    return try parser.elements()?.map { String(decoding: bytes[$0], as: UTF8.self) }
+    return try parser.forEachElement { range throws(SQLError) in try take(String(decoding: bytes[range], as: UTF8.self))
+    }
   }
 
-  /// The members of an object, their values as they are written there; nil if the value is none.
-  package static func members(of text: String) throws(SQLError) -> [(name: String, value: String)]? {
+  /// Passes on the members of an object, their values as they are written there.
+  /// - Returns: false if the value is no object.
+  package static func forEachMember(of text: String, _ take: (_ name: String, _ value: String) throws(SQLError) -> Void)
+    throws(SQLError) -> Bool
+  {
     let bytes = Array(text.utf8)
     var parser = JSONParser(bytes, depthMax: JSONValue.depthMax, typeName: "json")
-    return try parser.members()?.map { ($0.name, String(decoding: bytes[$0.value], as: UTF8.self)) }
+    return try parser.forEachMember { name, range throws(SQLError) in
+      try take(name, String(decoding: bytes[range], as: UTF8.self))
+    }
+  }
+
+  /// `json_strip_nulls` of a valid text.
+  package static func withoutNullMembers(_ text: String) throws(SQLError) -> String {
+    var parser = JSONParser(Array(text.utf8), depthMax: JSONValue.depthMax, typeName: "json")
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(text.utf8.count)
+    try parser.writeWithoutNulls(depth: 0, into: &bytes)
+    return String(decoding: bytes, as: UTF8.self)
   }
 
   /// Appends a JSON string literal.

@@ -111,11 +111,13 @@ extension Multirange {
     return nil
   }
 
-  static func write(_ held: RecordValue, settings: FormatSettings, into bytes: inout [UInt8]) {
+  static func write(_ held: RecordValue, settings: FormatSettings, into bytes: inout [UInt8], claim: inout MemoryClaim)
+    throws(SQLError)
+  {
     bytes.append(UInt8(ascii: "{"))
     for case (let place, .range(let range)) in held.values.enumerated() {
       if place > 0 { bytes.append(UInt8(ascii: ",")) }
-      RangeText.write(range, settings: settings, into: &bytes)
+      try RangeText.write(range, settings: settings, into: &bytes, claim: &claim)
     }
     bytes.append(UInt8(ascii: "}"))
   }

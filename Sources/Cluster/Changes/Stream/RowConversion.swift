@@ -37,17 +37,22 @@ struct RowConversion {
 
   func row(_ packed: ArraySlice<UInt8>, refuse: (Misfit) -> Void) throws(SQLError) -> Row? {
     guard let old = try before.row(packed) else { return nil }
-    return after.root.columns.enumerated().map { place, column in
+    return try after.root.columns.enumerated().map { (place, column) throws(SQLError) -> Datum in
       if column.isPartitionNumber { return after.object.partition.map { .int2($0.number) } ?? .null }
       guard let source = sources[place] else { return column.missingValue ?? .null }
       let (value, type) = (old[source], before.root.columns[source].type)
       if value.isNull || type == column.type { return value }
       let text = TextFormat.text(value, as: type, settings: before.format)
-      let parsed =
-        type.kind == column.type.kind
-        ? value : try? TextFormat.parse(text, as: SQLType(column.type.kind), settings: after.format, now: 0)
-      if namesRows(place), (try? parsed?.applyingModifier(of: column.type, explicitCast: false)) == nil {
-        refuse((after.object.name, column.name))
+      var parsed: Datum? = type.kind == column.type.kind ? value : nil
+      do throws(SQLError) {
+        if parsed == nil {
+          parsed = try TextFormat.parse(text, as: SQLType(column.type.kind), settings: after.format, now: 0)
+        }
+        if namesRows(place) { _ = try parsed?.applyingModifier(of: column.type, explicitCast: false) }
+      } catch {
+        // A lack of memory says nothing about the value.
+        if error.state == .outOfMemory { throw error }
+        if namesRows(place) { refuse((after.object.name, column.name)) }
       }
       // The text differs from any value of the new type, so the row counts as changed.
       return parsed ?? .text(text)

@@ -67,22 +67,22 @@ extension Accumulator {
       return .array(ArrayValue(values, of: element))
     }
     if result.kind == .jsonb { return try document(of: values, isObject: kind == .collectJSON(isObject: true)) }
-    var texts: [String] = []
+    var buffer = TextBuffer()
+    let isObject = kind == .collectJSON(isObject: true)
+    try buffer.append(isObject ? "{ " : "[")
     for (place, value) in values.enumerated() {
-      guard case .text(let text) = value, kind == .collectJSON(isObject: false) else {
-        texts.append(value.isNull ? "null" : try value.jsonMember())
+      let isName = isObject && place.isMultiple(of: 2)
+      if place > 0 { try buffer.append(isObject && !isName ? " : " : ", ") }
+      if isName {
+        try buffer.append(quoting: try value.jsonMember())
         continue
       }
-      texts.append(place == 0 ? text : "\n " + text)
+      // Rows and arrays come as text, and begin a line.
+      if case .text = value, !isObject, place > 0 { try buffer.append("\n ") }
+      try buffer.append(value.isNull ? "null" : try value.jsonMember())
     }
-    let text: String
-    if kind == .collectJSON(isObject: true) {
-      let members = stride(from: 0, to: texts.count - 1, by: 2).map { "\(quotedJSON(texts[$0])) : \(texts[$0 + 1])" }
-      text = "{ \(members.joined(separator: ", ")) }"
-    } else {
-      text = "[\(texts.joined(separator: ", "))]"
-    }
-    return .json(text)
+    try buffer.append(isObject ? " }" : "]")
+    return .json(buffer.text)
   }
 
   private static func document(of values: [Datum], isObject: Bool) throws(SQLError) -> Datum {

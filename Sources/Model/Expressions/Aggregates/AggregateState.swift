@@ -13,6 +13,10 @@ package struct AggregateState: Sendable {
   private var accumulator: Accumulator
   /// The arguments seen and their sort keys: each once for DISTINCT, else all.
   private var kept: KeptRows
+  /// Whether the accumulator keeps each value.
+  private let collects: Bool
+  /// The heap bytes of the values that the accumulator collects, and of the kept rows.
+  private var heapBytes = 0
 
   private enum KeptRows: Sendable {
     case none
@@ -35,6 +39,7 @@ package struct AggregateState: Sendable {
     resultType = call.type
     order = call.order
     accumulator = Accumulator(kind, argumentType.kind)
+    collects = if case .elements = accumulator { true } else { false }
     // Neither doubles nor the order change the least, the greatest and a count of rows.
     let isIndifferent = kind == .minimum || kind == .maximum || kind == .countRows
     kept = isIndifferent || !call.keepsRows ? .none : call.isDistinct ? .distinct([], seen: []) : .all([])
@@ -43,8 +48,9 @@ package struct AggregateState: Sendable {
   /// Takes one row's arguments, and its values of `ORDER BY`. NULLs are left out, except by those that collect.
   package mutating func accumulate(_ value: Datum, _ second: Datum = .null, keys: [Datum] = []) throws(SQLError) {
     if value.isNull && !kind.takesNulls || second.isNull && kind.isOfPairs { return }
-    if case .none = kept { return try accumulator.add(value, second, kind, argumentType) }
-    keep([value, second] + keys)
+    guard case .none = kept else { return keep([value, second] + keys) }
+    if collects { heapBytes += value.heapSizeEstimate + second.heapSizeEstimate }
+    try accumulator.add(value, second, kind, argumentType)
   }
 
   private mutating func keep(_ row: Row) {
@@ -52,14 +58,20 @@ package struct AggregateState: Sendable {
     case .none: break
     case .distinct(var rows, var seen):
       kept = .none
-      if seen.insert(key(of: row)).inserted { rows.append(row) }
+      if seen.insert(key(of: row)).inserted {
+        rows.append(row)
+        heapBytes += Self.heapBytes(of: row)
+      }
       kept = .distinct(rows, seen: seen)
     case .all(var rows):
       kept = .none
       rows.append(row)
+      heapBytes += Self.heapBytes(of: row)
       kept = .all(rows)
     }
   }
+
+  private static func heapBytes(of values: [Datum]) -> Int { values.reduce(0) { $0 + $1.heapSizeEstimate } }
 
   private var keptRows: [Row] {
     switch kept {
@@ -97,11 +109,22 @@ package struct AggregateState: Sendable {
   /// Takes what another state of the same call has seen.
   package mutating func merge(_ other: AggregateState) throws(SQLError) {
     for row in other.keptRows { keep(row) }
+    if case .none = kept { heapBytes += other.heapBytes }
     try accumulator.merge(other.accumulator, kind, argumentType)
   }
 
   /// The aggregate's result over all that was taken.
+  /// - Throws: 53200 where the node lacks the memory to build it.
   package func finish() throws(SQLError) -> Datum {
+    if resultType.kind.hasFixedSize, case .none = kept { return try result() }
+    var claim = try MemoryClaim(2 * sizeEstimate)
+    let value = try result()
+    claim.end()
+    try ValueLedger.shared.count(value)
+    return value
+  }
+
+  private func result() throws(SQLError) -> Datum {
     if case .none = kept { return try accumulator.finish(kind, result: resultType) }
     var accumulator = accumulator
     for row in sorted(keptRows) { try accumulator.add(row[0], row[1], kind, argumentType) }
@@ -124,24 +147,20 @@ package struct AggregateState: Sendable {
 
   /// Bytes that it holds in memory, roughly.
   package var sizeEstimate: Int {
-    var size = MemoryLayout<AggregateState>.size
+    var size = MemoryLayout<AggregateState>.size + heapBytes
     switch accumulator {
     case .text(let bytes, _): size += bytes?.count ?? 0
     case .extreme(let datum): size += datum.heapSizeEstimate
     // A grouping measures such a state only at its start.
     case .vectors: if case .length(let dimensions) = argumentType.modifier { size += 8 * Int(dimensions) }
-    case .elements(let values):
-      size += values.count * (MemoryLayout<Datum>.stride + (values.first?.heapSizeEstimate ?? 0))
+    case .elements(let values): size += values.count * MemoryLayout<Datum>.stride
     default: break
     }
-    // The rows are of a kind: the first speaks for all.
-    let (count, first): (Int, Row?) =
-      switch kept {
-      case .none: (0, nil)
-      case .distinct(let rows, _): (2 * rows.count, rows.first)
-      case .all(let rows): (rows.count, rows.first)
-      }
-    if let first { size += count * (128 + first.reduce(0) { $0 + $1.heapSizeEstimate }) }
+    switch kept {
+    case .none: break
+    case .distinct(let rows, _): size += 2 * 128 * rows.count
+    case .all(let rows): size += 128 * rows.count
+    }
     return size
   }
 }
@@ -178,10 +197,10 @@ extension AggregateState {
       }
       guard reader.isAtEnd, read.isSameForm(as: accumulator) else { throw failure }
       accumulator = read
+      if case .elements(let values) = read { heapBytes = Self.heapBytes(of: values) }
       switch kept {
       case .none: guard rows.isEmpty else { throw failure }
-      case .distinct: for row in rows { keep(row) }
-      case .all: kept = .all(rows)
+      case .distinct, .all: for row in rows { keep(row) }
       }
     } catch {
       throw failure

@@ -55,11 +55,13 @@ package final class BuiltinFunction: Sendable {
   package let implementation: Implementation?
   /// Of a call, in a `CostBudget`; nil where a call may take long.
   let cost: Int?
+  let demand: MemoryDemand
 
   init(_ signature: FunctionSignature, _ implementation: Implementation?) {
     self.signature = signature
     self.implementation = implementation
     cost = Self.cost(signature, implementation)
+    demand = MemoryDemand(signature, implementation)
   }
 
   func variant(_ id: FunctionID, _ implementation: Implementation) -> BuiltinFunction {

@@ -19,9 +19,15 @@ extension Cast {
       let value = bits.reduce(Int64(0)) { $0 << 1 | ($1 ? 1 : 0) }
       return width == .four ? .int4(Int32(truncatingIfNeeded: value)) : .int8(value)
     case (.xid8, .xid): return .oid(UInt32(truncatingIfNeeded: UInt64(held: try datum.byteArray())))
-    case (.textArray, .hstore): return try KeyValueStore.value(alternating: try datum.array())
-    case (.hstore, .json): return .json(try datum.store().json(isLoose: false))
-    case (.hstore, .jsonb): return .jsonb(try JSONB(parsing: try datum.store().json(isLoose: false)))
+    case (.textArray, .hstore):
+      var claim = try MemoryClaim(8 * datum.heapSizeEstimate)
+      defer { claim.end() }
+      return try KeyValueStore.value(alternating: try datum.array())
+    case (.hstore, .json), (.hstore, .jsonb):
+      var claim = try MemoryClaim(from.kind.unpackingFactor * datum.heapSizeEstimate)
+      defer { claim.end() }
+      let text = try datum.store().json(isLoose: false)
+      return to.kind == .json ? .json(text) : .jsonb(try JSONB(parsing: text))
     default: return nil
     }
   }

@@ -16,8 +16,11 @@ package struct Cast: Sendable {
     if from.kind.isText != to.kind.isText { try context.checkCancellation() }
     let isAlike = from.kind == to.kind && (to.composite == nil || to == from)
     let converted = isAlike ? datum : try convert(datum, context)
-    return to.modifier == .none && to.kind != .name && to.kind != .nameArray
+    let value =
+      to.modifier == .none && to.kind != .name && to.kind != .nameArray
       ? converted : try converted.applyingModifier(of: to, explicitCast: isExplicit)
+    if !to.kind.hasFixedSize { try ValueLedger.shared.count(value) }
+    return value
   }
 
   /// Whether the values stay as a column of a batch holds them.
@@ -50,13 +53,13 @@ package struct Cast: Sendable {
     case .json:
       switch datum {
       case .text(let text): return try parse(text, context)
-      case .jsonb(let document): return .json(document.description)
+      case .jsonb: return .json(try outputText(datum, from, context))
       default: throw impossible
       }
     case .jsonb:
       switch datum {
       case .text(let text): return try parse(text, context)
-      case .json(let text): return .jsonb(try JSONB(parsing: text))
+      case .json(let text): return try parse(text, context)
       default: throw impossible
       }
     case .bytes:
@@ -107,10 +110,9 @@ package struct Cast: Sendable {
   private func toArray(_ array: ArrayValue, _ context: EvaluationContext) throws(SQLError) -> ArrayValue {
     guard let kind = to.kind.element else { return array }
     let cast = Cast(from: SQLType(array.elementType), to: to.element(kind), isExplicit: isExplicit)
-    var elements: [Datum] = []
-    elements.reserveCapacity(array.elements.count)
-    for element in array.elements { elements.append(try cast.apply(element, context)) }
-    return ArrayValue(elements, of: kind, dimensions: array.dimensions)
+    var elements = try ValueList(capacity: array.elements.count)
+    for element in array.elements { try elements.append(try cast.apply(element, context)) }
+    return ArrayValue(elements.values, of: kind, dimensions: array.dimensions)
   }
 
   /// One byte; of a text its first, and none for 0.
@@ -141,7 +143,7 @@ package struct Cast: Sendable {
         throw SQLError(
           .featureNotSupported, "names of type \(from.kind.sqlName) are not known where the table's rows are")
       }
-      return .text(TextFormat.text(datum, as: from, settings: context.settings))
+      return .text(try outputText(datum, from, context))
     }
   }
 }

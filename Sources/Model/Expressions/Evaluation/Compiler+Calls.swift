@@ -72,6 +72,7 @@ private func partBody(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments:
 
 private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [Expression]) -> ValueBody {
   let (isStrict, mayTakeLong) = (function.isStrict, function.cost == nil)
+  let demand = function.demand
   switch function.implementation {
   case .unary(let body):
     let a = lanes[0].value
@@ -79,7 +80,7 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
       let x = try a(row, context)
       if isStrict && x.isNull { return .null }
       if mayTakeLong { try context.checkCancellation() }
-      return try body(x)
+      return try demand.run(claiming: demand.bytes(for: x)) { () throws(SQLError) in try body(x) }
     }
   case .binary(let body):
     let (a, b) = (lanes[0].value, lanes[1].value)
@@ -88,7 +89,7 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
         let x = try a(row, context)
         if isStrict && x.isNull { return .null }
         if mayTakeLong { try context.checkCancellation() }
-        return try body(x, y)
+        return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body(x, y) }
       }
     }
     return { (row, context) throws(SQLError) -> Datum in
@@ -96,7 +97,7 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
       let y = try b(row, context)
       if isStrict && (x.isNull || y.isNull) { return .null }
       if mayTakeLong { try context.checkCancellation() }
-      return try body(x, y)
+      return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body(x, y) }
     }
   case .general(let body) where lanes.count == 2:
     let (a, b) = (lanes[0].value, lanes[1].value)
@@ -104,7 +105,7 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
       let (x, y) = (try a(row, context), try b(row, context))
       if isStrict && (x.isNull || y.isNull) { return .null }
       if mayTakeLong { try context.checkCancellation() }
-      return try body([x, y], context)
+      return try demand.run(claiming: demand.bytes(for: x, y)) { () throws(SQLError) in try body([x, y], context) }
     }
   case .general, .typed, .comparison, .integer, .matching, .distance, .rows, nil:
     let bodies = lanes.map(\.value)

@@ -210,6 +210,15 @@ extension BuiltinFunction {
     }
     if isStrict && arguments.contains(where: \.isNull) { return .null }
     if cost == nil { try context.checkCancellation() }
+    return try demand.run(claiming: demand.bytes(for: arguments)) { () throws(SQLError) in
+      try compute(implementation, arguments, types, context)
+    }
+  }
+
+  @inline(__always)
+  private func compute(
+    _ implementation: Implementation, _ arguments: [Datum], _ types: [SQLType], _ context: EvaluationContext
+  ) throws(SQLError) -> Datum {
     switch implementation {
     case .unary(let body): return try body(arguments[0])
     case .binary(let body): return try body(arguments[0], arguments[1])
@@ -270,6 +279,10 @@ extension BuiltinFunction {
       throw SQLError(.internalError, "function \(name) does not yield rows for \(arguments.count) arguments")
     }
     if isStrict && arguments.contains(where: \.isNull) { return .none }
-    return try body(arguments, types, context)
+    var claim = try MemoryClaim(demand.bytes(for: arguments))
+    var rows = try body(arguments, types, context)
+    claim.end()
+    try rows.countMemory()
+    return rows
   }
 }

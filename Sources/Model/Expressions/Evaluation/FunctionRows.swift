@@ -29,6 +29,15 @@ package struct FunctionRows: Sendable {
 
   package static let none = FunctionRows([])
 
+  /// Has the rows counted against the node's memory for as long as they live.
+  /// - Throws: 53200.
+  mutating func countMemory() throws(SQLError) {
+    if values.isEmpty { return }
+    // `appendNext` changes the values, so it would copy those that an array shares, and leave the copy uncounted.
+    values.reserveCapacity(values.count)
+    try ValueLedger.shared.count(values)
+  }
+
   /// Puts the next row behind some values.
   /// - Returns: false at the end.
   package mutating func appendNext(to row: inout Row) -> Bool {

@@ -7,6 +7,8 @@ package func nest(_ values: [Datum], of element: TypeKind) throws(SQLError) -> A
   let mismatch = SQLError(
     .arraySubscriptError, "multidimensional arrays must have array expressions with matching dimensions")
   var elements: [Datum] = []
+  var claim = MemoryClaim()
+  defer { claim.end() }
   var inner: [ArrayValue.Dimension]?
   var emptyCount = 0
   for value in values {
@@ -16,6 +18,7 @@ package func nest(_ values: [Datum], of element: TypeKind) throws(SQLError) -> A
     }
     guard inner == nil || inner == array.dimensions else { throw mismatch }
     inner = array.dimensions
+    try claim.cover(growing: (elements.count + array.elements.count) * MemoryLayout<Datum>.stride)
     elements += array.elements
   }
   guard let inner else { return ArrayValue([], of: element) }

@@ -12,8 +12,12 @@ package struct Matching: Sendable {
 
     func matches(_ text: String) throws(SQLError) -> Bool {
       switch self {
-      case .like(let pattern): try pattern.matches(text)
-      case .other(let matches): try matches(text)
+      case .like(let pattern): return try pattern.matches(text)
+      case .other(let matches):
+        // These work on code points, which take four bytes each.
+        var claim = try MemoryClaim(6 * text.utf8.count)
+        defer { claim.end() }
+        return try matches(text)
       }
     }
   }
@@ -32,5 +36,9 @@ package struct Matching: Sendable {
   }
 
   /// - Throws: 2201B for a bad pattern.
-  func matcher(_ pattern: String) throws(SQLError) -> Matcher { try read(pattern, letters) }
+  func matcher(_ pattern: String) throws(SQLError) -> Matcher {
+    var claim = try MemoryClaim(16 * pattern.utf8.count)
+    defer { claim.end() }
+    return try read(pattern, letters)
+  }
 }

@@ -14,39 +14,64 @@ package func jsonText(_ value: Datum, _ type: SQLType, _ context: EvaluationCont
   throws(SQLError)
   -> String
 {
-  switch value {
-  case .null: return "null"
-  case .bool(let flag): return flag ? "true" : "false"
-  case .json, .jsonb: return try value.jsonText()
-  case .int8 where type.kind == .money: return quotedJSON(outputText(value, type, context))
-  case .bytes where type.kind == .hstore: return try value.store().json(isLoose: false)
-  case .int2, .int4, .int8: return outputText(value, type, context)
-  case .array(let array): return try jsonText(array, context, separator: separator)
-  case .record(let record) where type.kind.rangeOfParts == nil:
-    var members: [String] = []
-    for (value, field) in zip(record.values, record.fields) {
-      members.append("\(quotedJSON(field.name)):\(try jsonText(value, field.type, context))")
-    }
-    return "{\(members.joined(separator: separator))}"
-  case .float4, .float8, .numeric:
-    let text = outputText(value, type, context)
-    // NaN and the infinities are no JSON numbers.
-    return text.utf8.allSatisfy { $0 != UInt8(ascii: "N") && $0 != UInt8(ascii: "I") } ? text : quotedJSON(text)
-  default: return quotedJSON(jsonPlainText(value, type, context))
-  }
+  var buffer = TextBuffer()
+  try buffer.append(json: value, type, context, separator: separator)
+  return buffer.text
 }
 
-/// An array of arrays for each dimension after the first.
-private func jsonText(_ array: ArrayValue, _ context: EvaluationContext, separator: String) throws(SQLError) -> String {
-  var texts: [String] = []
-  for element in array.elements { texts.append(try jsonText(element, SQLType(array.elementType), context)) }
-  for dimension in array.dimensions.dropFirst().reversed() {
-    let count = Int(dimension.count)
-    texts = stride(from: 0, to: texts.count, by: count).map {
-      "[\(texts[$0..<$0 + count].joined(separator: ","))]"
+extension TextBuffer {
+  /// Appends what `jsonText` returns.
+  package mutating func append(
+    json value: Datum, _ type: SQLType, _ context: EvaluationContext, separator: String = ","
+  )
+    throws(SQLError)
+  {
+    switch value {
+    case .null: try append("null")
+    case .bool(let flag): try append(flag ? "true" : "false")
+    case .int8 where type.kind == .money: try append(quoting: try outputText(value, type, context))
+    case .json, .jsonb, .int2, .int4, .int8: try append(value, as: type, settings: context.settings)
+    case .bytes where type.kind == .hstore:
+      try append(try Cast(from: type, to: SQLType(.json), isExplicit: true).apply(value, context).jsonText())
+    case .array(let array):
+      try append(json: array.elements[...], of: SQLType(array.elementType), array.dimensions[...], context, separator)
+    case .record(let record) where type.kind.rangeOfParts == nil:
+      try append("{")
+      for (place, field) in record.fields.enumerated() {
+        if place > 0 { try append(separator) }
+        try append(quoting: field.name)
+        try append(":")
+        try append(json: record.values[place], field.type, context)
+      }
+      try append("}")
+    case .float4, .float8, .numeric:
+      let text = try outputText(value, type, context)
+      // NaN and the infinities are no JSON numbers.
+      let isNumber = text.utf8.allSatisfy { $0 != UInt8(ascii: "N") && $0 != UInt8(ascii: "I") }
+      if isNumber { try append(text) } else { try append(quoting: text) }
+    case .text(let text): try append(quoting: text)
+    case .date, .timestamp, .timestampTZ: try append(quoting: jsonPlainText(value, type, context))
+    default: try append(quoting: try outputText(value, type, context))
     }
   }
-  return "[\(texts.joined(separator: separator))]"
+
+  /// An array of arrays for each dimension after the first.
+  private mutating func append(
+    json elements: ArraySlice<Datum>, of type: SQLType, _ dimensions: ArraySlice<ArrayValue.Dimension>,
+    _ context: EvaluationContext, _ separator: String
+  ) throws(SQLError) {
+    let step = dimensions.dropFirst().reduce(1) { $0 * Int($1.count) }
+    try append("[")
+    for start in stride(from: elements.startIndex, to: elements.endIndex, by: step) {
+      if start > elements.startIndex { try append(separator) }
+      if dimensions.count > 1 {
+        try append(json: elements[start..<start + step], of: type, dimensions.dropFirst(), context, ",")
+      } else {
+        try append(json: elements[start], type, context)
+      }
+    }
+    try append("]")
+  }
 }
 
 extension JSONB.Builder {
@@ -89,13 +114,18 @@ package func jsonPlainText(_ value: Datum, _ type: SQLType, _ context: Evaluatio
     // `2024-01-02T03:04:05`, the zone with its minutes, then the era.
     if case .timestampTZ = value, parts[1].dropLast(2).last.map("+-".contains) == true { parts[1] += ":00" }
     return parts[0] + "T" + parts.dropFirst().joined(separator: " ")
-  default: return outputText(value, type, context)
+  default:
+    return TextFormat.text(value, as: type.kind == .unknown ? value.naturalType : type, settings: context.settings)
   }
 }
 
 package func quotedJSON(_ text: String) -> String { JSONValue.string(text).description }
 
 /// A value of any type as `concat` and `format` write it.
-package func outputText(_ datum: Datum, _ type: SQLType, _ context: EvaluationContext) -> String {
-  TextFormat.text(datum, as: type.kind == .unknown ? datum.naturalType : type, settings: context.settings)
+/// - Throws: 53200.
+package func outputText(_ datum: Datum, _ type: SQLType, _ context: EvaluationContext) throws(SQLError) -> String {
+  if case .text(let text) = datum { return text }
+  var buffer = TextBuffer()
+  try buffer.append(datum, as: type.kind == .unknown ? datum.naturalType : type, settings: context.settings)
+  return buffer.text
 }

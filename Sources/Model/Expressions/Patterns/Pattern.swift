@@ -102,6 +102,9 @@ package struct Pattern: Sendable {
   }
 
   private init(compiling text: String, options: Options) throws(SQLError) {
+    // The parser makes a node of each character before the compiler limits their number.
+    var claim = try MemoryClaim(192 * text.utf8.count)
+    defer { claim.end() }
     var parser = PatternParser(Array(text.unicodeScalars), options: options)
     var compiler = PatternCompiler()
     root = try compiler.emit(try parser.parse())

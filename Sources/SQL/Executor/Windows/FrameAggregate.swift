@@ -14,6 +14,8 @@ final class FrameAggregate {
     let filter: CompiledExpression?
     let fresh: AggregateState
     let slides: Bool
+    /// Whether a state can be as large as the rows of its frame.
+    let grows: Bool
 
     init(_ call: AggregateCall) throws(SQLError) {
       arguments = call.arguments.map { CompiledExpression($0) }
@@ -21,6 +23,7 @@ final class FrameAggregate {
       fresh = try AggregateState(call)
       // Each suffix could hold another long value.
       slides = call.mergesExactly && call.type.representation != .text && call.type.representation != .array
+      grows = [.text, .bytes, .json, .jsonb, .array, .range, .record].contains(call.type.representation)
     }
   }
 
@@ -44,6 +47,8 @@ final class FrameAggregate {
   private var partial: Span
   /// Rows with the same frame share one value.
   private var latest: (frame: Range<Int>, value: Datum)?
+  /// Covers the largest state so far.
+  private var claim = MemoryClaim()
 
   /// A longer front has a suffix only for every few rows.
   private static let suffixesMax = 1 << 15
@@ -113,6 +118,7 @@ final class FrameAggregate {
       if try compiled.filter?.isTrue(row, context) ?? true {
         let second = compiled.arguments.count > 1 ? try compiled.arguments[1].evaluate(row, context) : .null
         try span.state.accumulate(try compiled.arguments.first?.evaluate(row, context) ?? .null, second)
+        if compiled.grows { try claim.cover(growing: span.state.sizeEstimate) }
       }
       span.end += 1
       try rows.pace()

@@ -99,7 +99,7 @@ extension FunctionLibrary {
         let bound = Int32(clamping: try argument.integer())
         bounds.append(missing & (1 << Int64(min(index, 62))) != 0 ? nil : bound)
       }
-      return .array(slice(array, bounds))
+      return .array(try slice(array, bounds))
     }
   }
 
@@ -161,7 +161,7 @@ extension FunctionLibrary {
       guard let first = array.dimensions.first else { return a }
       var bounds: [Int32?] = [nil, first.upperBound - Int32(count)]
       bounds += Array(repeating: nil, count: 2 * (array.dimensions.count - 1))
-      return .array(slice(array, bounds))
+      return .array(try slice(array, bounds))
     }
   }
 
@@ -229,7 +229,7 @@ extension FunctionLibrary {
 }
 
 /// The part of an array between bounds, lower and upper in turn; nil stands for the array's own. What it yields counts from 1.
-private func slice(_ array: ArrayValue, _ bounds: [Int32?]) -> ArrayValue {
+private func slice(_ array: ArrayValue, _ bounds: [Int32?]) throws(SQLError) -> ArrayValue {
   let empty = ArrayValue([], of: array.elementType)
   guard !array.dimensions.isEmpty, bounds.count <= 2 * array.dimensions.count else { return empty }
   var ranges: [Range<Int>] = []
@@ -242,6 +242,8 @@ private func slice(_ array: ArrayValue, _ bounds: [Int32?]) -> ArrayValue {
     guard lower <= upper else { return empty }
     ranges.append(Int(lower) - Int(dimension.lowerBound)..<Int(upper) - Int(dimension.lowerBound) + 1)
   }
+  var claim = try MemoryClaim(ranges.reduce(2 * MemoryLayout<Datum>.stride) { $0 * $1.count })
+  defer { claim.end() }
   var places = [0]
   for (range, dimension) in zip(ranges, array.dimensions) {
     places = places.flatMap { place in range.map { place * Int(dimension.count) + $0 } }
@@ -284,5 +286,7 @@ private func fill(
   try ArrayValue.requireFeasible(dimensions)
   let count = counts.reduce(1) { $0 * Int($1) }
   guard count <= resultBytesMax / MemoryLayout<Datum>.stride else { throw .resultTooLarge }
+  var claim = try MemoryClaim(count * MemoryLayout<Datum>.stride)
+  defer { claim.end() }
   return .array(ArrayValue(Array(repeating: value, count: count), of: type, dimensions: dimensions))
 }

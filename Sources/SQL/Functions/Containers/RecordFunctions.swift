@@ -14,13 +14,15 @@ extension FunctionLibrary {
         Routine(name: "\(name)_populate_recordset"),
         .rows { (values, types, context) throws(SQLError) in
           if try values.argument(1).isNull { return .none }
-          guard let objects = try JSONText.elements(of: try values[1].jsonText()) else {
+          let base = try RecordValue.base(values[0], of: types[0], context)
+          var rows = ValueList()
+          let isArray = try JSONText.forEachElement(of: try values[1].jsonText()) { object throws(SQLError) in
+            try rows.append(try base.populated(from: object, as: types[0], context))
+          }
+          guard isArray else {
             throw SQLError(.invalidParameterValue, "cannot call \(name)_populate_recordset on a non-array")
           }
-          let base = try RecordValue.base(values[0], of: types[0], context)
-          var rows: [Datum] = []
-          for object in objects { rows.append(try base.populated(from: object, as: types[0], context)) }
-          return FunctionRows(column: rows)
+          return FunctionRows(column: rows.values)
         })
     }
   }
@@ -48,17 +50,19 @@ extension RecordValue {
 
   /// With the members of a JSON object in the fields of their names.
   func populated(from json: String, as type: SQLType, _ context: EvaluationContext) throws(SQLError) -> Datum {
-    guard let members = try JSONText.members(of: json) else {
+    var members = [String?](repeating: nil, count: fields.count)
+    let isObject = try JSONText.forEachMember(of: json) { name, value in
+      for place in fields.indices where equalBytes(fields[place].name, name) { members[place] = value }
+    }
+    guard isObject else {
       throw SQLError(.invalidParameterValue, "cannot make a record of a JSON value that is not an object")
     }
     return try replacing(as: type, context) { (field) throws(SQLError) in
-      guard let member = members.last(where: { equalBytes($0.name, field.name) }) else { return nil }
-      if member.value.utf8.first == UInt8(ascii: "{"),
-        case .record(let inner)? = fields.firstIndex(of: field).map({ values[$0] })
-      {
-        return try inner.populated(from: member.value, as: field.type, context)
+      guard let place = fields.firstIndex(of: field), let member = members[place] else { return nil }
+      if member.utf8.first == UInt8(ascii: "{"), case .record(let inner) = values[place] {
+        return try inner.populated(from: member, as: field.type, context)
       }
-      return try fieldValue(of: member.value, as: field.type, name: field.name, context)
+      return try fieldValue(of: member, as: field.type, name: field.name, context)
     }
   }
 }

@@ -32,7 +32,13 @@ extension FunctionLibrary {
     }
     // information_schema._pg_expandarray: the elements with their places from 1.
     rows(13208) { (values, _, _) throws(SQLError) in
-      FunctionRows(try values.argument(0).array().elements.enumerated().map { [$1, .int4(Int32($0 + 1))] })
+      let elements = try values.argument(0).array().elements
+      var all = try ValueList(capacity: 2 * elements.count)
+      for (place, element) in elements.enumerated() {
+        try all.append(element)
+        try all.append(.int4(Int32(place + 1)))
+      }
+      return FunctionRows(all.values, width: 2)
     }
     rows("pg_options_to_table") { (values, _, _) throws(SQLError) in
       FunctionRows(
@@ -74,13 +80,15 @@ extension FunctionLibrary {
       try options.read(flags)
       let pattern = try Pattern(try values.argument(1).string(), options: options)
       let text = try values.argument(0).string().scalars
-      var found: [Datum] = []
+      var found = ValueList()
       if flags.isGlobalFlag {
-        try forEachMatch(of: pattern, in: text, from: 0) { found.append(.array(captures($0, pattern, text))) }
+        try forEachMatch(of: pattern, in: text, from: 0) { match throws(SQLError) in
+          try found.append(.array(try captures(match, pattern, text)))
+        }
       } else if let match = try pattern.firstMatch(in: text) {
-        found = [.array(captures(match, pattern, text))]
+        try found.append(.array(try captures(match, pattern, text)))
       }
-      return FunctionRows(column: found)
+      return FunctionRows(column: found.values)
     }
     defineJSONRows()
   }
@@ -148,7 +156,9 @@ extension FunctionLibrary {
       let name = "\(type)_object_keys"
       rows(Routine(name: name)) { (values, _, _) throws(SQLError) in
         if case .jsonb(let document) = try values.argument(0), document.root.kind == .object {
-          return FunctionRows(column: document.root.names.map { Datum(plain: $0) })
+          var names = try ValueList(capacity: document.root.count)
+          for name in document.root.names { try names.append(Datum(plain: name)) }
+          return FunctionRows(column: names.values)
         }
         let all = try members(of: values[0], isPlain: false, function: name)
         return FunctionRows(column: stride(from: 0, to: all.count, by: 2).map { all[$0] })
@@ -165,34 +175,41 @@ private func elements(of value: Datum, isPlain: Bool, function: String) throws(S
       let kind = document.root.kind == .object ? "an object" : "a scalar"
       throw SQLError(.invalidParameterValue, "cannot extract elements from \(kind)")
     }
-    return document.root.values.map { isPlain ? Datum(plain: $0) : Datum($0) }
+    var elements = try ValueList(capacity: document.root.count)
+    for element in document.root.values { try elements.append(isPlain ? Datum(plain: element) : Datum(element)) }
+    return elements.values
   }
-  guard let elements = try JSONText.elements(of: try value.jsonText()) else {
+  var elements = ValueList()
+  let isArray = try JSONText.forEachElement(of: try value.jsonText()) { text throws(SQLError) in
+    try elements.append(isPlain ? try plainText(.json(text)) : .json(text))
+  }
+  guard isArray else {
     let kind = JSONText.typeName(of: try value.jsonText()) == "object" ? "non-array" : "scalar"
     throw SQLError(.invalidParameterValue, "cannot call \(function) on a \(kind)")
   }
-  return try elements.map { text throws(SQLError) in isPlain ? try plainText(.json(text)) : .json(text) }
+  return elements.values
 }
 
 /// Names and values in turn.
 private func members(of value: Datum, isPlain: Bool, function: String) throws(SQLError) -> [Datum] {
-  var all: [Datum] = []
   if case .jsonb(let document) = value, case let root = document.root, root.kind == .object {
-    all.reserveCapacity(2 * root.count)
+    var all = try ValueList(capacity: 2 * root.count)
     var (names, values) = (root.names, root.values)
     while let name = names.next(), let value = values.next() {
-      all.append(Datum(plain: name))
-      all.append(isPlain ? Datum(plain: value) : Datum(value))
+      try all.append(Datum(plain: name))
+      try all.append(isPlain ? Datum(plain: value) : Datum(value))
     }
-    return all
+    return all.values
   }
-  guard let members = try JSONText.members(of: try value.jsonText()) else {
+  var all = ValueList()
+  let isObject = try JSONText.forEachMember(of: try value.jsonText()) { name, text throws(SQLError) in
+    try all.append(.text(name))
+    try all.append(isPlain ? try plainText(.json(text)) : .json(text))
+  }
+  guard isObject else {
     let isArray = JSONText.typeName(of: try value.jsonText()) == "array"
     let kind = !function.hasSuffix("keys") ? "a non-object" : isArray ? "an array" : "a scalar"
     throw SQLError(.invalidParameterValue, "cannot call \(function) on \(kind)")
   }
-  for member in members {
-    all += [.text(member.name), isPlain ? try plainText(.json(member.value)) : .json(member.value)]
-  }
-  return all
+  return all.values
 }

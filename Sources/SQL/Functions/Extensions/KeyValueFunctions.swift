@@ -96,8 +96,11 @@ extension FunctionLibrary {
     }
     typed("hstore_from_record") { (values, types, context) throws(SQLError) in
       let row = try RecordValue.base(try values.argument(0), of: types[0], context)
-      return try stored(
-        zip(row.fields, row.values).map { ($0.name, $1.isNull ? nil : outputText($1, $0.type, context)) })
+      var texts = try ValueList(capacity: row.values.count)
+      for (field, value) in zip(row.fields, row.values) {
+        try texts.append(value.isNull ? .null : .text(try outputText(value, field.type, context)))
+      }
+      return try stored(keys: row.fields.map { .text($0.name) }, texts.values)
     }
     typed("hstore_populate_record") { (values, types, context) throws(SQLError) in
       if try values.argument(1).isNull { return values[0] }

@@ -20,11 +20,17 @@ extension FunctionLibrary {
       try .document { builder throws(SQLError) in try builder.add(try values.argument(0), types[0], context) }
     }
     typed("json_build_object") { (values, types, context) throws(SQLError) in
-      var members: [String] = []
+      var buffer = TextBuffer()
+      var separator = ""
+      try buffer.append("{")
       try forEachMember(values, types, context) { (name, value, type) throws(SQLError) in
-        members.append("\(quotedJSON(name)) : \(try jsonText(value, type, context))")
+        try buffer.append(exchange(&separator, with: ", "))
+        try buffer.append(quoting: name)
+        try buffer.append(" : ")
+        try buffer.append(json: value, type, context)
       }
-      return .json("{" + members.joined(separator: ", ") + "}")
+      try buffer.append("}")
+      return .json(buffer.text)
     }
     typed("jsonb_build_object") { (values, types, context) throws(SQLError) in
       try .document { builder throws(SQLError) in
@@ -37,9 +43,14 @@ extension FunctionLibrary {
       }
     }
     typed("json_build_array") { (values, types, context) throws(SQLError) in
-      var elements: [String] = []
-      for (value, type) in zip(values, types) { elements.append(try jsonText(value, type, context)) }
-      return .json("[" + elements.joined(separator: ", ") + "]")
+      var buffer = TextBuffer()
+      try buffer.append("[")
+      for place in values.indices {
+        if place > 0 { try buffer.append(", ") }
+        try buffer.append(json: values[place], types[place], context)
+      }
+      try buffer.append("]")
+      return .json(buffer.text)
     }
     typed("jsonb_build_array") { (values, types, context) throws(SQLError) in
       try .document { builder throws(SQLError) in

@@ -66,7 +66,8 @@ extension FunctionLibrary {
     unary("json_typeof") { (a) throws(SQLError) in .text(JSONText.typeName(of: try a.jsonText())) }
     unary("jsonb_typeof") { (a) throws(SQLError) in .text(try a.document().root.kind.name) }
     unary("json_array_length") { (a) throws(SQLError) in
-      if let elements = try JSONText.elements(of: try a.jsonText()) { return .int4(Int32(clamping: elements.count)) }
+      var count = 0
+      if try JSONText.forEachElement(of: try a.jsonText(), { _ in count += 1 }) { return .int4(Int32(clamping: count)) }
       throw noLength(isObject: JSONText.typeName(of: try a.jsonText()) == "object")
     }
     unary("jsonb_array_length") { (a) throws(SQLError) in
@@ -74,9 +75,16 @@ extension FunctionLibrary {
       guard root.kind == .array else { throw noLength(isObject: root.kind == .object) }
       return .int4(Int32(clamping: root.count))
     }
-    unary("json_strip_nulls") { (a) throws(SQLError) in .json(compactJSON(try a.jsonTree().withoutNullMembers)) }
-    unary("jsonb_strip_nulls") { (a) throws(SQLError) in .jsonb(try JSONB(try a.jsonTree().withoutNullMembers)) }
-    unary("jsonb_pretty") { (a) throws(SQLError) in .text(prettyJSON(try a.jsonTree(), indent: 0)) }
+    unary("json_strip_nulls") { (a) throws(SQLError) in .json(try JSONText.withoutNullMembers(try a.jsonText())) }
+    unary("jsonb_strip_nulls") { (a) throws(SQLError) in
+      let root = try a.document().root
+      return try .document { builder in builder.add(withoutNullMembers: root) }
+    }
+    unary("jsonb_pretty") { (a) throws(SQLError) in
+      var buffer = TextBuffer()
+      try buffer.append(pretty: try a.document().root, indent: 0)
+      return .text(buffer.text)
+    }
   }
 }
 
@@ -111,6 +119,20 @@ extension JSONB.Builder {
       if let name { add(name) }
       add(value)
     }
+  }
+
+  fileprivate mutating func add(withoutNullMembers part: JSONB.Part) {
+    guard part.isContainer else { return add(part) }
+    begin(like: part)
+    var names = part.names
+    for value in part.values {
+      if let name = names.next() {
+        if value.kind == .null { continue }
+        add(name)
+      }
+      add(withoutNullMembers: value)
+    }
+    end()
   }
 }
 
@@ -204,22 +226,7 @@ func plainText(_ value: Datum?) throws(SQLError) -> Datum {
   }
 }
 
-extension JSONValue {
-  fileprivate var withoutNullMembers: JSONValue {
-    switch self {
-    case .object(let members):
-      .object(
-        members.compactMap { member in
-          if case .null = member.value { return nil }
-          return Member(name: member.name, value: member.value.withoutNullMembers)
-        })
-    case .array(let elements): .array(elements.map(\.withoutNullMembers))
-    default: self
-    }
-  }
-}
-
-/// Without blanks, as `json_strip_nulls` writes it.
+/// Without blanks.
 func compactJSON(_ value: JSONValue) -> String {
   switch value {
   case .object(let members):
@@ -229,17 +236,24 @@ func compactJSON(_ value: JSONValue) -> String {
   }
 }
 
-private func prettyJSON(_ value: JSONValue, indent: Int) -> String {
-  let inner = String(repeating: "    ", count: indent + 1)
-  let outer = String(repeating: "    ", count: indent)
-  switch value {
-  case .object(let members):
-    if members.isEmpty { return "{\n\(outer)}" }
-    let lines = members.map { inner + quotedJSON($0.name) + ": " + prettyJSON($0.value, indent: indent + 1) }
-    return "{\n" + lines.joined(separator: ",\n") + "\n\(outer)}"
-  case .array(let elements):
-    if elements.isEmpty { return "[\n\(outer)]" }
-    return "[\n" + elements.map { inner + prettyJSON($0, indent: indent + 1) }.joined(separator: ",\n") + "\n\(outer)]"
-  default: return value.description
+extension TextBuffer {
+  fileprivate mutating func append(pretty part: JSONB.Part, indent: Int) throws(SQLError) {
+    guard part.isContainer else {
+      if let string = part.string { try append(quoting: string) } else { try append(part.description) }
+      return
+    }
+    let inner = String.blanks(4 * (indent + 1))
+    try append(part.kind == .object ? "{" : "[")
+    var names = part.names
+    for (place, value) in part.values.enumerated() {
+      try append(place > 0 ? ",\n" : "\n")
+      try append(inner)
+      if let name = names.next() {
+        try append(pretty: name, indent: 0)
+        try append(": ")
+      }
+      try append(pretty: value, indent: indent + 1)
+    }
+    try append("\n" + String.blanks(4 * indent) + (part.kind == .object ? "}" : "]"))
   }
 }

@@ -33,10 +33,11 @@ extension FunctionLibrary {
 
 private func text(ofMember name: String, in object: Datum) throws(SQLError) -> String? {
   if case .jsonb(let document) = object, document.root.kind == .object { return document.root[name]?.description }
-  guard let members = try JSONText.members(of: try object.jsonText()) else {
+  let json = try object.jsonText()
+  guard JSONText.typeName(of: json) == "object" else {
     throw SQLError(.invalidParameterValue, "cannot make a record of a JSON value that is not an object")
   }
-  return members.last { equalBytes($0.name, name) }?.value
+  return try JSONText.part(of: json, at: .name(name))
 }
 
 /// A JSON array becomes an array, an object a row, and all else is read from its text; a string without its quotes.
@@ -59,28 +60,34 @@ private func array(
   of json: String, element: SQLType, name: String, _ context: EvaluationContext
 ) throws(SQLError) -> ArrayValue {
   var (level, dimensions) = ([json], [ArrayValue.Dimension]())
+  var claim = MemoryClaim()
+  defer { claim.end() }
   repeat {
     guard dimensions.count < ArrayValue.dimensionCountMax else {
       throw ArrayValue.tooManyDimensions(dimensions.count + 1)
     }
     var (next, count) = ([String](), Int?.none)
     for text in level {
-      guard let elements = try JSONText.elements(of: text) else {
+      let before = next.count
+      let isArray = try JSONText.forEachElement(of: text) { part throws(SQLError) in
+        try claim.cover(growing: (level.count + next.count) * MemoryLayout<String>.stride + json.utf8.count)
+        next.append(part)
+      }
+      guard isArray else {
         throw SQLError(.invalidTextRepresentation, "expected JSON array", hint: "See the value of key \"\(name)\".")
       }
-      guard elements.count == count ?? elements.count else {
+      guard count == nil || count == next.count - before else {
         throw SQLError(
           .invalidTextRepresentation, "malformed JSON array",
           detail: "Multidimensional arrays must have sub-arrays with matching dimensions.")
       }
-      count = elements.count
-      next += elements
+      count = next.count - before
     }
     dimensions.append(ArrayValue.Dimension(count: Int32(clamping: count ?? 0)))
     level = next
   } while level.first?.utf8.first == UInt8(ascii: "[")
 
-  var elements: [Datum] = []
-  for text in level { elements.append(try fieldValue(of: text, as: element, name: name, context)) }
-  return ArrayValue(elements, of: element.kind, dimensions: elements.isEmpty ? [] : dimensions)
+  var elements = try ValueList(capacity: level.count)
+  for text in level { try elements.append(try fieldValue(of: text, as: element, name: name, context)) }
+  return ArrayValue(elements.values, of: element.kind, dimensions: level.isEmpty ? [] : dimensions)
 }

@@ -33,8 +33,10 @@ extension FunctionLibrary {
       define(
         Routine(name: "jsonb_path_query" + suffix),
         .rows { (arguments, _, context) throws(SQLError) in
-          FunctionRows(
-            column: try JSONPathRun(arguments, usesZone: usesZone, context).values().map { Datum($0) })
+          let parts = try JSONPathRun(arguments, usesZone: usesZone, context).values()
+          var values = try ValueList(capacity: parts.count)
+          for part in parts { try values.append(Datum(part)) }
+          return FunctionRows(column: values.values)
         })
     }
   }

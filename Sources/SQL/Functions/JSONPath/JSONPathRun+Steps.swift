@@ -17,6 +17,7 @@ extension JSONPathRun {
     }
     guard let step = steps.first else {
       guard found.count < Self.itemsMax else { throw SQLError(.programLimitExceeded, "jsonpath yields too many items") }
+      try claim.cover(growing: found.count * MemoryLayout<Item>.stride)
       return found.append(item)
     }
     try context.checkCancellation()

@@ -37,6 +37,8 @@ final class JSONPathRun {
   private let usesZone: Bool
   /// The objects that `.keyvalue()` has taken apart.
   var objectCount: Int64 = 0
+  /// Covers the longest sequence of items.
+  var claim = MemoryClaim()
 
   /// - Parameter arguments: the document and the path; of a function also the variables and whether it is silent.
   init(_ arguments: [Datum], usesZone: Bool, _ context: EvaluationContext) throws(SQLError) {

@@ -52,7 +52,8 @@ final class Analyzer {
   }
 
   /// Passes each token on with its lexeme, which is empty where it has none.
-  func read(_ text: String, _ take: (TokenKind, _ token: ArraySlice<UInt8>, _ lexeme: [UInt8]) -> Void) throws(SQLError)
+  func read(_ text: String, _ take: (TokenKind, _ token: ArraySlice<UInt8>, _ lexeme: [UInt8]) throws(SQLError) -> Void)
+    throws(SQLError)
   {
     var tokens = Tokenizer(text, context.letters)
     while let token = tokens.next() {
@@ -61,16 +62,21 @@ final class Analyzer {
       let word = tokens.bytes[token.range]
       let lexeme = try self.lexeme(of: word, kind: token.kind)
       if lexeme != nil { place += 1 }
-      take(token.kind, word, lexeme ?? [])
+      try take(token.kind, word, lexeme ?? [])
     }
   }
 
   /// `to_tsvector`. A gap lies between two texts, so that no phrase spans them.
   func vector(of texts: [String]) throws(SQLError) -> TextVector {
     var positions: [[UInt8]: [TextVector.Position]] = [:]
+    // Each different word has several arrays, here and in the vector.
+    let bytesPerWord = 512
+    var claim = MemoryClaim()
+    defer { claim.end() }
     for text in texts {
       var hasWords = false
-      try read(text) { _, _, lexeme in
+      try read(text) { _, _, lexeme throws(SQLError) in
+        try claim.cover(positions.count * bytesPerWord)
         if lexeme.isEmpty { return }
         hasWords = true
         if positions[lexeme]?.count ?? 0 < 255 { positions[lexeme, default: []].append(TextVector.Position(place)) }

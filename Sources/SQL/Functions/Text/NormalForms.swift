@@ -22,12 +22,14 @@ private func normalized(_ text: String, form name: String) throws(SQLError) -> S
   if text.utf8.allSatisfy({ $0 < 0x80 }) { return text }
   let units = Array(text.utf16)
   var result = [UInt16](repeating: 0, count: units.count + 8)
+  var claim = MemoryClaim()
+  defer { claim.end() }
   while true {
     let room = Int32(clamping: result.count)
     let count = Int(icu_normalize(Int32(form), units, Int32(clamping: units.count), &result, room))
     guard count >= 0 else { throw SQLError(.internalError, "ICU cannot normalize the text") }
     if count <= result.count { return String(decoding: result.prefix(count), as: UTF16.self) }
-    guard count <= resultBytesMax else { throw .resultTooLarge }
+    try claim.cover(result: count, factor: 8)
     result = [UInt16](repeating: 0, count: count)
   }
 }

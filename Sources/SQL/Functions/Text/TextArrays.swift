@@ -10,10 +10,11 @@ extension FunctionLibrary {
       if array.isNull || separator.isNull { return .null }
       let null = values.count > 2 && !values[2].isNull ? try values[2].string() : nil
       let value = try array.array()
-      let texts = value.elements.compactMap { element in
-        element.isNull ? null : outputText(element, SQLType(value.elementType), context)
+      let text = try joined(value.elements, separator: try separator.string()) {
+        (element) throws(SQLError) -> String? in
+        element.isNull ? null : try outputText(element, SQLType(value.elementType), context)
       }
-      return .text(try joined(texts, separator: try separator.string()))
+      return .text(text)
     }
     general("text_to_array", "text_to_array_null") { (arguments, _) throws(SQLError) in
       try splitText(arguments).map { .array(ArrayValue($0, of: .text)) } ?? .null
@@ -21,7 +22,8 @@ extension FunctionLibrary {
     general("regexp_match_no_flags", "regexp_match") { (arguments, context) throws(SQLError) in
       let pattern = try searchPattern(arguments, flags: 2, function: "regexp_match", context.letters)
       let text = try arguments.argument(0).string().scalars
-      return try pattern.firstMatch(in: text).map { .array(captures($0, pattern, text)) } ?? .null
+      guard let match = try pattern.firstMatch(in: text) else { return .null }
+      return .array(try captures(match, pattern, text))
     }
     general("regexp_split_to_array_no_flags", "regexp_split_to_array") { (arguments, context) throws(SQLError) in
       .array(ArrayValue(try splitByPattern(arguments, function: "regexp_split_to_array", context.letters), of: .text))
@@ -36,38 +38,43 @@ func splitText(_ arguments: [Datum]) throws(SQLError) -> [Datum]? {
   let null = arguments.count > 2 && !arguments[2].isNull ? try arguments[2].string().scalars : nil
   func part(_ scalars: Scalars) -> Datum { scalars == null ? .null : .text(String(scalars: scalars)) }
   if text.isEmpty { return [] }
-  guard !(try arguments.argument(1).isNull) else { return text.map { part([$0]) } }
+  guard !(try arguments.argument(1).isNull) else {
+    var parts = try ValueList(capacity: text.count)
+    for scalar in text { try parts.append(part([scalar])) }
+    return parts.values
+  }
   let delimiter = try arguments[1].string().scalars
   if delimiter.isEmpty { return [part(text)] }
   let needle = Needle(delimiter)
-  var (parts, start) = ([Datum](), 0)
+  var (parts, start) = (ValueList(), 0)
   while let match = needle.first(in: text, from: start) {
-    parts.append(part(Array(text[start..<match])))
+    try parts.append(part(Array(text[start..<match])))
     start = match + delimiter.count
   }
-  parts.append(part(Array(text[start...])))
-  return parts
+  try parts.append(part(Array(text[start...])))
+  return parts.values
 }
 
 /// What the groups of a pattern matched; the whole match where it has none.
-func captures(_ match: PatternMatch, _ pattern: Pattern, _ text: Scalars) -> ArrayValue {
+func captures(_ match: PatternMatch, _ pattern: Pattern, _ text: Scalars) throws(SQLError) -> ArrayValue {
   guard pattern.captureCount > 0 else { return ArrayValue([.text(String(scalars: text[match.range]))], of: .text) }
-  let groups = (1...pattern.captureCount).map { group -> Datum in
-    match.group(group).map { .text(String(scalars: text[$0])) } ?? .null
+  var groups = try ValueList(capacity: pattern.captureCount)
+  for group in 1...pattern.captureCount {
+    try groups.append(match.group(group).map { .text(String(scalars: text[$0])) } ?? .null)
   }
-  return ArrayValue(groups, of: .text)
+  return ArrayValue(groups.values, of: .text)
 }
 
 /// The texts between the matches; empty matches at the ends, and right behind another match, do not count.
 func splitByPattern(_ arguments: [Datum], function: String, _ letters: Letters) throws(SQLError) -> [Datum] {
   let pattern = try searchPattern(arguments, flags: 2, function: function, letters)
   let text = try arguments.argument(0).string().scalars
-  var (parts, start) = ([Datum](), 0)
-  try forEachMatch(of: pattern, in: text, from: 0) { match in
+  var (parts, start) = (ValueList(), 0)
+  try forEachMatch(of: pattern, in: text, from: 0) { match throws(SQLError) in
     if match.range.isEmpty, match.range.lowerBound == start || match.range.lowerBound >= text.count { return }
-    parts.append(.text(String(scalars: text[start..<match.range.lowerBound])))
+    try parts.append(.text(String(scalars: text[start..<match.range.lowerBound])))
     start = match.range.upperBound
   }
-  parts.append(.text(String(scalars: text[start...])))
-  return parts
+  try parts.append(.text(String(scalars: text[start...])))
+  return parts.values
 }

@@ -8,16 +8,26 @@ private func castText(_ datum: Datum, _ type: SQLType, _ context: EvaluationCont
   try Cast(from: type, to: .text, isExplicit: false).apply(datum, context).string()
 }
 
-/// - Throws: 54000 before the result takes more than `resultBytesMax`.
-func joined(_ texts: some Sequence<String>, separator: String = "") throws(SQLError) -> String {
+/// - Parameter text: nil for an item to leave out.
+/// - Throws: 54000 before the result takes more than `resultBytesMax`, and 53200.
+func joined<Item>(_ items: some Sequence<Item>, separator: String = "", _ text: (Item) throws(SQLError) -> String?)
+  throws(SQLError) -> String
+{
   var (result, isFirst) = ("", true)
-  for text in texts {
-    guard result.utf8.count + separator.utf8.count + text.utf8.count <= resultBytesMax else { throw .resultTooLarge }
+  var claim = MemoryClaim()
+  defer { claim.end() }
+  for item in items {
+    guard let text = try text(item) else { continue }
+    try claim.cover(result: result.utf8.count + separator.utf8.count + text.utf8.count, factor: 2)
     if !isFirst { result += separator }
     result += text
     isFirst = false
   }
   return result
+}
+
+func joined(_ texts: [String], separator: String = "") throws(SQLError) -> String {
+  try joined(texts, separator: separator) { $0 }
 }
 
 /// As a string literal; backslashes make it an escape string.
@@ -45,14 +55,18 @@ extension FunctionLibrary {
     }
 
     typed("text_concat") { (values, types, context) throws(SQLError) in
-      .text(try joined(zip(values, types).lazy.map { $0.isNull ? "" : outputText($0, $1, context) }))
+      .text(
+        try joined(values.indices) { place throws(SQLError) in try outputText(values[place], types[place], context) })
     }
     typed("text_concat_ws") {
       (values, types, context) throws(SQLError) in
       let separator = try values.argument(0)
       if separator.isNull { return .null }
-      let texts = zip(values, types).dropFirst().lazy.filter { !$0.0.isNull }.map { outputText($0, $1, context) }
-      return .text(try joined(texts, separator: try separator.string()))
+      let text = try joined(values.indices.dropFirst(), separator: try separator.string()) {
+        (place) throws(SQLError) -> String? in
+        values[place].isNull ? nil : try outputText(values[place], types[place], context)
+      }
+      return .text(text)
     }
     unary("quote_ident") { (a) throws(SQLError) -> Datum in
       .text(SQLText.identifier(try a.string()))
@@ -85,6 +99,8 @@ private func formatted(
   guard case .text(let pattern) = try values.argument(0) else { return .null }
   var scanner = FormatScanner(pattern: pattern.scalars)
   var (result, next) = ("", 1)
+  var claim = MemoryClaim()
+  defer { claim.end() }
 
   func take(_ position: Int?) throws(SQLError) -> Int {
     let index = position ?? next
@@ -107,7 +123,7 @@ private func formatted(
         let index = try take(conversion.widthPosition)
         // Whatever its type, its text has to be an integer.
         let given = try TextFormat.parse(
-          values[index].isNull ? "0" : outputText(values[index], types[index], context), as: .int4,
+          values[index].isNull ? "0" : try outputText(values[index], types[index], context), as: .int4,
           settings: context.settings, now: context.transactionTime)
         width = Int(try given.integer())
         if width < 0 { (width, isLeft) = (-max(width, -resultBytesMax), true) }
@@ -116,14 +132,15 @@ private func formatted(
       let datum = values[index]
       let shown: String
       switch conversion.kind {
-      case "s": shown = datum.isNull ? "" : outputText(datum, types[index], context)
+      case "s": shown = datum.isNull ? "" : try outputText(datum, types[index], context)
       case "I":
         if datum.isNull { throw SQLError("22004", "null values cannot be formatted as an SQL identifier") }
-        shown = SQLText.identifier(outputText(datum, types[index], context))
-      default: shown = datum.isNull ? "NULL" : quoteLiteral(outputText(datum, types[index], context))
+        shown = SQLText.identifier(try outputText(datum, types[index], context))
+      default: shown = datum.isNull ? "NULL" : quoteLiteral(try outputText(datum, types[index], context))
       }
       let missing = width - shown.unicodeScalars.count
       if missing > resultBytesMax || result.utf8.count > resultBytesMax { throw .resultTooLarge }
+      try claim.cover(growing: result.utf8.count + shown.utf8.count + max(0, missing))
       let padding = String(repeating: " ", count: max(0, missing))
       result += isLeft ? shown + padding : padding + shown
     }

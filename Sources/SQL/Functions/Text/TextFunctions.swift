@@ -74,31 +74,42 @@ func uppercase(_ text: String, _ letters: Letters = .unicode) -> String {
   return text.utf8.allSatisfy { $0 < 0x80 } ? text.uppercased() : String(scalars: text.unicodeScalars.map(foldUp))
 }
 
+/// The bytes for each code point of a result that grows: four, in an array that has both buffers while it doubles its capacity.
+let growingScalarsFactor = 12
+
 private func replace(_ text: Scalars, _ from: Scalars, with to: Scalars) throws(SQLError) -> String {
   if from.isEmpty { return String(scalars: text) }
   let needle = Needle(from)
   var (result, start) = (Scalars(), 0)
+  var claim = MemoryClaim()
+  defer { claim.end() }
   while let match = needle.first(in: text, from: start) {
     result += text[start..<match]
     result += to
     start = match + from.count
-    if result.count > resultBytesMax { throw .resultTooLarge }
+    try claim.cover(result: result.count, factor: growingScalarsFactor)
   }
-  return String(scalars: result + text[start...])
+  result += text[start...]
+  return String(scalars: result)
 }
 
 private func splitPart(_ text: Scalars, _ delimiter: Scalars, _ field: Int) throws(SQLError) -> String {
   if field == 0 { throw SQLError(.invalidParameterValue, "field position must not be zero") }
   if delimiter.isEmpty { return field == 1 || field == -1 ? String(scalars: text) : "" }
   let needle = Needle(delimiter)
-  var (parts, start) = ([Range<Int>](), 0)
-  while let match = needle.first(in: text, from: start) {
-    parts.append(start..<match)
-    start = match + delimiter.count
+  func start(after start: Int) -> Int? { needle.first(in: text, from: start).map { $0 + delimiter.count } }
+  var index = field - 1
+  if field < 0 {
+    index = field
+    for _ in sequence(first: 0, next: start(after:)) { index += 1 }
+    if index < 0 { return "" }
   }
-  parts.append(start..<text.count)
-  let index = field > 0 ? field - 1 : parts.count + field
-  return parts.indices.contains(index) ? String(scalars: text[parts[index]]) : ""
+  var first = 0
+  for _ in 0..<index {
+    guard let next = start(after: first) else { return "" }
+    first = next
+  }
+  return String(scalars: text[first..<(needle.first(in: text, from: first) ?? text.count)])
 }
 
 private func pad(_ text: Scalars, to length: Int, with fill: Scalars, left: Bool) throws(SQLError) -> String {
@@ -106,6 +117,8 @@ private func pad(_ text: Scalars, to length: Int, with fill: Scalars, left: Bool
   if length > resultBytesMax / 4 { throw .resultTooLarge }
   if text.count >= length { return String(scalars: text[..<length]) }
   if fill.isEmpty { return String(scalars: text) }
+  var claim = try MemoryClaim(length * growingScalarsFactor)
+  defer { claim.end() }
   let padding = (0..<length - text.count).map { fill[$0 % fill.count] }
   return String(scalars: left ? padding + text : text + padding)
 }
@@ -220,6 +233,8 @@ extension FunctionLibrary {
       let (value, count) = (try a.string(), max(0, try b.int4()))
       guard !value.isEmpty else { return .text("") }
       guard count <= resultBytesMax / value.utf8.count else { throw .resultTooLarge }
+      var claim = try MemoryClaim(count * value.utf8.count)
+      defer { claim.end() }
       return .text(value.repeated(count))
     }
     unary("ascii") { (a) throws(SQLError) -> Datum in

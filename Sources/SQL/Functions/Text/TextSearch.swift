@@ -170,6 +170,8 @@ private func replaceMatches(
   let text = try arguments.argument(0).string().scalars
   let replacement = try arguments.argument(2).string().scalars
   var (result, copied) = (Scalars(), 0)
+  var claim = MemoryClaim()
+  defer { claim.end() }
 
   func substitute(_ match: PatternMatch) throws(SQLError) {
     result += text[copied..<match.range.lowerBound]
@@ -188,10 +190,11 @@ private func replaceMatches(
       case "\\": result.append("\\")
       case let other: result += [scalar, other]
       }
+      try claim.cover(result: result.count, factor: growingScalarsFactor)
       index += 1
     }
     copied = match.range.upperBound
-    if result.count > resultBytesMax { throw .resultTooLarge }
+    try claim.cover(result: result.count, factor: growingScalarsFactor)
   }
 
   var matches = PatternMatches(of: pattern, in: text, from: start)
@@ -201,7 +204,8 @@ private func replaceMatches(
     if which == 0 || number == which { try substitute(match) }
     if number == which { break }
   }
-  return String(scalars: result + text[copied...])
+  result += text[copied...]
+  return String(scalars: result)
 }
 
 /// The pattern of `LIKE … ESCAPE`, with the backslash as its escape character.

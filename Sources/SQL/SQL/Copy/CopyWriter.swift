@@ -28,6 +28,8 @@ struct CopyWriter {
   func write(_ row: Row, into bytes: inout [UInt8]) throws(SQLError) {
     if options.format == .binary { return try writeBinary(row, into: &bytes) }
     var field: [UInt8] = []
+    var claim = MemoryClaim()
+    defer { claim.end() }
     let start = bytes.count
     for index in columns.indices {
       if index > 0 { bytes.append(options.delimiter) }
@@ -36,7 +38,8 @@ struct CopyWriter {
         continue
       }
       field.removeAll(keepingCapacity: true)
-      TextFormat.write(row[index], as: columns[index].type, settings: settings, into: &field)
+      try TextFormat.write(row[index], as: columns[index].type, settings: settings, into: &field, claim: &claim)
+      if field.count > ValueLedger.largeBytes { try claim.cover(growing: bytes.count + 2 * field.count) }
       writeField(field, forced: forcesQuote[index], into: &bytes)
     }
     try endLine(from: start, in: &bytes)

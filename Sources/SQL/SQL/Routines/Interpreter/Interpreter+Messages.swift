@@ -16,12 +16,13 @@ extension Interpreter {
     fields["errcode"] = raise.condition?.name
     if var message = raise.format.first {
       for (argument, rest) in zip(operands, raise.format.dropFirst()) {
-        message += (self.text(of: argument, session) ?? "<NULL>") + rest
+        let text = try messageText(of: argument, session)
+        message += (text ?? "<NULL>") + rest
       }
       fields["message"] = message
     }
     for (name, value) in zip(raise.options.map(\.name), operands.dropFirst(raise.arguments.count)) {
-      guard let text = self.text(of: value, session) else {
+      guard let text = try messageText(of: value, session) else {
         throw SQLError("22004", "RAISE statement option cannot be null")
       }
       guard fields.updateValue(text, forKey: name) == nil else {

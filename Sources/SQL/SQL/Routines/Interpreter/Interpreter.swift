@@ -68,7 +68,9 @@ struct Interpreter {
       try await fetch(cursor, motion, count: operands.first?.datum, into: targets, session)
     case .close(let cursor): session.portals[try openName(of: cursor, session)] = nil
     case .raise(let raise): try await self.raise(raise, operands, session)
-    case .failAssertion: throw SQLError("P0004", operands.first.flatMap { text(of: $0, session) } ?? "assertion failed")
+    case .failAssertion:
+      let message = operands.isEmpty ? nil : try messageText(of: operands[0], session)
+      throw SQLError("P0004", message ?? "assertion failed")
     case .failCase: throw SQLError("20000", "case not found", hint: "CASE statement is missing ELSE part.")
     case .failWithoutReturn:
       let kind = frame.program.firstOfTrigger == nil ? "function" : "trigger procedure"
@@ -109,5 +111,13 @@ struct Interpreter {
 
   func text(of value: TypedValue, _ session: isolated SQLSession) -> String? {
     value.datum.isNull ? nil : TextFormat.text(value.datum, as: value.type, settings: session.formatSettings)
+  }
+
+  /// The text of any value for a message, within the node's memory.
+  func messageText(of value: TypedValue, _ session: isolated SQLSession) throws(SQLError) -> String? {
+    if value.datum.isNull { return nil }
+    var buffer = TextBuffer()
+    try buffer.append(value.datum, as: value.type, settings: session.formatSettings)
+    return buffer.text
   }
 }

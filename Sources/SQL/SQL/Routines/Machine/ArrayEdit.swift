@@ -28,22 +28,33 @@ struct ArrayEdit {
   /// Changes the value where it lies. Its elements are copied only if something else holds the array, too.
   /// - Parameter operands: of the function, without the array.
   /// - Returns: false where it has changed nothing, and leaves the case to the function.
-  func apply(to value: inout Datum, _ operands: [Datum]) -> Bool {
+  /// - Throws: 53200.
+  func apply(to value: inout Datum, _ operands: [Datum]) throws(SQLError) -> Bool {
     guard let (place, type, bounds) = place(in: value, operands) else { return false }
+    let oldSize = value.heapSizeEstimate
+    var size = oldSize
     var elements = value.takeElements()
     let count = elements.count
+    let oldAddress = elements.address
     if kind == .concatenate, case .array(let more) = operands[0] {
       elements += more.elements
+      for element in more.elements { size += MemoryLayout<Datum>.stride + element.heapSizeEstimate }
     } else if place == count {
       elements.append(operands[0])
+      size += MemoryLayout<Datum>.stride + operands[0].heapSizeEstimate
     } else {
+      size += operands[0].heapSizeEstimate - elements[place].heapSizeEstimate
       elements[place] = operands[0]
     }
     var dimensions = bounds
     if elements.count != count {
       dimensions = [.init(count: Int32(elements.count), lowerBound: bounds.first?.lowerBound ?? 1)]
     }
-    value = .array(ArrayValue(elements, of: type, dimensions: dimensions))
+    value = .array(ArrayValue(elements, of: type, dimensions: dimensions, heapSizeEstimate: size))
+    // The ledger need not hear of each round.
+    if size / ValueLedger.largeBytes != oldSize / ValueLedger.largeBytes || elements.address != oldAddress {
+      try ValueLedger.shared.count(value)
+    }
     return true
   }
 
@@ -82,6 +93,11 @@ struct ArrayEdit {
     else { return nil }
     return (count, array.elementType, dimensions)
   }
+}
+
+extension [Datum] {
+  /// Changes when the array gets another buffer.
+  fileprivate var address: Int { withUnsafeBufferPointer { Int(bitPattern: $0.baseAddress) } }
 }
 
 extension Datum {

@@ -221,7 +221,7 @@ final class RoutineMachine: @unchecked Sendable {
       scratch.append(try formula.terms.value(number, over: &frame.values, context))
     }
     frame.value = TypedValue(.null, formula.type)
-    if edit.apply(to: &frame.values[edit.variable], scratch) {
+    if try edit.apply(to: &frame.values[edit.variable], scratch) {
       frame.value.datum = frame.values[edit.variable]
       return nil
     }
