@@ -126,6 +126,56 @@ struct GlobalKeyTests {
     #expect(homeRuns() == before + 1)
   }
 
+  @Test("treats a row that a policy hides as a missing one")
+  func hiddenRow() throws {
+    try eu.run(
+      """
+      INSERT INTO accounts VALUES (4, 'eu', 'Dan', 7);
+      ALTER TABLE accounts ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY own ON accounts USING (n = current_setting('app.n')::int8);
+      CREATE ROLE reader; GRANT SELECT, UPDATE ON accounts TO reader
+      """)
+    try eu.run("SET ROLE reader; SET app.n = 7")
+    for sql in [
+      "SELECT id FROM accounts WHERE id = ?", "SELECT id FROM accounts WHERE id = ? FOR UPDATE",
+      "UPDATE accounts SET email = email WHERE id = ?",
+    ] {
+      #expect(try plan(of: sql, for: "1") == plan(of: sql, for: "9"), "\(sql)")
+      #expect(try trips(of: sql.replacing("?", with: "1")) > 0, "\(sql)")
+      #expect(try trips(of: sql.replacing("?", with: "4")) == 0, "\(sql)")
+    }
+  }
+
+  @Test(
+    "shows a role the same plan for a row that it may not read as for a missing one",
+    arguments: [
+      """
+      CREATE TABLE members (id int8 PRIMARY KEY); ALTER TABLE accounts ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY own ON accounts USING (EXISTS (SELECT FROM members m WHERE m.id = accounts.n));
+      CREATE VIEW shown WITH (security_invoker) AS TABLE accounts; GRANT SELECT ON accounts, members, shown TO reader
+      """,
+      "CREATE VIEW shown WITH (security_barrier) AS SELECT * FROM accounts WHERE n > 0; GRANT SELECT ON shown TO reader",
+      "CREATE VIEW shown AS SELECT * FROM accounts WHERE n > 0; GRANT SELECT ON shown TO reader",
+      "CREATE VIEW shown WITH (security_invoker) AS SELECT id, email FROM accounts; GRANT SELECT ON shown TO reader;"
+        + "GRANT SELECT (id, email) ON accounts TO reader",
+    ])
+  func unreadableRow(definitions: String) throws {
+    try eu.run("CREATE ROLE reader")
+    try eu.run(definitions)
+    let sql = "SELECT id FROM shown WHERE id = ?"
+    let onTable = sql.replacing("shown", with: "accounts")
+    #expect(try plan(of: onTable, for: "1") != plan(of: onTable, for: "7"))
+    try eu.run("SET ROLE reader")
+    #expect(try plan(of: sql, for: "1") == plan(of: sql, for: "7"))
+  }
+
+  /// The plan for a value in the place of `?`, without digits and without that value.
+  private func plan(of sql: String, for value: String) throws -> String {
+    try eu.run("EXPLAIN (COSTS OFF) " + sql.replacing("?", with: value)).replacing(value, with: "").filter {
+      !$0.isNumber
+    }
+  }
+
   /// Runs a statement in Europe, and counts the round trips that fit into its time.
   private func trips(of sql: String) throws -> Int {
     let start = cluster.world.nowNanoseconds
