@@ -24,7 +24,7 @@ package final class SessionActivity: Sendable {
     var applicationName = ""
     var clientAddress: String?
     var clientPort: UInt16?
-    var advisoryLocks: [AdvisoryLock.Key: AdvisoryLock] = [:]
+    var advisoryLocks: [AdvisoryLock.Key: [AdvisoryLock]] = [:]
     var changedTable: UInt32?
     var lockMode = TableLock.Mode.accessExclusive
     /// Oldest first.
@@ -55,9 +55,9 @@ package final class SessionActivity: Sendable {
     (status.transactionStart, status.queryStart) = (now.transactionStart, now.queryStart)
     (status.stateChange, status.state) = (now.stateChange, now.state.rawValue)
     (status.changedTable, status.progress, status.clientPort) = (now.changedTable, now.progress, now.clientPort)
-    status.advisoryLocks = now.advisoryLocks.values.sorted {
+    status.advisoryLocks = now.advisoryLocks.sorted {
       ($0.key.space, $0.key.number) < ($1.key.space, $1.key.number)
-    }
+    }.flatMap(\.value)
     status.tableLocks = now.tableLocks
     status.awaitsAdmission = now.awaitsAdmission
     if let table = now.changedTable.map({ TableID($0) }),
@@ -134,8 +134,10 @@ package final class SessionActivity: Sendable {
     state.withLock { $0.tableLocks.removeLast(max(0, $0.tableLocks.count - count)) }
   }
 
-  /// The session holds an advisory lock or waits for it; nil: it does no more.
-  package func has(_ lock: AdvisoryLock?, on key: AdvisoryLock.Key) { state.withLock { $0.advisoryLocks[key] = lock } }
+  /// The advisory locks on a key that the session holds or waits for.
+  package func has(_ locks: [AdvisoryLock], on key: AdvisoryLock.Key) {
+    state.withLock { $0.advisoryLocks[key] = locks.isEmpty ? nil : locks }
+  }
 
   /// The session begins work that shows its progress; nil: it has ended that.
   package func begin(_ progress: WorkProgress?) { state.withLock { $0.progress = progress } }

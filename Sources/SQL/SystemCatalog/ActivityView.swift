@@ -24,7 +24,8 @@ package enum ActivityView {
     async let others = input.dataPlane.otherSessions()
     let running = Dictionary(
       await transactions.compactMap { activity in activity.processID.map { ($0, activity) } },
-      uniquingKeysWith: { first, _ in first })
+      // Each advisory lock of a session has a transaction of its own.
+      uniquingKeysWith: { first, later in later.wait == nil ? first : later })
     let sessions = (input.registry.statuses + (await others)).sorted { $0.processID < $1.processID }
     let rights = input.rights
     let databases = input.databaseOIDs

@@ -66,6 +66,33 @@ struct AdvisoryLockTests {
     #expect(states.sorted() == ["deadlock", "has it"])
   }
 
+  @Test("keep their modes when the leader is lost, and two shared ones that both become exclusive are a deadlock")
+  func modes() throws {
+    let cluster = SimulatedCluster(seed: 5)
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    _ = try cluster.run(on: 1) { try await $0.run("SELECT pg_advisory_lock(1)", timeout: "20s") }
+    let leader = try #require(try cluster.members.first { try Self.leads($0, cluster) })
+    let first = try OpenSession(on: leader % 3 + 1, of: cluster)
+    let second = try OpenSession(on: (leader + 1) % 3 + 1, of: cluster)
+    func call(_ name: String, in session: OpenSession) throws -> Bool {
+      try session.run("SELECT pg_\(name)(7)::int::int8") == "1"
+    }
+    #expect(try call("try_advisory_lock_shared", in: first) && call("try_advisory_lock", in: first))
+    cluster.crash(leader)
+    cluster.advance(seconds: 10)
+    #expect(try !call("try_advisory_lock_shared", in: second))
+    #expect(try call("advisory_unlock", in: first))
+    #expect(try !call("try_advisory_lock", in: second) && call("try_advisory_lock_shared", in: second))
+
+    let upgrade = """
+      DO $$ BEGIN PERFORM pg_advisory_lock(7);
+      EXCEPTION WHEN deadlock_detected THEN PERFORM pg_advisory_unlock_shared(7); END $$
+      """
+    for answer in [try first.start(upgrade), try second.start(upgrade)] { _ = try answer() }
+    #expect(try call("advisory_unlock", in: first) != call("advisory_unlock", in: second))
+  }
+
   @Test("keep no table from being split, however long they are held")
   func splits() throws {
     let cluster = SimulatedCluster(seed: 3)

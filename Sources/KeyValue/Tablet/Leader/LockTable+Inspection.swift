@@ -50,10 +50,8 @@ extension LockTable {
 
   /// Conflicting holders of the first wished key that is not free, for an error that names them.
   package func holders(against wish: Wish, for owner: Owner) -> (key: [UInt8], owners: [Owner])? {
-    guard let key = wish.keys.first(where: { !isFree($0, wish.strength, for: owner) }), let lock = locks[HashedKey(key)]
-    else {
-      return nil
-    }
+    let taken = wish.keys.first { !isFree($0, wish.strength, for: owner, passesWaiters: wish.passesWaiters) }
+    guard let key = taken, let lock = locks[HashedKey(key)] else { return nil }
     let owners = holders(of: key, against: wish.strength, besides: owner)
     return (key, owners.isEmpty ? lock.waiters.map(\.owner) : owners)
   }

@@ -27,6 +27,8 @@ package struct LockTable: Sendable {
   package struct Wish: Sendable {
     package var keys: [[UInt8]]
     package var strength: RowLockStrength
+    /// Whether it goes ahead of the waiting requests, as that of a holder does.
+    package var passesWaiters = false
     package init(keys: [[UInt8]], strength: RowLockStrength) {
       self.keys = keys
       self.strength = strength
@@ -141,7 +143,7 @@ package struct LockTable: Sendable {
 
   /// Whether the owner could have all of the keys at once.
   package func isFree(_ wish: Wish, for owner: Owner) -> Bool {
-    wish.keys.allSatisfy { isFree($0, wish.strength, for: owner) }
+    wish.keys.allSatisfy { isFree($0, wish.strength, for: owner, passesWaiters: wish.passesWaiters) }
   }
 
   /// Takes keys for which `isFree` holds.
@@ -149,12 +151,12 @@ package struct LockTable: Sendable {
     for key in wish.keys { take(key, wish.strength, owner, statement) }
   }
 
-  func isFree(_ key: [UInt8], _ strength: RowLockStrength, for owner: Owner) -> Bool {
+  func isFree(_ key: [UInt8], _ strength: RowLockStrength, for owner: Owner, passesWaiters: Bool = false) -> Bool {
     guard let lock = locks[HashedKey(key)] else { return true }
     if let own = lock.holders.first(where: { $0.owner == owner }), own.strength >= strength { return true }
     let conflicts = lock.holders.contains { $0.owner != owner && $0.strength.conflicts(with: strength) }
     if conflicts { return false }
-    return lock.holders.contains { $0.owner == owner }
+    return passesWaiters || lock.holders.contains { $0.owner == owner }
       || !lock.waiters.contains { $0.strength.conflicts(with: strength) }
   }
 
@@ -166,7 +168,7 @@ package struct LockTable: Sendable {
         request.wish.keys[request.taken...], request.wish.strength, request.owner, request.statement)
       if request.taken == request.wish.keys.count { break }
       let key = request.wish.keys[request.taken]
-      if !isFree(key, request.wish.strength, for: request.owner) {
+      if !isFree(key, request.wish.strength, for: request.owner, passesWaiters: request.wish.passesWaiters) {
         if !request.holdsWhileWaiting, request.taken > 0 {
           request.taken = 0
           // Waits for this key first when its turn comes.
@@ -229,7 +231,7 @@ package struct LockTable: Sendable {
     var lock = locks.removeValue(forKey: HashedKey(key)) ?? Lock()
     let waiter = Waiter(request: number, owner: request.owner, strength: request.wish.strength)
     waiting[request.owner, default: []].append(number)
-    if lock.holders.contains(where: { $0.owner == request.owner }) {
+    if request.wish.passesWaiters || lock.holders.contains(where: { $0.owner == request.owner }) {
       lock.waiters.prepend(waiter)
     } else {
       lock.waiters.append(waiter)
@@ -250,6 +252,18 @@ package struct LockTable: Sendable {
     letGo(of: owner, granted: &granted)
     // One of its requests may have stood in the way of another.
     return own.count < 2 ? granted.sorted() : granted.filter { !own.contains($0) }.sorted()
+  }
+
+  /// Lowers the owner's lock on a key to a strength, if it is stronger. Returns the requests that have all their locks now, in order.
+  package mutating func weaken(_ key: [UInt8], to strength: RowLockStrength, of owner: Owner) -> [RequestNumber] {
+    let hashed = HashedKey(key)
+    guard let place = locks[hashed]?.holders.firstIndex(where: { $0.owner == owner && $0.strength > strength }) else {
+      return []
+    }
+    locks[hashed]?.holders[place].strength = strength
+    var granted: [RequestNumber] = []
+    serve(key, granted: &granted)
+    return granted.sorted()
   }
 
   /// Stops waiting. What the owner holds it keeps.

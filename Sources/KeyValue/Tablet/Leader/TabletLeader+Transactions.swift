@@ -124,6 +124,10 @@ extension TabletLeader {
       run(locks.release(transaction.owner, untouched, takenBy: statement))
       locked.removeAll { untouched.contains($0) }
     }
+    if case .lock(_, let locking) = operation.request.payload, let key = locking.keptKey {
+      // That still excludes all other sessions, and lets the holder of an exclusive advisory lock add a shared one.
+      run(locks.weaken(key, to: .noKeyUpdate, of: transaction.owner))
+    }
     // A hand-over logs this list, and the keys of a probe may be values that no replica here is allowed to store.
     if case .lock(_, let locking) = operation.request.payload, locking.probe != nil { locked = [] }
     transaction.note(locked: locked, written: operation.documents)

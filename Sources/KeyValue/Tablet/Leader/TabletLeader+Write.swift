@@ -93,6 +93,9 @@ extension TabletLeader {
     var policy = operation.request.payload.proxyLocks?.locking.policy ?? .wait
     if case .lock(let read, let locking) = operation.request.payload {
       policy = locking.policy
+      // Only a session that holds an advisory lock asks for it in these strengths, so the waiting requests wait for that session.
+      wish.passesWaiters =
+        locking.keptKey != nil && (locking.strength == .keyShare || locking.strength == .noKeyUpdate && policy.waits)
       // Such a lock does not wait for the writer of a row, and the evaluation reads no intents.
       if locking.strength == .keyShare, tablet.hasCommittedIntents(among: wish.keys) {
         probe("a lock on a key waits until a committed row is resolved")

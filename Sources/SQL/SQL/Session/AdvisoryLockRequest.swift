@@ -17,8 +17,9 @@ import Values
 /// A session may hold the common row since before an upgrade. So where that row exists, every lock passes through it.
 struct AdvisoryLockRequest {
   private let common: Row
-  private let own: Row
-  private let locking: RowLocking
+  private var own: Row
+  private var locking: RowLocking
+  private var passesCommon = true
   private let table: TableDescriptor
   private let dataPlane: any DataPlane
   private let options: TransactionOptions
@@ -41,9 +42,37 @@ struct AdvisoryLockRequest {
     self.deadline = deadline
   }
 
+  // The steps by which a session changes the mode of a lock ("Advisory locks" on the module's page). They need cluster version 13.
+
+  /// Locks a second key, which one session at a time has while it changes the mode.
+  var turn: AdvisoryLockRequest {
+    var request = self
+    // The spaces -2 and 4 lie in the tablets of 1 and 2, too.
+    request.own[0] = .int2(common[0].isIdentical(to: .int2(1)) ? -2 : 4)
+    request.locking.strength = .update
+    request.passesCommon = false
+    return request
+  }
+
+  /// Keeps out the exclusive locks of other sessions, and conflicts with no lock of this one.
+  func reservation(mayWait: Bool) -> AdvisoryLockRequest {
+    var request = self
+    request.locking.strength = .keyShare
+    if !mayWait { request.locking.policy = .noWait }
+    request.passesCommon = false
+    return request
+  }
+
+  /// Conflicts with all locks but a reservation.
+  var upgrade: AdvisoryLockRequest {
+    var request = self
+    request.locking.strength = .noKeyUpdate
+    return request
+  }
+
   /// - Returns: the transaction that keeps the lock.
   func run() async throws(SQLError) -> any Transaction {
-    var hasPassedCommon = false
+    var hasPassedCommon = !passesCommon
     var failureCount = 0
     while true {
       let transaction = dataPlane.begin(options)

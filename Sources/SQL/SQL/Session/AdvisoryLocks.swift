@@ -12,15 +12,40 @@ import Values
 final class AdvisoryLocks {
   typealias Key = AdvisoryLock.Key
 
-  private struct Hold {
-    var transaction: any Transaction
-    var isExclusive: Bool
-    /// How often the session has taken it, exclusively and shared; and its transaction, which need not count.
-    var exclusive = 0
-    var shared = 0
+  /// One mode of a lock: how often the session has asked for it, and the transactions that keep it.
+  private struct Mode {
+    var sessionCount = 0
     /// When the session's transaction took it, in the order in which locks were taken.
     var takenByTransaction: Int?
-    var isFree: Bool { exclusive == 0 && shared == 0 && takenByTransaction == nil }
+    var transactions: [any Transaction] = []
+    var isWanted: Bool { sessionCount > 0 || takenByTransaction != nil }
+  }
+
+  private struct Hold {
+    var exclusive = Mode()
+    /// Without transactions, the exclusive lock stands in for it.
+    var shared = Mode()
+    /// Whether the shared lock is a turn and a reservation, which an exclusive lock of the session can stand beside.
+    var isReserved = false
+
+    subscript(isShared isShared: Bool) -> Mode {
+      get { isShared ? shared : exclusive }
+      set { if isShared { shared = newValue } else { exclusive = newValue } }
+    }
+
+    /// Removes the transactions that no wanted mode needs.
+    /// - Returns: these, in the order in which they have to end.
+    mutating func removeUnneeded() -> [any Transaction] {
+      var unneeded: [any Transaction] = []
+      if !exclusive.isWanted, !shared.isWanted || !shared.transactions.isEmpty {
+        unneeded += exchange(&exclusive.transactions, with: [])
+      }
+      if !shared.isWanted {
+        unneeded += exchange(&shared.transactions, with: [])
+        isReserved = false
+      }
+      return unneeded
+    }
   }
   private var holds: [Key: Hold] = [:]
   /// Locks that were taken so far: a savepoint remembers how many.
@@ -33,7 +58,11 @@ final class AdvisoryLocks {
   var isEmpty: Bool { holds.isEmpty }
 
   /// Whether others may have been given some of them, as this node was cut off for too long.
-  var areLost: Bool { holds.values.contains { $0.transaction.hasLostLocks } }
+  var areLost: Bool {
+    holds.values.contains { hold in
+      hold.exclusive.transactions.contains { $0.hasLostLocks } || hold.shared.transactions.contains { $0.hasLostLocks }
+    }
+  }
 
   /// - Returns: false where another session has the lock and `tryLock` does not wait.
   func take(
@@ -41,70 +70,128 @@ final class AdvisoryLocks {
     _ options: TransactionOptions,
     deadline: Deadline?
   ) async throws(SQLError) -> Bool {
-    if let hold = holds[key] {
-      guard call.isShared || hold.isExclusive else {
-        throw .unsupported(
-          "taking an advisory lock alone that the session shares", hint: "Unlock it first: pg_advisory_unlock_shared.")
-      }
-    } else {
-      if call.action == .lock { activity.has(AdvisoryLock(key, isShared: call.isShared, isGranted: false), on: key) }
-      defer { activity.has(holds[key].map { AdvisoryLock(key, isShared: !$0.isExclusive, isGranted: true) }, on: key) }
+    defer { show(key) }
+    let known = holds[key]?[isShared: call.isShared]
+    if known?.isWanted != true, known?.transactions.isEmpty != false {
+      if call.action == .lock { show(key, awaiting: AdvisoryLock(key, isShared: call.isShared, isGranted: false)) }
       do throws(SQLError) {
         let request = try await AdvisoryLockRequest(
           for: key, of: database, call, in: dataPlane, options, deadline: deadline)
-        holds[key] = Hold(transaction: try await request.run(), isExclusive: !call.isShared)
+        try await acquire(key, isShared: call.isShared, by: request, in: dataPlane.catalog)
       } catch {
         guard call.action == .tryLock, error.state == .lockNotAvailable else { throw error }
         return false
       }
     }
     takenCount += 1
-    if call.isOfTransaction {
-      if holds[key]?.takenByTransaction == nil { holds[key]?.takenByTransaction = takenCount }
-    } else if call.isShared {
-      holds[key]?.shared += 1
-    } else {
-      holds[key]?.exclusive += 1
+    if !call.isOfTransaction {
+      holds[key]?[isShared: call.isShared].sessionCount += 1
+    } else if known?.takenByTransaction == nil {
+      holds[key]?[isShared: call.isShared].takenByTransaction = takenCount
     }
     return true
+  }
+
+  /// Gets a mode that the session lacks. Where this fails, the session still has the other one.
+  private func acquire(_ key: Key, isShared: Bool, by request: AdvisoryLockRequest, in catalog: CatalogSnapshot)
+    async throws(SQLError)
+  {
+    guard let hold = holds[key] else {
+      var hold = Hold()
+      hold[isShared: isShared].transactions = [try await request.run()]
+      holds[key] = hold
+      return
+    }
+    if isShared {
+      guard catalog.clusterVersion >= ClusterVersion.keptKeys else { return }
+      do throws(SQLError) {
+        try await reserve(key, by: request, mayWait: false)
+      } catch  where error.state == .lockNotAvailable {
+        // A leader of the previous release allows no lock beside an exclusive one, which then has to stay.
+      }
+    } else {
+      try catalog.requireUpgrade(for: "advisory locks that become exclusive", to: ClusterVersion.keptKeys)
+      if !hold.isReserved { try await reserve(key, by: request, mayWait: true) }
+      let transaction = try await request.upgrade.run()
+      holds[key]?.exclusive.transactions = [transaction]
+    }
+  }
+
+  /// Makes a turn and a reservation the session's shared lock.
+  private func reserve(_ key: Key, by request: AdvisoryLockRequest, mayWait: Bool) async throws(SQLError) {
+    let turn = try await request.turn.run()
+    let reservation: any Transaction
+    do throws(SQLError) {
+      reservation = try await request.reservation(mayWait: mayWait).run()
+    } catch {
+      await turn.rollback()
+      throw error
+    }
+    // The reservation is only worth something if the session has held the lock until now.
+    guard !areLost, let former = holds[key]?.shared.transactions else {
+      await turn.rollback()
+      await reservation.rollback()
+      throw SQLError(.adminShutdown, "advisory locks are lost")
+    }
+    holds[key]?.shared.transactions = [turn, reservation]
+    holds[key]?.isReserved = true
+    for transaction in former { await transaction.rollback() }
+  }
+
+  private func show(_ key: Key, awaiting awaited: AdvisoryLock? = nil) {
+    var locks: [AdvisoryLock] = []
+    if let hold = holds[key] {
+      if !hold.exclusive.transactions.isEmpty { locks.append(AdvisoryLock(key, isShared: false, isGranted: true)) }
+      if hold.shared.isWanted { locks.append(AdvisoryLock(key, isShared: true, isGranted: true)) }
+    }
+    if let awaited { locks.append(awaited) }
+    activity.has(locks, on: key)
   }
 
   /// - Returns: whether the session had the lock.
   func release(_ key: Key, isShared: Bool) async -> Bool {
-    guard var hold = holds[key], (isShared ? hold.shared : hold.exclusive) > 0 else { return false }
-    if isShared { hold.shared -= 1 } else { hold.exclusive -= 1 }
-    holds[key] = hold
-    await releaseFree()
+    guard let mode = holds[key]?[isShared: isShared], mode.sessionCount > 0 else { return false }
+    holds[key]?[isShared: isShared].sessionCount -= 1
+    await releaseUnneeded(of: key)
     return true
   }
 
   /// Whether some of them go with the transaction.
-  var hasThoseOfTransaction: Bool { holds.values.contains { $0.takenByTransaction != nil } }
+  var hasThoseOfTransaction: Bool {
+    holds.values.contains { $0.exclusive.takenByTransaction != nil || $0.shared.takenByTransaction != nil }
+  }
 
   /// Lets go of what the session's transaction has taken after the first `count` locks: all of it at its end.
   func transactionEnded(after count: Int = 0) async {
-    let taken = holds.filter { $0.value.takenByTransaction.map { $0 > count } ?? false }
-    if taken.isEmpty { return }
-    for key in taken.keys { holds[key]?.takenByTransaction = nil }
-    await releaseFree()
+    guard hasThoseOfTransaction else { return }
+    await changeAll { mode in
+      if let taken = mode.takenByTransaction, taken > count { mode.takenByTransaction = nil }
+    }
   }
 
   /// Lets go of all that the session has taken, not of what its transaction has.
-  func releaseAll() async {
-    for key in holds.keys {
-      holds[key]?.exclusive = 0
-      holds[key]?.shared = 0
+  func releaseAll() async { await changeAll { $0.sessionCount = 0 } }
+
+  private func changeAll(_ change: (inout Mode) -> Void) async {
+    var changed: [Key] = []
+    for (key, before) in holds {
+      var hold = before
+      change(&hold.exclusive)
+      change(&hold.shared)
+      holds[key] = hold
+      if hold.exclusive.isWanted != before.exclusive.isWanted || hold.shared.isWanted != before.shared.isWanted {
+        changed.append(key)
+      }
     }
-    await releaseFree()
+    for key in changed.sorted(by: { ($0.space, $0.number) < ($1.space, $1.number) }) { await releaseUnneeded(of: key) }
   }
 
-  private func releaseFree() async {
-    let free = holds.filter { $0.value.isFree }
-    for (key, hold) in free {
-      holds[key] = nil
-      activity.has(nil, on: key)
-      await hold.transaction.rollback()
-    }
+  private func releaseUnneeded(of key: Key) async {
+    guard var hold = holds[key] else { return }
+    let unneeded = hold.removeUnneeded()
+    holds[key] = hold.exclusive.isWanted || hold.shared.isWanted ? hold : nil
+    show(key)
+    for transaction in unneeded { await transaction.rollback() }
   }
 }
 
