@@ -61,7 +61,7 @@ extension Definer {
   private func isOneStep(_ alterations: [AlterationSyntax], of table: TableDescriptor) -> Bool {
     // The constraints of partitions take several changes.
     if case .addConstraint? = alterations.first, table.partition != nil || table.hasScopedParts { return false }
-    if case .skipForeignKeys? = alterations.first, table.partition != nil { return false }
+    if case .skipForeignKeys? = alterations.first, table.partition != nil || table.partitioning != nil { return false }
     if case .enableTrigger? = alterations.first, table.partition != nil { return false }
     if case .setTablespace(let name)? = alterations.first,
       name == TablespaceDescriptor.referenceName || table.keyLayout.hasProxyLocks
@@ -167,11 +167,7 @@ extension Definer {
         try await skip(missing)
         return
       }
-    case .skipForeignKeys(let skips):
-      try await changes.redefine(table.id) { table in
-        table.skipsForeignKeys = skips
-        table.enableTriggers(named: nil, skips ? .disabled : .origin)
-      }
+    case .skipForeignKeys(let skips): try await setAllTriggers(disabled: skips, of: table, isOnly: isOnly, changes)
     case .enableTrigger(let name, let enabling): try await enableTrigger(name, enabling, of: table, changes)
     case .setTrait(let trait): try await set(trait, of: table, changes)
     case .validateConstraint(let name): try await validateConstraint(name, of: table, changes)

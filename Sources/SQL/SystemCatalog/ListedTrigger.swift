@@ -31,7 +31,9 @@ extension CatalogSnapshot {
       var slot = source.oid % 1_024
       while taken.count < 1_024, !taken.insert(slot).inserted { slot = (slot + 1) % 1_024 }
       let oid: UInt32 = 1 << 31 | (object.id.rawValue % (1 << 20)) << 10 | slot
-      listed.append(ListedTrigger(table: table, trigger: source.trigger, oid: oid, parent: source.oid))
+      var trigger = source.trigger
+      if object.skipsForeignKeys { trigger.enabling = .disabled }
+      listed.append(ListedTrigger(table: table, trigger: trigger, oid: oid, parent: source.oid))
     }
     return listed.sorted { $0.trigger.name.utf8.lexicographicallyPrecedes($1.trigger.name.utf8) }
   }

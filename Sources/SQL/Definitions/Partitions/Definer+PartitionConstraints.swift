@@ -28,26 +28,9 @@ extension Definer {
           .objectNotInPrerequisiteState, "cannot alter constraint \"\(name)\" on relation \"\(object.name)\"")
       }
       try await alterConstraint(try source(of: name, in: object), deferral, of: try changes.table(of: object), changes)
-    case .skipForeignKeys(let skips): try await disableTriggers(skips, ofPartition: object, changes)
     default: return false
     }
     return true
-  }
-
-  /// `pg_restore --disable-triggers` says it of each partition. It holds for the whole table, as long as it does for any of them.
-  private func disableTriggers(
-    _ isDisabled: Bool, ofPartition object: TableDescriptor, _ changes: SchemaChanges
-  ) async throws(SQLError) {
-    try rights.requireSuperuser(to: "enable or disable the triggers of a partition")
-    let table = try await changes.lock(try changes.table(of: object).id)
-    try await changes.redefine(object.id) { object in
-      object.skipsForeignKeys = isDisabled
-      object.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
-    }
-    let isAny = changes.catalog.partitions(of: table).contains(where: \.skipsForeignKeys)
-    try await alter(table, .skipForeignKeys(isAny), isOnly: false, changes)
-    guard isAny else { return }
-    try await notice(SQLError("00000", "triggers are disabled for all partitions of \"\(table.name)\""), .notice)
   }
 
   private func source(of name: String, in object: TableDescriptor) throws(SQLError) -> String {

@@ -30,6 +30,7 @@ extension Definer {
           hint: "Create the trigger on the partitioned table.")
       }
       try await holdRows(of: table, changes)
+      if trigger.isForEachRow { try changes.catalog.requireNoDisabledPartition(below: table) }
       try changes.catalog.requireFreeName(of: trigger, aroundPartitionsOf: table)
       if let known {
         guard syntax.replaces else { throw Self.existing(name, on: table) }
@@ -78,7 +79,59 @@ extension Definer {
     }
     if let name, table.trigger(named: name) == nil { throw Self.missing(name, on: table) }
     try await holdRows(of: table, changes)
+    if enabling != .disabled, table.triggers.contains(where: { $0.isForEachRow && (name == nil || $0.name == name) }) {
+      try changes.catalog.requireNoDisabledPartition(below: table)
+    }
     try await changes.redefine(table.id) { $0.enableTriggers(named: name, enabling) }
+  }
+
+  /// `DISABLE TRIGGER ALL` and `ENABLE TRIGGER ALL`, which also hold for foreign keys.
+  ///
+  /// The mark of a table (`skipsForeignKeys`) holds for all its rows. That of a partition holds for the rows in it, which then fire no
+  /// trigger from above either. Only partitions that are not divided again have the mark.
+  func setAllTriggers(
+    disabled isDisabled: Bool, of object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    if object.partition != nil { try rights.requireSuperuser(to: "enable or disable the triggers of a partition") }
+    if object.partition != nil || object.partitioning != nil {
+      let table = try await changes.lock(try changes.table(of: object).id)
+      let below = changes.catalog.partitions(below: try changes.table(object.id))
+      if isOnly, isDisabled, !below.isEmpty {
+        throw .unsupported("disabling the triggers of a table without those of its partitions", hint: "Leave out ONLY.")
+      }
+      if object.partition != nil, table.skipsForeignKeys { try await passMarkToPartitions(of: table, changes) }
+      let isMarked = isDisabled && object.partition != nil
+      for leaf in changes.catalog.partitions(below: try changes.table(object.id))
+      where !leaf.isDivided && leaf.skipsForeignKeys != isMarked {
+        try await changes.redefine(leaf.id) { $0.skipsForeignKeys = isMarked }
+      }
+      try await holdRows(of: object, changes)
+    }
+    try await changes.redefine(object.id) { own in
+      own.skipsForeignKeys = isDisabled && (own.partition == nil || !own.isDivided)
+      own.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
+    }
+    let inherited = changes.catalog.ancestors(of: object).flatMap(\.triggers)
+    for trigger in inherited where !isDisabled && trigger.isForEachRow && trigger.enabling == .disabled {
+      let hint = "Enable it on the partitioned table."
+      try await notice(SQLError("01000", "trigger \"\(trigger.name)\" stays disabled", hint: hint), .warning)
+    }
+  }
+
+  /// Lets the partitions of a table whose triggers are disabled differ from each other.
+  private func passMarkToPartitions(of table: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
+    let partitions = changes.catalog.partitions(of: table)
+    // Earlier releases marked the table for the sake of its marked partitions.
+    let isForPartitions = partitions.contains(where: \.skipsForeignKeys)
+    for leaf in partitions where !isForPartitions && !leaf.isDivided {
+      try await changes.redefine(leaf.id) { $0.skipsForeignKeys = true }
+    }
+    try await changes.redefine(table.id) { table in
+      table.skipsForeignKeys = false
+      for trigger in table.triggers where trigger.enabling == .disabled && (trigger.isForEachRow || isForPartitions) {
+        table.enableTriggers(named: trigger.name, .origin)
+      }
+    }
   }
 
   /// Writers of a partition know only the version of its table. So that changes with the partition's triggers and policies.
@@ -92,6 +145,18 @@ extension Definer {
 
   private static func existing(_ name: String, on table: TableDescriptor) -> SQLError {
     SQLError(.duplicateObject, "trigger \"\(name)\" for relation \"\(table.name)\" already exists")
+  }
+}
+
+extension CatalogSnapshot {
+  /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions.
+  fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
+    guard let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided }) else {
+      return
+    }
+    throw .unsupported(
+      "enabling a trigger above the partition \"\(disabled.name)\", whose triggers are disabled,",
+      hint: "Run ENABLE TRIGGER ALL for that partition first.")
   }
 }
 

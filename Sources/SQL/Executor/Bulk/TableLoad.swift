@@ -71,6 +71,8 @@ package final class TableLoad: Sendable {
     }
     // Each row has to be compared with the others.
     if table.indexes.contains(where: \.isExclusion) || !catalog.globalKeys(of: table).isEmpty { return nil }
+    // A load checks the foreign keys of all its rows.
+    if DisabledPartitions.of(table, in: catalog) != nil, !table.foreignKeys.isEmpty { return nil }
     let isDeferrable =
       table.indexes.contains(where: \.deferral.isDeferrable)
       || table.foreignKeys.contains(where: \.deferral.isDeferrable)

@@ -40,9 +40,11 @@ final class RowOperation {
       operation: kind, assigned: assigned, firesTriggers: statement.firesTriggers,
       skipsStatementTriggers: statement.skipsStatementTriggers, isReplica: executor.settings.isReplica)
     steps = RowSteps.of(wanted, on: table, in: executor.catalog)
+    let disabled = steps.disabled
     reactions =
       kind == .insert
-      ? steps.reactions : steps.reactions.map { $0.referencedKey == nil ? $0 : Reaction($0.kind, on: table) }
+      ? steps.reactions
+      : steps.reactions.map { $0.referencedKey == nil ? $0 : Reaction($0.kind, on: table, besides: disabled) }
     isStored = table.isStored
     actionOwner = isAction ? table.access.owner : nil
     self.checks = checks.map { check in
@@ -200,6 +202,7 @@ final class RowOperation {
     var hasLeft = false
     for trigger in triggers
     where trigger.operations.contains(operation) && trigger.applies(to: given.old ?? given.new, of: table) {
+      if steps.disabled?.suppresses(trigger, for: given.old ?? given.new) == true { continue }
       let event = event(trigger, operation, change)
       guard try await statement.session.holds(event, beforeStatements: storeAdmitted) else { continue }
       guard var row = try await statement.session.fire(event, beforeStatements: storeAdmitted) else { return nil }

@@ -29,6 +29,7 @@ final class RowSteps: Sendable {
   let beforeMoves: [TriggerDescriptor]
   /// Whether a function runs between the two steps of a move: a `BEFORE` trigger, or the `WHEN` of the delete's `AFTER` trigger.
   let movesInSteps: Bool
+  let disabled: DisabledPartitions?
   let constraints: RowConstraints
   let hasRoutineChecks: Bool
   /// What its rows queue, in the order in which that runs.
@@ -83,10 +84,12 @@ final class RowSteps: Sendable {
     let callsOthers = movesInSteps || called.contains { catalog.tables[$0]?.function?.volatility == .volatile }
     let open = movesInSteps ? Array(table.columns.indices) : changed
     let namesKey = kind.firesTriggers && table.hasTriggerBeforeUpdate && table.hasKey(among: kind.assigned)
+    let disabled = DisabledPartitions.of(table, in: catalog)
     let reactions = Reaction.all(
       of: operation, on: table, changing: open, triggers: fired, ofMoves: ofMoves, skipsForeignKeys: kind.isReplica,
-      in: catalog)
+      besides: disabled, in: catalog)
     self.kind = kind
+    self.disabled = disabled
     self.before = before
     self.movesInSteps = movesInSteps
     self.hasRoutineChecks = hasRoutineChecks

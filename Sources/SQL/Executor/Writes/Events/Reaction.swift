@@ -47,8 +47,10 @@ final class Reaction: Sendable {
   private let isOfMoves: Bool?
   /// PostgreSQL evaluates the `WHEN` of an update trigger also for a row that moves, and then does not fire it.
   let isOnlyCondition: Bool
+  private let disabled: DisabledPartitions?
 
-  init(_ kind: Kind, on table: TableDescriptor, isOfMoves: Bool? = nil) {
+  init(_ kind: Kind, on table: TableDescriptor, besides disabled: DisabledPartitions? = nil, isOfMoves: Bool? = nil) {
+    self.disabled = disabled
     let (owner, name, deferral): (TableID, String, ConstraintDeferral?)
     switch kind {
     case .trigger(let trigger, _): (owner, name, deferral, columns) = (table.id, trigger.name, trigger.deferral, [])
@@ -71,7 +73,8 @@ final class Reaction: Sendable {
   static func all(
     of operation: TriggerDescriptor.Operation, on table: TableDescriptor, changing changed: [Int],
     triggers: [TriggerDescriptor],
-    ofMoves: [TriggerDescriptor], skipsForeignKeys: Bool, in catalog: CatalogSnapshot
+    ofMoves: [TriggerDescriptor], skipsForeignKeys: Bool, besides disabled: DisabledPartitions?,
+    in catalog: CatalogSnapshot
   ) -> [Reaction] {
     var own: [Reaction] = []
     if operation != .insert, !skipsForeignKeys, !table.skipsForeignKeys {
@@ -79,11 +82,11 @@ final class Reaction: Sendable {
         child.foreignKeys.filter { $0.referencedTable == table.id }.map { (key: $0, child: child) }
       }
       own += keys.sorted { $0.child.age(of: $0.key) < $1.child.age(of: $1.key) }.map {
-        Reaction(.referenced($0.key, child: $0.child), on: table)
+        Reaction(.referenced($0.key, child: $0.child), on: table, besides: disabled)
       }
     }
     if operation == .insert || operation == .update {
-      own += checks(of: table, skipsForeignKeys: skipsForeignKeys)
+      own += checks(of: table, skipsForeignKeys: skipsForeignKeys, besides: disabled)
       own += table.indexes.filter { $0.deferral.isDeferrable && $0.state.addsEntries }.map {
         Reaction(.recheck($0), on: table)
       }
@@ -95,18 +98,18 @@ final class Reaction: Sendable {
     let after = triggers.filter { $0.isForEachRow && $0.timing == .after }
     let earlyCount = after.count(where: \.precedesForeignKeys)
     let fired = after.map {
-      Reaction(.trigger($0, operation), on: table, isOfMoves: operation == .update ? false : nil)
+      Reaction(.trigger($0, operation), on: table, besides: disabled, isOfMoves: operation == .update ? false : nil)
     }
     let moved = [TriggerDescriptor.Operation.delete, .insert].flatMap { step in
       ofMoves.filter { $0.timing == .after && $0.operations.contains(step) }.map {
-        Reaction(.trigger($0, step), on: table, isOfMoves: true)
+        Reaction(.trigger($0, step), on: table, besides: disabled, isOfMoves: true)
       }
     }
     let mayMove = operation == .update && table.partitionPosition.map(changed.contains) == true
     let tested = after.filter { own in
       mayMove && own.condition != nil && table.triggers.contains { $0.name == own.name }
     }.map {
-      Reaction(.trigger($0, .update), on: table, isOfMoves: true)
+      Reaction(.trigger($0, .update), on: table, besides: disabled, isOfMoves: true)
     }
     return Array(fired[..<earlyCount]) + own + Array(fired[earlyCount...]) + moved + tested
   }
@@ -127,10 +130,12 @@ final class Reaction: Sendable {
   }
 
   /// Those of a table's own foreign keys.
-  static func checks(of table: TableDescriptor, skipsForeignKeys: Bool) -> [Reaction] {
+  static func checks(of table: TableDescriptor, skipsForeignKeys: Bool, besides disabled: DisabledPartitions? = nil)
+    -> [Reaction]
+  {
     if skipsForeignKeys || table.skipsForeignKeys { return [] }
     return table.foreignKeys.sorted { table.age(of: $0) < table.age(of: $1) }.map {
-      Reaction(.referring($0), on: table)
+      Reaction(.referring($0), on: table, besides: disabled)
     }
   }
 
@@ -141,12 +146,15 @@ final class Reaction: Sendable {
       guard isOfMoves == nil || isOfMoves == moves, let row = operation == .delete ? change.old : change.new else {
         return false
       }
-      return trigger.applies(to: row, of: table)
-    case .referenced:
+      return trigger.applies(to: row, of: table) && disabled?.suppresses(trigger, for: row) != true
+    case .referenced(let key, _):
       guard let old = change.old, !columns.contains(where: { old[$0].isNull }) else { return false }
+      // For a row that moves, PostgreSQL fires the trigger of the partitioned table, and not that of the partition.
+      let isOfTable = moves && change.new != nil && key.referencedPartition == nil
+      if disabled?.contains(old) == true, !isOfTable { return false }
       return moves || !change.keeps(columns)
     case .referring(let key):
-      guard let new = change.new else { return false }
+      guard let new = change.new, disabled?.contains(new) != true else { return false }
       let nullCount = columns.count { new[$0].isNull }
       if nullCount > 0 { return key.isMatchFull && nullCount < columns.count }
       return moves || change.old?.isEqual(to: new, at: columns) != true
