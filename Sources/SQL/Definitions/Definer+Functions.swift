@@ -18,6 +18,12 @@ extension Definer {
         if syntax.language.isEmpty { throw SQLError("42P13", "no language specified") }
         throw .unsupported("the language \(syntax.language)", hint: "Functions can be written in SQL and in PL/pgSQL.")
       }
+      if !settings.hasStandardStrings, !syntax.isStandardBody, SQLParser.withStandardStrings(syntax.body) != syntax.body
+      {
+        throw .unsupported(
+          "a backslash in a plain string of a function's body under standard_conforming_strings = off",
+          hint: "Write the string as E'…'.")
+      }
       let schema = try TableBuilder.targetSchema(syntax.name, context)
       let function = try FunctionBuilder(
         context: context, skipsBody: try settings.value("check_function_bodies") == "off"

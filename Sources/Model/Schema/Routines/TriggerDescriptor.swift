@@ -93,7 +93,14 @@ extension TableDescriptor {
     for operation: TriggerDescriptor.Operation, assigned: [Int] = [], isReplica: Bool
   ) -> [TriggerDescriptor] {
     triggers.filter { trigger in
-      trigger.operations.contains(operation)
+      if operation == .update, trigger.builtIn == .updateSearchVector || trigger.builtIn == .updateSearchVectorByColumn,
+        case let texts = trigger.arguments.dropFirst(2), !texts.isEmpty,
+        !assigned.contains(where: { texts.contains(columns[$0].name) })
+      {
+        // These keep the stored vector, or the one that the update sets, unless it also sets one of the texts.
+        return false
+      }
+      return trigger.operations.contains(operation)
         && (trigger.enabling == .always || trigger.enabling == (isReplica ? .replica : .origin))
         && (operation != .update || trigger.columns.isEmpty
           || assigned.contains { trigger.columns.contains(columns[$0].id) } || watchesRegeneratedColumn(trigger))

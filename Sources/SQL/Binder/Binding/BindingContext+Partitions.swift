@@ -99,6 +99,15 @@ extension StatementBinder {
     return written.partition ?? context.replacePartition(&relation)
   }
 
+  /// The scope of a statement's target, whose whole row has the order of the partition that the statement names.
+  func inWrittenOrder(_ target: Scope, of table: TableDescriptor) -> Scope {
+    guard writtenPartition?.partition?.columnOrder.isEmpty == false, target.columns.first?.tableOID == table.id.rawValue
+    else { return target }
+    var ordered = target
+    ordered.partitionOrder = table.visiblePositions(in: writtenPartition).filter(target.columns.indices.contains)
+    return ordered
+  }
+
   /// What the stars of RETURNING stand for, with the columns of a partition in its own order.
   func inWrittenOrder(_ items: [TargetSyntax], of table: TableDescriptor?, _ scopes: Scopes) -> [TargetSyntax] {
     guard let table, writtenPartition?.partition?.columnOrder.isEmpty == false,

@@ -220,7 +220,8 @@ extension ExpressionBinder {
     guard let scope = place.map({ scopes.list[$0] }) ?? scopes.outer.joined().first(where: isMeant) else { return nil }
     if isExpanded { context.names?.note(star: [scope], in: scopes, at: location) }
     let isWhole = scope.source != nil && !isExpanded
-    let positions = scope.columns.indices.filter { !scope.columns[$0].isHidden || isWhole && scope.isAdded(at: $0) }
+    let order = scope.partitionOrder ?? Array(scope.columns.indices)
+    let positions = order.filter { !scope.columns[$0].isHidden || isWhole && scope.isAdded(at: $0) }
     return (
       scope,
       positions.map { position in

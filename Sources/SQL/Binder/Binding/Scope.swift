@@ -26,6 +26,8 @@ package struct Scope: Sendable {
   var source: Int?
   /// In stored SQL: the positions of the columns that it had then, in their order; nil for one that was dropped since.
   var storedPositions: [Int?]?
+  /// Of a table that a statement writes through a partition: the positions of the columns in that partition's own order.
+  var partitionOrder: [Int]?
   /// Of the scope that holds a function's arguments.
   var argumentCount: Int?
 

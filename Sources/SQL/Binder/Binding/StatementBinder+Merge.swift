@@ -31,7 +31,8 @@ extension StatementBinder {
 
     subqueries = []
     context.roles.isTargetNext = true
-    let (source, scopes) = try bindFrom([.join(syntax.join)])
+    var (source, scopes) = try bindFrom([.join(syntax.join)])
+    scopes.list[0] = inWrittenOrder(scopes.list[0], of: table)
     guard case .joined(.join(let join)) = source else { throw SQLError(.internalError, "MERGE without a join") }
     var search = SelectPlan(allOf: source, [])
     search.subqueries = subqueries ?? []

@@ -34,6 +34,7 @@ extension StatementBinder {
     let locked = others.isEmpty ? lockedRows(of: table, as: relation, where: filter) : nil
     var (source, scopes) = try bindFrom([locked ?? .relation(relation)] + others)
     if locked != nil, relation.alias == nil { scopes.list[0].schema = table.schema }
+    scopes.list[0] = inWrittenOrder(scopes.list[0], of: table)
     var binder = self.binder(scopes, clause: "UPDATE")
     binder.rowsAreMany = true
     var assignments: [Assignment]?

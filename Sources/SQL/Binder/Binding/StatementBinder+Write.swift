@@ -28,7 +28,7 @@ extension StatementBinder {
       source = .values([defaults(of: table)])
     }
     context.authorize(defaultsOf: source, in: table)
-    let scope = try targetScope(table, syntax.relation)
+    let scope = inWrittenOrder(try targetScope(table, syntax.relation), of: table)
     let (onConflict, arbiter) = try bindConflict(syntax.onConflict, table, scope)
     let subqueries = takeSubqueries()
     let checks = try checks(ofInsertInto: table, onConflict)

@@ -114,7 +114,7 @@ extension SQLSession {
       }
       return .command(tag: "CLOSE CURSOR")
     case .anonymousBlock(let body):
-      try await run(anonymous: body, sink: sink)
+      try await run(anonymous: standardText(body), sink: sink)
       return .command(tag: "DO")
     case .refused(let error): throw error
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)

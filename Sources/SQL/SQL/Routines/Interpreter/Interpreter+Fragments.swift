@@ -69,7 +69,7 @@ extension Interpreter {
     switch query {
     case .written(let fragment): return [prepare(fragment, session)]
     case .dynamic:
-      guard let sql = text(of: operands[0], session) else {
+      guard let sql = text(of: operands[0], session).map({ session.standardText($0) }) else {
         throw SQLError("22004", "query string argument of EXECUTE is null")
       }
       var values = Array(operands.dropFirst())
