@@ -1,4 +1,5 @@
 import Binder
+import CatalogChanges
 import Keys
 import Runtime
 import Schema
@@ -143,25 +144,12 @@ extension Definer {
         .objectNotInPrerequisiteState, "renaming a database needs cluster version \(ClusterVersion.renamedDatabases)",
         hint: "Upgrade all nodes, then run apus upgrade finalize.")
     }
-    try await awaitNoSessions(in: name)
+    try await DatabaseSessions(of: name, by: self).requireNone()
     guard var schema = dataPlane.cluster.catalog.schema(named: DatabaseName(name: name).prefix) else {
       throw SQLError(.invalidCatalogName, "database \"\(name)\" does not exist")
     }
     schema.name = DatabaseName(name: newName).prefix
     _ = try await dataPlane.cluster.change(.redefine(schema), deadline: executor.deadline)
-  }
-
-  /// Gives sessions that are ending five seconds, as PostgreSQL does.
-  /// - Throws: 55006 where some stay.
-  private func awaitNoSessions(in database: String) async throws(SQLError) {
-    for _ in 0..<50 {
-      let sessions = await dataPlane.otherSessions() + session.localSessions
-      guard sessions.contains(where: { $0.database == database }) else { return }
-      guard await session.loop.sleep(nanoseconds: 100_000_000) else {
-        throw SQLError(.queryCanceled, "canceling statement due to user request")
-      }
-    }
-    throw SQLError("55006", "database \"\(database)\" is being accessed by other users")
   }
 
   /// Unlike PostgreSQL's, the template may be in use.
@@ -222,7 +210,7 @@ extension Definer {
   package var databaseNames: [String] { dataPlane.cluster.databaseNames(besides: facts.clusterDatabases) }
 
   package func dropDatabase(
-    _ name: String, ifExists: Bool
+    _ name: String, ifExists: Bool, isForced: Bool
   ) async throws(SQLError) {
     try session.requireWritable("DROP DATABASE")
     try session.requireNoBlock("DROP DATABASE")
@@ -243,6 +231,9 @@ extension Definer {
       throw SQLError(.wrongObjectType, "cannot drop a template database")
     }
     try requireNoSlots(in: name)
+    let sessions = DatabaseSessions(of: name, by: self)
+    if isForced { try await sessions.terminate() } else { try await sessions.requireNone() }
+    guard dataPlane.cluster.catalog.schema(named: database.prefix)?.id == record.id else { throw .staleChange }
     func parts() -> [TableID] {
       let catalog = dataPlane.cluster.catalog
       let schemas = catalog.tables.objects(.schema).filter {
@@ -262,7 +253,7 @@ extension Definer {
         // A session that ends drops its temporary schema.
         try await dataPlane.cluster.awaitCatalog(after: version, on: session.loop)
         guard dataPlane.cluster.catalog.tables[record.id] != nil else {
-          return try await dropDatabase(name, ifExists: ifExists)
+          return try await dropDatabase(name, ifExists: ifExists, isForced: isForced)
         }
       }
     }

@@ -1,5 +1,7 @@
 import Binder
+import Executor
 import Keys
+import Operations
 import Plan
 import Schema
 import SessionState
@@ -7,41 +9,91 @@ import Syntax
 import SystemCatalog
 import Values
 
+/// `REINDEX` builds indexes again from the rows of their tables (`IndexReplacement`). A primary key that the rows lie in has no
+/// entries of its own, and neither have the system catalogs.
 extension Definer {
-  /// Indexes need no upkeep: they are changed with their rows, and what is deleted leaves no room behind. Only those
-  /// are built again that can join their table's colocation group, or learn a new model.
-  package func reindex(_ type: ObjectTypeSyntax, _ relation: RelationSyntax?) async throws(SQLError) {
-    let context = bindingContext()
-    if let relation {
-      let schemas = context.schemas(of: relation)
-      let isIndex = schemas.contains { context.catalog.hasIndex(named: relation.name, in: $0) }
-      if type == .index, !isIndex {
-        _ = try context.relation(relation)
-        throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not an index")
-      }
-      if type != .index, context.object(relation)?.partition == nil {
-        _ = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-          .table(relation, orMaterializedView: true)
-      }
-    }
-    let scattered = context.catalog.tables.objects(.colocated).filter { !$0.isOfOtherDatabase }.flatMap { table in
-      context.catalog.scatteredIndexes(of: table).map { (table: table, index: $0) }
-    }
-    let learning = context.catalog.sortedTables.flatMap { table in
-      table.indexes.filter { $0.nearest != nil && $0.state == .ready }.map { (table: table, index: $0) }
-    }
-    let rebuilt = (scattered + learning).filter { table, index in
-      // PostgreSQL allows the statement in a transaction that only reads.
-      guard !executor.settings.isReadOnly, let named = relation.flatMap(context.object)?.id else { return false }
-      return named == table.id || named == index.relation
-    }
-    for (table, index) in rebuilt {
+  package func reindex(_ target: ReindexSyntax) async throws(SQLError) {
+    let relations = try indexes(of: target).compactMap { catalog.tables[$0.relation] }
+    if relations.isEmpty { return }
+    let changes = try changesOfReindex()
+    for relation in relations {
+      // Another statement may have dropped or changed it while the earlier ones were built.
+      guard let id = relation.indexedTable, let table = changes.catalog.tables[id],
+        let index = table.index(relation: relation.id), index.state == .ready
+      else { continue }
+      try await requireNoPendingChecks(of: [id], for: "REINDEX", changes)
       let name = DerivedName.of(index.name, [], "ccnew") { isRelation($0, in: table.schema) }
-      try await IndexReplacement(index: index, table: table.id, changes: try schemaChanges("REINDEX")).run(as: name)
+      if index.deferral.isDeferrable {
+        // Writers have to wait: their `SET CONSTRAINTS` names the constraint, and would not defer its twin.
+        try await changes.inTransaction { changes throws(SQLError) in
+          try await IndexReplacement(index: index, table: id, changes: changes).run(as: name)
+        }
+        // That has committed. The next index must not take it for another statement's change, and begin this one again.
+        if changes.transaction == nil { changes.basis.version = nil }
+      } else {
+        try await IndexReplacement(index: index, table: id, changes: changes).run(as: name)
+      }
     }
-    guard rebuilt.isEmpty else { return }
-    try await notice(
-      SQLError("00000", "indexes need no rebuilding here", hint: "DROP INDEX and CREATE INDEX build one anew."),
-      .notice)
+  }
+
+  /// PostgreSQL allows the statement in a read-only transaction. Such a one holds no locks, so the build runs beside it.
+  private func changesOfReindex() throws(SQLError) -> SchemaChanges {
+    let holdsNothing = session.openTransaction.map { $0.options.isReadOnly && !$0.changesSchema } ?? true
+    guard settings.isReadOnly, !settings.isOnStandby, holdsNothing else { return try schemaChanges("REINDEX") }
+    let options = TransactionOptions(
+      lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
+    return SchemaChanges(
+      dataPlane: dataPlane, loop: session.loop, queryLoop: session.queryLoop, transaction: nil, isFinal: true,
+      options: options, limits: executor.limits, deadline: executor.deadline, activity: session.activity,
+      basis: CatalogBasis(), creator: rights)
+  }
+
+  private func indexes(of target: ReindexSyntax) throws(SQLError) -> [IndexDescriptor] {
+    let context = bindingContext()
+    switch target {
+    case .index(let relation): return try index(named: relation).map { [$0] } ?? []
+    case .table(let relation):
+      if let object = context.object(relation), object.partition != nil { return indexes(ofPartition: object) }
+      return try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+        .table(relation, orMaterializedView: true).indexes
+    case .schema(let name):
+      guard catalog.schema(named: name) != nil || ["pg_catalog", "information_schema", "sys"].contains(name) else {
+        throw SQLError("3F000", "schema \"\(name)\" does not exist")
+      }
+      return catalog.objects(in: name).flatMap { $0.partition == nil ? $0.indexes : indexes(ofPartition: $0) }
+    case .database(let name, let isSystem):
+      guard facts.record(ofDatabase: name) == facts.record(ofDatabase: facts.database) else {
+        throw SQLError(.featureNotSupported, "can only reindex the currently open database")
+      }
+      if isSystem { return [] }
+      let own = catalog.sortedTables.filter { table in
+        !table.isOfOtherDatabase && table.schema != "sys"
+          && (TemporarySchema.processID(of: table.schema) ?? facts.processID) == facts.processID
+      }
+      return own.flatMap(\.indexes)
+    }
+  }
+
+  /// The index of a partition is a part of one that its table keeps, and that is built as a whole.
+  /// - Returns: nil for a primary key that the rows lie in.
+  private func index(named relation: RelationSyntax) throws(SQLError) -> IndexDescriptor? {
+    if let (object, held) = partitionIndex(relation) {
+      return indexes(ofPartition: object).first { $0.name == held.part.source }
+    }
+    let context = bindingContext()
+    if let found = context.object(relation), let table = found.indexedTable {
+      return catalog.tables[table]?.index(relation: found.id)
+    }
+    if context.schemas(of: relation).contains(where: { context.catalog.hasIndex(named: relation.name, in: $0) }) {
+      return nil
+    }
+    _ = try context.relation(relation)
+    throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not an index")
+  }
+
+  private func indexes(ofPartition object: TableDescriptor) -> [IndexDescriptor] {
+    guard let table = object.partition.flatMap({ catalog.tables[$0.table] }) else { return [] }
+    let numbers = PartitionScope(of: object, in: catalog).numbers
+    return table.indexes.filter { index in numbers.contains { table.index(index, covers: $0) } }
   }
 }

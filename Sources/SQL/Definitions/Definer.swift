@@ -80,17 +80,17 @@ package struct Definer {
     case .createDatabase(let name, let options):
       try await createDatabase(name, options)
       return "CREATE DATABASE"
-    case .dropDatabase(let name, let ifExists):
-      try await dropDatabase(name, ifExists: ifExists)
+    case .dropDatabase(let name, let ifExists, let isForced):
+      try await dropDatabase(name, ifExists: ifExists, isForced: isForced)
       return "DROP DATABASE"
     case .access(let access):
       do throws(SQLError) {
         try await change(access)
       } catch { throw error.located(in: sourceText) }
       return access.command
-    case .reindex(let type, let relation):
+    case .reindex(let target):
       do throws(SQLError) {
-        try await reindex(type, relation)
+        try await reindex(target)
       } catch { throw error.located(in: sourceText) }
       return "REINDEX"
     case .createTableAs(let create):

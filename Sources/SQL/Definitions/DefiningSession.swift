@@ -28,6 +28,8 @@ package protocol DefiningSession {
   func bindingContext() -> BindingContext
   /// Those of this node.
   var localSessions: [SessionStatus] { get }
+  /// - Throws: 42501 unless the session's role may end that other session.
+  func requireRight(toTerminate processID: Int32) async throws(SQLError)
   /// - Throws: 25006 in a read-only transaction.
   func requireWritable(_ command: String) throws(SQLError)
   /// - Throws: 25001 inside a block, or among other statements of a query.

@@ -9,6 +9,8 @@ struct RebuiltIndex {
   let descriptor: IndexDescriptor
   private let relation: TableDescriptor?
   private let tablespace: TableID?
+  /// Whether it gets tablets with the bounds of the former index, which must still exist then.
+  var keepsBounds = false
 
   init(_ descriptor: IndexDescriptor, in catalog: CatalogSnapshot, tablespace: TableID? = nil) {
     self.descriptor = descriptor
@@ -41,6 +43,7 @@ struct RebuiltIndex {
       sharding: hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: tablespace)
     (new.deferral, new.isPrimaryKey) = (descriptor.deferral, descriptor.isPrimaryKey)
     new.method = descriptor.method
+    if keepsBounds { new.sharding = .like(descriptor.relation) }
     return new
   }
 }

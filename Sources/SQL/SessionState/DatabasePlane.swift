@@ -21,6 +21,11 @@ package struct DatabaseName: Hashable, Sendable {
   /// What its schemas' names begin with.
   package var prefix: String { name + String(Self.mark) }
 
+  /// Ends a session that has outlived the database.
+  package var goneError: SQLError {
+    SQLError(.adminShutdown, "terminating connection because database \"\(name)\" was dropped or renamed")
+  }
+
   /// A schema as the catalog calls it. The system's own is everybody's.
   package func outer(_ schema: String) -> String { schema == "sys" ? schema : prefix + schema }
 
@@ -96,14 +101,25 @@ package struct DatabaseName: Hashable, Sendable {
 }
 
 /// The cluster as the sessions of one database see it.
+///
+/// A plane belongs to the database that had the name when the plane was made. Once that is dropped or renamed, the plane shows none
+/// of a database's objects and takes no change, whichever database has the name by then.
 package final class DatabasePlane: DataPlane {
   package let outer: any DataPlane
   package let database: DatabaseName
-  private let views = DatabaseViews()
+  private let views: DatabaseViews
 
   init(_ outer: any DataPlane, _ database: DatabaseName) {
     self.outer = outer
     self.database = database
+    views = DatabaseViews(of: database, in: outer)
+  }
+
+  /// Whether this node has heard that the database was dropped or renamed. It stays true.
+  package var isGone: Bool {
+    // The first view of each catalog finds that out.
+    _ = catalog
+    return views.isGone
   }
 
   package var catalog: CatalogSnapshot { views.view(of: outer.catalog, database) }
@@ -139,6 +155,7 @@ package final class DatabasePlane: DataPlane {
   }
 
   package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
+    try views.requirePresent(database)
     do throws(SQLError) {
       return try await outer.change(database.outer(change), deadline: deadline)
     } catch { throw database.inner(error) }
@@ -199,7 +216,7 @@ package final class DatabasePlanes: Sendable {
 
   package func plane(of database: DatabaseName, _ cluster: any DataPlane) -> DatabasePlane {
     made.withLock { made in
-      if let known = made[database] { return known }
+      if let known = made[database], !known.isGone { return known }
       let plane = DatabasePlane(cluster, database)
       made[database] = plane
       return plane
@@ -210,6 +227,34 @@ package final class DatabasePlanes: Sendable {
 /// The last views of the catalog: sessions ask for the same one again and again.
 private final class DatabaseViews: Sendable {
   private let last = Mutex<[(outer: CatalogSnapshot, inner: CatalogSnapshot, viewer: TransactionID?)]>([])
+  private let cluster: any DataPlane
+  /// Of the schema that stands for the database. The empty `template1` has none.
+  private let id: TableID?
+  private let gone: Atomic<Bool>
+
+  /// No database can have this name, so its view has only what all databases share.
+  private static let nothing = DatabaseName(name: String(DatabaseName.mark))
+
+  init(of database: DatabaseName, in cluster: any DataPlane) {
+    let id = cluster.catalog.schema(named: database.prefix)?.id
+    self.cluster = cluster
+    self.id = id
+    gone = Atomic(id == nil && database.name != DatabaseDescriptor.templateName)
+  }
+
+  /// As of the last view that was made.
+  var isGone: Bool { gone.load(ordering: .relaxed) }
+
+  /// - Throws: 57P01 where the database was dropped or renamed.
+  func requirePresent(_ database: DatabaseName) throws(SQLError) {
+    guard isPresent(database) else { throw database.goneError }
+  }
+
+  /// Asks the node's newest catalog: that of a transaction may be older than the database.
+  private func isPresent(_ database: DatabaseName) -> Bool {
+    if cluster.catalog.schema(named: database.prefix)?.id != id { gone.store(true, ordering: .relaxed) }
+    return !isGone
+  }
 
   /// - Parameter viewer: the transaction whose changes the catalog has. Its last catalog differs least from this one.
   func view(of catalog: CatalogSnapshot, _ database: DatabaseName, for viewer: @autoclosure () -> TransactionID? = nil)
@@ -218,7 +263,9 @@ private final class DatabaseViews: Sendable {
     if let known = last.withLock({ $0.first { $0.outer === catalog }?.inner }) { return known }
     let viewer = viewer()
     let nearest = last.withLock { $0.last { $0.viewer == viewer } ?? $0.last { $0.viewer == nil } }
-    let made = database.view(of: catalog, after: nearest.map { ($0.outer, $0.inner) })
+    let made =
+      isPresent(database)
+      ? database.view(of: catalog, after: nearest.map { ($0.outer, $0.inner) }) : Self.nothing.view(of: catalog)
     return last.withLock { last in
       // Whoever was first: a view is known by its identity.
       if let known = last.first(where: { $0.outer === catalog }) { return known.inner }
@@ -262,6 +309,7 @@ private final class DatabaseTransaction: Transaction {
   }
 
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
+    try views.requirePresent(database)
     do throws(SQLError) {
       return try await cluster.change(database.outer(change), deadline: deadline)
     } catch { throw database.inner(error) }

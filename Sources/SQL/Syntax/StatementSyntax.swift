@@ -25,7 +25,7 @@ package indirect enum StatementSyntax: Sendable {
   case createSequence(RelationSyntax, [OptionSyntax], ifNotExists: Bool)
   case alterSequence(RelationSyntax, [OptionSyntax], ifExists: Bool)
   case createDatabase(String, [OptionSyntax])
-  case dropDatabase(String, ifExists: Bool)
+  case dropDatabase(String, ifExists: Bool, isForced: Bool)
   case createEnumeration(RelationSyntax, [String])
   case alterEnumeration(RelationSyntax, EnumerationChangeSyntax)
   case createDomain(CreateDomainSyntax)
@@ -67,8 +67,7 @@ package indirect enum StatementSyntax: Sendable {
   case access(AccessSyntax)
   /// Takes the place of a statement for which the role lacks a privilege. It can be prepared, and fails when it runs.
   case refused(SQLError)
-  /// Of an index, or of a table; nil for all of a schema or a database.
-  case reindex(ObjectTypeSyntax, RelationSyntax?)
+  case reindex(ReindexSyntax)
   /// What it asks for is so in any case, or has no meaning here that could be missed.
   case needless(command: String, notice: String?)
   case declareCursor(DeclareCursorSyntax)
@@ -269,4 +268,13 @@ package struct FetchSyntax: Sendable {
 extension TemporarySchema {
   /// What statements call the session's own.
   package static let alias = "pg_temp"
+}
+
+/// What `REINDEX` names.
+package enum ReindexSyntax: Sendable {
+  case index(RelationSyntax)
+  case table(RelationSyntax)
+  case schema(String)
+  /// With `SYSTEM`, only the system catalogs of the database are meant.
+  case database(String, isSystem: Bool)
 }

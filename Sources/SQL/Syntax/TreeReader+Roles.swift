@@ -10,8 +10,13 @@ extension TreeReader {
       if options(body.list("params")).contains(where: { $0.name == "tablespace" }) {
         return .unsupported("REINDEX into a tablespace", hint: "Use ALTER INDEX … SET TABLESPACE.")
       }
-      let isIndex = body.string("kind") == "REINDEX_OBJECT_INDEX"
-      return .reindex(isIndex ? .index : .table, body["relation"].map { relation($0) })
+      let kind = body.string("kind")
+      if let named = body["relation"].map({ relation($0) }) {
+        return .reindex(kind == "REINDEX_OBJECT_INDEX" ? .index(named) : .table(named))
+      }
+      let name = body.string("name") ?? ""
+      if kind == "REINDEX_OBJECT_SCHEMA" { return .reindex(.schema(name)) }
+      return .reindex(.database(name, isSystem: kind == "REINDEX_OBJECT_SYSTEM"))
     // What is committed is on stable storage.
     case "CheckPointStmt": return .needless(command: "CHECKPOINT", notice: nil)
     default: return try access(tag, body).map { .access($0) }

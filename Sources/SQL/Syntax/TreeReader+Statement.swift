@@ -9,8 +9,6 @@ extension TreeReader {
     case .unsupported, .transaction(.twoPhase): node.skip()
     // There are no pages to tidy.
     case .needless, .reindex, .maintain: node.skip()
-    // No connection keeps a database from being dropped.
-    case .dropDatabase: node.skip()
     default: break
     }
     return statement
@@ -39,7 +37,9 @@ extension TreeReader {
     case "DropTableSpaceStmt":
       return .tablespace(body.string("tablespacename") ?? "", .drop, ifExists: body.bool("missing_ok"))
     case "CreatedbStmt": return .createDatabase(body.string("dbname") ?? "", options(body.list("options")))
-    case "DropdbStmt": return .dropDatabase(body.string("dbname") ?? "", ifExists: body.bool("missing_ok"))
+    case "DropdbStmt":
+      let isForced = options(body.list("options")).contains { $0.name == "force" }
+      return .dropDatabase(body.string("dbname") ?? "", ifExists: body.bool("missing_ok"), isForced: isForced)
     case "TruncateStmt":
       return .truncate(
         body.list("relations").map { relation($0) }, cascade: isCascade(body),

@@ -61,7 +61,8 @@ struct BranchCommand: ParsableCommand {
   }
 
   struct Delete: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Drop a branch. It refuses a database that is none.")
+    static let configuration = CommandConfiguration(
+      abstract: "Drop a branch, and end its sessions. It refuses a database that is none.")
 
     @Argument(help: "The branch.") var name: String
     @OptionGroup var server: ConnectionOptions
@@ -69,7 +70,8 @@ struct BranchCommand: ParsableCommand {
     func run() throws {
       let (branch, target) = (try branch(name, at: server), try server.targetWithPassword())
       do throws(PostgresError) {
-        _ = try PostgresConnection(target).execute("DROP DATABASE \(SQLText.quotedIdentifier(branch.name))")
+        _ = try PostgresConnection(target).execute(
+          "DROP DATABASE \(SQLText.quotedIdentifier(branch.name)) WITH (FORCE)")
       } catch {
         throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
       }

@@ -58,7 +58,7 @@ struct ImportDatabase {
     _ = try? PostgresConnection.forImport(trial).execute(
       "ALTER SUBSCRIPTION \(RunningImport.name) SET (slot_name = NONE)")
     try server.execute("ALTER DATABASE \(trialName) IS_TEMPLATE false")
-    try server.execute("DROP DATABASE \(trialName)")
+    try server.execute("DROP DATABASE \(trialName) WITH (FORCE)")
   }
 
   /// Makes it the import's database. It must have no sessions.

@@ -48,6 +48,7 @@ import Values
     #expect(await first.transcript("SELECT count(*) FROM pg_class WHERE relname = 't'") == "count:bigint\n1\nSELECT 1")
     #expect(
       await shop.transcript("DROP DATABASE shop") == "ERROR: 55006: cannot drop the currently open database")
+    await shop.session.terminate()
     #expect(await first.transcript("DROP DATABASE shop") == "DROP DATABASE")
     #expect(await first.transcript("DROP DATABASE shop") == "ERROR: 3D000: database \"shop\" does not exist")
     #expect(await first.transcript("SELECT a FROM t") == "a:text\nfirst\nSELECT 1")

@@ -44,9 +44,10 @@ extension Definer {
       guard let table = try requireOwnership(of: relation) else { return }
       for alteration in alterations { try authorize(alteration, of: table) }
     case .alterEnumeration(let relation, _), .alterDomain(let relation, _): try requireOwnership(of: relation)
-    case .refreshView(let relation, _, _), .reindex(_, let relation?):
+    case .refreshView(let relation, _, _), .reindex(.index(let relation)), .reindex(.table(let relation)):
       if let object = try named(relation), !rights.maintains(object) { try rights.requireOwnership(of: object) }
-    case .reindex(_, nil): try rights.requireOwnership(of: ownDatabase)
+    case .reindex(.schema(let name)): if !rights.owns(ownDatabase) { try requireOwnership(ofSchema: name) }
+    case .reindex(.database): try rights.requireOwnership(of: ownDatabase)
     case .alterFunction(let name, let change):
       guard let function = try requireOwnership(of: name) else { return }
       if change.name != nil || change.schema != nil { try requireCreation(in: change.schema ?? function.schema) }
@@ -78,7 +79,7 @@ extension Definer {
       try requireMembership(of: role)
     case .createDatabase:
       guard rights.attributes.createsDatabases else { throw .denied("permission denied to create database") }
-    case .dropDatabase(let name, _):
+    case .dropDatabase(let name, _, _):
       if let database = try? database(named: name) { try rights.requireOwnership(of: shown(database)) }
     case .tablespace(let name, .create, _):
       throw SQLError(

@@ -2,8 +2,9 @@ import Keys
 import Schema
 import Values
 
-/// Builds an index again, in its table's colocation group or another tablespace. A twin is built beside it while others write, and takes its place in one
-/// short transaction. So queries always have one of the two, and a unique key always holds.
+/// Builds an index again from its table's rows. A twin is built beside it while others write, and takes its place in one
+/// short transaction. So queries always have one of the two, and a unique key always holds. The twin joins the table's colocation
+/// group if it can.
 struct IndexReplacement {
   let index: IndexDescriptor
   let table: TableID
@@ -15,7 +16,16 @@ struct IndexReplacement {
   func run(as name: String) async throws(SQLError) {
     var copy = index
     (copy.name, copy.isConstraint, copy.isPrimaryKey) = (name, false, false)
-    try await RebuiltIndex(copy, in: changes.catalog, tablespace: tablespace).build(on: table, changes)
+    var rebuilt = RebuiltIndex(copy, in: changes.catalog, tablespace: tablespace)
+    rebuilt.keepsBounds = keepsBounds
+    do throws(SQLError) {
+      try await rebuilt.build(on: table, changes)
+    } catch  where error.constraint == name {
+      var renamed = error
+      renamed.message = error.message.replacingBytes(name, with: index.name)
+      renamed.constraint = index.name
+      throw renamed
+    }
     guard let twin = try changes.table(table).index(named: name)?.relation else { throw Self.dropped }
     guard changes.transaction == nil else { return try await swap(in: twin, changes) }
     let transaction = changes.dataPlane.begin(changes.options)
@@ -26,6 +36,15 @@ struct IndexReplacement {
       throw await changes.takeBack(.dropIndex(relation: twin), of: table, after: error)
     }
     try await transaction.commit(deadline: changes.deadline)
+  }
+
+  /// Whether the index has several tablets whose bounds suit its twin. The keys of a vector index follow from a model, which is
+  /// learned again.
+  private var keepsBounds: Bool {
+    guard tablespace == nil, index.nearest == nil, changes.catalog.tables[table]?.partitioning == nil,
+      let relation = changes.catalog.tables[index.relation], relation.storage.group == nil
+    else { return false }
+    return changes.catalog.parts(of: relation).count > 1
   }
 
   private func swap(in twin: TableID, _ changes: SchemaChanges) async throws(SQLError) {
@@ -43,7 +62,14 @@ struct IndexReplacement {
     }
     try await changes.change(.alterTable(table, .dropIndex(relation: old.relation)))
     try await changes.redefine(table) { table in
-      guard let place = table.indexes.firstIndex(where: { $0.relation == twin }) else { return }
+      guard let last = table.indexes.firstIndex(where: { $0.relation == twin }),
+        let first = held.indexes.firstIndex(where: { $0.relation == old.relation })
+      else { return }
+      // The order of the indexes decides which duplicate a write reports, and which names those of partitions have.
+      let place = min(first, last)
+      let moved = table.indexes.remove(at: last)
+      table.indexes.insert(moved, at: place)
+      table.passPartPlace(from: old.relation, in: held, to: twin)
       table.indexes[place].name = old.name
       (table.indexes[place].isConstraint, table.indexes[place].isPrimaryKey) = (old.isConstraint, old.isPrimaryKey)
       (table.partIDs, table.comments) = (held.partIDs, held.comments)
@@ -51,7 +77,24 @@ struct IndexReplacement {
         table.traits.replicaIdentity = .index(twin.rawValue)
       }
     }
+    for partition in changes.catalog.partitions(of: held)
+    where partition.traits.replicaIdentity == .index(old.relation.rawValue) {
+      try await changes.redefine(partition.id) { $0.traits.replicaIdentity = .index(twin.rawValue) }
+    }
   }
 
   private static var dropped: SQLError { SQLError(.undefinedObject, "the index was dropped by another statement") }
+}
+
+extension TableDescriptor {
+  /// Gives a twin the place that a dropped index has left, so that the indexes of the partitions keep their object ids.
+  /// - Parameter earlier: the table before the drop. If it records no places, the drop has left the only vacant one.
+  fileprivate mutating func passPartPlace(from dropped: TableID, in earlier: TableDescriptor, to twin: TableID) {
+    let vacancy = partPlaces.firstIndex { if case .vacant = $0 { true } else { false } }
+    guard let place = earlier.partPlaces.firstIndex(of: .held(dropped)) ?? vacancy, place < partPlaces.count,
+      case .vacant = partPlaces[place], let own = partPlaces.firstIndex(of: .held(twin))
+    else { return }
+    partPlaces.swapAt(place, own)
+    if own == partPlaces.count - 1 { partPlaces.removeLast() }
+  }
 }

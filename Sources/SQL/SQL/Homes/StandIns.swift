@@ -44,7 +44,7 @@ package final class StandIns: Sendable {
     let known = idle.withLock { idle in
       idle.lastIndex { $0.loopIndex == loopIndex && $0.login == login }.map { idle.remove(at: $0).session }
     }
-    if let known { return known }
+    if let known, known.databasePlane?.isGone != true { return known }
     guard let (facts, settings) = try? SessionProfile.login(decoding: login) else { return nil }
     return factory.makeStandIn(for: facts, settings, loop: loops[loopIndex])
   }
@@ -54,7 +54,7 @@ package final class StandIns: Sendable {
   ) async
     -> HomeReply?
   {
-    let data = (session.dataPlane as? DatabasePlane)?.view(of: transaction) ?? transaction
+    let data = session.databasePlane?.view(of: transaction) ?? transaction
     return await session.standIn?.run(sent, in: transaction, as: data, by: session)
   }
 }

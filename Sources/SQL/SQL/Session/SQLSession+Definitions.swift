@@ -36,6 +36,10 @@ extension SQLSession {
       session: session, statement: execution.statement.statement, sourceText: text, executor: executor)
   }
 
+  fileprivate func requireRight(toTerminate processID: Int32) async throws(SQLError) {
+    _ = try await maySend(.terminate, to: processID, by: rights)
+  }
+
   fileprivate func runPart(_ sql: String, sink: any ResultSink) async throws(SQLError) {
     guard let statement = try SQLParser.parse(sql).statements.first else { return }
     // The transaction goes on behind it.
@@ -105,6 +109,10 @@ private struct SessionOfDefinition: DefiningSession {
   func writing(_ executor: Executor) -> Executor { session.assumeIsolated { $0.writing(executor, sink: sink) } }
   func runDeferredChecks(of table: TableID) async throws(SQLError) {
     try await session.runDeferred(.checks(of: [table]))
+  }
+
+  func requireRight(toTerminate processID: Int32) async throws(SQLError) {
+    try await session.requireRight(toTerminate: processID)
   }
 
   func requireWritable(_ command: String) throws(SQLError) {

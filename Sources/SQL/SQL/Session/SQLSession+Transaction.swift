@@ -124,6 +124,7 @@ extension SQLSession {
 
   /// What the session had with the cluster, and what was given to others or removed while its node was not heard.
   private var loss: SQLError? {
+    if let databasePlane, databasePlane.isGone { return databasePlane.database.goneError }
     if advisoryLocks.areLost {
       // A client that goes on would do what another one is doing.
       return SQLError(

@@ -17,6 +17,8 @@ import Values
 /// threads. Each statement runs in a task of its own: cancelling that task is how a statement is stopped.
 package actor SQLSession: Session {
   let dataPlane: any DataPlane
+  /// The same plane; nil in the cluster's own database.
+  let databasePlane: DatabasePlane?
   let clock: any Clock
   let random: any RandomSource
   let limits: SessionLimits
@@ -118,6 +120,7 @@ package actor SQLSession: Session {
     admission: SessionAdmission?
   ) {
     self.dataPlane = dataPlane
+    databasePlane = dataPlane as? DatabasePlane
     self.clock = clock
     self.random = random
     sources = EvaluationContext.Sources(

@@ -11,7 +11,7 @@ struct JobDatabase {
   static func with(_ test: (JobDatabase) throws -> Void) throws {
     let admin = JobDatabase(session: try PostgresConnection(try SharedCluster.running().targets[0]))
     defer {
-      for object in ["DATABASE jobs_copy", "DATABASE jobs", "ROLE jobs_ann", "ROLE jobs_bob"] {
+      for object in ["DATABASE jobs_copy (FORCE)", "DATABASE jobs (FORCE)", "ROLE jobs_ann", "ROLE jobs_bob"] {
         _ = admin.answer("DROP \(object)")
       }
     }

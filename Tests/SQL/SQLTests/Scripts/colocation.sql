@@ -124,7 +124,7 @@ group_id:regclass|first_hash:integer|last_hash:integer|relations:text|tablets:bi
 7|32768|65535|r1 r2|1
 SELECT 2
 
-# REINDEX takes only the object that it names, and nothing where the transaction only reads.
+# REINDEX takes only the object that it names, also where the transaction only reads.
 CREATE SCHEMA second; CREATE TABLE second.r1 (n int, m int); CREATE INDEX r2_n ON r2 (n) SPLIT AT VALUES ((1)); CREATE INDEX r1_n ON r1 (n) SPLIT AT VALUES ((1)); CREATE INDEX r1_again ON r1 (n) SPLIT AT VALUES ((1)); CREATE INDEX r1_n ON second.r1 (n);
 ----
 CREATE SCHEMA
@@ -156,7 +156,7 @@ REINDEX
 SELECT DISTINCT relations FROM groups WHERE relations LIKE '%r1%';
 ----
 relations:text
-r1 r1_again r2
+r1 r1_again r2 r2_n
 SELECT 1
 
 # The copy of a table is in no group, so its indexes keep the order of their keys.

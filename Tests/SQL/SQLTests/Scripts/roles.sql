@@ -69,14 +69,10 @@ ALTER ROLE
 # Upkeep by hand has nothing to do.
 REINDEX TABLE owned;
 ----
-NOTICE: 00000: indexes need no rebuilding here
-HINT: DROP INDEX and CREATE INDEX build one anew.
 REINDEX
 
 REINDEX INDEX CONCURRENTLY owned_pkey;
 ----
-NOTICE: 00000: indexes need no rebuilding here
-HINT: DROP INDEX and CREATE INDEX build one anew.
 REINDEX
 
 REINDEX INDEX owned;
