@@ -37,10 +37,12 @@ WAYS = {
 }
 
 
-def merges_views(way: str, seed: int) -> bool:
-    """Whether the way has the rules that keep a query in FROM from computing the rows and columns that its reader leaves out."""
-    lacks_rule = way == "without-rule" and RULES[seed % len(RULES)] in ("filter_pushdown", "pruning", "late_subqueries")
-    return way != "unoptimized" and not lacks_rule
+def spares_rows(way: str, seed: int, shapes: frozenset[str]) -> bool:
+    """Whether the way has the rules that keep a statement of these shapes from computing the values that it leaves out."""
+    lacking = RULES[seed % len(RULES)] if way == "without-rule" else None
+    if lacking == "filter_pushdown":
+        return False
+    return "derived" not in shapes or (way != "unoptimized" and lacking not in ("pruning", "late_subqueries"))
 
 
 @contextmanager
