@@ -17,6 +17,9 @@ package actor CronScheduler: Duty {
     /// Every node notes it, as any may be the scheduler when the jobs are turned on.
     var lastOff = 0
     var jobs: [Int: Job] = [:]
+    var retries: [Int: Retries] = [:]
+    /// When each job's last run began. Nil until this node, as the leader, has read the history.
+    var lastRuns: [Int: Int]?
     /// Nil while `jobs` cannot be relied on.
     var loaded: (time: Int, changes: Int)?
     var failures = 0
@@ -58,6 +61,7 @@ package actor CronScheduler: Duty {
       var database = databases[object.id] ?? Database()
       let isOff = upkeep.isOff(object.homeDatabase)
       if !isLed || isOff != database.isOff || database.name != object.homeDatabase { database.loaded = nil }
+      if !isLed { database.lastRuns = nil }
       // A promoted standby goes on where its source has stopped.
       if isOff, !catalog.isStandby { database.lastOff = upkeep.now }
       database.name = object.homeDatabase
@@ -81,17 +85,27 @@ package actor CronScheduler: Duty {
   private func load(_ home: TableID, changes: Int) async {
     guard let database = databases[home] else { return }
     do throws(SQLError) {
-      let jobs = try await JobTables.open(in: database.name, number: 0, upkeep) { [upkeep] tables throws(SQLError) in
+      let (jobs, history) = try await JobTables.open(in: database.name, number: 0, upkeep) {
+        [upkeep] tables throws(SQLError) -> ([Job], [Int: Int]?) in
         if !database.isOff, database.isLed {
           try await tables.tidy(database.name, lastOff: database.lastOff, now: upkeep.now)
         }
-        return try await tables.jobs()
+        let history = database.isLed && database.lastRuns == nil ? try? await tables.lastRuns() : nil
+        return (try await tables.jobs(), history)
       }
       guard databases[home]?.isOff == database.isOff, databases[home]?.isLed == database.isLed else { return }
       databases[home]?.jobs = Dictionary(jobs.map { ($0.id, $0) }) { $1 }
+      let ids = Set(jobs.map(\.id))
+      let retries = databases[home]?.retries.filter { ids.contains($0.key) } ?? [:]
+      let lastRuns = (databases[home]?.lastRuns ?? history)?.filter { ids.contains($0.key) }
+      databases[home]?.retries = retries
+      databases[home]?.lastRuns = lastRuns
       databases[home]?.loaded = (upkeep.now, changes)
       databases[home]?.failures = 0
     } catch {
+      if database.failures == 0, !Task.isCancelled {
+        upkeep.note(error, of: "job", named: "cron.job", in: database.name)
+      }
       databases[home]?.failures += 1
       databases[home]?.error = error.reported
     }
@@ -101,7 +115,7 @@ package actor CronScheduler: Duty {
   private func startDueJobs() {
     var due: [(time: Int, key: Key)] = []
     for (home, database) in databases where database.isLed && !database.isOff && database.loaded != nil {
-      for job in database.jobs.values {
+      for job in database.jobs.values where database.retries[job.id]?.notBefore ?? 0 <= upkeep.now {
         if let time = job.run == nil ? job.next : 0, time <= upkeep.now {
           due.append((time, Key(home: home, job: job.id)))
         }
@@ -117,19 +131,32 @@ package actor CronScheduler: Duty {
     while let database = databases[key.home], database.isLed, !upkeep.isOff(database.name), !Task.isCancelled {
       if let job = database.jobs[key.job], upkeep.isOff(job.database) { skipping.insert(key) }
       defer { skipping.remove(key) }
-      var result: (goesOn: Bool, job: Job?)?
+      var retries = database.retries[key.job] ?? Retries()
+      var result: (outcome: JobRun.Outcome, job: Job?)?
       do throws(SQLError) {
         result = try await JobTables.open(in: database.name, number: key.job, upkeep) {
-          [upkeep] tables throws(SQLError) in
-          (try await JobRun(id: key.job, tables: tables, upkeep: upkeep).attempt(), try await tables.job(key.job))
+          [upkeep, retries] tables throws(SQLError) in
+          (
+            try await JobRun(id: key.job, retries: retries, tables: tables, upkeep: upkeep).attempt(),
+            try await tables.job(key.job)
+          )
         }
         databases[key.home]?.jobs[key.job] = result?.job
       } catch {
         databases[key.home]?.jobs[key.job]?.failures += 1
         databases[key.home]?.jobs[key.job]?.error = error.reported
       }
-      if result?.goesOn != true { _ = await upkeep.node.runtime.sleep(nanoseconds: 1_000_000_000) }
-      guard result?.job?.next ?? .max <= upkeep.now, running.count < Self.runningMax else { break }
+      switch result?.outcome {
+      case .ran(let began, let error)?:
+        retries.noteRun(endingIn: error, at: upkeep.now)
+        databases[key.home]?.retries[key.job] = retries
+        databases[key.home]?.lastRuns?[key.job] = began
+      case .tidied?: break
+      case .waits?, nil: _ = await upkeep.node.runtime.sleep(nanoseconds: 1_000_000_000)
+      }
+      guard max(result?.job?.next ?? .max, retries.notBefore) <= upkeep.now, running.count < Self.runningMax else {
+        break
+      }
     }
     running.removeAll { $0 == key }
     startDueJobs()
@@ -152,6 +179,7 @@ package actor CronScheduler: Duty {
             database.isOff || upkeep.isOff(job.database)
             ? "off" : !job.isActive ? "paused" : runs ? "running" : "waiting"
           report.next = report.state == "off" ? nil : job.next
+          report.last = database.lastRuns?[job.id]
           report.failures = job.failures
           report.error = job.error
           return report

@@ -61,7 +61,7 @@ struct JobTables: Sendable {
     let user = upkeep.catalog.roleObject(.superuser)?.name ?? ""
     let settings = UpkeepSession.settings.merging(["search_path": "pg_catalog", "role": user]) { $1 }
     return try await upkeep.withSession(
-      of: user, in: database, named: applicationName, settings: settings, number: number
+      of: user, in: database, named: applicationName, settings: settings, number: number, author: .apus
     ) {
       session throws(SQLError) in try await body(JobTables(session: session))
     }
@@ -71,6 +71,17 @@ struct JobTables: Sendable {
 
   func job(_ id: Int) async throws(SQLError) -> Job? {
     try await session.run("\(Job.query) WHERE jobid = \(id)").first.map(Job.init)
+  }
+
+  /// When the last run of each job began, as far as the newest part of the history tells.
+  func lastRuns() async throws(SQLError) -> [Int: Int] {
+    let rows = try await session.run(
+      """
+      SELECT jobid, floor(date_part('epoch', max(start_time)))::int8
+      FROM (SELECT jobid, start_time FROM cron.job_run_details ORDER BY runid DESC LIMIT 10000) newest
+      WHERE start_time BETWEEN 'epoch' AND now() GROUP BY jobid
+      """)
+    return rows.reduce(into: [:]) { $0[$1[0].count ?? 0] = $1[1].count }
   }
 
   /// Gives each job its progress, and keeps the jobs of a copied database away from the original.

@@ -12,13 +12,21 @@ struct ExpiryPass {
     var error: SQLError?
   }
 
+  enum Progress {
+    case deleted(Int)
+    /// So many expired rows are still there.
+    case left(Int)
+  }
+
   private let target: ExpiryTarget
   private let upkeep: Upkeep
   private let session: UpkeepSession
   private let isExpired: String
-  private let didDelete: @Sendable (Int) async -> Void
+  private let report: @Sendable (Progress) async -> Void
   private var pace: Pace
   private var outcome: Outcome
+  /// The rows of the present search that an error has kept.
+  private var failedCount: Int
 
   /// No setting of a database or a role changes what the expression means.
   private static let pinned: KeyValuePairs = [
@@ -26,8 +34,10 @@ struct ExpiryPass {
   ]
   /// Bounds the disk space of one search.
   private static let foundRowsMax = 1_000_000
+  /// A pass that has found so many rows will take a while, and counts its backlog with a second search.
+  private static let countedRowsMin = 2_000
 
-  static func run(_ target: ExpiryTarget, _ upkeep: Upkeep, didDelete: @escaping @Sendable (Int) async -> Void) async
+  static func run(_ target: ExpiryTarget, _ upkeep: Upkeep, report: @escaping @Sendable (Progress) async -> Void) async
     -> Outcome
   {
     let owner = upkeep.catalog.roleObject(target.rule.owner)?.name ?? ""
@@ -35,15 +45,15 @@ struct ExpiryPass {
       return try await upkeep.withSession(
         of: owner, in: target.rows.homeDatabase, named: Pace.applicationName,
         settings: UpkeepSession.settings.merging(["role": owner, "lock_timeout": "100ms"]) { $1 },
-        number: Int(target.rows.id.rawValue), expiring: target.rule.declarer
+        number: Int(target.rows.id.rawValue), author: .apus, expiring: target.rule.declarer
       ) { session throws(SQLError) in
         let option = try await session.run(
           "\(Self.pinned.map { "SET \($0) = \($1);" }.joined()) SELECT reloptions[1] FROM pg_class WHERE oid = \(target.rule.declarer.rawValue)"
         )
         let expression = (option.first?[0].string ?? "").dropFirst(Expiry.expressionOption.count + 1)
         var pass = ExpiryPass(
-          target: target, upkeep: upkeep, session: session, isExpired: "(\(expression)) <= now()", didDelete: didDelete,
-          pace: Pace(upkeep, keyColumnCount: target.keyColumnCount), outcome: Outcome())
+          target: target, upkeep: upkeep, session: session, isExpired: "(\(expression)) <= now()", report: report,
+          pace: Pace(upkeep, keyColumnCount: target.keyColumnCount), outcome: Outcome(), failedCount: 0)
         try await pass.deleteAll()
         return pass.outcome
       }
@@ -53,21 +63,36 @@ struct ExpiryPass {
   private mutating func deleteAll() async throws(SQLError) {
     // The next search finds the rows that stay again.
     var keptCount = 0
+    var findsAllRows = false
     while true {
-      let limit = Self.foundRowsMax + keptCount
+      let limit = Self.foundRowsMax + 2 * keptCount
+      let source = "FROM \(target.declarerName) WHERE \(target.condition) AND \(findsAllRows ? "true" : isExpired)"
       let began = pace.seconds
-      // A held cursor keeps no snapshot.
-      try await session.run(
-        "CLOSE ALL; DECLARE expired NO SCROLL CURSOR WITH HOLD FOR SELECT ctid FROM \(target.declarerName) WHERE \(target.condition) AND \(isExpired) LIMIT \(limit)"
-      )
+      do throws(SQLError) {
+        // A held cursor keeps no snapshot.
+        try await session.run(
+          "CLOSE ALL; DECLARE expired NO SCROLL CURSOR WITH HOLD FOR SELECT ctid \(source) LIMIT \(limit)")
+      } catch {
+        guard error.isOfRow, !findsAllRows else { throw error }
+        // The expression fails for some row. Each batch computes it again, and halving the batch finds that row.
+        findsAllRows = true
+        continue
+      }
       outcome.searchSeconds = pace.seconds - began
       var foundCount = 0
+      var isCounted = findsAllRows
       keptCount = 0
+      failedCount = 0
       while case let rows = try await session.run("FETCH \(pace.batchRows) FROM expired"), !rows.isEmpty {
         foundCount += rows.count
         keptCount += rows.count - (try await delete(rows[...]))
+        guard !isCounted, foundCount >= Self.countedRowsMin else { continue }
+        isCounted = true
+        if let count = try? await session.run("SELECT count(*) \(source)").first?[0].count {
+          await report(.left(count))
+        }
       }
-      if foundCount < limit { return }
+      if foundCount < limit { return await report(.left(findsAllRows ? failedCount : keptCount)) }
     }
   }
 
@@ -78,16 +103,14 @@ struct ExpiryPass {
     do throws(SQLError) {
       let count = try await deleteAtOnce(rows)
       pace.note(batchSeconds: pace.seconds - began)
-      await didDelete(count)
+      await report(.deleted(count))
       return count
     } catch {
-      let isConflict = ["55P03", "40P01", "40001"].contains(error.state.code)
-      guard isConflict || !error.isPassing && !["42", "55", "57"].contains(error.state.code.prefix(2)) else {
-        throw error
-      }
+      let isBusy = error.isConflict || error.state.code == "55P03" && !error.isRaised
+      guard isBusy || error.isOfRow else { throw error }
       try await session.run("ROLLBACK")
       if rows.count == 1 {
-        if !isConflict { outcome.error = error }
+        if !isBusy { await note(error, of: rows) }
         return 0
       }
     }
@@ -95,10 +118,22 @@ struct ExpiryPass {
     return first + (try await delete(rows.dropFirst(rows.count / 2)))
   }
 
+  /// The pass fails with the error of the first row that has to stay, and names that row.
+  private mutating func note(_ error: SQLError, of row: ArraySlice<Row>) async {
+    failedCount += 1
+    guard outcome.error == nil else { return }
+    let names = target.keyNames.joined(separator: ", ")
+    let key = try? await session.run("SELECT left(concat_ws(', ', \(names)), 200) \(source(row))").first?[0].string
+    var named = error
+    if let key { named.message = "row (\(names))=(\(key)): \(error.message)" }
+    outcome.error = named
+  }
+
+  private func source(_ rows: some Sequence<Row>) -> String {
+    "FROM \(target.declarerName) WHERE ctid OPERATOR(pg_catalog.=) ANY ('{\(rows.map(\.[0].string).joined(separator: ","))}')"
+  }
+
   private func deleteAtOnce(_ rows: ArraySlice<Row>) async throws(SQLError) -> Int {
-    func source(_ rows: some Sequence<Row>) -> String {
-      "FROM \(target.declarerName) WHERE ctid OPERATOR(pg_catalog.=) ANY ('{\(rows.map(\.[0].string).joined(separator: ","))}')"
-    }
     let locked = try await session.run("BEGIN; SELECT ctid \(source(rows)) AND \(isExpired) FOR UPDATE SKIP LOCKED")
     // A later change of the table waits for these locks.
     guard ExpiryTarget(target.rows.id, in: upkeep.catalog, isOff: upkeep.isOff)?.rule == target.rule else {
@@ -108,5 +143,15 @@ struct ExpiryPass {
     // Triggers get the settings of the owner's sessions.
     let resets = Self.pinned.map { "SET LOCAL \($0.key) TO DEFAULT;" }.joined()
     return try await session.run("\(resets) DELETE \(source(locked)) RETURNING 1; COMMIT").count
+  }
+}
+
+extension SQLError {
+  /// Whether a value of a row, or a function that has run for a row, has caused it. Other rows may then go.
+  fileprivate var isOfRow: Bool {
+    if isRaised { return true }
+    if isPassing || state.code.hasPrefix("57") { return false }
+    // Outside of a function, these classes are about the statement or its table.
+    return context != nil || !["42", "55"].contains(state.code.prefix(2))
   }
 }

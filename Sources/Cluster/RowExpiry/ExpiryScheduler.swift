@@ -13,7 +13,9 @@ package actor ExpiryScheduler: Duty {
     /// Nil for never.
     var next: Int?
     var isRunning = false
+    var last: Int?
     var deletedRows = 0
+    var backlogRows: Int?
     var failures = 0
     var error = ""
   }
@@ -80,10 +82,12 @@ package actor ExpiryScheduler: Duty {
 
   private func pass(_ target: ExpiryTarget) async {
     let id = target.rows.id
-    let outcome = await ExpiryPass.run(target, upkeep) { await self.count(deleted: $0, in: id) }
+    entries[id]?.last = upkeep.now
+    let outcome = await ExpiryPass.run(target, upkeep) { await self.note($0, in: id) }
     entries[id]?.isRunning = false
     defer { startPasses() }
     guard var entry = entries[id], entry.target.rule == target.rule, !Task.isCancelled else { return }
+    if let error = outcome.error { upkeep.note(error, of: "expiry", named: target.name, in: target.rows.homeDatabase) }
     entry.failures = outcome.error == nil ? 0 : entry.failures + 1
     entry.error = outcome.error?.reported ?? ""
     // Searches take a hundredth of the time at most.
@@ -95,7 +99,16 @@ package actor ExpiryScheduler: Duty {
     earliest = 0
   }
 
-  private func count(deleted count: Int, in id: TableID) { entries[id]?.deletedRows += count }
+  private func note(_ progress: ExpiryPass.Progress, in id: TableID) {
+    guard var entry = entries[id] else { return }
+    switch progress {
+    case .deleted(let count):
+      entry.deletedRows += count
+      entry.backlogRows = entry.backlogRows.map { max(0, $0 - count) }
+    case .left(let count): entry.backlogRows = count
+    }
+    entries[id] = entry
+  }
 
   package var reports: [ScheduleReport] {
     get async {
@@ -109,7 +122,9 @@ package actor ExpiryScheduler: Duty {
         report.state =
           target.rule.isOff ? "off" : target.rule.options.isPaused ? "paused" : entry.isRunning ? "running" : "waiting"
         report.next = entry.next
+        report.last = entry.last
         report.deletedRows = entry.deletedRows
+        report.backlogRows = entry.backlogRows
         report.failures = entry.failures
         report.error = entry.error
         all.append(report)

@@ -19,6 +19,8 @@ struct ExpiryTarget: Sendable {
 
   let rows: TableDescriptor
   let keyColumnCount: Int
+  /// The quoted columns by which an error names a row.
+  let keyNames: [String]
   /// Statements name the declarer, so that its privileges and its statement triggers apply.
   let declarerName: String
   /// Selects `rows` among those of the declarer.
@@ -50,6 +52,7 @@ struct ExpiryTarget: Sendable {
       $0.traits.expiryPolicy?.expiry?.isPaused == true
     }
     keyColumnCount = max(1, table.userKeyPositions.count)
+    keyNames = table.hasUserKey ? table.userKeyPositions.map { SQLText.identifier(table.columns[$0].name) } : ["ctid"]
     rule = Rule(
       declarer: declarer.id, owner: declarer.access.owner, options: options, isOff: isOff(rows.homeDatabase),
       texts: [policy.using?.sql ?? "", declarer.schema, declarerName, condition] + table.columns.map(\.name))

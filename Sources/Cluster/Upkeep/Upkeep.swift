@@ -21,7 +21,17 @@ package final class Upkeep: Sendable {
   /// Reserves the process id of a session. Nil where the node has too many.
   package typealias Reservation = @Sendable () -> (processID: Int32, release: @Sendable () -> Void)?
 
+  /// A run of a job, or a pass over expired rows, that has failed.
+  package struct Failure: Sendable {
+    /// As in `ScheduleReport`.
+    package let kind: String
+    package let database: String
+    package let name: String
+    package let state: SQLState
+  }
+
   private struct State {
+    var didFail: (@Sendable (Failure) -> Void)?
     var duties: [any Duty] = []
     var tasks: [String: Task<Void, Never>] = [:]
   }
@@ -44,6 +54,15 @@ package final class Upkeep: Sendable {
   /// Seconds since the Unix epoch.
   package var now: Int { Int(node.runtime.clock.wallMicroseconds() / 1_000_000) }
   package var isStopped: Bool { state.withLock { $0.duties.isEmpty } }
+
+  package func observeFailures(_ didFail: @escaping @Sendable (Failure) -> Void) {
+    state.withLock { $0.didFail = didFail }
+  }
+
+  package func note(_ error: SQLError, of kind: String, named name: String, in database: String) {
+    let didFail = state.withLock { $0.didFail }
+    didFail?(Failure(kind: kind, database: database, name: name, state: error.state))
+  }
 
   package func start(_ duties: [any Duty]) {
     state.withLock { $0.duties = duties }

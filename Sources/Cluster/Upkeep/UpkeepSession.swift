@@ -39,7 +39,7 @@ extension Upkeep {
   /// - Parameter number: sessions with the same one share an event loop.
   package func withSession<Value: Sendable>(
     of user: String, in database: String, named name: String, settings: [String: String], number: Int,
-    expiring table: TableID? = nil,
+    author: StatementAuthor, expiring table: TableID? = nil,
     _ body: (UpkeepSession) async throws(SQLError) -> Value
   ) async throws(SQLError) -> Value {
     guard let (processID, release) = reserve() else {
@@ -47,7 +47,7 @@ extension Upkeep {
     }
     defer { release() }
     let loops = node.runtime.loops
-    let made = try await sessions.forUpkeep(expiring: table).makeSession(
+    let made = try await sessions.forUpkeep(expiring: table).withStatements(of: author).makeSession(
       user: user, database: database, settings: settings.sorted(by: <).map { ($0, $1) } + [("application_name", name)],
       processID: processID, loop: loops[abs(number % loops.count)])
     guard let session = made as? SQLSession else { preconditionFailure("the factory makes no other sessions") }
@@ -75,7 +75,11 @@ extension SQLError {
 
   /// Whether a conflict or the state of the cluster has caused it, and not the statement.
   package var isPassing: Bool {
-    ["40", "08", "57P03", "58", "53000", "53100", "72"].contains { state.code.hasPrefix($0) }
+    if isRaised { return false }
+    return ["40", "08", "57P03", "58", "53000", "53100", "72"].contains { state.code.hasPrefix($0) }
       || state == .objectNotInPrerequisiteState && message.hasSuffix("allowed skew")
   }
+
+  /// Whether another transaction has won against this one.
+  package var isConflict: Bool { !isRaised && ["40001", "40P01"].contains(state.code) }
 }

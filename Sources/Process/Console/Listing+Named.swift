@@ -61,7 +61,11 @@ extension Listing {
     "jobs": Listing(
       query: "SELECT *, date_part('epoch', now() - start) AS seconds FROM sys.jobs", order: "start, node, pid"),
     "schedules": Listing(
-      query: "SELECT *, greatest(0, date_part('epoch', next_run - now())) AS seconds FROM sys.schedules",
+      query: """
+        SELECT *, greatest(0, date_part('epoch', next_run - now())) AS seconds, date_part('epoch', now() - last_run) AS last_seconds,
+          greatest(0, date_part('epoch', now() - next_run)) AS late_seconds
+        FROM sys.schedules
+        """,
       order: "failures DESC, database, kind, name"),
     "slots": Listing(
       query: "SELECT *, date_part('epoch', now() - confirmed_time) AS lag_seconds FROM sys.slots", order: "slot_name"),

@@ -241,6 +241,15 @@ package final class ApusNode: Sendable {
       guard let key = keys.reserve(secret: UInt32(truncatingIfNeeded: runtime.random.next())) else { return nil }
       return (key.processID, { keys.release(key) })
     }
+    upkeep.observeFailures { failure in
+      // The error's message may quote values, which a placement rule may keep from this node's disk.
+      logger.warning(
+        "a scheduled run has failed",
+        metadata: [
+          "kind": "\(failure.kind)", "database": "\(failure.database)", "name": "\(failure.name)",
+          "state": "\(failure.state.code)",
+        ])
+    }
     upkeep.start([CronScheduler(upkeep), ExpiryScheduler(upkeep)])
     StatementServices.serve(sessions.registry.statements, on: node)
     let recent = RecentActivity(of: node, sessions.registry.statements)

@@ -212,7 +212,7 @@ extension Definer {
     let forTablets = check.expression.conditionForSession == nil ? try await folded(check.expression) : nil
     guard let forTablets, !forTablets.needsCatalog else {
       let condition = check.expression.conditionForSession ?? check.expression
-      var executor = executor
+      var executor = executor.running(checksOf: table)
       executor.transaction = changes.transaction
       let rows = try await changes.read(table.read(of: nil))
       while let batch = try await rows.next() {

@@ -13,8 +13,9 @@ extension Executor {
 
   package func isBroken(_ rule: ColumnDomain.Rule, by value: Datum) async throws(SQLError) -> Bool {
     guard let condition = rule.conditionForSession else { return try rule.isBroken(by: value, evaluation) }
+    let executor = running(domain: rule.domain)
     for subject in rule.subjects(in: value) {
-      if case .bool(false) = try await self.value(ofStored: condition, [subject]) { return true }
+      if case .bool(false) = try await executor.value(ofStored: condition, [subject]) { return true }
     }
     return false
   }

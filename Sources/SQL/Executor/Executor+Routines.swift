@@ -81,7 +81,8 @@ extension Executor {
       let source = SlotSource(storedCallOf: id, Array(operands.dropFirst()), in: catalog)
     else { throw SQLError(.internalError, "a stored call without its function or its session") }
     guard let role = roleOfStoredCalls else { return try await calls.value(of: source, evaluation) }
-    return try await calls.value(of: .within(FunctionContext(role: role), source), evaluation)
+    let context = calls.codeRoles?.context(as: role) ?? FunctionContext(role: role)
+    return try await calls.value(of: .within(context, source), evaluation)
   }
 
   /// With `roleOfStoredCalls` for `current_user`.

@@ -38,6 +38,8 @@ package protocol SessionCalls: AnyObject, Sendable {
   func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum
   /// The same for a function in FROM that returns a set: one row for each of its values.
   func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows
+  /// Nil in a client's session.
+  var codeRoles: CodeRoles? { get }
   /// Nil for a function that only `value(of:)` can call.
   func repeated(_ call: RoutineCall) -> (any RepeatedFunction)?
   /// The version of a table, which a function of the statement may have locked since the plan was made.

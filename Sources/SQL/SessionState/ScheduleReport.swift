@@ -13,7 +13,11 @@ package struct ScheduleReport: Sendable {
   package var state = ""
   /// Seconds since the Unix epoch.
   package var next: Int?
+  /// When the last run or pass began.
+  package var last: Int?
   package var deletedRows: Int?
+  /// The expired rows that a pass has found and not deleted.
+  package var backlogRows: Int?
   /// In a row.
   package var failures = 0
   /// Empty unless the last run has failed.
@@ -30,14 +34,32 @@ package struct ScheduleReport: Sendable {
 
   package var keepsFailing: Bool { failures >= Self.alarmingFailures && state != "paused" && state != "off" }
 
-  package func write(to writer: inout ByteWriter) {
+  /// `last` and `backlogRows` follow the whole list, where nodes of cluster version 13 neither write nor read.
+  package static func write(_ reports: [ScheduleReport], to writer: inout ByteWriter) {
+    writer.writeArray(reports) { $1.write(to: &$0) }
+    for report in reports {
+      for number in [report.last, report.backlogRows] { writer.writeOptional(number) { $0.writeCount($1) } }
+    }
+  }
+
+  package static func readAll(from reader: inout ByteReader) throws(CodingError) -> [ScheduleReport] {
+    var reports = try reader.readArray { reader throws(CodingError) in try ScheduleReport(from: &reader) }
+    if reader.isAtEnd { return reports }
+    for place in reports.indices {
+      reports[place].last = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
+      reports[place].backlogRows = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
+    }
+    return reports
+  }
+
+  private func write(to writer: inout ByteWriter) {
     writer.writeFixed(node.rawValue)
     for text in [kind, database, name, schedule, state, error] { writer.write(text) }
     for number in [next, deletedRows] { writer.writeOptional(number) { $0.writeCount($1) } }
     writer.writeCount(failures)
   }
 
-  package init(from reader: inout ByteReader) throws(CodingError) {
+  private init(from reader: inout ByteReader) throws(CodingError) {
     self.init(
       node: NodeID(try reader.readFixed()), kind: try reader.readString(), database: try reader.readString(),
       name: try reader.readString())

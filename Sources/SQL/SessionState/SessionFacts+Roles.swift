@@ -44,6 +44,8 @@ package struct FunctionContext: Hashable, Sendable {
   /// Of `SECURITY DEFINER`.
   package var role: RoleID?
   package var searchPath: [String]?
+  /// Whether the function must leave the session as it has found it. `CodeRoles` sets this.
+  package var isRestricted = false
 
   package init(role: RoleID? = nil, searchPath: [String]? = nil) {
     self.role = role

@@ -19,6 +19,7 @@ package struct SessionFacts: Sendable {
   package var isForReplication = false
   /// Whether it applies the changes of a subscription.
   package var isSubscriber = false
+  package var author = StatementAuthor.client
   /// The table or partition whose expired rows the session deletes. Its policies hide none of them from its owner.
   package var expiringTable: TableID?
   /// Whether it only watches the cluster. Such a session is in no list of sessions, and its statements in no statistics.

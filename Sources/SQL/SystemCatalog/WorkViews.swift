@@ -15,6 +15,7 @@ enum WorkViews {
     columns: [
       ("kind", .text), ("database", .text), ("name", .text), ("schedule", .text), ("state", .text), ("node", .int8),
       ("next_run", .timestampTZ), ("deleted_rows", .int8), ("failures", .int8), ("error", .text),
+      ("last_run", .timestampTZ), ("backlog_rows", .int8),
     ]
   ) { input in
     await (input.registry.monitor?.schedules() ?? []).map { report -> Row in
@@ -26,6 +27,7 @@ enum WorkViews {
         .text(report.state), .figure(report.node),
         ActivityView.time(report.next.map { UInt64(clamping: $0) &* 1_000_000 }),
         .figure(report.deletedRows), .figure(report.failures), .words(error.isEmpty ? nil : error),
+        ActivityView.time(report.last.map { UInt64(clamping: $0) &* 1_000_000 }), .figure(report.backlogRows),
       ]
     }
   }

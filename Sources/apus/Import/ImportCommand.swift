@@ -177,5 +177,10 @@ extension PostgresConnection {
     return nil
   }
 
+  /// Fails where an owner has put a view in the place of a table: the view's expressions would run as the import's superuser.
+  func readTables(_ query: String) throws(PostgresError) -> [[String?]] {
+    try execute("SET LOCAL restrict_nonsystem_relation_kind = view; \(query)").rows
+  }
+
   func has(relation name: String) throws(PostgresError) -> Bool { try value("SELECT to_regclass($1)", name) != nil }
 }

@@ -1,4 +1,6 @@
+import Foundation
 import PostgresClient
+import SessionState
 import Values
 
 /// The database of Apus that an import fills, which need not exist yet, and the one in which it tries the definitions.
@@ -8,7 +10,11 @@ struct ImportDatabase {
   let server: PostgresConnection
   let exists: Bool
 
-  init(_ target: PostgresConnection.Target) throws(PostgresError) {
+  init(_ given: PostgresConnection.Target) throws(PostgresError) {
+    // The sessions are a superuser's, and reach the checks, triggers and casts of the source's roles.
+    var target = given
+    let options = given.parameters["options"] ?? ProcessInfo.processInfo.environment["PGOPTIONS"] ?? ""
+    target.parameters["options"] = "\(options) -c \(StatementAuthor.option)=on"
     self.target = target
     do throws(PostgresError) { (server, exists) = (try .forImport(target), true) } catch {
       var own = target

@@ -110,7 +110,7 @@ final class ImportEnd {
   {
     let query = "SELECT \(sums) FROM \(isOnly ? "ONLY " : "")\(name)"
     try source.server.send(query)
-    let ours = try apus.execute("SELECT \(sums) FROM \(name)").rows[0]
+    let ours = try apus.readTables("SELECT \(sums) FROM \(name)")[0]
     let theirs = try source.server.lastResult(nil).rows[0]
     if isReadAgain { unfollowed[query] = theirs }
     if ours == theirs { return [] }

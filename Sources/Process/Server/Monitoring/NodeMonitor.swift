@@ -68,7 +68,7 @@ final class NodeMonitor: MonitorPlane {
 
   func schedules() async -> [ScheduleReport] {
     guard node.catalog.current.clusterVersion >= ClusterVersion.jobs else { return [] }
-    return await collect(.schedules) { reader throws(CodingError) in try ScheduleReport(from: &reader) }
+    return await collectLists(.schedules) { reader throws(CodingError) in try ScheduleReport.readAll(from: &reader) }
   }
 
   func load() async -> [TableID: RelationLoad] {
@@ -99,13 +99,18 @@ final class NodeMonitor: MonitorPlane {
   private func collect<Item: Sendable>(
     _ topic: Topic, stepSeconds: UInt64 = 0, _ read: @escaping @Sendable (inout ByteReader) throws(CodingError) -> Item
   ) async -> [Item] {
+    await collectLists(topic, stepSeconds: stepSeconds) { reader throws(CodingError) in try reader.readArray(read) }
+  }
+
+  private func collectLists<Item: Sendable>(
+    _ topic: Topic, stepSeconds: UInt64 = 0,
+    _ read: @escaping @Sendable (inout ByteReader) throws(CodingError) -> [Item]
+  ) async -> [Item] {
     var request = ByteWriter()
     for number in [UInt64(topic.rawValue), stepSeconds] { request.writeVarint(number) }
-    let others = await node.gateway.askOthers(.monitor, request.bytes) { reader throws(CodingError) in
-      try reader.readArray(read)
-    }
+    let others = await node.gateway.askOthers(.monitor, request.bytes, read)
     var own = ByteReader(await answer(topic, stepSeconds: stepSeconds))
-    return ((try? own.readArray(read)) ?? []) + others.joined()
+    return ((try? read(&own)) ?? []) + others.joined()
   }
 
   private func answer(_ topic: Topic, stepSeconds: UInt64) async -> [UInt8] {
@@ -115,7 +120,7 @@ final class NodeMonitor: MonitorPlane {
     case .history: writer.writeArray(activity.steps(of: stepSeconds)) { $1.write(to: &$0) }
     case .events: writer.writeArray(recentEvents.all(of: node.configuration.node)) { $1.write(to: &$0) }
     case .queues: writer.writeArray(node.queueReports) { $1.write(to: &$0) }
-    case .schedules: writer.writeArray(await upkeep.reports()) { $1.write(to: &$0) }
+    case .schedules: ScheduleReport.write(await upkeep.reports(), to: &writer)
     case .load:
       writer.writeArray(Array(recentLoad.rates)) { writer, relation in
         writer.writeVarint(UInt64(relation.key.rawValue))

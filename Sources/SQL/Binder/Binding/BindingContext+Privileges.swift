@@ -18,6 +18,8 @@ package struct BindingRoles: Sendable {
   var viewOwner: RoleID?
   /// Set in the body of a function that has its own role, or its own search path.
   var (isOfDefiner, hasOwnPath) = (false, false)
+  /// Set in a statement that Apus has written (`StatementAuthor.apus`).
+  package var codeRoles: CodeRoles?
   /// Whether the next entry of FROM is the table that the statement changes.
   var isTargetNext = false
   /// That table, or the partition that the statement names in its place.

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -25,7 +26,15 @@ package struct OwnCall {
     let results = ([function.declaredResult] + function.columns.map(\.declared)).compactMap { $0 }
     // Where no routine can run, a function of replication comes with a body.
     return isRecursive || ReplicationFunction(id) != nil && function.body.isEmpty || FunctionBody.isRoutine(function)
-      || results.contains { context.catalog.columnDomain($0)?.needsSession == true }
+      || results.contains { context.catalog.columnDomain($0)?.needsSession == true } || changesRole
+  }
+
+  /// Whether the function is to run as its owner, in a statement that Apus has written. Only the session can restrict it.
+  private var changesRole: Bool {
+    guard let roles = context.roles.codeRoles, context.calledFunctions == nil, !context.isForDefinition,
+      let owner = context.catalog.tables[id]?.access.owner
+    else { return false }
+    return roles.lowers(to: owner)
   }
 
   /// With a query that only has the result's types. A definition must not depend on a body: a restore has no search path, and

@@ -138,10 +138,12 @@ package struct RowMaker: Sendable {
     case .numbered(let value, let sequences):
       var drawn: [[Int64]] = []
       for sequence in sequences { drawn.append(try await draw(inputs.count, from: sequence)) }
+      let executor = executor.running(defaultOf: table.columns[column], of: table)
       for index in inputs.indices {
         values.append(try await executor.value(ofStored: value, drawn.map { .int8($0[index]) }))
       }
     case .value(let value) where value.callsRoutine:
+      let executor = executor.running(defaultOf: table.columns[column], of: table)
       for input in inputs { values.append(try await executor.value(ofStored: value, input)) }
     case .value(let value):
       let program = RowProgram([value], subqueries, behind: inputs.first?.count ?? 0, executor)

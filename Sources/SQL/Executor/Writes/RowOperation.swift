@@ -235,14 +235,14 @@ final class RowOperation {
     for (position, column) in table.columns.enumerated() where areGenerated || !column.isGenerated {
       guard let domain = column.domain, tested?[position].isIdentical(to: row[position]) != true else { continue }
       try domain.check(row[position], executor.evaluation)
-      if domain.needsSession { try await executor.require(domain, of: row[position]) }
+      if domain.needsSession { try await executor.running(checksOf: table).require(domain, of: row[position]) }
     }
   }
 
   private func requireRoutineChecks(of row: Row) async throws(SQLError) {
     for check in table.orderedChecks {
       guard let condition = check.expression.conditionForSession else { continue }
-      if case .bool(false) = try await executor.value(ofStored: condition, row) {
+      if case .bool(false) = try await executor.running(checksOf: table).value(ofStored: condition, row) {
         throw table.checkViolation(of: check, in: row, executor.evaluation.settings)
       }
     }

@@ -73,8 +73,7 @@ enum HomeCall {
     return (portal.statement === statement || statement.isOfSQL) && !session.place.isPart
       && statement.statement.text.utf8.count <= StatementCache.textBytesMax
       && execution.executor.evaluation.parameters.sizeEstimate <= bytesMax
-      && session.temporarySchema == nil && session.seededRandom == nil && !session.facts.isSubscriber
-      && session.facts.expiringTable == nil
+      && session.temporarySchema == nil && session.seededRandom == nil && session.facts.author == .client
       && !session.settings.isReadOnly && session.readTime == nil
       && session.portals.allSatisfy { $0.value === portal || $0.value.isDone }
       && transaction.deferred?.events.hasModes != true && transaction.statistics == nil

@@ -30,10 +30,15 @@ final class CallsOfStatement: SessionCalls {
   private let caller: CallingStatement
   private let versions: LockedVersions
   private let sink: any ResultSink
+  let codeRoles: CodeRoles?
 
-  init(_ caller: CallingStatement, in session: SQLSession, _ versions: LockedVersions, sink: any ResultSink) {
+  init(
+    _ caller: CallingStatement, in session: SQLSession, _ versions: LockedVersions, _ codeRoles: CodeRoles?,
+    sink: any ResultSink
+  ) {
     (self.caller, self.versions, self.sink) = (caller, versions, sink)
     self.session = session
+    self.codeRoles = codeRoles
   }
 
   func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum {

@@ -14,6 +14,7 @@ final class FrameEntry {
   fileprivate let changeCount: Int
   /// Gives the calling statement its snapshot back, where the function has had others.
   var resumeCaller: (@Sendable () -> Void)?
+  fileprivate var restricted: RestrictedOperation?
 
   fileprivate init(_ session: isolated SQLSession) {
     (place, function, changeCount) = (session.place, session.settings.function, session.settings.changeCount)
@@ -47,6 +48,7 @@ extension SQLSession {
     entry.transaction?.state.statementCount += 1
     routines.frames.append(frame)
     routines.triggerDepth += site.triggerDepth
+    if site.around.isRestricted { entry.restricted = RestrictedOperation(in: self) }
     let around = entry.place.callerOfPart ?? entry.function
     settings.function = around
     if site.hasOwnContext {
@@ -70,6 +72,7 @@ extension SQLSession {
     routines.frames.removeLast()
     routines.triggerDepth -= frame.site.triggerDepth
     (place, settings.function) = (entry.place, entry.function)
+    entry.restricted?.end(in: self)
     if let (state, count) = entry.transaction { state.statementCount = count }
     // What it did in the transaction must not go when a later statement begins anew.
     if frame.site.isOfFormula, transaction?.data != nil { transaction?.statementCount += 1 }

@@ -1,5 +1,6 @@
 import Binder
 import Schema
+import SessionState
 import Values
 
 /// What a session knows of the functions that it runs.
@@ -14,6 +15,8 @@ final class RoutineState {
   /// The functions that are running and have needed the session, the innermost last.
   var frames: [RoutineFrame] = []
   var triggerDepth = 0
+  /// That of the session, but for the time of `apus_check`.
+  var author = StatementAuthor.client
   /// Whether a `RestrictedOperation` is running.
   var isRestricted = false
   let lockedVersions = LockedVersions()

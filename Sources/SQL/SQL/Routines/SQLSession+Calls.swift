@@ -137,7 +137,7 @@ extension SQLSession {
       }
       return try CompiledRoutine(current, fields: call.fields, in: context)
     }
-    let site = CallSite(routine, of: catalog.tables[call.id], within: call.caller)
+    let site = CallSite(routine, of: catalog.tables[call.id], within: context(of: call))
     (site.statement, site.isOfFormula, site.isOfPolicy) = (statement, statement == nil, call.isOfPolicy)
     return site
   }

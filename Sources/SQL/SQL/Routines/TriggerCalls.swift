@@ -106,7 +106,17 @@ final class TriggerCalls: @unchecked Sendable {
         }
       (known[kind], running) = (function, (function, function.frame(for: event, sink: sink)))
     }
-    if let frame = running?.frame { try await calls.finish(frame, after: stop, in: session) }
+    guard let frame = running?.frame else { return }
+    do throws(SQLError) { try await calls.finish(frame, after: stop, in: session) } catch {
+      guard error.state == .insufficientPrivilege, frame.site.context.role ?? frame.site.around.role == .everyone else {
+        throw error
+      }
+      var denied = error
+      denied.message +=
+        "; trigger \"\(event.trigger.name)\" has only the rights of PUBLIC, as several roles may have written it"
+      denied.hint = "Make its function SECURITY DEFINER, or give that function to the table's owner."
+      throw denied
+    }
   }
 }
 
@@ -126,7 +136,7 @@ private final class TriggerFunction {
       }
       return try CompiledRoutine(function, in: context)
     }
-    site = CallSite(routine, within: FunctionContext(role: event.actionOwner))
+    site = CallSite(routine, within: session.context(of: event, isOfCondition: true))
     layout = RowLayout(of: event.table, as: nil)
   }
 
@@ -140,7 +150,7 @@ private final class TriggerFunction {
     }
     layout = prepared.layout
     facts = prepared.facts
-    site = CallSite(prepared.routine, of: prepared.object, within: FunctionContext(role: event.actionOwner))
+    site = CallSite(prepared.routine, of: prepared.object, within: session.context(of: event, isOfCondition: false))
     site.triggerDepth = event.actionOwner == nil ? 1 : 2
     if event.actionOwner == nil, caller.hasSnapshot { site.statement = caller }
   }

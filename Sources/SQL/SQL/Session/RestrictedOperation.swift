@@ -3,8 +3,9 @@ import SessionState
 import Syntax
 import Values
 
-/// The query of a materialized view runs as the view's owner, in the session of another role. It must leave nothing behind that
-/// this role would later run, or find in the place of its own objects. PostgreSQL calls that a security-restricted operation.
+/// The query of a materialized view runs as the view's owner, in the session of another role. So does the code for which `CodeRoles` has
+/// chosen a role. It must leave nothing behind that the session's role would later run, or find in the place of its own objects.
+/// PostgreSQL calls that a security-restricted operation.
 struct RestrictedOperation {
   private let settings: Settings
   private let deferredCount: Int

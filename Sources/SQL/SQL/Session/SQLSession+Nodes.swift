@@ -92,7 +92,7 @@ extension SQLSession {
     return .array(ArrayValue((findings + constraints.findings).map { .text($0) }, of: .text))
   }
 
-  /// The caller is a superuser. So the functions of checks run as the table's owner, and change neither rows nor the session.
+  /// The caller is a superuser. So the functions of checks run as `CodeRoles` says, and change neither rows nor the session.
   private func checkConstraints(of table: TableDescriptor, sink: any ResultSink) async throws(SQLError)
     -> ConstraintCheck.Result
   {
@@ -106,6 +106,8 @@ extension SQLSession {
     let function = settings.function
     settings.function.role = table.access.owner
     defer { settings.function = function }
+    let author = exchange(&routines.author, with: .apus)
+    defer { routines.author = author }
     var executor = executor(parameters: [])
     attachValues(to: &executor, sink: sink)
     return try await queryLoop.compute { [executor] () throws(SQLError) in

@@ -79,6 +79,7 @@ extension SQLSession {
     (context.roles.appliesRowSecurity, context.roles.forbidsViews) = (
       settings.appliesRowSecurity, settings.forbidsViews
     )
+    if lowersCalls { context.roles.codeRoles = codeRoles }
     (context.isReplica, context.skipsTriggers) = (settings.isReplica, place.isPart)
     (context.isSeeded, context.optimizes) = (seededRandom != nil, settings.optimizes)
     // The steps of a definition run as a superuser, and quote stored SQL.

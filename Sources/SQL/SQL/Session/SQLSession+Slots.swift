@@ -51,7 +51,7 @@ extension SQLSession {
   /// Gives an executor what it needs to call functions.
   func attachValues(to executor: inout Executor, sink: any ResultSink) {
     executor.calls = CallsOfStatement(
-      CallingStatement(of: executor, in: catalog), in: self, routines.lockedVersions, sink: sink)
+      CallingStatement(of: executor, in: catalog), in: self, routines.lockedVersions, codeRoles, sink: sink)
   }
 
   /// For stored expressions that call functions.
@@ -81,6 +81,7 @@ extension SQLSession {
     case .within(let function, let call):
       return try await value(of: call, context, in: function, from: caller, sink: sink)
     case .routine(var call, let arguments):
+      if function.isRestricted { call.caller = function }
       call.caller.role = call.caller.role ?? function.role
       var values: Row = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }

@@ -25,6 +25,8 @@ extension SQLSession {
       .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration, .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction,
       .dropFunctions, .trigger, .dropObjects, .rename, .moveToSchema, .comment, .access, .reindex:
+      // `PUBLIC` can own nothing, and as the role of a setting it would stand for all roles.
+      if settings.role == .everyone { throw RestrictedOperation.refusal("change a definition") }
       let function = settings.function
       defer { settings.function = function }
       admission?.queryLoop.moveToBackground()

@@ -132,6 +132,7 @@ package actor SQLSession: Session {
     settings.isOnStandby = dataPlane.catalog.isStandby
     self.settings = settings
     self.facts = facts
+    routines.author = facts.author
     standIn = facts.gatewayNeed.map(StandIn.init)
     self.loop = loop
     self.admission = admission

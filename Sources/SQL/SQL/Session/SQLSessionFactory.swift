@@ -68,7 +68,7 @@ package struct SQLSessionFactory: SessionFactory {
   private var limits: SessionLimits
   private let scheduler: Scheduler?
   private let planes = DatabasePlanes()
-  private var sharedPlans: SharedPlans
+  private let sharedPlans: SharedPlans
   private let start: UInt64
   /// The sessions that it made and that still live.
   package let registry = SessionRegistry()
@@ -77,14 +77,20 @@ package struct SQLSessionFactory: SessionFactory {
   /// Whether its sessions only watch the cluster (`SessionFacts.isObserver`).
   package var makesObservers = false
   private var expiringTable: TableID?
+  private var author = StatementAuthor.client
+
+  /// For sessions without a client.
+  package func withStatements(of author: StatementAuthor) -> SQLSessionFactory {
+    var factory = self
+    factory.author = author
+    return factory
+  }
 
   /// For jobs and expiry: a name that is no role's gets no session.
   package func forUpkeep(expiring table: TableID?) -> SQLSessionFactory {
     var factory = self
     factory.limits.trustsAnyName = false
     factory.expiringTable = table
-    // Its plans, which pass over policies, must not be shared.
-    if table != nil { factory.sharedPlans = SharedPlans(bytesMax: 1 << 20) }
     return factory
   }
 
@@ -192,6 +198,7 @@ package struct SQLSessionFactory: SessionFactory {
       nodeStart: start)
     (facts.isSubscriber, facts.isObserver) = (makesSubscribers, makesObservers)
     facts.expiringTable = expiringTable
+    facts.author = author
     try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
     var given: [(name: String, value: String)] = []
     facts.isForReplication = settings.contains { $0.name == "replication" }
@@ -201,12 +208,19 @@ package struct SQLSessionFactory: SessionFactory {
     for setting in settings where setting.name != "replication" {
       given += setting.name == "options" ? try Self.commandLine(setting.value) : [setting]
     }
+    if let option = given.last(where: { $0.name == StatementAuthor.option }),
+      case .bool(true) = try TextFormat.parse(option.value, as: .boolean, now: 0)
+    {
+      // Only a superuser can become every owner. For any other role, code may lose rights but never gains any.
+      facts.author = facts.rights(of: facts.loginRole, in: dataPlane.catalog).isSuperuser ? .apus : .job
+    }
     let initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
     let admission = scheduler.map { SessionAdmission(to: facts.record(ofDatabase: database), by: $0, on: loop) }
     return SQLSession(
       dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial,
       facts: facts,
-      registry: registry, sharedPlans: sharedPlans,
+      // The plans of Apus's own statements call functions in another way, and those of expiry pass over policies.
+      registry: registry, sharedPlans: facts.author == .apus ? SharedPlans(bytesMax: 1 << 20) : sharedPlans,
       loop: loop, admission: admission)
   }
 }

@@ -132,6 +132,28 @@ extension ClusterTests {
       }
     }
 
+    @Test("one that keeps getting conflicts waits longer each time, and one that raises their code is not repeated")
+    func retries() throws {
+      try JobDatabase.with { apus in
+        try apus.run(
+          """
+          CREATE EXTENSION pg_cron; CREATE TABLE t (n int);
+          CREATE PROCEDURE p() LANGUAGE plpgsql AS $$BEGIN RAISE serialization_failure USING MESSAGE = current_setting('cron.due_time'); END$$;
+          SELECT cron.schedule('too_early', '1 second', $$SELECT * FROM t AS OF SYSTEM TIME '-1h'$$), cron.schedule('raises', '1 second', 'CALL p()')
+          """)
+        let runs = "FROM cron.job_run_details WHERE status = 'failed' AND jobid ="
+        try apus.wait(for: "SELECT count(*) >= 5 \(runs) 1")
+        // The fourth delay is 8 seconds, counted from a whole second.
+        let times = "(array_agg(start_time ORDER BY runid))"
+        #expect(apus.answer("SELECT \(times)[5] - \(times)[4] > '7 s' \(runs) 1") == "t")
+        try apus.wait(for: "SELECT count(*) >= 2 \(runs) 2")
+        #expect(apus.answer("SELECT count(*) = count(DISTINCT return_message) \(runs) 2") == "t")
+        try apus.wait(
+          for: "SELECT next_run < last_run AND error ~ '^40001' FROM sys.schedules WHERE name = 'too_early'")
+        try apus.waitForLog(of: "too_early", state: "40001")
+      }
+    }
+
     @Test("a copy has them off, and then keeps to itself", arguments: ["branch", "restore", "dump"])
     func copies(way: String) throws {
       try JobDatabase.with { apus in

@@ -59,6 +59,46 @@ extension ClusterTests {
       }
     }
 
+    @Test(
+      "a row for which the expression fails is named, and keeps no other",
+      arguments: [
+        ("(k int, days int, tag text DEFAULT 'a', PRIMARY KEY (k, tag))", "(k, tag)=(1, a): "),
+        ("(k int, days int)", "(ctid)=("),
+        ("(k int PRIMARY KEY, days int) PARTITION BY RANGE (k); CREATE TABLE part PARTITION OF t DEFAULT", "(k)=(1): "),
+      ])
+    func badValue(definition: String, key: String) throws {
+      try JobDatabase.with { apus in
+        try apus.run(
+          """
+          CREATE TABLE t \(definition); INSERT INTO t VALUES (1, 2147483647), (2, 0), (3, 1000000), (4, 0);
+          ALTER TABLE t SET (ttl_expiration_expression = $$to_timestamp(0) + days * interval '1 day'$$, ttl_job_cron = '1 second')
+          """)
+        try apus.wait(
+          for: "SELECT backlog_rows, last_run IS NOT NULL, starts_with(error, '22008 row \(key)') FROM sys.schedules",
+          "1|t|t")
+        #expect(apus.answer("SELECT k FROM t ORDER BY 1") == "1 3")
+        try apus.waitForLog(of: apus.answer("SELECT name FROM sys.schedules"), state: "22008")
+        try apus.run("UPDATE t SET days = 0")
+        try apus.wait(for: "SELECT backlog_rows, failures FROM sys.schedules", "0|0")
+      }
+    }
+
+    @Test("a row for which a trigger fails keeps no other, whatever the error's code")
+    func failingTrigger() throws {
+      try JobDatabase.with { apus in
+        try apus.run(
+          """
+          CREATE TABLE t (k int PRIMARY KEY, e timestamptz) WITH (ttl_expiration_expression = 'e', ttl_job_cron = '1 second');
+          CREATE FUNCTION guard() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
+            IF OLD.k = 1 THEN PERFORM FROM missing; END IF; IF OLD.k = 3 THEN RAISE serialization_failure; END IF; RETURN OLD; END$$;
+          CREATE TRIGGER guard BEFORE DELETE ON t FOR EACH ROW EXECUTE FUNCTION guard();
+          INSERT INTO t SELECT generate_series(1, 4), now()
+          """)
+        try apus.wait(for: "SELECT backlog_rows, error ~ ' row .k.=.[13].: ' FROM sys.schedules", "2|t")
+        #expect(apus.answer("SELECT k FROM t ORDER BY 1") == "1 3")
+      }
+    }
+
     @Test("a partition follows the nearest expression")
     func partitions() throws {
       try JobDatabase.with { apus in

@@ -44,6 +44,19 @@ struct JobDatabase {
     try #require(answer(sql) == expected, "\(sql); \(answer("TABLE sys.schedules"))")
   }
 
+  /// Waits until a node has logged a failed run of a job, or a failed pass over a table.
+  func waitForLog(of name: String, state: String) throws {
+    let cluster = try SharedCluster.running()
+    try Wait.until("a line about \(name) in a node's log", seconds: 90) {
+      (1...cluster.nodes).contains { node in
+        let file = cluster.directory.appendingPathComponent("node\(node)/apus.log")
+        return ((try? String(contentsOf: file, encoding: .utf8)) ?? "").split(separator: "\n").contains {
+          $0.contains("a scheduled run has failed") && $0.contains(name) && $0.contains(state)
+        }
+      }
+    }
+  }
+
   @discardableResult
   func apus(_ arguments: String...) throws -> String {
     let cluster = try SharedCluster.running()

@@ -1,5 +1,5 @@
 // Work under way: index builds, copies, backups, moves, and the streams of changes.
-import {duration, size, whole} from "../format.js";
+import {count, duration, size, whole} from "../format.js";
 import {grid} from "../parts/grid.js";
 import {shortList} from "../parts/listing.js";
 import {panel} from "../parts/panel.js";
@@ -27,10 +27,21 @@ function scheduleState({state, failures, error, node}) {
   return [badge("good", state), aside(`on node ${node}`)];
 }
 
+/** A run begins up to a few seconds after its due time. */
+const lateSecondsMin = 5;
+
+function backlog({backlog_rows: rows, late_seconds: late}) {
+  const behind = late >= lateSecondsMin && `due for ${duration(late)}`;
+  if (!rows) return behind || null;
+  return [count(rows, "row"), behind && aside(behind)];
+}
+
 const scheduleColumns = [
   {title: "job or table", cell: row => [row.name, aside(`${row.kind} in ${row.database}`)], style: "long"},
   {title: "schedule", key: "schedule", style: "minor"},
   {title: "state", cell: scheduleState, style: "long"},
+  {title: "last run", cell: row => row.last_run && `${duration(row.last_seconds)} ago`, style: "number"},
+  {title: "backlog", cell: backlog, style: "number", hint: "Expired rows that are left, and the age of the oldest open due time"},
   {title: "next in", cell: row => row.next_run && duration(row.seconds), style: "number"},
   {title: "rows deleted", key: "deleted_rows", format: whole, style: "number minor", hint: "By this node, since it started"},
 ];
