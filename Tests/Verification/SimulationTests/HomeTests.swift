@@ -122,6 +122,21 @@ struct HomeTests {
     #expect(try session.run("SELECT replies FROM tickets WHERE id = 1") == "1")
   }
 
+  @Test("runs once on every node if its trigger raises the state of a conflict", arguments: ["40001", "40P01"])
+  func raisedConflict(code: String) throws {
+    try session.run(
+      """
+      CREATE OR REPLACE FUNCTION count_reply() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE SQLSTATE '\(code)'; END $$
+      """)
+    for node in 1...3 {
+      let client = try OpenSession(on: node, of: cluster)
+      let before = try #require(Int(try client.run("SELECT nextval('replies_id_seq')")))
+      #expect(try state { try client.run(Self.reply) } == code)
+      #expect(try client.run("SELECT lastval()") == "\(before + 1)")
+    }
+    #expect(count("a statement runs at its home") > 0)
+  }
+
   @Test("catches its timeout in a trigger, and goes on")
   func caughtTimeout() throws {
     try OpenSession(on: home, of: cluster).run("BEGIN; SELECT FROM tickets WHERE id = 2 FOR UPDATE")

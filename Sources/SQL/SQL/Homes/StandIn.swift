@@ -52,7 +52,8 @@ final class StandIn {
       if borrowed.isAlone { try await runDeferred(in: data, session) }
       guard transaction.deferred?.events.isEmpty != false else { return nil }
     } catch {
-      // The gateway may have the memory, or the connections, that this node lacks. And a report cannot say that an error was raised.
+      // The gateway may have the memory, or the connections, that this node lacks. And a gateway of 0.3.0 would take
+      // a raised error with a fatal state for the end of its connection.
       if error.state.code.hasPrefix("53") || error.hasFatalState { return nil }
       report = StatementReport(failure: error)
     }

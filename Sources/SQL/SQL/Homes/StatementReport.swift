@@ -47,6 +47,8 @@ package struct StatementReport: Sendable {
       writer.writeCount(counted.count)
     }
     writer.write(hasID)
+    // Last, where a node that does not know this field ignores it.
+    if failure?.isRaised == true { writer.write(true) }
     return writer.bytes
   }
 }
@@ -78,5 +80,6 @@ extension StatementReport {
       (Scan(try reader.readTableID(), isSequential: try reader.readBool()), try reader.readNarrow())
     }
     hasID = try reader.readBool()
+    if !reader.isAtEnd, try reader.readBool() { failure?.isRaised = true }
   }
 }

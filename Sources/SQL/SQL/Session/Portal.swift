@@ -176,7 +176,8 @@ final class PortalRows {
     } catch {
       lostLocks = error
       // In READ COMMITTED a changed row concerns only the cursor.
-      guard error.state == .serializationFailure, transaction.options.isolation == .readCommitted else { throw error }
+      guard error.state == .serializationFailure, !error.isRaised, transaction.options.isolation == .readCommitted
+      else { throw error }
     }
   }
 

@@ -65,6 +65,8 @@ extension SQLSession {
         if data != nil || execution.plan.changesRows && transaction?.data != nil { try await finishStep(result) }
         return result
       } catch {
+        // An application's own 40001 is no conflict.
+        if error.isRaised { throw error }
         // The statements of a function have had their own attempts. Only the client's statement gets more.
         if !routines.frames.isEmpty, error.context != nil { throw error }
         if error.isSnapshotMiss, routines.isInRegionalAttempt { throw error }
