@@ -27,14 +27,16 @@ struct OpenSession {
   func run(_ sql: String) throws -> String { try start(sql)() }
 
   /// Runs a statement that has run before: the session counts a first call with a meter of its own.
-  /// - Returns: how often it has waited for another node.
-  func remoteTrips(of sql: String) throws -> Int {
+  func meter(of sql: String) throws -> RoundTripMeter {
     let meter = RoundTripMeter()
     try cluster.run(on: node) { [session] _ in
       _ = try await RoundTripMeter.$current.withValue(meter) { try await session.run(sql) }
     }
-    return meter.remoteCount
+    return meter
   }
+
+  /// How often such a statement waits for another node.
+  func remoteTrips(of sql: String) throws -> Int { try meter(of: sql).remoteCount }
 
   /// Sends statements without waiting for them.
   /// - Returns: what waits for their rows.

@@ -1,0 +1,93 @@
+import Foundation
+import Node
+import Operations
+import Simulation
+import Tablet
+import Testing
+
+@Suite("The routes of ordinary statements")
+struct RouteTests {
+  private static let schema = """
+    CREATE TABLE plain (id bigserial PRIMARY KEY, n bigint);
+    CREATE TABLE tickets (id bigserial PRIMARY KEY, owner bigint, replies bigint);
+    CREATE INDEX ON tickets (owner);
+    CREATE TABLE replies (id bigserial PRIMARY KEY, ticket bigint REFERENCES tickets);
+    CREATE FUNCTION count_reply() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+      UPDATE tickets SET replies = replies + 1 WHERE id = NEW.ticket;
+      RETURN NULL;
+    END $$;
+    CREATE TRIGGER counted AFTER INSERT ON replies FOR EACH ROW EXECUTE FUNCTION count_reply();
+    INSERT INTO plain (n) VALUES (0);
+    INSERT INTO tickets (owner, replies) VALUES (1, 0), (2, 0)
+    """
+
+  private static let statements = [
+    ("read by key", "SELECT n FROM plain WHERE id = 1"),
+    ("read by an index", "SELECT replies FROM tickets WHERE owner = 1"),
+    ("join", "SELECT t.replies, p.n FROM tickets t JOIN plain p ON p.id = t.owner WHERE t.id = 1"),
+    ("lock by key", "SELECT n FROM plain WHERE id = 1 FOR UPDATE"),
+    ("insert", "INSERT INTO plain (n) VALUES (1)"),
+    ("insert with an index", "INSERT INTO tickets (owner, replies) VALUES (3, 0)"),
+    ("insert with a foreign key and a trigger", "INSERT INTO replies (ticket) VALUES (1)"),
+    ("update by key", "UPDATE plain SET n = n + 1 WHERE id = 1"),
+    ("update of an indexed column", "UPDATE tickets SET owner = owner + 2 WHERE id = 2"),
+    ("upsert", "INSERT INTO plain VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = plain.n + 1"),
+  ]
+
+  /// The isolation levels of a block around the statement. Nil is for a statement that is a whole transaction.
+  private static let levels = [nil, "READ COMMITTED", "REPEATABLE READ"]
+
+  private static let page = URL(filePath: #filePath).deletingLastPathComponent()
+    .appending(path: "../../../Sources/SQL/SQL/SQL.docc/Routes.md")
+
+  private let cluster: SimulatedCluster
+
+  init() throws {
+    cluster = try SimulatedCluster.withTable(seed: 3) { $0 = TabletSettings() }.0
+    try OpenSession(on: 1, of: cluster).run(Self.schema)
+  }
+
+  @Test("are those that their page lists")
+  func routes() throws {
+    let leader = try cluster.leaderOfTable("tickets")
+    let sessions = try [leader, leader % 3 + 1].map { try OpenSession(on: $0, of: cluster) }
+    let titles = Self.levels.flatMap { level in ["leader", "follower"].map { "\(level ?? "alone"), \($0)" } }
+    var rows = [["statement"] + titles, Array(repeating: "---", count: titles.count + 1)]
+    for (name, sql) in Self.statements {
+      var row = [name]
+      for level in Self.levels {
+        for session in sessions {
+          for _ in 0..<3 { _ = try route(of: sql, in: level, session) }
+          row.append(try route(of: sql, in: level, session))
+        }
+      }
+      rows.append(row)
+    }
+    #expect(try cluster.leaderOfTable("tickets") == leader)
+
+    let lines = try String(contentsOf: Self.page, encoding: .utf8).components(separatedBy: "\n")
+    let table = rows.map { "| \($0.joined(separator: " | ")) |" }
+    if ProcessInfo.processInfo.environment["APUS_REWRITE_SCRIPTS"] != nil {
+      let text = (lines.prefix { !$0.hasPrefix("|") } + table + [""]).joined(separator: "\n")
+      try text.write(to: Self.page, atomically: true, encoding: .utf8)
+    } else {
+      #expect(lines.filter { $0.hasPrefix("|") } == table, "APUS_REWRITE_SCRIPTS=1 updates the page")
+    }
+  }
+
+  private func route(of sql: String, in level: String?, _ session: OpenSession) throws -> String {
+    let recordsBefore = recordCount
+    let homesBefore = homeCount
+    if let level { try session.run("BEGIN ISOLATION LEVEL \(level)") }
+    let meter = try session.meter(of: sql)
+    if level != nil { try session.run("COMMIT") }
+    let place = homeCount > homesBefore ? ", home" : ""
+    return "\(meter.count), \(meter.remoteCount), \(recordCount - recordsBefore)\(place)"
+  }
+
+  private var recordCount: UInt64 {
+    cluster.members.compactMap(cluster.registry.core).flatMap(\.tablets.hosts).reduce(0) { $0 + $1.counters.records }
+  }
+
+  private var homeCount: UInt64 { cluster.world.faults.probeCount("a statement runs at its home") }
+}
