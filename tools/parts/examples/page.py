@@ -1,0 +1,153 @@
+"""Reads the examples of a page, and the marks that say how they are tested. Testing.md describes the marks."""
+
+import re
+import textwrap
+from dataclasses import dataclass, field
+from functools import cache
+from pathlib import Path
+
+from parts.hosting.hosts import ROOT
+
+FENCE = r"^[ ]*```(?P<language>[^\n]*)\n(?P<code>.*?)^[ ]*```$"
+COMMENT = r"<!--\s*(?P<comment>.*?)\s*-->"
+SPAN = r"(?P<ticks>`+)(?P<span>[^\n]+?)(?P=ticks)"
+PART = re.compile(rf"{FENCE}|(?P<table>(?:^[ ]*\|[^\n]*\n)+)|(?P<heading>^\#)|{SPAN}|{COMMENT}", re.M | re.S)
+STATE = r"(?:\d[\dA-Z]|P0|XX|HV|F0)[\dA-Z]{3}"
+RUNNABLE = ("sql", "sh", "python")
+
+
+@dataclass
+class Block:
+    line: int  # of the first line of `code`
+    language: str
+    code: str
+    output: "Block | None" = None
+
+
+@dataclass
+class File:
+    line: int
+    name: str
+    text: str
+
+
+@dataclass
+class Refusal:
+    line: int
+    sql: str
+    state: str
+
+
+@cache
+def swift_tests() -> set[str]:
+    declaration = re.compile(r"\b(?:func|struct) (\w+)")
+    return {name for file in (ROOT / "Tests").rglob("*.swift") for name in declaration.findall(file.read_text())}
+
+
+def is_test(name: str) -> bool:
+    """Whether a tool, perhaps with arguments, or a Swift test or suite has this name."""
+    word = name.strip("` ").split(" ")[0].removesuffix("()")
+    return (ROOT / "tools" / word.removeprefix("tools/")).is_file() or set(re.split("[./]", word)) <= swift_tests()
+
+
+@dataclass
+class Page:
+    path: Path
+    steps: list[Block | File | Refusal] = field(default_factory=list)
+    cluster_options: str = ""
+    has_postgres: bool = False
+    blocks_run: int = 0
+    blocks_marked: int = 0
+    rows_run: int = 0
+    rows_marked: int = 0
+    problems: list[tuple[int, str]] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        text = self.path.read_text()
+        mark = ""
+        last_run: Block | None = None
+        for part in PART.finditer(text):
+            line = text.count("\n", 0, part.start()) + 1
+            if part["code"] is not None:
+                last_run = self._add_block(Block(line + 1, part["language"], textwrap.dedent(part["code"])), mark, last_run)
+                mark = ""
+            elif part["table"] or part["heading"]:
+                self._add_table(line, (part["table"] or "").splitlines())
+                last_run = None
+            elif part["comment"] is not None:
+                mark = self._add_comment(line, part["comment"], text[part.end() :].lstrip().startswith("```"))
+
+    def _add_comment(self, line: int, comment: str, precedes_block: bool) -> str:
+        """Returns the mark that the comment gives the next block."""
+        kind, _, value = map(str.strip, comment.partition(":"))
+        if kind == "test" and precedes_block:
+            return value
+        if kind == "setup":
+            self.steps.append(Block(line, "sql", value))
+        elif kind == "cluster":
+            self.cluster_options = "" if value == "own" else value
+        elif kind == "postgres":
+            self.has_postgres = True
+        else:
+            self.problems.append((line, f"the mark `{kind}` has no meaning here"))
+        return ""
+
+    def _add_block(self, block: Block, mark: str, last_run: Block | None) -> Block | None:
+        """Returns the block if it runs, since the next one may show its output."""
+        line = block.line - 1
+        verb, _, name = mark.partition(" ")
+        if not block.language and verb != "form":
+            self.problems.append((line, "the block names no language"))
+        elif block.language in ("bash", "shell", "console", "psql", "py"):
+            self.problems.append((line, f"the language of an example is one of {', '.join(RUNNABLE)}"))
+        elif verb == "file":
+            self.steps.append(File(line, name, block.code))
+        elif verb == "by":
+            self._require_tests(line, name)
+            self.blocks_marked += 1
+        elif verb == "form":
+            self.blocks_marked += 1
+        elif mark:
+            self.problems.append((line, f"there is no mark `test: {mark}`"))
+        elif block.language in RUNNABLE:
+            self.steps.append(block)
+            self.blocks_run += 1
+            return block
+        elif block.language == "text" and last_run:
+            last_run.output = block
+        return None
+
+    def _add_table(self, first_line: int, rows: list[str]) -> None:
+        for line, row in enumerate(rows[2:], first_line + 2):
+            self._add_row(line, row, cells(rows[0].lower()))
+
+    def _add_row(self, line: int, row: str, headings: list[str]) -> None:
+        states = [cell.strip("`") for cell in cells(row) if re.fullmatch(STATE, cell.strip("`"))]
+        hidden = marks(row, "refused")
+        tests = marks(row, "tested by")
+        shown = dict(zip(headings, cells(row), strict=False)).get("example", "")
+        examples = hidden or [found["span"] for found in re.finditer(SPAN, shown)]
+        for names in tests:
+            self._require_tests(line, names)
+        if not states:
+            if hidden:
+                self.problems.append((line, "the row has no cell that is only an SQLSTATE"))
+        elif tests and not hidden:
+            self.rows_marked += 1
+        elif examples:
+            self.steps += [Refusal(line, sql.replace("\\|", "|"), states[0]) for sql in examples]
+            self.rows_run += 1
+        else:
+            self.problems.append((line, f"the row of {states[0]} has no example, and no mark `refused` or `tested by`"))
+
+    def _require_tests(self, line: int, names: str) -> None:
+        self.problems += [(line, f"there is no tool or test `{name.strip()}`") for name in names.split(",") if not is_test(name)]
+
+
+def cells(row: str) -> list[str]:
+    return [cell.strip() for cell in re.split(r"(?<!\\)\|", re.sub(COMMENT, "", row))]
+
+
+def marks(row: str, kind: str) -> list[str]:
+    found = (comment.partition(":") for comment in re.findall(COMMENT, row))
+    return [value.strip() for name, _, value in found if name == kind]
