@@ -30,6 +30,18 @@ struct PageTests {
     }
   }
 
+  private static func followLinks(on page: URL, named name: String) throws {
+    for link in try links(on: page) {
+      let parts = link.split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
+      let target = parts[0].isEmpty ? page : page.deletingLastPathComponent().appending(path: parts[0])
+      let exists = FileManager.default.fileExists(atPath: target.path)
+      #expect(exists, "\(name) links to \(link), which does not exist")
+      guard exists, parts.count == 2 else { continue }
+      let hasHeading = try anchors(of: target).contains(String(parts[1]))
+      #expect(hasHeading, "\(name) links to \(link), which is no heading")
+    }
+  }
+
   @Test(
     "the README lists every page of the manual, and the page on testing every tool",
     arguments: [("README.md", "Sources/apus/apus.docc"), ("Sources/apus/apus.docc/Testing.md", "tools")])
@@ -45,16 +57,27 @@ struct PageTests {
     let others = ["Sources", "Tests", "cluster", "tools"].flatMap { RepositoryTests.files(under: $0, ending: ".md") }
     try #require(!others.isEmpty)
     for path in ["README.md"] + others.map(\.path) {
-      let page = Self.root.appending(path: path)
-      for link in try Self.links(on: page) {
-        let parts = link.split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
-        let target = parts[0].isEmpty ? page : page.deletingLastPathComponent().appending(path: parts[0])
-        let exists = FileManager.default.fileExists(atPath: target.path)
-        #expect(exists, "\(path) links to \(link), which does not exist")
-        guard exists, parts.count == 2 else { continue }
-        let hasHeading = try Self.anchors(of: target).contains(String(parts[1]))
-        #expect(hasHeading, "\(path) links to \(link), which is no heading")
-      }
+      try Self.followLinks(on: Self.root.appending(path: path), named: path)
+    }
+  }
+
+  @Test("the links of the packaged manual stay in it and resolve, and its pages have no marks of the tests")
+  func packagedLinksResolve() throws {
+    let directory = FileManager.default.temporaryDirectory.appending(path: "apus-pages-\(UUID())")
+    defer { try? FileManager.default.removeItem(at: directory) }
+    let tool = try Process.run(Self.root.appending(path: "tools/manual"), arguments: ["--assemble", directory.path])
+    tool.waitUntilExit()
+    try #require(tool.terminationStatus == 0)
+
+    let names = try FileManager.default.contentsOfDirectory(atPath: directory.path).filter { $0.hasSuffix(".md") }
+    try #require(names.contains("Installation.md"))
+    for name in names {
+      let page = directory.appending(path: name)
+      try Self.followLinks(on: page, named: name)
+      let leaving = try Self.links(on: page).filter { $0.contains("/") }
+      #expect(leaving.isEmpty, "\(name) has links that leave the manual")
+      let marks = try Self.prose(of: page).filter { $0.contains("<!--") && !$0.contains("`<!--") }
+      #expect(marks.isEmpty, "\(name) has marks")
     }
   }
 }
