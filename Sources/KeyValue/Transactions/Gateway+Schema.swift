@@ -185,10 +185,19 @@ extension Gateway {
   private func blocker(ofWritesTo table: TableID, by transaction: GatewayTransaction?) -> TransactionID? {
     let catalog = catalog
     if let holder = catalog.holder(of: table, besides: transaction?.id) { return holder }
-    let claimant = claims.claimant(of: table, before: transaction?.id, in: catalog, now: router.now)
     // The claimant waits for those who have something there already.
-    guard let claimant, !(transaction?.uses(table) ?? false) else { return nil }
-    return claimant
+    return claimant(of: table, before: transaction, in: catalog).flatMap { transaction?.uses(table) == true ? nil : $0 }
+  }
+
+  /// Nil also where the claimant waits for the transaction in another table that it has claimed.
+  func claimant(of table: TableID, before transaction: GatewayTransaction?, in catalog: CatalogSnapshot)
+    -> TransactionID?
+  {
+    guard let found = claims.claimant(of: table, before: transaction?.id, in: catalog, now: router.now) else {
+      return nil
+    }
+    let claimed = claims.tables(of: found, in: catalog, now: router.now)
+    return claimed.contains { $0 != table && transaction?.uses($0) == true } ? nil : found
   }
 
   private static var waitNanoseconds: UInt64 { 20_000_000 }
@@ -243,7 +252,8 @@ extension Gateway {
         throw SQLError(
           .lockNotAvailable, "canceling statement due to lock timeout", detail: waitDetail(of: first, on: table))
       }
-      if let transaction, first != nil, reportAt <= now {
+      // The shortest timeout ends the wait with the next round, so no other transaction has to fail for it.
+      if let transaction, first != nil, reportAt <= now, timeout != 1 {
         // As leaders do for rows, so that a deadlock is found, and everybody sees who waits.
         reportAt = now + Self.reportNanoseconds
         let wait = WaitReport(

@@ -79,7 +79,7 @@ extension GatewayTransaction: Ingester {
       try await gateway.awaitWritable(table, for: self, deadline: deadline)
       state.withLock { _ = $0.loading.insert(table) }
       // A claim may have come in between, and its claimant has not seen this transaction.
-      if gateway.claims.claimant(of: table, before: id, in: gateway.catalog, now: router.now) != nil {
+      if gateway.claimant(of: table, before: self, in: gateway.catalog) != nil {
         state.withLock { _ = $0.loading.remove(table) }
       }
     }

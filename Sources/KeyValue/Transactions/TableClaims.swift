@@ -42,6 +42,12 @@ final class TableClaims: Sendable {
     }
   }
 
+  func tables(of claimant: TransactionID, in catalog: CatalogSnapshot, now: UInt64) -> [TableID] {
+    claims.withLock { claims in
+      claims.filter { $0.value.claimant == claimant && $0.value.holds($0.key, in: catalog, now: now) }.keys.sorted()
+    }
+  }
+
   /// The claimant that a writer has to wait for. A writer that has locked the table waits for none: the claimant waits for it.
   func claimant(
     of table: TableID, before writer: TransactionID?, in catalog: CatalogSnapshot, now: @autoclosure () -> UInt64

@@ -17,22 +17,42 @@ extension Definer {
     if relations.isEmpty { return }
     let changes = try changesOfReindex()
     for relation in relations {
-      // Another statement may have dropped or changed it while the earlier ones were built.
-      guard let id = relation.indexedTable, let table = changes.catalog.tables[id],
-        let index = table.index(relation: relation.id), index.state == .ready
-      else { continue }
-      try await requireNoPendingChecks(of: [id], for: "REINDEX", changes)
-      let name = DerivedName.of(index.name, [], "ccnew") { isRelation($0, in: table.schema) }
-      if index.deferral.isDeferrable {
-        // Writers have to wait: their `SET CONSTRAINTS` names the constraint, and would not defer its twin.
-        try await changes.inTransaction { changes throws(SQLError) in
-          try await IndexReplacement(index: index, table: id, changes: changes).run(as: name)
+      // Once the statement has committed something, a stale change repeats only the present index.
+      let repeatsIndex = changes.basis.version == nil
+      while true {
+        let version = changes.catalog.version
+        if repeatsIndex { changes.basis.version = version }
+        do throws(SQLError) {
+          try await rebuild(relation, changes)
+          break
+        } catch  where error.isStaleChange && repeatsIndex && changes.basis.version != nil {
+          try await dataPlane.awaitCatalog(after: version, on: session.loop)
         }
-        // That has committed. The next index must not take it for another statement's change, and begin this one again.
-        if changes.transaction == nil { changes.basis.version = nil }
-      } else {
+      }
+      if changes.transaction == nil { changes.basis.version = nil }
+    }
+  }
+
+  /// Does nothing where another statement has dropped the index, or has been the first to replace it.
+  private func rebuild(_ relation: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
+    guard let id = relation.indexedTable, let table = changes.catalog.tables[id],
+      let index = table.index(relation: relation.id), index.state == .ready
+    else { return }
+    try await requireNoPendingChecks(of: [id], for: "REINDEX", changes)
+    let name = DerivedName.of(index.name, [], "ccnew") {
+      isRelation($0, in: table.schema) || changes.catalog.relation(schema: table.schema, name: $0) != nil
+    }
+    do throws(SQLError) {
+      guard index.deferral.isDeferrable else {
+        return try await IndexReplacement(index: index, table: id, changes: changes).run(as: name)
+      }
+      // Writers have to wait: their `SET CONSTRAINTS` names the constraint, and would not defer its twin.
+      try await changes.inTransaction { changes throws(SQLError) in
         try await IndexReplacement(index: index, table: id, changes: changes).run(as: name)
       }
+    } catch {
+      let isGone = changes.catalog.tables[id]?.index(relation: relation.id)?.state != .ready
+      guard error.state == .undefinedObject, isGone, changes.transaction == nil else { throw error }
     }
   }
 

@@ -13,7 +13,10 @@ struct IndexReplacement {
   var tablespace: TableID?
 
   /// - Parameter name: a free one, for the twin.
+  /// - Throws: 42704 where another statement has dropped or replaced the index.
   func run(as name: String) async throws(SQLError) {
+    // In a transaction, the build would lock the table alone.
+    try await lockTables(changes)
     var copy = index
     (copy.name, copy.isConstraint, copy.isPrimaryKey) = (name, false, false)
     var rebuilt = RebuiltIndex(copy, in: changes.catalog, tablespace: tablespace)
@@ -27,15 +30,26 @@ struct IndexReplacement {
       throw renamed
     }
     guard let twin = try changes.table(table).index(named: name)?.relation else { throw Self.dropped }
-    guard changes.transaction == nil else { return try await swap(in: twin, changes) }
-    let transaction = changes.dataPlane.begin(changes.options)
+    let transaction = changes.transaction ?? changes.dataPlane.begin(changes.options)
+    let isOwn = changes.transaction == nil
+    let isSwapped: Bool
     do throws(SQLError) {
-      try await swap(in: twin, changes.within(transaction))
+      isSwapped = try await swap(in: name, isOwn ? changes.within(transaction) : changes)
     } catch {
-      await transaction.rollback()
+      if isOwn { await transaction.rollback() }
       throw await changes.takeBack(.dropIndex(relation: twin), of: table, after: error)
     }
-    try await transaction.commit(deadline: changes.deadline)
+    if isOwn { try await transaction.commit(deadline: changes.deadline) }
+    guard isSwapped else { throw Self.dropped }
+  }
+
+  /// The table, and those whose foreign keys name one of its indexes: a transaction may go on to replace the others.
+  private func lockTables(_ changes: SchemaChanges) async throws(SQLError) {
+    guard let locking = TableLocking(changes) else { return }
+    let users = changes.catalog.referencing(table).filter { user in
+      user.foreignKeys.contains { $0.referencedTable == table && $0.referencedIndex != nil }
+    }
+    try await locking.lock(Set([table] + users.map(\.id)))
   }
 
   /// Whether the index has several tablets whose bounds suit its twin. The keys of a vector index follow from a model, which is
@@ -47,11 +61,17 @@ struct IndexReplacement {
     return changes.catalog.parts(of: relation).count > 1
   }
 
-  private func swap(in twin: TableID, _ changes: SchemaChanges) async throws(SQLError) {
+  /// - Parameter name: of the twin, which another `REINDEX` of the table may have replaced in turn.
+  /// - Returns: false where the index is gone. Then it drops the twin.
+  private func swap(in name: String, _ changes: SchemaChanges) async throws(SQLError) -> Bool {
+    try await lockTables(changes)
     let held = try await changes.lock(table)
-    guard let old = held.index(relation: index.relation), old.state == .ready,
-      held.index(relation: twin)?.state == .ready
-    else { throw Self.dropped }
+    guard let built = held.index(named: name), built.state == .ready else { throw Self.dropped }
+    let twin = built.relation
+    guard let old = held.index(relation: index.relation), old.state == .ready else {
+      try await changes.change(.alterTable(table, .dropIndex(relation: twin)))
+      return false
+    }
     for user in changes.catalog.referencing(table)
     where user.foreignKeys.contains(where: { $0.referencedIndex == old.relation }) {
       try await changes.redefine(user.id) { user in
@@ -81,6 +101,7 @@ struct IndexReplacement {
     where partition.traits.replicaIdentity == .index(old.relation.rawValue) {
       try await changes.redefine(partition.id) { $0.traits.replicaIdentity = .index(twin.rawValue) }
     }
+    return true
   }
 
   private static var dropped: SQLError { SQLError(.undefinedObject, "the index was dropped by another statement") }

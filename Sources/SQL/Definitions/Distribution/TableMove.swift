@@ -22,6 +22,7 @@ struct TableMove: Sendable {
   private let transaction: any Transaction
   private let plane: any CopyingPlane
   private let ingester: any Ingester
+  private let locking: TableLocking
   /// The table, and the relations of the indexes that go with it.
   private let sources: [TableDescriptor]
   /// Whether no client has asked for it. Then it is paced, and never holds up writers for long.
@@ -31,7 +32,6 @@ struct TableMove: Sendable {
   private static let quickPassNanoseconds: UInt64 = 200_000_000
   /// How long new writers are held up, so that the present ones can end. It doubles with each attempt.
   private static let claimNanoseconds: ClosedRange<UInt64> = 250_000_000...2_000_000_000
-  private static let pollNanoseconds: UInt64 = 10_000_000
 
   /// Nil where the table is not distributed, below cluster version 13, or where the transaction sees other rows than the
   /// committed ones: it has changed the table, or runs above `READ COMMITTED`.
@@ -39,7 +39,7 @@ struct TableMove: Sendable {
     guard table.keyLayout.distributionColumn != nil, table.partitioning == nil,
       changes.catalog.clusterVersion >= ClusterVersion.groupTablets,
       let transaction = changes.transaction, let ingester = changes.ingester,
-      let plane = changes.dataPlane.cluster as? any CopyingPlane,
+      let plane = changes.dataPlane.cluster as? any CopyingPlane, let locking = TableLocking(changes),
       changes.dataPlane.catalog.pending[table.id]?.owner != transaction.id, !ingester.hasRows(in: table.id),
       !transaction.hasWritten(to: table.id, since: SavepointMark(sequence: 0))
     else { return nil }
@@ -49,6 +49,7 @@ struct TableMove: Sendable {
     self.transaction = transaction
     self.plane = plane
     self.ingester = ingester
+    self.locking = locking
     sources = Self.sources(of: table, movedTo: tablespace, in: changes.catalog)
   }
 
@@ -130,7 +131,7 @@ struct TableMove: Sendable {
     while true {
       try await plane.awaitPresentUsers(of: table.id, in: transaction.id, deadline: changes.deadline)
       try await converge(copy, &position)
-      if await claim(within: timeout) { return }
+      if await locking.claim([table.id], within: timeout) { return }
       if !isAutomatic, timeout == Self.claimNanoseconds.upperBound { return }
       // Releases the claim.
       _ = await ingester.claim([])
@@ -149,17 +150,6 @@ struct TableMove: Sendable {
       if took <= Self.quickPassNanoseconds || took >= previous { return }
       previous = took
     }
-  }
-
-  /// Holds up new writers until the present ones have ended. It is no wait for a lock, so it makes no client the victim of a deadlock.
-  private func claim(within timeout: UInt64) async -> Bool {
-    let end = plane.monotonicNanoseconds + timeout
-    while await !ingester.claim([table.id]) {
-      guard plane.monotonicNanoseconds < end, await changes.loop.sleep(nanoseconds: Self.pollNanoseconds) else {
-        return false
-      }
-    }
-    return true
   }
 
   private func freeze() async throws(SQLError) {
