@@ -56,7 +56,7 @@ struct Pace {
   private mutating func look() async {
     let recent = upkeep.node.runtime.clock.wallMicroseconds() - 5_000
     let sessions = await upkeep.node.gateway.otherSessions() + upkeep.sessions.registry.statuses
-    let clients = sessions.filter { $0.applicationName != Self.applicationName }
+    let clients = sessions.filter { !$0.isUpkeep || $0.applicationName != Self.applicationName }
     let isBusy = clients.contains {
       $0.state == "active" && !$0.query.hasPrefix("START_REPLICATION") || $0.stateChange > recent
     }

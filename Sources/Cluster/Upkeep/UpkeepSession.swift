@@ -51,7 +51,9 @@ extension Upkeep {
       user: user, database: database, settings: settings.sorted(by: <).map { ($0, $1) } + [("application_name", name)],
       processID: processID, loop: loops[abs(number % loops.count)])
     guard let session = made as? SQLSession else { preconditionFailure("the factory makes no other sessions") }
-    await session.attach(SessionClient(address: nil) { _ in session.abandon() })
+    var client = SessionClient(address: nil) { _ in session.abandon() }
+    client.isUpkeep = author == .apus
+    await session.attach(client)
     let result: Result<Value, SQLError>
     do throws(SQLError) {
       result = .success(try await body(UpkeepSession(session: session, processID: processID)))
@@ -71,7 +73,9 @@ extension Datum {
 
 extension SQLError {
   /// As `ScheduleReport.error` has it.
-  package var reported: String { "\(state.code) \(message.prefix(1_000))" }
+  package var reported: String {
+    "\(state.code) \(message.prefix(1_000))" + (hint.map { ". \($0.prefix(1_000))" } ?? "")
+  }
 
   /// Whether a conflict or the state of the cluster has caused it, and not the statement.
   package var isPassing: Bool {

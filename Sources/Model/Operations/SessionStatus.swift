@@ -10,6 +10,8 @@ package struct SessionStatus: Hashable, Sendable {
   package var applicationName = ""
   package var clientAddress: String?
   package var clientPort: UInt16?
+  /// Whether the node runs its own statements in it, for expiry or the scheduler of jobs. It is sent as port 0 without an address.
+  package var isUpkeep = false
   package var start: UInt64 = 0
   package var transactionStart: UInt64?
   package var queryStart: UInt64?
@@ -81,7 +83,7 @@ extension ByteWriter {
     guard clusterVersion >= ClusterVersion.progress else { return }
     for session in sessions {
       writeOptional(session.progress) { $1.write(to: &$0) }
-      writeOptional(session.clientPort) { $0.writeVarint(UInt64($1)) }
+      writeOptional(session.isUpkeep ? 0 : session.clientPort) { $0.writeVarint(UInt64($1)) }
       writeArray(session.advisoryLocks) { writer, lock in
         writer.writeVarint(UInt64(lock.key.space))
         writer.writeSigned(lock.key.number)
@@ -110,6 +112,8 @@ extension ByteReader {
     for index in sessions.indices {
       sessions[index].progress = try readOptional { reader throws(CodingError) in try WorkProgress(from: &reader) }
       sessions[index].clientPort = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
+      sessions[index].isUpkeep = sessions[index].clientPort == 0 && sessions[index].clientAddress == nil
+      if sessions[index].isUpkeep { sessions[index].clientPort = nil }
       sessions[index].advisoryLocks = try readArray(minimumSize: 4) { reader throws(CodingError) in
         let key = AdvisoryLock.Key(space: try reader.readNarrow(), number: try reader.readSigned())
         return AdvisoryLock(key, isShared: try reader.readBool(), isGranted: try reader.readBool())

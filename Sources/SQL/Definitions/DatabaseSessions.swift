@@ -15,8 +15,6 @@ struct DatabaseSessions {
   /// Sessions that are ending get five seconds, as in PostgreSQL.
   private static let attemptCount = 50
   private static let pauseNanoseconds: UInt64 = 100_000_000
-  /// The application name of row expiry. Like PostgreSQL's autovacuum, it keeps no database from being dropped.
-  private static let expiryName = "apus expiry"
 
   init(of database: String, by definer: Definer) {
     self.database = database
@@ -46,10 +44,8 @@ struct DatabaseSessions {
 
   private func current() async -> [SessionStatus] {
     let all = await definer.dataPlane.otherSessions() + definer.session.localSessions
-    return all.filter { session in
-      let isExpiry = session.clientAddress == nil && session.applicationName == Self.expiryName
-      return session.database.utf8.elementsEqual(database.utf8) && !isExpiry
-    }
+    // Like PostgreSQL's autovacuum, the node's own work keeps no database from being dropped.
+    return all.filter { $0.database.utf8.elementsEqual(database.utf8) && !$0.isUpkeep }
   }
 
   /// Waits for some of the sessions to end.

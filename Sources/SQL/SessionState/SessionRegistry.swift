@@ -24,6 +24,7 @@ package final class SessionActivity: Sendable {
     var applicationName = ""
     var clientAddress: String?
     var clientPort: UInt16?
+    var isUpkeep = false
     var advisoryLocks: [AdvisoryLock.Key: [AdvisoryLock]] = [:]
     var changedTable: UInt32?
     var lockMode = TableLock.Mode.accessExclusive
@@ -58,6 +59,7 @@ package final class SessionActivity: Sendable {
     status.advisoryLocks = now.advisoryLocks.sorted {
       ($0.key.space, $0.key.number) < ($1.key.space, $1.key.number)
     }.flatMap(\.value)
+    status.isUpkeep = now.isUpkeep
     status.tableLocks = now.tableLocks
     status.awaitsAdmission = now.awaitsAdmission
     if let table = now.changedTable.map({ TableID($0) }),
@@ -154,7 +156,11 @@ package final class SessionActivity: Sendable {
   }
 
   func attached(_ client: SessionClient) {
-    state.withLock { ($0.clientAddress, $0.clientPort) = (client.address, client.port) }
+    state.withLock { state in
+      state.clientAddress = client.address
+      state.clientPort = client.port
+      state.isUpkeep = client.isUpkeep
+    }
   }
 }
 
@@ -278,6 +284,8 @@ package struct SessionClient: Sendable {
   /// An IP address; nil where there is none.
   package var address: String?
   package var port: UInt16?
+  /// As in `SessionStatus`.
+  package var isUpkeep = false
   /// Ends the connection with a FATAL error, as soon as no statement runs. From any thread.
   package var end: @Sendable (SQLError) -> Void
   /// Tells it, between its transactions, what came by a channel that it listens to. From any thread.

@@ -36,4 +36,24 @@ extension ClusterTests {
     }
     #expect(throws: PostgresError.self) { try session.execute("COMMIT") }
   }
+
+  @Test("DROP DATABASE minds a job whatever it calls itself, and not the scheduler")
+  func databaseWithJob() throws {
+    try JobDatabase.with { apus in
+      try apus.run("CREATE DATABASE jobs_copy OWNER jobs_ann")
+      try apus.connect(to: "jobs_copy").run(
+        """
+        CREATE EXTENSION pg_cron; GRANT USAGE ON SCHEMA cron TO jobs_ann; SET ROLE jobs_ann;
+        SELECT cron.schedule('1 second', $$SET application_name = 'apus expiry'; SELECT pg_sleep(600)$$)
+        """)
+      try apus.wait(
+        for:
+          "SELECT count(*) FILTER (WHERE query ~ 'sleep.600'), count(*) FROM pg_stat_activity WHERE datname = 'jobs_copy'",
+        "1|2")
+      try apus.run("SET ROLE jobs_ann")
+      let refusal = #expect(throws: PostgresError.self) { try apus.session.execute("DROP DATABASE jobs_copy") }
+      #expect(refusal?.detail == "There is 1 other session using the database.")
+      #expect(apus.answer("DROP DATABASE jobs_copy WITH (FORCE)") == "")
+    }
+  }
 }
