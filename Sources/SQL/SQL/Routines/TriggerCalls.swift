@@ -114,7 +114,9 @@ final class TriggerCalls: @unchecked Sendable {
       var denied = error
       denied.message +=
         "; trigger \"\(event.trigger.name)\" has only the rights of PUBLIC, as several roles may have written it"
-      denied.hint = "Make its function SECURITY DEFINER, or give that function to the table's owner."
+      denied.hint =
+        "Revoke TRIGGER on the table from other roles, and give the trigger's functions to the table's owner. "
+        + "Or make these functions SECURITY DEFINER."
       throw denied
     }
   }

@@ -116,7 +116,9 @@ extension ClusterTests {
           CREATE TRIGGER reach AFTER DELETE ON visits FOR EACH ROW WHEN (abs(OLD.k) > 0) EXECUTE FUNCTION reach();
           INSERT INTO visits SELECT generate_series(1, 4), now()
           """)
-        try apus.wait(for: "SELECT backlog_rows, error ~ '^42501 row .* rights of PUBLIC' FROM sys.schedules", "3|t")
+        try apus.wait(
+          for: "SELECT backlog_rows, error ~ '^42501 row .* rights of PUBLIC.* Revoke TRIGGER' FROM sys.schedules",
+          "3|t")
         #expect(apus.answer("SELECT k FROM visits ORDER BY 1") == "1 2 3")
         try apus.run("ALTER FUNCTION reach SECURITY DEFINER")
         try apus.wait(for: "SELECT k FROM visits", "1")
