@@ -27,6 +27,8 @@ struct ExpiryPass {
   private var outcome: Outcome
   /// The rows of the present search that an error has kept.
   private var failedCount: Int
+  /// The rows that a foreign key has kept, and that get another attempt.
+  private var referenced: [(row: Row, error: SQLError)]
 
   /// No setting of a database or a role changes what the expression means.
   private static let pinned: KeyValuePairs = [
@@ -36,6 +38,9 @@ struct ExpiryPass {
   private static let foundRowsMax = 1_000_000
   /// A pass that has found so many rows will take a while, and counts its backlog with a second search.
   private static let countedRowsMin = 2_000
+  /// Rows that refer to each other may only be able to go together, so their batches are larger.
+  private static let referencedBatchRows = 5_000
+  private static let referencedRoundsMax = 16
 
   static func run(_ target: ExpiryTarget, _ upkeep: Upkeep, report: @escaping @Sendable (Progress) async -> Void) async
     -> Outcome
@@ -53,7 +58,8 @@ struct ExpiryPass {
         let expression = (option.first?[0].string ?? "").dropFirst(Expiry.expressionOption.count + 1)
         var pass = ExpiryPass(
           target: target, upkeep: upkeep, session: session, isExpired: "(\(expression)) <= now()", report: report,
-          pace: Pace(upkeep, keyColumnCount: target.keyColumnCount), outcome: Outcome(), failedCount: 0)
+          pace: Pace(upkeep, keyColumnCount: target.keyColumnCount), outcome: Outcome(), failedCount: 0,
+          referenced: [])
         try await pass.deleteAll()
         return pass.outcome
       }
@@ -85,19 +91,38 @@ struct ExpiryPass {
       failedCount = 0
       while case let rows = try await session.run("FETCH \(pace.batchRows) FROM expired"), !rows.isEmpty {
         foundCount += rows.count
-        keptCount += rows.count - (try await delete(rows[...]))
+        keptCount += rows.count - (try await delete(rows[...], isRetry: false))
         guard !isCounted, foundCount >= Self.countedRowsMin else { continue }
         isCounted = true
         if let count = try? await session.run("SELECT count(*) \(source)").first?[0].count {
           await report(.left(count))
         }
       }
+      keptCount -= try await deleteReferenced()
       if foundCount < limit { return await report(.left(findsAllRows ? failedCount : keptCount)) }
     }
   }
 
+  /// Tries the rows again that other expired rows may have kept, for as long as some go. A chain mostly runs along the order of the
+  /// search or against it, so each round reverses the order.
+  private mutating func deleteReferenced() async throws(SQLError) -> Int {
+    var count = 0
+    for _ in 0..<Self.referencedRoundsMax {
+      let rows: [Row] = referenced.reversed().map(\.row)
+      let before = count
+      referenced = []
+      for start in stride(from: 0, to: rows.count, by: Self.referencedBatchRows) {
+        count += try await delete(rows[start...].prefix(Self.referencedBatchRows), isRetry: true)
+      }
+      if count == before { break }
+    }
+    for (row, error) in referenced { await note(error, of: [row]) }
+    referenced = []
+    return count
+  }
+
   /// Halves a batch that fails, so that a row that has to stay keeps no other one.
-  private mutating func delete(_ rows: ArraySlice<Row>) async throws(SQLError) -> Int {
+  private mutating func delete(_ rows: ArraySlice<Row>, isRetry: Bool) async throws(SQLError) -> Int {
     await pace.rest()
     let began = pace.seconds
     do throws(SQLError) {
@@ -109,13 +134,17 @@ struct ExpiryPass {
       let isBusy = error.isConflict || error.state.code == "55P03" && !error.isRaised
       guard isBusy || error.isOfRow else { throw error }
       try await session.run("ROLLBACK")
+      if error.state == .foreignKeyViolation, target.refersToItself, !isRetry || rows.count == 1 {
+        referenced += rows.map { (row: $0, error: error) }
+        return 0
+      }
       if rows.count == 1 {
         if !isBusy { await note(error, of: rows) }
         return 0
       }
     }
-    let first = try await delete(rows.prefix(rows.count / 2))
-    return first + (try await delete(rows.dropFirst(rows.count / 2)))
+    let first = try await delete(rows.prefix(rows.count / 2), isRetry: isRetry)
+    return first + (try await delete(rows.dropFirst(rows.count / 2), isRetry: isRetry))
   }
 
   /// The pass fails with the error of the first row that has to stay, and names that row.

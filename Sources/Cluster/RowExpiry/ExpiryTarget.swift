@@ -25,6 +25,8 @@ struct ExpiryTarget: Sendable {
   let declarerName: String
   /// Selects `rows` among those of the declarer.
   let condition: String
+  /// Whether its table has a foreign key to itself, so that an expired row may be all that keeps another one.
+  let refersToItself: Bool
   let rule: Rule
 
   static func all(in catalog: CatalogSnapshot, isOff: (String) -> Bool) -> [ExpiryTarget] {
@@ -51,6 +53,7 @@ struct ExpiryTarget: Sendable {
     options.isPaused = sequence(first: rows, next: catalog.parent).contains {
       $0.traits.expiryPolicy?.expiry?.isPaused == true
     }
+    refersToItself = table.foreignKeys.contains { $0.referencedTable == table.id }
     keyColumnCount = max(1, table.userKeyPositions.count)
     keyNames = table.hasUserKey ? table.userKeyPositions.map { SQLText.identifier(table.columns[$0].name) } : ["ctid"]
     rule = Rule(

@@ -99,6 +99,29 @@ extension ClusterTests {
       }
     }
 
+    @Test("rows that refer to each other go in one pass, but for those that a live row needs")
+    func chains() throws {
+      try JobDatabase.with { apus in
+        try apus.run(
+          """
+          CREATE TABLE t (k int PRIMARY KEY, up int REFERENCES t, e timestamptz DEFAULT now());
+          INSERT INTO t SELECT n, nullif(n - 1, 0) FROM generate_series(1, 40) n;
+          INSERT INTO t SELECT 100 + n, 100 + (n + 7) % 20 FROM generate_series(0, 19) n;
+          ALTER TABLE t SET (ttl_expiration_expression = 'e')
+          """)
+        try apus.wait(for: "SELECT backlog_rows IS NOT NULL AND state = 'waiting' FROM sys.schedules")
+        #expect(apus.answer("SELECT deleted_rows, failures FROM sys.schedules") == "60|0")
+        try apus.run(
+          """
+          DROP TABLE t; CREATE TABLE u (k int PRIMARY KEY, up int REFERENCES u, e timestamptz);
+          INSERT INTO u SELECT n, nullif(n - 1, 0), CASE WHEN n <> 3 THEN now() END FROM generate_series(1, 30) n;
+          ALTER TABLE u SET (ttl_expiration_expression = 'e')
+          """)
+        try apus.wait(for: "SELECT left(error, 5) FROM sys.schedules", "23503")
+        #expect(apus.answer("SELECT deleted_rows, backlog_rows, failures FROM sys.schedules") == "27|2|1")
+      }
+    }
+
     @Test("a partition follows the nearest expression")
     func partitions() throws {
       try JobDatabase.with { apus in
