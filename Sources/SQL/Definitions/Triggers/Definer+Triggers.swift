@@ -88,7 +88,7 @@ extension Definer {
   /// `DISABLE TRIGGER ALL` and `ENABLE TRIGGER ALL`, which also hold for foreign keys.
   ///
   /// The mark of a table (`skipsForeignKeys`) holds for all its rows. That of a partition holds for the rows in it, which then fire no
-  /// trigger from above either. Only partitions that are not divided again have the mark.
+  /// trigger from above either. Only partitions that are not divided again have the mark. A plain table without foreign keys needs none.
   func setAllTriggers(
     disabled isDisabled: Bool, of object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
@@ -108,7 +108,9 @@ extension Definer {
       try await holdRows(of: object, changes)
     }
     try await changes.redefine(object.id) { own in
-      own.skipsForeignKeys = isDisabled && (own.partition == nil || !own.isDivided)
+      let isPlain = own.partition == nil && own.partitioning == nil
+      let needsMark = isPlain ? changes.catalog.hasForeignKeys(own) : own.partition == nil || !own.isDivided
+      own.skipsForeignKeys = isDisabled && needsMark
       own.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
     }
     let inherited = changes.catalog.ancestors(of: object).flatMap(\.triggers)
@@ -149,6 +151,20 @@ extension Definer {
 }
 
 extension CatalogSnapshot {
+  /// From or to the table.
+  func hasForeignKeys(_ table: TableDescriptor) -> Bool { !table.foreignKeys.isEmpty || !referencing(table.id).isEmpty }
+
+  /// In PostgreSQL the triggers of a new foreign key are enabled, while the mark of `DISABLE TRIGGER ALL` holds for all keys.
+  /// - Parameter ids: the tables or partitions on the two sides of the key.
+  /// - Throws: 0A000 where some of their rows are under that mark.
+  func requireEnabledTriggers(of ids: [TableID?], for action: String = "adding a foreign key") throws(SQLError) {
+    for case let id? in ids {
+      guard let object = tables[id] else { continue }
+      let related = ancestors(of: object) + [object] + partitions(below: object)
+      if let disabled = related.first(where: \.skipsForeignKeys) { throw .disabledTriggers(of: disabled, for: action) }
+    }
+  }
+
   /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions.
   fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
     guard let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided }) else {
@@ -157,6 +173,13 @@ extension CatalogSnapshot {
     throw .unsupported(
       "enabling a trigger above the partition \"\(disabled.name)\", whose triggers are disabled,",
       hint: "Run ENABLE TRIGGER ALL for that partition first.")
+  }
+}
+
+extension SQLError {
+  static func disabledTriggers(of object: TableDescriptor, for action: String) -> SQLError {
+    .unsupported(
+      "\(action) while the triggers of \"\(object.name)\" are disabled", hint: "Run ENABLE TRIGGER ALL for it first.")
   }
 }
 

@@ -56,3 +56,13 @@ INSERT INTO sales_2 VALUES (2, 11, 99) -- fails
 ROLLBACK
 SELECT what FROM fired
 SELECT * FROM sales
+-- A table that had no foreign key when its triggers were disabled keeps those that it gets later.
+CREATE TABLE owners (id int PRIMARY KEY)
+CREATE TABLE pets (owner int)
+ALTER TABLE owners DISABLE TRIGGER ALL
+ALTER TABLE pets DISABLE TRIGGER ALL
+ALTER TABLE pets ADD FOREIGN KEY (owner) REFERENCES owners
+INSERT INTO pets VALUES (1) -- fails
+INSERT INTO owners VALUES (1)
+INSERT INTO pets VALUES (1)
+DELETE FROM owners -- fails
