@@ -68,12 +68,7 @@ extension Definer {
   func create(
     partition object: TableDescriptor, besides siblings: [TableDescriptor], _ changes: SchemaChanges
   ) async throws(SQLError) {
-    // In PostgreSQL the foreign keys hold for the new partition.
-    if let table = object.partition.flatMap({ changes.catalog.tables[$0.table] }), table.skipsForeignKeys,
-      changes.catalog.hasForeignKeys(table)
-    {
-      throw .disabledTriggers(of: table, for: "adding a partition")
-    }
+    try changes.catalog.requireEnabledTriggers(above: object)
     try await changes.change(.createObject(object))
     guard let others = siblings.first(where: { $0.partition?.condition == nil }), let partition = object.partition,
       let condition = partition.condition

@@ -87,3 +87,24 @@ ALTER TABLE towns ALTER id TYPE bigint;
 ----
 ERROR: 0A000: another type for a column of a foreign key while the triggers of "towns" are disabled is not supported
 HINT: Run ENABLE TRIGGER ALL for it first.
+
+CREATE TRIGGER same BEFORE UPDATE ON sales FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+----
+CREATE TRIGGER
+
+CREATE TABLE sales_3 PARTITION OF sales FOR VALUES IN (3, 4) PARTITION BY LIST (zone);
+----
+CREATE TABLE
+
+CREATE TABLE sales_3a PARTITION OF sales_3 FOR VALUES IN (3);
+----
+CREATE TABLE
+
+ALTER TABLE sales_3 DISABLE TRIGGER ALL;
+----
+ALTER TABLE
+
+CREATE TABLE sales_3b PARTITION OF sales_3 FOR VALUES IN (4);
+----
+ERROR: 0A000: adding a partition while the triggers of "sales_3" are disabled is not supported
+HINT: Run ENABLE TRIGGER ALL for it first.
