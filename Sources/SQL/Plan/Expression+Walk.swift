@@ -34,6 +34,8 @@ extension Expression {
       break
     default: return false
     }
+    // The body of a user's function computes by the collation of its call, which only the types may show.
+    guard type.kind.hasSameOrder(as: other.type.kind) else { return false }
     let (mine, theirs) = (operands, other.operands)
     return mine.count == theirs.count && zip(mine, theirs).allSatisfy { $0.isSame(as: $1) }
   }

@@ -40,9 +40,21 @@ import Testing
     let session = try await upgraded(
       after: #"CREATE TABLE t (w text COLLATE "C"); CREATE UNIQUE INDEX i ON t (lower(w)); INSERT INTO t VALUES ('É')"#)
     #expect(await session.transcript("INSERT INTO t VALUES ('é') ON CONFLICT (lower(w)) DO NOTHING") == "INSERT 0 0")
-    #expect(await session.transcript("SELECT lower(w) FROM t") == "lower:text\né\nSELECT 1")
-    #expect(await session.transcript("DROP INDEX i") == "DROP INDEX")
-    #expect(await session.transcript("SELECT lower(w) FROM t") == "lower:text\nÉ\nSELECT 1")
+    let query = "SELECT lower(w) FROM t WHERE lower(w) = 'É'"
+    #expect(await session.transcript("EXPLAIN \(query)").contains("using i on t"))
+    #expect(await session.transcript(query) == "lower:text\nÉ\nSELECT 1")
+  }
+
+  @Test("An index that calls a function in the default collation changes no answer, and ON CONFLICT finds it")
+  func functionInDefaultCollation() async throws {
+    let session = try await upgraded(
+      after: #"""
+        CREATE FUNCTION masked(a text) RETURNS text LANGUAGE sql IMMUTABLE AS $$ SELECT regexp_replace(a, '\w', 'x') $$;
+        CREATE TABLE t (w text COLLATE "C"); CREATE UNIQUE INDEX i ON t (masked(w)); INSERT INTO t VALUES ('é')
+        """#)
+    #expect(await session.transcript("INSERT INTO t VALUES ('é') ON CONFLICT (masked(w)) DO NOTHING") == "INSERT 0 0")
+    #expect(await session.transcript("SELECT w FROM t WHERE masked(w) = 'é'") == "w:text\né\nSELECT 1")
+    #expect(await session.transcript("SELECT w FROM t WHERE masked(w) = 'x'") == "w:text\nSELECT 0")
   }
 
   @Test("An index on lower with COLLATE \"C\" still serves statements")

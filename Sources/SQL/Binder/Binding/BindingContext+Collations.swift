@@ -69,10 +69,7 @@ extension BindingContext {
   private func changesCaseOfAllLetters(in kind: TypeKind) -> Bool {
     guard let collation = kind.collation, kind != .name else { return false }
     // A collation of a user does not say which letters it knows.
-    if catalog.tables[TableID(collation.oid)] != nil { return true }
-    // Statements have to find the indexes from before cluster version 12.
-    return !kind.hasExplicitCollation
-      && catalog.tables.values.contains { !$0.isOfOtherDatabase && $0.indexesCaseOfAllLettersUnderC }
+    return catalog.tables[TableID(collation.oid)] != nil
   }
 
   /// Whether the order of a type's values depends on a language for the `jsonb` in them.
@@ -183,25 +180,6 @@ extension SQLError {
   package static func unsupportedOrderOfJSON(in what: String, at location: Int?) -> SQLError {
     .unsupported(
       "\(what) in a database with a language", hint: "Use a database with LC_COLLATE 'C'.", at: location)
-  }
-}
-
-extension TableDescriptor {
-  /// Whether an index changes the case of all letters of a column whose collation knows only those of ASCII.
-  fileprivate var indexesCaseOfAllLettersUnderC: Bool {
-    func knowsOnlyASCII(_ position: Int) -> Bool {
-      guard let oid = columns[position].collation, columns[position].type.kind.order == nil else { return false }
-      return oid != PredefinedCollation.unicodeBytesOID && PredefinedCollation.with(oid: oid) != nil
-    }
-    return indexes.contains { index in
-      (index.keys.map(\.expression) + [index.predicate?.expression].compactMap(\.self)).contains { expression in
-        expression.contains { node in
-          guard case .call(let id, let operands, _) = node, id.asASCIICaseChange != nil, id == id.withoutLanguage
-          else { return false }
-          return operands[0].columnsUsed.contains(where: knowsOnlyASCII)
-        }
-      }
-    }
   }
 }
 

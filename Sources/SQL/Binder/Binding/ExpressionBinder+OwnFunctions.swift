@@ -54,6 +54,9 @@ extension ExpressionBinder {
     if plain != nil, let premise = call.premise {
       value = .when([WhenClause(condition: premise, result: value)], otherwise: nil, value.type)
     }
+    if let kind = call.resultCollation, !call.function.returnsSet {
+      value = try context.value(value, collatedLike: kind)
+    }
     guard call.function.returnsSet else { return call.needsPromise(value) ? value.promisedImmutable : value }
     return try self.call(try FunctionCatalog.resolveFunction("unnest", [value.type]), [value], syntax: [])
   }

@@ -20,6 +20,8 @@ package struct OwnCall {
   var isRecursive = false
   /// The name of its value as a column.
   var column = ""
+  /// A type with the collation of its value; nil where the body decides that.
+  var resultCollation: TypeKind?
 
   /// Whether the session runs its statements. Any other function's query takes the place of the call.
   var isRoutine: Bool {
@@ -145,7 +147,7 @@ extension ExpressionBinder {
     let entered = context.enteredFunctions
     own.isRecursive =
       entered.contains(own.id) || own.id == context.newFunction?.id || entered.count >= BindingContext.functionDepthMax
-    try passCollation(of: given, to: &own)
+    try passCollation(of: given, call.arguments, at: chosen.places, to: &own)
     return context.skipsBodies ? own.withoutBody : own
   }
 
@@ -211,13 +213,5 @@ extension FunctionDescriptor {
     throw SQLError(
       .wrongObjectType, "\(shown) is \(asProcedure ? "not " : "")a procedure",
       hint: asProcedure ? "To call a function, use SELECT." : "To call a procedure, use CALL.", at: location)
-  }
-
-  package mutating func mapTypes<Failure>(_ map: (SQLType, DeclaredType?) throws(Failure) -> SQLType)
-    throws(Failure)
-  {
-    for (place, own) in parameters.enumerated() { parameters[place].type = try map(own.type, own.declared) }
-    for (place, own) in columns.enumerated() { columns[place].type = try map(own.type, own.declared) }
-    result = try map(result, declaredResult)
   }
 }

@@ -115,11 +115,11 @@ extension StatementBinder {
       others.allSatisfy { other in keys.contains { $0.isEquivalent(to: other) } }
         && keys.allSatisfy { key in others.contains { $0.isEquivalent(to: key) } }
     }
-    func inferred() -> ConflictArbiter {
+    func inferred(by meaning: (IndexKey) -> Expression = { $0.expression.withoutRecord }) -> ConflictArbiter {
       ConflictArbiter(
         hasPrimaryKey: table.hasUserKey && isMeant(table.userKeyPositions.map { .column($0, table.columns[$0].type) }),
         indexes: indexes.filter {
-          $0.isUnique && isMeant($0.userKeys(of: table).map(\.expression.withoutRecord))
+          $0.isUnique && isMeant($0.userKeys(of: table).map(meaning))
             && table.index($0, hasRowsOf: condition?.conjuncts ?? [])
         },
         isNamed: true)
@@ -129,6 +129,17 @@ extension StatementBinder {
       let spellings = binder.otherSpellings(of: syntax, boundAs: written, for: indexes, on: table)
       condition = Expression.conjunction((condition?.conjuncts ?? []) + spellings)
       arbiter = inferred()
+    }
+    if !arbiter.hasPrimaryKey, arbiter.indexes.isEmpty, indexes.contains(where: { !$0.recordedFunctions.isEmpty }) {
+      // An index has the bodies of functions as they were bound for it, perhaps in another collation than its SQL gets today.
+      let own = try Scope(table: table, alias: nil, at: nil)
+      keys = zip(elements, keys).map { context.indexKey($0, over: scope) ?? $1 }
+      arbiter = inferred { key in
+        var stored = context.rebinding(key.expression)
+        stored.isStored = true
+        let syntax = key.expression.recordedFunctions.isEmpty ? nil : try? context.syntax(of: key.sql)
+        return syntax.flatMap { stored.indexKey($0, over: own) } ?? key.expression.withoutRecord
+      }
     }
     if !arbiter.hasPrimaryKey, arbiter.indexes.isEmpty {
       // An index from before cluster version 12 may be meant.
@@ -141,6 +152,18 @@ extension StatementBinder {
         "there is no unique or exclusion constraint matching the ON CONFLICT specification", at: nil)
     }
     return arbiter
+  }
+}
+
+extension BindingContext {
+  /// An expression as a new index would have it; nil where none can.
+  fileprivate func indexKey(_ syntax: ExpressionSyntax, over scope: Scope) -> Expression? {
+    var context = self
+    context.names = nil
+    context.calledFunctions = CalledFunctions()
+    var binder = ExpressionBinder(
+      context: context, scopes: Scopes([scope]), parameters: ParameterTypes(count: 0, given: []))
+    return try? binder.bind(syntax)
   }
 }
 

@@ -44,7 +44,11 @@ extension ExpressionBinder {
     let declared = context.catalog.tables[call.id]?.function
     let isPlain = !function.returnsSet && declared?.parameters.allSatisfy { !$0.type.kind.isPolymorphic } ?? false
     if storesRoutines, isPlain {
-      return .call(.routine, [.constant(.oid(call.id.rawValue), .oid)] + call.arguments, function.result)
+      var operands = [.constant(.oid(call.id.rawValue), .oid)] + call.arguments
+      if let collation = function.inputCollation, ReplicationFunction(call.id) == nil {
+        operands.append(Expression(naming: collation))
+      }
+      return .call(.routine, operands, function.result)
     }
     if function.volatility != .immutable, clause.hasPrefix("index") || clause.hasPrefix("column generation") {
       // The caller refuses it, as it is not immutable.

@@ -198,12 +198,12 @@ struct ProgramInliner {
         return true
       }
       guard !old.type.holdsRows, let new = try? binder.assigned(value, to: old.type, declared[number]),
-        !new.callsRoutine
+        !new.callsRoutine, let collated = try? context.value(new, collatedLike: old.type.kind)
       else {
         return false
       }
       if !new.operands.isEmpty { fallible.insert(number) }
-      values[number] = program.variables[number].collation == nil ? new : new.collated(like: old.type.kind)
+      values[number] = collated
       return true
     }
     guard target.fields.count == 1, case .call(.record, var operands, let type) = old,

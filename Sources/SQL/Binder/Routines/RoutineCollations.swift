@@ -1,15 +1,19 @@
 import Expressions
 import Keys
+import Plan
 import Schema
 import Syntax
 import Values
 
 // The collations of parameters and variables (PostgreSQL manual, 43.3.6).
 
-extension FunctionDescriptor {
-  /// The collation that the arguments of a call give to its parameters and variables; nil for the default one.
-  package var inputCollation: Collation? {
-    parameters.lazy.compactMap(\.type.kind.collation).first { $0.oid != PredefinedCollation.defaultOID }
+extension CatalogSnapshot {
+  /// A type with the collation of its domain, or else with the default one.
+  package func withDeclaredCollation(_ type: SQLType, _ declared: DeclaredType?) throws(SQLError) -> SQLType {
+    let plain = SQLType(type.kind.collated(by: nil), type.modifier)
+    guard let declared, let domain = tables[declared.id]?.domain else { return plain }
+    guard let oid = domain.collation else { return plain.taking(domain.type.kind.ownCollation) }
+    return plain.taking(try Collation.of(Collation.Definition(oid: oid)))
   }
 }
 
@@ -19,45 +23,56 @@ extension BindingContext {
     throws(SQLError) -> (type: SQLType, declared: DeclaredType?)
   {
     let (type, declared) = try variableType(name)
-    var chosen: Collation?
     if let names = variable.collation {
       let written = try Collation.of(try collation(named: names, at: nil))
       try type.require(written, at: nil)
-      chosen = written
-    } else if name.names.last != TypeNameSyntax.ofColumn {
-      chosen = function.inputCollation
+      return (type.taking(written), declared)
     }
-    if chosen == nil, !type.kind.hasCollation, let oid = declared.flatMap({ catalog.tables[$0.id]?.domain?.collation })
-    {
-      chosen = try Collation.of(Collation.Definition(oid: oid))
+    if name.names.last != TypeNameSyntax.ofColumn, function.parameters.contains(where: \.type.takesCollation) {
+      return (type.taking(function.inputCollation), declared)
     }
-    return (chosen.map(type.taking) ?? type, declared)
+    return (type.kind.hasCollation ? type : try catalog.withDeclaredCollation(type, declared), declared)
+  }
+
+  /// A value that becomes a parameter, a variable or a result, and so leaves its own collation behind.
+  func value(_ value: Expression, collatedLike kind: TypeKind) throws(SQLError) -> Expression {
+    guard value.type.takesCollation else { return value }
+    if kind.overridesDefaultCollation { return value.collated(like: kind) }
+    guard value.type.kind.overridesDefaultCollation else { return value }
+    return value.collated(like: TypeKind.text.collated(by: try defaultCollation(of: .text)))
   }
 }
 
 extension ExpressionBinder {
-  /// Gives the parameters and the result of a call the collation of its arguments, where that has another order than the default one.
+  /// Gives the parameters and the result of a call the collation of its arguments. Where these have different ones, the parameters
+  /// have the default collation, and the result has none.
+  /// - Parameter places: of the parameters that the arguments are for.
   /// - Throws: 42P21 where `COLLATE` names different ones.
-  func passCollation(of given: [Expression], to call: inout OwnCall) throws(SQLError) {
-    guard let derived = try FunctionCatalog.collation(among: given.map(\.type)), let collation = derived.collation,
-      !derived.hasSameOrder(as: TypeKind.text.collated(by: try context.defaultCollation(of: .text))),
-      call.function.parameters.contains(where: \.type.takesCollation)
-    else { return }
-    // Stored indexes have their keys in the default collation, and a query has to compute the same keys.
-    if needsExpression(for: call) { return }
-    call.function.mapTypes { type, _ in type.taking(collation) }
-    for (place, parameter) in call.function.parameters.enumerated() where parameter.type.takesCollation {
-      call.arguments[place] = call.arguments[place].collated(like: parameter.type.kind)
+  func passCollation(of given: [Expression], _ syntax: [ExpressionSyntax], at places: [Int], to call: inout OwnCall)
+    throws(SQLError)
+  {
+    var types: [SQLType] = []
+    for (index, place) in places.enumerated() where call.function.parameters[place].type.kind.isCollatable {
+      let parameter = call.function.parameters[place]
+      let ofDomain = try context.catalog.withDeclaredCollation(parameter.type, parameter.declared)
+      // The cast to a domain with a collation gives the argument that one.
+      let isCast =
+        ofDomain.kind.hasCollation && !given[index].type.kind.hasExplicitCollation
+        && domain(of: syntax[index]) != parameter.declared
+      types.append(isCast ? ofDomain : given[index].type)
     }
-  }
-}
-
-extension SQLType {
-  fileprivate var takesCollation: Bool {
-    kind.isCollatable && ![.citext, .name, .unknown].contains(kind.element ?? kind)
-  }
-
-  fileprivate func taking(_ collation: Collation) -> SQLType {
-    takesCollation ? SQLType(kind.collated(by: collation), modifier) : self
+    let derived = try FunctionCatalog.collation(among: types)
+    let collation = derived?.ownCollation
+    if !types.isEmpty, collation?.definition != Collation.indeterminate {
+      call.function.take(collation)
+    } else {
+      try call.function.mapTypes { type, declared throws(SQLError) in
+        type.takesCollation ? try context.catalog.withDeclaredCollation(type, declared) : type
+      }
+    }
+    for (place, parameter) in call.function.parameters.enumerated() {
+      call.arguments[place] = try context.value(call.arguments[place], collatedLike: parameter.type.kind)
+    }
+    call.resultCollation = derived ?? call.function.result.kind
   }
 }

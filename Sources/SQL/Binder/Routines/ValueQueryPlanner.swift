@@ -8,6 +8,9 @@ import Values
 ///
 /// It takes one call of functions in FROM, or a subquery there, with conditions, groups, an order and a constant limit.
 struct ValueQueryPlanner {
+  /// What the collation of a user has for its id in a coded query, which holds the whole definition.
+  fileprivate static let namelessCollationOID: UInt32 = 1 << 28
+
   private let parameters: [Int]
   private var stages: [ValueQuery.Stage] = []
   private var isStable = false
@@ -102,7 +105,10 @@ struct ValueQueryPlanner {
     // A restore gives objects other ids, and does not look into the coded query.
     let namesObject = value.contains { node in
       node.type.kind.ownObject != nil || node.type.composite != nil
-        || node.type.kind.order.map { $0.oid != PredefinedCollation.defaultOID } == true
+        || node.type.kind.order.map {
+          $0.oid != Self.namelessCollationOID && PredefinedCollation.with(oid: $0.oid) == nil
+        }
+          == true
     }
     if overColumns.volatility == .stable { isStable = true }
     if namesObject || overColumns.containsParameter || overColumns.hasPlaceholder()
@@ -139,7 +145,14 @@ extension ExpressionBinder {
   }
 
   /// The body of a function that reads no table; nil for any other.
-  func valueQuery(for call: OwnCall) throws(SQLError) -> Expression? {
+  func valueQuery(for given: OwnCall) throws(SQLError) -> Expression? {
+    var call = given
+    if var own = call.function.inputCollation?.definition, own.locale != nil,
+      PredefinedCollation.with(oid: own.oid) == nil
+    {
+      own.oid = ValueQueryPlanner.namelessCollationOID
+      call.function.take(try Collation.of(own))
+    }
     var binder = self
     binder.subqueries = []
     _ = try binder.subquery(for: call)

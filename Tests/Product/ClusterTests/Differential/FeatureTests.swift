@@ -16,7 +16,7 @@ extension ClusterTests {
         "text_search", "jsonpath", "inverted_indexes", "frequent_terms", "narrowed_reads", "merged_queries",
         "merged_views",
         "exclusion_constraints", "shown_expressions", "only_and_locks", "views_over_rows",
-        "row_null_tests", "variable_collations", "own_calls", "relative_times",
+        "row_null_tests", "variable_collations", "call_collations", "own_calls", "relative_times",
         "trigrams", "index_conditions", "documents", "other_spellings",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "plpgsql_expressions", "kept_domains", "untouched_rows", "namesakes", "search_paths", "acting_roles",
@@ -48,6 +48,7 @@ extension ClusterTests {
       try servers.prepare(["CREATE DATABASE localized TEMPLATE template0 \(options)"])
       defer { try? servers.prepare(["DROP DATABASE localized"]) }
       try play("locales", on: try Trial(schema: "localized", database: "localized"))
+      try play("call_collations", on: try Trial(schema: "calls", database: "localized"))
     }
 
     private func play(_ name: String, on trial: Trial) throws {

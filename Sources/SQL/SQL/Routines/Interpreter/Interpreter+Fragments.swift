@@ -68,11 +68,16 @@ extension Interpreter {
   {
     switch query {
     case .written(let fragment): return [prepare(fragment, session)]
-    case .dynamic:
+    case .dynamic(_, let arguments):
       guard let sql = text(of: operands[0], session).map({ session.standardText($0) }) else {
         throw SQLError("22004", "query string argument of EXECUTE is null")
       }
       var values = Array(operands.dropFirst())
+      // A parameter has the collation of its type, and not that of its argument.
+      for (place, value) in values.enumerated() where value.type.kind.isCollatable {
+        let domain = try session.plan(of: cached(arguments[place], session)).columns?.first?.domain
+        values[place] = TypedValue(value.datum, try session.catalog.withDeclaredCollation(value.type, domain))
+      }
       var variables = RoutineVariables(VariableNames(), conflict: .error, shapes: frame.routine.shapes)
       for (name, variable) in frame.tables(in: sql) {
         variables.tables.append((name, values.count))
