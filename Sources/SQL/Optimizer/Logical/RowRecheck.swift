@@ -79,7 +79,6 @@ struct RowRecheck {
     return plan
   }
 
-  /// A relation that an outer join has left out yields a row of NULLs. Whether that passes or not, its columns stay NULL.
   private func reading(_ row: [Expression], _ found: [Expression], in tree: JoinTree) -> JoinTree {
     tree.mappingLeaves { given in
       guard let lock = locks.first(where: { given.range.contains($0.offset) }) else {
