@@ -39,8 +39,9 @@ extension TreeBuilder {
   private func relation(of node: JoinNode, as type: JoinType, in block: inout Block) -> Relation {
     var left = relation(of: node.left, in: &block)
     if case .full = type { left = materializing(node.left, over: left, in: &block) }
-    let mark = initValues.count
     let read = node.right.leaves.reduce(into: Set<Int>()) { $0.formUnion($1.columnsRead) }
+    if !read.isEmpty { left = materializing(constantsAt: read, of: node.left, over: left, in: &block) }
+    let mark = initValues.count
     var join = Relation.Join(type: type, mayTestAllRows: true)
     var right = withParameters(for: read, of: node.left, &join, in: &block) { relation(of: node.right, in: &$0) }
     // `LATERAL (SELECT a + b)` only names values.
@@ -85,6 +86,19 @@ extension TreeBuilder {
     let rows = materialized(Rows(relation: relation, output: places.map { block.row[$0] })) { value in
       !value.isNull(with: value.columnsUsed) || value.isVolatile || planning.values.lacksParameter(of: value)
     }
+    for (place, value) in zip(places, rows.output) { block.row[place] = value }
+    return rows.relation
+  }
+
+  /// Gives the constants of a subquery columns, so that a `LATERAL` relation reads them only if the subquery has a row.
+  private func materializing(
+    constantsAt read: Set<Int>, of side: JoinTree, over relation: Relation, in block: inout Block
+  ) -> Relation {
+    let places = side.leaves.flatMap { leaf -> [Int] in
+      let constants = leaf.range.filter { read.contains($0) && !block.row[$0].readsColumns }
+      return constants.isEmpty || !leaf.source.guardsConstants ? [] : constants
+    }
+    let rows = materialized(Rows(relation: relation, output: places.map { block.row[$0] }))
     for (place, value) in zip(places, rows.output) { block.row[place] = value }
     return rows.relation
   }
@@ -155,6 +169,19 @@ extension TreeBuilder {
     for (place, column) in zip(places, columns) { block.row[place] = column.value }
     let branches = [first, second].map { part in places.map { part.row[$0] } }
     return Relation(.setOperation(.init(columns: columns, branches: branches)), parts)
+  }
+}
+
+extension RowSource {
+  /// Whether PostgreSQL reads its constants only behind its rows: it does not merge the query, or tests its condition before all else.
+  fileprivate var guardsConstants: Bool {
+    switch self {
+    case .subquery(let query):
+      return !query.isMergeable || query.filter != nil && !query.readsTable || query.source.guardsConstants
+    case .common(let table): return table.inlined.map { RowSource.subquery($0).guardsConstants } ?? false
+    case .joined(let tree): return tree.leaves.contains { $0.source.guardsConstants }
+    default: return false
+    }
   }
 }
 

@@ -11,7 +11,7 @@ extension TreeBuilder {
       fixSubqueries(of: conditions, in: &block)
       fixRows(of: conditions, in: &block)
     }
-    test(conditions, in: &block)
+    test(conditions, in: &block, callsMayGuard: true)
   }
 
   /// Whether one row at most reaches the subqueries of a statement's conditions. They need not choose keys then, and run only if it asks.
@@ -32,7 +32,8 @@ extension TreeBuilder {
   }
 
   /// Tests conditions: first those without subqueries, and then each of the others as soon as its subqueries have run.
-  func test(_ conditions: [Expression], in block: inout Block) {
+  /// - Parameter callsMayGuard: whether a cheap volatile call may see the rows that a table's costlier conditions reject.
+  func test(_ conditions: [Expression], in block: inout Block, callsMayGuard: Bool = false) {
     var untested = conditions
     func testKnown(_ block: inout Block) {
       let (ready, rest) = untested.divided(by: block.knows)
@@ -67,6 +68,9 @@ extension TreeBuilder {
         earlier.append((block.values[.subquery(number)]?.columnsUsed ?? [], sources))
       }
       testKnown(&block)
+      if callsMayGuard, block.query.subqueries[number].isOrderedCall {
+        block.relation = GuardingSubqueries(planning).apply(toTestOfVolatileCall: block.relation)
+      }
     }
   }
 
@@ -104,11 +108,17 @@ extension TreeBuilder {
   }
 
   /// The same for the columns of a row, as in `(at, id) < (SELECT at, id FROM t WHERE id = $1)`. The subquery runs for each column, so
-  /// it must have no choice of rows.
+  /// it must have no choice of rows. And `x IN (VALUES (1))` is `x = 1`.
   private func fixRows(of conditions: [Expression], in block: inout Block) {
     for number in block.missingSubqueries(of: conditions) where planning.context.optimizes {
       let subquery = block.query.subqueries[number]
       let query = subquery.query
+      if let comparison = subquery.comparison, !subquery.isCorrelated, block.knows(comparison), !comparison.isVolatile,
+        let values = query.constantRow
+      {
+        block.values[.subquery(number)] = translated(comparison, in: block, results: values)
+        continue
+      }
       guard let comparison = subquery.comparison, query.isSingleRow, case .table = query.source,
         case .plain(let output) = query.shape, query.limit == nil, query.offset == nil, query.distinctOn.isEmpty,
         query.windows.isEmpty, query.subqueries.isEmpty, query.locking == nil, !query.isVolatile,
@@ -286,6 +296,20 @@ extension TreeBuilder {
 }
 
 extension SelectPlan {
+  /// Its values, if it has exactly one row and reads no relation.
+  fileprivate var constantRow: [Expression]? {
+    let row: [Expression]?
+    switch source {
+    case .nothing: row = []
+    case .values(let rows): row = rows.count == 1 ? rows[0] : nil
+    case .subquery(let query): row = query.constantRow
+    default: row = nil
+    }
+    guard let row, filter == nil, subqueries.isEmpty, isMergeable else { return nil }
+    let values = Dictionary(uniqueKeysWithValues: zip(row.indices, row))
+    return shape.projection.map { $0.putting(columns: values) }
+  }
+
   fileprivate var readsVaryingTable: Bool {
     if case .common(let table) = source, table.varies, table.inlined == nil { return true }
     return inner.contains(where: \.readsVaryingTable)

@@ -8,16 +8,39 @@ import Schema
 /// subquery is a join above the scan. The cast moves above that join, as `CASE WHEN id NOT IN (…) THEN v::int > 1 END`, which no later
 /// pushdown can take back. A function with a low `COST` guards in the same way.
 struct GuardingSubqueries {
+  private let planning: Planning
   private let order: ConditionOrder
 
-  init(_ planning: Planning) { order = ConditionOrder(planning) }
+  init(_ planning: Planning) {
+    self.planning = planning
+    order = ConditionOrder(planning)
+  }
 
   func apply(to root: Relation) -> Relation {
     let relation = root.over(root.inputs.map { apply(to: $0) })
     guard case .filter(let conditions) = relation.operation, let added = addedValue(of: relation.input),
       !relation.isVolatile
     else { return relation }
-    let subquery = relation.input
+    return guarding(by: conditions, over: relation.input, added) ?? relation
+  }
+
+  /// The same while a query's conditions are added. After that, a volatile call may be one of a view's output, which must not see more rows.
+  func apply(toTestOfVolatileCall relation: Relation) -> Relation {
+    guard case .filter(let conditions) = relation.operation, case .call(let call, let column) = relation.input.operation
+    else { return relation }
+    let rows = relation.input.input
+    guard !rows.isVolatile, !(conditions + call.inputs).contains(where: \.isVolatile) else { return relation }
+    // A condition of the same cost may come first in PostgreSQL, and spare the call's effects.
+    let added = (id: column.id, cost: order.cost(of: call) + 0.25)
+    if let guarded = guarding(by: conditions, over: relation.input, added) { return guarded }
+    let pushed = FilterPushdown(planning).push([], into: rows, everywhere: true)
+    return guarding(by: conditions, over: relation.input.over(pushed), added) ?? relation
+  }
+
+  /// - Returns: nil where the conditions guard nothing.
+  private func guarding(by conditions: [Expression], over subquery: Relation, _ added: (id: Int, cost: Double))
+    -> Relation?
+  {
     var rows = subquery.inputs[0]
     var moved: [Expression] = []
     for condition in conditions where condition.columnsUsed.contains(added.id) {
@@ -26,7 +49,7 @@ struct GuardingSubqueries {
       rows = taking(from: rows, scanWith: read, costing: added.cost + order.cost(of: condition), into: &taken)
       moved += taken.map { $0.guarded(by: condition) }
     }
-    if moved.isEmpty { return relation }
+    if moved.isEmpty { return nil }
     return subquery.over([rows] + subquery.inputs.dropFirst()).filtered(by: conditions + moved)
   }
 
@@ -67,7 +90,7 @@ struct GuardingSubqueries {
     guard !relation.expressions.contains(where: \.mayFail) else { return relation }
     var inputs = relation.inputs
     switch relation.operation {
-    case .filter, .compute: break
+    case .filter, .compute, .readAhead: break
     case .join(let join) where join.parameters.isEmpty:
       if case .full = join.type { return relation }
       if join.type.isInner { inputs[1] = taking(from: inputs[1], scanWith: read, costing: cost, into: &taken) }

@@ -39,6 +39,23 @@ CREATE FUNCTION is_number(t text) RETURNS boolean IMMUTABLE COST 1 LANGUAGE plpg
 CREATE FUNCTION number(t text) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN t::int; END$$
 SELECT count(*) FROM signals WHERE raw::int > 10 AND is_number(raw)
 SELECT count(*) FROM signals WHERE number(raw) > 10 AND is_number(raw) AND id > 590
+CREATE SEQUENCE calls
+CREATE FUNCTION counts_number(t text) RETURNS boolean VOLATILE COST 1 LANGUAGE plpgsql AS $$BEGIN PERFORM nextval('calls'); RETURN t ~ '^[0-9]+$'; END$$
+SELECT count(*) FROM signals WHERE id > 590 AND raw::int > 45 AND counts_number(raw)
+SELECT count(*) FROM (SELECT counts_number(raw) FROM signals WHERE id BETWEEN 590 AND 600 AND raw::int > 45) s (v) WHERE v
+SELECT last_value FROM calls
+SELECT count(*) FROM probes p JOIN signals s ON s.probe = p.id WHERE s.id > 590 AND counts_number(raw) AND raw::int > 45
+UPDATE signals SET force = 2 WHERE id > 590 AND counts_number(raw) AND raw::int > 45
+-- A list of one value is an equality.
+SELECT count(*) FROM signals WHERE raw::int > 10 AND sort IN (VALUES ('heat'))
+SELECT count(*) FROM signals WHERE raw::int > 10 AND (sort, divisor) IN (SELECT 'heat', 2)
+-- A subquery fails only if a row asks for its value.
+SELECT id FROM signals WHERE sort = 'none' AND divisor = (SELECT site FROM probes)
+-- A function reads the constants of a subquery only if that has a row.
+CREATE FUNCTION down_from(n int) RETURNS SETOF int LANGUAGE plpgsql AS $$BEGIN RETURN NEXT 6 / (n + 1); RETURN QUERY SELECT x FROM (SELECT n - 1 WHERE n > 0 OFFSET 0) s (m), down_from(m) x; END$$
+SELECT * FROM down_from(2)
+SELECT * FROM (SELECT 'none' FROM probes WHERE site = 9 LIMIT 5) s (v), number(v)
+SELECT sum((SELECT sum(x) FROM (SELECT site - 1 WHERE site > 0) s (m), down_from(m) x)) FROM probes WHERE id < 7
 -- Joins
 SELECT count(*) FROM probes p JOIN signals s ON s.raw::int > p.site AND s.divisor > p.site AND s.probe = p.id
 SELECT count(*) FROM probes p FULL JOIN signals s ON s.raw::int > p.site AND s.tag > p.code AND s.probe = p.id
