@@ -34,6 +34,18 @@ def plain(line: str) -> str:
     return re.sub("--+", "--", " ".join(line.split()))
 
 
+def shows(shown: str, printed: str) -> bool:
+    pattern = ".*".join(re.escape(piece.strip()) for piece in plain(shown).split("…"))
+    return re.fullmatch(pattern, plain(printed)) is not None
+
+
+def require_errors_shown(block: Block, output: str) -> None:
+    """redis-cli, and psql with a script, end with status 0 after an error."""
+    shown = [line for line in block.output.code.splitlines() if line.strip(" …")] if block.output else []
+    for error in re.findall(r"(?m)^.*(?:\(error\) |ERROR:  ).*", output):
+        require(any(shows(line, error) for line in shown), f"the example prints an error that the page does not show\n{error}")
+
+
 class Reader:
     def __init__(self, page: Page, directory: Path, binary: Path) -> None:
         self.page = page
@@ -90,10 +102,11 @@ class Reader:
             (self.home / step.name).write_text(step.text)
         elif isinstance(step, Refusal):
             self.expect_refusal(step)
-        else:
-            output = self.run_sql(step) if step.language == "sql" else self.run_program(step)
-            if step.output and output is not None:
+        elif (output := self.run_sql(step) if step.language == "sql" else self.run_program(step)) is not None:
+            if step.output:
                 self.compare(step.output, output)
+            if step.language == "sh":
+                require_errors_shown(step, output)
 
     def connect(self) -> Psql:
         """The page's session. An example may have stopped its node."""
@@ -168,11 +181,9 @@ class Reader:
         return output
 
     def compare(self, shown: Block, output: str) -> None:
-        printed = [plain(line) for line in output.splitlines()]
         missing = []
         for number, line in enumerate(shown.code.splitlines(), shown.line):
-            pattern = ".*".join(re.escape(piece.strip()) for piece in plain(line).split("…"))
-            if pattern and not any(re.fullmatch(pattern, each) for each in printed):
+            if line.strip() and not any(shows(line, printed) for printed in output.splitlines()):
                 missing.append((number, line.strip()))
         if missing:
             self.fail(missing[0][0], f"the output lacks `{'`, `'.join(line for _, line in missing)}`; it is:\n{output}")
