@@ -82,6 +82,11 @@ struct GuardingSubqueries {
     if case .filter(let conditions) = relation.operation, let scan = relation.input.scannedTable {
       return relation.input.filtered(by: staying(conditions, of: scan))
     }
+    if case .filter(let conditions) = relation.operation, case .source = relation.input.operation {
+      let (moved, rest) = conditions.divided { $0.mayFail && order.cost(of: $0) >= cost }
+      taken += moved
+      return moved.isEmpty ? relation : relation.input.filtered(by: rest)
+    }
     if case .scan(var scan) = relation.operation {
       scan.conditions = staying(scan.conditions, of: scan)
       return Relation(.scan(scan))

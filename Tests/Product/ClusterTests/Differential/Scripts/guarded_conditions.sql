@@ -46,6 +46,8 @@ SELECT count(*) FROM (SELECT counts_number(raw) FROM signals WHERE id BETWEEN 59
 SELECT last_value FROM calls
 SELECT count(*) FROM probes p JOIN signals s ON s.probe = p.id WHERE s.id > 590 AND counts_number(raw) AND raw::int > 45
 UPDATE signals SET force = 2 WHERE id > 590 AND counts_number(raw) AND raw::int > 45
+SELECT v FROM unnest(ARRAY['1', 'x']) v WHERE v::int > 0 AND counts_number(v)
+SELECT v FROM (VALUES ('1'), ('x')) t (v) WHERE v::int > 0 AND v NOT IN (SELECT 'x' FROM probes)
 -- A list of one value is an equality.
 SELECT count(*) FROM signals WHERE raw::int > 10 AND sort IN (VALUES ('heat'))
 SELECT count(*) FROM signals WHERE raw::int > 10 AND (sort, divisor) IN (SELECT 'heat', 2)
