@@ -99,7 +99,9 @@ class Psql:
                 raise Failure(f"psql has ended\n{received.decode(errors='replace')}")
             received += data
         output = received.removesuffix(end[0]).decode(errors="replace")
-        # An error of psql itself has no SQLSTATE.
-        if re.search(r"^psql:<stdin>:\d+: error:", output, re.M):
-            raise Failure(output)
-        return Answer(end[1].decode(), re.sub(r"(?m)^psql:<stdin>:\d+: ", "", output))
+        state = end[1].decode()
+        # psql keeps no SQLSTATE for its own errors, nor for a COPY that fails after it has begun to send.
+        for level in re.findall(r"(?m)^psql:<stdin>:\d+: (error|ERROR):", output):
+            if level == "error" or state == SUCCESS:
+                raise Failure(output)
+        return Answer(state, re.sub(r"(?m)^psql:<stdin>:\d+: ", "", output))
