@@ -20,6 +20,7 @@ struct TableLocking: Sendable {
   /// How long new writers are held up, so that the present ones can end. It doubles with each attempt.
   private static let claimNanoseconds: ClosedRange<UInt64> = 250_000_000...64_000_000_000
   private static let pollNanoseconds: UInt64 = 10_000_000
+  private static let renewalNanoseconds: UInt64 = 75_000_000
 
   /// Nil outside of a transaction, and below cluster version 13.
   init?(_ changes: SchemaChanges) {
@@ -77,7 +78,13 @@ struct TableLocking: Sendable {
     for (place, table) in tables.enumerated() {
       // A claim lasts only for a moment. A writer that has got in since may be waiting for one of the locks.
       let patience = place == 0 ? timeout : min(timeout, Self.claimNanoseconds.lowerBound)
-      guard await claim(Array(tables[place...]), within: patience) else { return false }
+      let rest = Array(tables[place...])
+      guard await claim(rest, within: patience) else { return false }
+      // The lock may take longer than the claim lasts, and would then make a writer fail that has got in.
+      let renewal = changes.loop.spawn {
+        while await changes.loop.sleep(nanoseconds: Self.renewalNanoseconds) { _ = await ingester.claim(rest) }
+      }
+      defer { renewal.cancel() }
       do throws(SQLError) {
         if changes.catalog.tables[table] != nil { try await changes.lock(table) }
       } catch  where error.state == .lockNotAvailable { return false }
