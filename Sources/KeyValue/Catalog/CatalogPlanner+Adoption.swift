@@ -12,6 +12,7 @@ extension CatalogPlanner {
     let ids = adoption.addingPartitionIndexes(to: drawIDs(for: adoption, counters: &counters))
     let renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
     var plan = Plan()
+    plan.defersPlacement = adoption.defersPlacement
     for old in adoption.tablespaces {
       if !adoption.defersPlacement,
         let obstacle = VoterChoice(rule: old.rule, nodes: catalog.placementNodes).impossibility

@@ -21,6 +21,7 @@ extension CatalogPlanner {
   /// so a plan may name it on any node, as a split does for its child.
   /// - Throws: 55000 with the tablet, the node and the rule.
   func checkNewReplicas(of plan: Plan) throws(SQLError) {
+    if plan.defersPlacement { return }
     let firstNew = ReplicaDescriptor(number: counters.replica + 1, on: NodeID(0)).replica
     var added: [(tablet: TabletDescriptor, replica: ReplicaDescriptor)] = []
     for case .tablet(let tablet) in plan.puts {

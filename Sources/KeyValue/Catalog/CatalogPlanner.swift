@@ -40,6 +40,8 @@ package struct CatalogPlanner: Sendable {
     package var puts: [CatalogRecord] = []
     package var removals: [CatalogRecord.Key] = []
     package var skipped: [TableName] = []
+    /// Whether the user has allowed its new tablets to begin on nodes that their rules forbid (`apus restore --defer-placement`).
+    var defersPlacement = false
     package var isEmpty: Bool { puts.isEmpty && removals.isEmpty }
 
     /// Writes a table, once: the last word counts.

@@ -1,4 +1,5 @@
 import Catalog
+import CatalogChanges
 import Keys
 import Schema
 import Testing
@@ -74,6 +75,29 @@ struct CatalogCheckTests {
     #expect(refusal(ofReplica: last + 1, on: 2) == "55000")
     #expect(refusal(ofReplica: last + 1, on: 1, isReader: true) == "55000")
     #expect(refusal(ofReplica: last, on: 2) == nil)
+  }
+
+  @Test("lets a restore that defers its placement begin on nodes that a rule forbids")
+  func deferredPlacement() throws {
+    var origin = PlannedCatalog(["c.far.a"])
+    try origin.tablespace(
+      "far",
+      #"{"num_replicas": 1, "placement_blocks": [{"cloud": "c", "region": "far", "zone": "a", "min_num_replicas": 1}]}"#
+    )
+    _ = try origin.table("u", in: "far")
+    var adoption = Adoption()
+    adoption.tablespaces = Array(origin.catalog.tablespaces.values)
+    adoption.objects = origin.catalog.tables.values.filter(\.isStored).sorted { $0.id < $1.id }
+    adoption.splits = Dictionary(uniqueKeysWithValues: adoption.objects.map { ($0.id, [[0x80, 0]]) })
+    adoption.defersPlacement = true
+    let target = PlannedCatalog(["c.r.a", "c.r.b", "c.r.c"], clusterVersion: ClusterVersion.backups)
+    let planner = CatalogPlanner(
+      catalog: target.catalog, counters: target.counters, liveNodes: target.liveNodes, replicationFactor: 3, time: .zero
+    )
+    let plan = try planner.plan(.adopt(adoption))
+    try planner.check(plan)
+    let refusal = #expect(throws: SQLError.self) { try planner.check(CatalogPlanner.Plan(putting: plan.puts)) }
+    #expect(refusal?.state == .objectNotInPrerequisiteState)
   }
 
   @Test("lets an object be changed and dropped that an earlier release has left damaged")

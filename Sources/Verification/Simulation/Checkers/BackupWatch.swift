@@ -74,8 +74,7 @@ final class BackupWatch: Sendable {
       try cluster.patiently { core in
         do throws(SQLError) {
           try await self.compare(sample, at: core) { service, name in
-            _ = try await service.restore(
-              .database("apus", as: name), from: self.access, at: sample.time, defersPlacement: true)
+            _ = try await service.restore(.database("apus", as: name), from: self.access, at: sample.time)
           }
           core.runtime.faults.probe("a restore is compared")
         } catch {
