@@ -1,5 +1,6 @@
 import Node
 import Runtime
+import Schema
 import Synchronization
 import Values
 
@@ -21,6 +22,7 @@ final class RegionAccounts: Sendable {
   /// The rows with the codes from 1 to this one are always there, in one of the lasting partitions.
   private static let wandererCount: UInt64 = 2
   private static let placeCount: UInt64 = 3
+  private static let attach = "ALTER TABLE accounts ATTACH PARTITION guests"
 
   static var schema: [String] {
     let block = #"{"cloud": "sim", "region": "*", "zone": "*", "min_num_replicas": 3}"#
@@ -76,8 +78,12 @@ final class RegionAccounts: Sendable {
       state.connectionCount += 1
       return state.connectionCount
     }
-    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
-      try await core.run(sql, timeout: "15s", connection: connection)
+    let reply = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) -> [Row] in
+      do throws(SQLError) { return try await core.run(sql, timeout: "15s", connection: connection) } catch {
+        guard error.state == .featureNotSupported, sql.hasPrefix(Self.attach), Self.isParted(in: core.catalog.current)
+        else { throw error }
+        return []
+      }
     }
     switch reply {
     case .answer(let rows): return rows.joined().compactMap(PairTable.integer)
@@ -91,6 +97,15 @@ final class RegionAccounts: Sendable {
     case .unknown, .notSent: break
     }
     return nil
+  }
+
+  /// Whether a change of placement has put an index of the detached table into another tablespace than the table. `ATTACH PARTITION`
+  /// has to refuse such a table.
+  private static func isParted(in catalog: CatalogSnapshot) -> Bool {
+    guard catalog.tablespace(named: SimulatedCluster.tablespace) != nil,
+      let guests = catalog.table(schema: "public", name: "guests")
+    else { return false }
+    return guests.indexes.contains { catalog.tables[$0.relation]?.tablespace != guests.tablespace }
   }
 
   private func note(_ problem: String) { state.withLock { $0.problem = $0.problem ?? problem } }
@@ -198,6 +213,6 @@ final class RegionAccounts: Sendable {
     await run("ALTER TABLE accounts DETACH PARTITION guests", client)
     let code = state.withLock(\.contested)
     await run("INSERT INTO guests VALUES (\(Self.placeCount), \(code), \(code))", mayViolate: true, client)
-    await run("ALTER TABLE accounts ATTACH PARTITION guests \(bound)", mayViolate: true, client)
+    await run("\(Self.attach) \(bound)", mayViolate: true, client)
   }
 }
