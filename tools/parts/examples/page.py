@@ -85,7 +85,7 @@ class Page:
         if kind == "setup":
             self.steps.append(Block(line, "sql", value))
         elif kind == "cluster":
-            self.cluster_options = "" if value == "own" else value
+            self.cluster_options = value
         elif kind == "postgres":
             self.has_postgres = True
         else:
