@@ -283,7 +283,6 @@ struct ConstraintBuilder {
           .syntaxError, "invalid ON \(event) action for foreign key constraint containing generated column")
       }
     }
-    try context.catalog.requireEnabledTriggers(of: [table.id, referenced.id])
     var key = NewForeignKey(
       name: name, columns: columns, referencedTable: referenced.id == table.id ? nil : referenced.id,
       referencedColumns: positions,

@@ -34,8 +34,6 @@ extension Definer {
   ) async throws(SQLError) {
     let change = try TypeChange(conversions, of: table, bindingContext())
     for key in change.foreignKeys {
-      try changes.catalog.requireEnabledTriggers(
-        of: [key.table, key.definition.referencedTable], for: "another type for a column of a foreign key")
       try await requireNoPendingChecks(of: key.definition.name, in: try changes.table(key.table), changes)
       try await changes.change(.alterTable(key.table, .dropForeignKey(key.definition.name)))
     }

@@ -68,7 +68,6 @@ extension Definer {
   func create(
     partition object: TableDescriptor, besides siblings: [TableDescriptor], _ changes: SchemaChanges
   ) async throws(SQLError) {
-    try changes.catalog.requireEnabledTriggers(above: object)
     try await changes.change(.createObject(object))
     guard let others = siblings.first(where: { $0.partition?.condition == nil }), let partition = object.partition,
       let condition = partition.condition

@@ -136,7 +136,6 @@ extension Definer {
   {
     guard key.referencedTable != nil, key.referencedPartition == nil || key.referencedTable != object.partition?.table
     else { throw .referenceToPartition(at: nil) }
-    try changes.catalog.requireEnabledTriggers(of: [object.id])
     var stored = key
     stored.scope = PartitionScope(of: object, in: changes.catalog)
     stored.name = sourceName(for: key.name, of: object, isIndex: false, in: try changes.table(of: object))

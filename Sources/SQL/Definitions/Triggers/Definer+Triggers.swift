@@ -156,30 +156,6 @@ extension CatalogSnapshot {
     !table.foreignKeys.isEmpty || !referencing(table.id).isEmpty
   }
 
-  /// In PostgreSQL the triggers of a new foreign key are enabled, while the mark of `DISABLE TRIGGER ALL` holds for all keys.
-  /// - Parameter ids: the tables or partitions on the two sides of the key.
-  /// - Throws: 0A000 where some of their rows are under that mark.
-  func requireEnabledTriggers(of ids: [TableID?], for action: String = "adding a foreign key") throws(SQLError) {
-    for case let id? in ids {
-      guard let object = tables[id] else { continue }
-      let related = ancestors(of: object) + [object] + partitions(below: object)
-      if let disabled = related.first(where: \.skipsForeignKeys) { throw .disabledTriggers(of: disabled, for: action) }
-    }
-  }
-
-  /// In PostgreSQL the foreign keys hold for a new partition, while its other triggers are in the state of its parent's.
-  /// - Throws: 0A000 where the marks would say otherwise.
-  func requireEnabledTriggers(above partition: TableDescriptor) throws(SQLError) {
-    let above = ancestors(of: partition)
-    guard let parent = above.first, let table = above.last else { return }
-    let action = "adding a partition"
-    if table.skipsForeignKeys, hasForeignKeys(table) { throw .disabledTriggers(of: table, for: action) }
-    guard above.dropFirst().flatMap(\.triggers).contains(where: \.isForEachRow) else { return }
-    // A partition that is divided again has no mark of its own.
-    let marks = partitions(below: parent).filter { !$0.isDivided }.map(\.skipsForeignKeys)
-    if !marks.isEmpty, !marks.contains(false) { throw .disabledTriggers(of: parent, for: action) }
-  }
-
   /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions.
   fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
     guard let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided }) else {
@@ -188,13 +164,6 @@ extension CatalogSnapshot {
     throw .unsupported(
       "enabling a trigger above the partition \"\(disabled.name)\", whose triggers are disabled,",
       hint: "Run ENABLE TRIGGER ALL for that partition first.")
-  }
-}
-
-extension SQLError {
-  fileprivate static func disabledTriggers(of object: TableDescriptor, for action: String) -> SQLError {
-    .unsupported(
-      "\(action) while the triggers of \"\(object.name)\" are disabled", hint: "Run ENABLE TRIGGER ALL for it first.")
   }
 }
 

@@ -66,3 +66,8 @@ INSERT INTO pets VALUES (1) -- fails
 INSERT INTO owners VALUES (1)
 INSERT INTO pets VALUES (1)
 DELETE FROM owners -- fails
+-- A migration may add a key while the table's other keys are disabled.
+ALTER TABLE pets DISABLE TRIGGER ALL
+ALTER TABLE pets ADD sitter int REFERENCES owners
+ALTER TABLE pets ENABLE TRIGGER ALL
+INSERT INTO pets VALUES (1, 2) -- fails
