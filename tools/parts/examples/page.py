@@ -2,9 +2,12 @@
 
 import re
 import textwrap
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cache
+from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 from parts.hosting.hosts import ROOT
 
@@ -38,6 +41,12 @@ class Refusal:
     state: str
 
 
+@dataclass
+class Check:
+    line: int
+    run: Callable[[Any], None]  # takes a Scene
+
+
 @cache
 def swift_tests() -> set[str]:
     declaration = re.compile(r"\b(?:func|struct) (\w+)")
@@ -53,7 +62,7 @@ def is_test(name: str) -> bool:
 @dataclass
 class Page:
     path: Path
-    steps: list[Block | File | Refusal] = field(default_factory=list)
+    steps: list[Block | File | Refusal | Check] = field(default_factory=list)
     cluster_options: str = ""
     has_postgres: bool = False
     blocks_run: int = 0
@@ -84,6 +93,10 @@ class Page:
             return value
         if kind == "setup":
             self.steps.append(Block(line, "sql", value))
+        elif kind == "check":
+            self._add_check(line, value)
+        elif kind == "tested by":
+            self._require_tests(line, value)
         elif kind == "cluster":
             self.cluster_options = value
         elif kind == "postgres":
@@ -91,6 +104,13 @@ class Page:
         else:
             self.problems.append((line, f"the mark `{kind}` has no meaning here"))
         return ""
+
+    def _add_check(self, line: int, name: str) -> None:
+        module, _, function = name.partition(".")
+        try:
+            self.steps.append(Check(line, getattr(import_module(f"{__package__}.checks.{module}"), function)))
+        except (ModuleNotFoundError, AttributeError):
+            self.problems.append((line, f"there is no check `{name}`"))
 
     def _add_block(self, block: Block, mark: str, last_run: Block | None) -> Block | None:
         """Returns the block if it runs, since the next one may show its output."""
@@ -129,6 +149,8 @@ class Page:
         examples = hidden or [found["span"] for found in re.finditer(SPAN, shown)]
         for names in tests:
             self._require_tests(line, names)
+        for name in marks(row, "check"):
+            self._add_check(line, name)
         if not states:
             if hidden:
                 self.problems.append((line, "the row has no cell that is only an SQLSTATE"))

@@ -65,9 +65,9 @@ def statements(script: str) -> list[Statement]:
 
 
 class Psql:
-    def __init__(self, directory: Path, environment: Mapping[str, str]) -> None:
+    def __init__(self, directory: Path, environment: Mapping[str, str], address: tuple[str, ...] = ANY_NODE) -> None:
         self._process = subprocess.Popen(
-            ["psql", "-X", *ANY_NODE, "-f", "-"],
+            ["psql", "-X", *address, "-f", "-"],
             bufsize=0,
             cwd=directory,
             env=environment,
@@ -75,6 +75,10 @@ class Psql:
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
         )
+
+    def close(self) -> None:
+        self._process.kill()
+        self._process.wait()
 
     def is_connected(self) -> bool:
         try:

@@ -9,9 +9,11 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from parts.hosting.hosts import ROOT, Failure, require, run
+from parts.keyvalue.client import Lost
 from parts.regression.servers import postgresql
 
-from .page import Block, File, Page, Refusal
+from .checks.scene import Scene
+from .page import Block, Check, File, Page, Refusal
 from .psql import SECONDS_MAX, SUCCESS, Psql, statements
 
 # redis-cli prints as on a terminal, unless the example takes its output.
@@ -93,15 +95,18 @@ class Reader:
             for step in self.page.steps:
                 try:
                     self.take(step)
-                except Failure as failure:
+                except (Failure, Lost) as failure:
                     self.fail(step.line, str(failure))
 
-    def take(self, step: Block | File | Refusal) -> None:
+    def take(self, step: Block | File | Refusal | Check) -> None:
         if isinstance(step, File):
             (self.home / step.name).parent.mkdir(parents=True, exist_ok=True)
             (self.home / step.name).write_text(step.text)
         elif isinstance(step, Refusal):
             self.expect_refusal(step)
+        elif isinstance(step, Check):
+            with ExitStack() as cleanup:
+                step.run(Scene(self.home, self.login, cleanup))
         elif (output := self.run_sql(step) if step.language == "sql" else self.run_program(step)) is not None:
             if step.output:
                 self.compare(step.output, output)
