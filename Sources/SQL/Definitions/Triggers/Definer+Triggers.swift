@@ -88,7 +88,7 @@ extension Definer {
   /// `DISABLE TRIGGER ALL` and `ENABLE TRIGGER ALL`, which also hold for foreign keys.
   ///
   /// The mark of a table (`skipsForeignKeys`) holds for all its rows. That of a partition holds for the rows in it, which then fire no
-  /// trigger from above either. Only partitions that are not divided again have the mark. A plain table without foreign keys needs none.
+  /// trigger from above either. Only partitions that are not divided again have the mark.
   func setAllTriggers(
     disabled isDisabled: Bool, of object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
@@ -108,9 +108,7 @@ extension Definer {
       try await holdRows(of: object, changes)
     }
     try await changes.redefine(object.id) { own in
-      let isPlain = own.partition == nil && own.partitioning == nil
-      let needsMark = isPlain ? changes.catalog.hasForeignKeys(own) : own.partition == nil || !own.isDivided
-      own.skipsForeignKeys = isDisabled && needsMark
+      own.skipsForeignKeys = isDisabled && (own.partition == nil || !own.isDivided)
       own.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
     }
     let inherited = changes.catalog.ancestors(of: object).flatMap(\.triggers)
@@ -151,11 +149,6 @@ extension Definer {
 }
 
 extension CatalogSnapshot {
-  /// From or to the table.
-  fileprivate func hasForeignKeys(_ table: TableDescriptor) -> Bool {
-    !table.foreignKeys.isEmpty || !referencing(table.id).isEmpty
-  }
-
   /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions.
   fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
     guard let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided }) else {

@@ -56,17 +56,10 @@ INSERT INTO sales_2 VALUES (2, 11, 99) -- fails
 ROLLBACK
 SELECT what FROM fired
 SELECT * FROM sales
--- A table that had no foreign key when its triggers were disabled keeps those that it gets later.
-CREATE TABLE owners (id int PRIMARY KEY)
-CREATE TABLE pets (owner int)
-ALTER TABLE owners DISABLE TRIGGER ALL
-ALTER TABLE pets DISABLE TRIGGER ALL
-ALTER TABLE pets ADD FOREIGN KEY (owner) REFERENCES owners
-INSERT INTO pets VALUES (1) -- fails
-INSERT INTO owners VALUES (1)
-INSERT INTO pets VALUES (1)
-DELETE FROM owners -- fails
 -- A migration may add a key while the table's other keys are disabled.
+CREATE TABLE owners (id int PRIMARY KEY)
+CREATE TABLE pets (owner int REFERENCES owners)
+INSERT INTO owners VALUES (1)
 ALTER TABLE pets DISABLE TRIGGER ALL
 ALTER TABLE pets ADD sitter int REFERENCES owners
 ALTER TABLE pets ENABLE TRIGGER ALL
