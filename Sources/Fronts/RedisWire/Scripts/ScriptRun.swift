@@ -47,12 +47,7 @@ struct ScriptRun {
     thread.submit(on: loop, work) { link.end($0) }
     var database = call.database
     while true {
-      let event = await withTaskCancellationHandler {
-        await link.nextEvent()
-      } onCancel: {
-        link.end(.failure(CancellationError()))
-      }
-      switch event {
+      switch await link.nextEvent() {
       case .ended(let result): return try result.get()
       case .command(let arguments): link.answer(try await reply(to: arguments, of: script, in: &database))
       }

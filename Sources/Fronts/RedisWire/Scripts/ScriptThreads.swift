@@ -1,5 +1,4 @@
 import DequeModule
-import Glibc
 import Keys
 import Runtime
 import Schema
@@ -62,67 +61,4 @@ final class ScriptThreads: Sendable {
   }
 
   func stop() { for thread in state.withLock({ $0.all }) { thread.shutdown() } }
-}
-
-/// Passes commands from a script's thread to its transaction's task, and replies back.
-final class ScriptLink: @unchecked Sendable {
-  // `@unchecked`: the semaphore is the system's, and all else is behind the mutex.
-
-  enum Event: Sendable {
-    case command([Bytes])
-    case ended(Result<Reply, any Error>)
-  }
-
-  private struct State {
-    var event: Event?
-    var listener: CheckedContinuation<Event, Never>?
-    var reply: Reply?
-    var end: Event?
-  }
-
-  private let state = Mutex(State())
-  private let answered = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
-
-  init() { sem_init(answered, 0, 0) }
-
-  deinit {
-    sem_destroy(answered)
-    answered.deallocate()
-  }
-
-  /// Blocks the script's thread.
-  func reply(to command: [Bytes]) throws -> Reply {
-    if post(.command(command)) { while sem_wait(answered) != 0 {} }
-    guard let reply = state.withLock({ $0.reply.take() }) else { throw CancellationError() }
-    return reply
-  }
-
-  /// From any thread. Only the first end counts, and the script's next command ends it.
-  func end(_ result: Result<Reply, any Error>) { if post(.ended(result)) { sem_post(answered) } }
-
-  private func post(_ event: Event) -> Bool {
-    state.withLock { state in
-      guard state.end == nil else { return false }
-      if case .ended = event { state.end = event }
-      if let listener = state.listener.take() { listener.resume(returning: event) } else { state.event = event }
-      return true
-    }
-  }
-
-  func nextEvent() async -> Event {
-    await withCheckedContinuation { listener in
-      state.withLock { state in
-        if let event = state.end ?? state.event.take() {
-          listener.resume(returning: event)
-        } else {
-          state.listener = listener
-        }
-      }
-    }
-  }
-
-  func answer(_ reply: Reply) {
-    state.withLock { $0.reply = reply }
-    sem_post(answered)
-  }
 }
