@@ -6,7 +6,7 @@ extension TreeBuilder {
   /// A query with `FOR UPDATE` or its kin: a search, the locks, and then the limit.
   func lockedRows(of given: SelectPlan) -> Rows {
     var block = Block(given)
-    let query = withFixedSubqueries(in: &block)
+    let query = GuardingSubqueries(planning).apply(toLocking: withFixedSubqueries(in: &block))
     var locks = query.joinLocks
     if let locking = query.locking, case .table(let table) = query.source {
       locks.append(JoinLock(table: table, offset: 0, locking: locking))

@@ -37,6 +37,45 @@ struct GuardingSubqueries {
     return guarding(by: conditions, over: relation.input.over(pushed), added) ?? relation
   }
 
+  /// The same for a locking query, before its conditions are divided: its search may run without the volatile calls, and its recheck
+  /// has no scan to take a condition from.
+  func apply(toLocking query: SelectPlan) -> SelectPlan {
+    guard query.subqueries.contains(where: \.isOrderedCall), let all = query.filter?.conjuncts else { return query }
+    func asked(by condition: Expression) -> [SubqueryPlan] {
+      query.subqueries.asked(by: [condition]).map { query.subqueries[$0] }
+    }
+    let places = all.indices.filter { asked(by: all[$0]).allSatisfy(\.isCall) }
+    var block = Block(query)
+    block.removeGuards(among: places.map { all[$0] })
+    // Any other call keeps the volatile calls before it as its guards, so that the search leaves it out.
+    let subqueries = zip(query.subqueries, block.query.subqueries).map { $0.isOrderedCall ? $1 : $0 }
+    let order = ConditionOrder(planning, subqueries: subqueries)
+    var leaves = [JoinLeaf(offset: 0, types: query.source.types, name: "", source: query.source)]
+    if case .joined(let tree) = query.source { leaves = tree.leaves }
+    func leaf(of condition: Expression) -> Int? {
+      let read = ([condition] + subqueries.inputs(of: [condition])).columnsUsed
+      return read.isEmpty ? nil : leaves.firstIndex { read.allSatisfy($0.range.contains) }
+    }
+    let calling = places.filter { asked(by: all[$0]).contains(where: \.isOrderedCall) }
+    let guards = order.sorted(calling.map { all[$0] }).filter { !$0.isVolatile }
+    var conditions = all
+    for place in places where !calling.contains(place) {
+      let condition = all[place]
+      guard let own = leaf(of: condition),
+        let test = guards.last(where: { leaf(of: $0) == own && order.cost(of: $0) < order.cost(of: condition) })
+      else { continue }
+      let table: TableDescriptor? = if case .table(let table) = leaves[own].source { table } else { nil }
+      if condition.hasPlaceholder() || condition.mapColumns({ $0 - leaves[own].offset }).failsBesideIndexes(of: table) {
+        conditions[place] = condition.guarded(by: test)
+      }
+    }
+    if conditions.elementsEqual(all, by: { $0.isSame(as: $1) }) { return query }
+    var guarded = query
+    guarded.subqueries = subqueries
+    guarded.filter = .conjunction(conditions)
+    return guarded
+  }
+
   /// - Returns: nil where the conditions guard nothing.
   private func guarding(by conditions: [Expression], over subquery: Relation, _ added: (id: Int, cost: Double))
     -> Relation?
@@ -108,13 +147,14 @@ struct GuardingSubqueries {
 
 extension Expression {
   /// Of a condition on a table: whether it tests a computed value that may fail, and by which no index can choose rows.
-  fileprivate func failsBesideIndexes(of table: TableDescriptor) -> Bool {
+  fileprivate func failsBesideIndexes(of table: TableDescriptor?) -> Bool {
     switch self {
     case .and(let parts), .or(let parts): return parts.contains { $0.failsBesideIndexes(of: table) }
     case .not(let operand): return operand.failsBesideIndexes(of: table)
     default:
       return operands.contains { value in
-        value.mayFail && !table.indexes.contains { IndexTranslation($0, of: table)(value)?.mayFail == false }
+        guard value.mayFail, let table else { return value.mayFail }
+        return !table.indexes.contains { IndexTranslation($0, of: table)(value)?.mayFail == false }
       }
     }
   }

@@ -46,6 +46,13 @@ SELECT count(*) FROM (SELECT counts_number(raw) FROM signals WHERE id BETWEEN 59
 SELECT last_value FROM calls
 SELECT count(*) FROM probes p JOIN signals s ON s.probe = p.id WHERE s.id > 590 AND counts_number(raw) AND raw::int > 45
 UPDATE signals SET force = 2 WHERE id > 590 AND counts_number(raw) AND raw::int > 45
+CREATE TABLE queued (id int PRIMARY KEY, raw text)
+INSERT INTO queued VALUES (1, 'open'), (2, '1'), (3, '7'), (4, 'shut')
+SELECT id FROM queued WHERE counts_number(raw) AND raw::int > 5 LIMIT 1 FOR UPDATE
+SELECT id FROM queued WHERE raw::int > 5 AND counts_number(raw) LIMIT 2 FOR UPDATE SKIP LOCKED
+SELECT id FROM queued WHERE number(raw) > 5 AND counts_number(raw) ORDER BY id LIMIT 1 FOR SHARE
+SELECT id FROM queued WHERE counts_number(raw) AND number(raw) > 5 AND raw::int < 9 LIMIT 1 FOR UPDATE
+SELECT q.id FROM probes p JOIN queued q ON q.id = p.id WHERE raw::int > 5 AND counts_number(raw) LIMIT 1 FOR UPDATE OF q
 SELECT v FROM unnest(ARRAY['1', 'x']) v WHERE v::int > 0 AND counts_number(v)
 SELECT v FROM (VALUES ('1'), ('x')) t (v) WHERE v::int > 0 AND v NOT IN (SELECT 'x' FROM probes)
 -- A list of one value is an equality.
