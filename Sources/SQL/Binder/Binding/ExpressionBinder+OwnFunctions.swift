@@ -139,6 +139,7 @@ extension ExpressionBinder {
     }
     var converted = SelectPlan(allOf: .subquery(body), body.columns)
     var value = try result(of: function, from: converted.shape.projection)
+    if function.returnsSet { value = try context.element(value, of: call) }
     if function.gathersInRows { value = try record([value], names: [function.name]) }
     converted.setOutput([(function.name, value)])
     if !value.isSame(as: .column(0, value.type)) { body = converted }

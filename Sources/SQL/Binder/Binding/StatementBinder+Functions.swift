@@ -104,7 +104,8 @@ extension ExpressionBinder {
     let join = JoinNode(kind: .inner, left: .leaf(left), right: .leaf(right), conditions: [])
     var plan = SelectPlan(allOf: call.arguments.isEmpty ? .subquery(body) : .joined(.join(join)), [])
     plan.filter = inner.premise
-    var output = [(name, try result(of: call.function, from: scope.columns.indices.map(scope.value)))]
+    let value = try result(of: call.function, from: scope.columns.indices.map(scope.value))
+    var output = [(name, try context.element(value, of: call))]
     if hasOrdinality {
       plan.windows = [
         WindowCall(

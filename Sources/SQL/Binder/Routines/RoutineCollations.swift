@@ -41,6 +41,24 @@ extension BindingContext {
     guard value.type.kind.overridesDefaultCollation else { return value }
     return value.collated(like: TypeKind.text.collated(by: try defaultCollation(of: .text)))
   }
+
+  /// An element of the set that a function's query yields. It has the collation of the call, and a field has the declared one
+  /// unless its type is polymorphic.
+  func element(_ given: Expression, of call: OwnCall) throws(SQLError) -> Expression {
+    guard let kind = call.resultCollation else { return given }
+    guard case .call(.record, var operands, let type) = given, let fields = shapes.fields(of: type) else {
+      return try value(given, collatedLike: kind)
+    }
+    let columns = type.composite.flatMap { catalog.tables[TableID($0)]?.visibleColumns }
+    let outputs = catalog.tables[call.id]?.function?.columns ?? []
+    for (place, field) in fields.enumerated() {
+      let ofDomain = try catalog.withDeclaredCollation(field.type, shapes.domain(ofField: place, in: type))
+      let declared = columns?[place].collatedType ?? ofDomain
+      let isPolymorphic = outputs.count > 1 && outputs[place].type.kind.isPolymorphic
+      operands[place + 1] = try value(operands[place + 1], collatedLike: isPolymorphic ? kind : declared.kind)
+    }
+    return .call(.record, operands, type)
+  }
 }
 
 extension ExpressionBinder {

@@ -20,6 +20,21 @@ SELECT id, lowered(bytes), lowered(plain), lowered(plain COLLATE "C"), folded(by
 CREATE FUNCTION looked_up(n int) RETURNS text LANGUAGE sql STABLE AS 'SELECT english FROM words WHERE id = n'
 CREATE FUNCTION fixed(a text) RETURNS text LANGUAGE sql AS $$ SELECT 'a' COLLATE "C" $$
 SELECT id, looked_up(id) < 'B', fixed(english) < 'B', fixed(plain) < 'B', lowered(plain COLLATE "C") < english FROM words
+-- So has each element of a set. The columns of a row have the collations of their types.
+CREATE FUNCTION listed(a text) RETURNS SETOF text LANGUAGE sql STABLE AS 'SELECT english FROM words'
+CREATE FUNCTION byte_list(n int) RETURNS SETOF text LANGUAGE sql STABLE AS 'SELECT bytes FROM words'
+CREATE FUNCTION paired(a text) RETURNS TABLE (word text, n int) LANGUAGE sql STABLE AS 'SELECT a, 1'
+CREATE FUNCTION whole(a text) RETURNS SETOF words LANGUAGE sql STABLE AS 'SELECT id, a, a, a, a, a FROM words WHERE id = 1'
+SELECT w, w < 'B' FROM listed('') w
+SELECT w, w < 'B', w < 'B' COLLATE "en-x-icu" FROM listed('' COLLATE "C") w
+SELECT w, w < 'B' FROM byte_list(1) w
+SELECT w, w < 'B', b, b < 'B' FROM (SELECT listed('') w, byte_list(1) b) s
+SELECT w, w < 'B', b, b < 'B' FROM ROWS FROM (listed(''), byte_list(1)) s (w, b)
+SELECT e.word < 'B', b.word < 'B' FROM paired('a' COLLATE "en-x-icu") e, paired('a' COLLATE "C") b
+SELECT english < 'B', plain < 'B' FROM whole('a' COLLATE "C")
+SELECT bytes < 'B', plain < 'B' FROM whole('a' COLLATE "en-x-icu")
+CREATE FUNCTION any_pair(a anyelement) RETURNS TABLE (word anyelement, coded code) LANGUAGE sql STABLE AS $$ SELECT a, 'a'::code $$
+SELECT e.word < 'B', e.coded < 'B', b.word < 'B' FROM any_pair('a'::text COLLATE "en-x-icu") e, any_pair('a'::text COLLATE "C") b
 -- The cast to the domain of a parameter gives an argument its collation.
 CREATE FUNCTION coded(a code, b text) RETURNS text LANGUAGE plpgsql AS $$ DECLARE c text := b; h heading := b; BEGIN RETURN concat(a < 'B', b < 'B', c < 'B', h < 'B', lower(a)); END $$
 CREATE FUNCTION early(a code DEFAULT 'a') RETURNS boolean LANGUAGE sql AS $$ SELECT a < 'B' $$
