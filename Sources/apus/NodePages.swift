@@ -34,6 +34,8 @@ struct NodePages: ParsableArguments {
   }
 
   private static let askedAddress = Mutex<Address?>(nil)
+  /// Why the SQL port that the environment names gave no address.
+  private static let askingFailure = Mutex<String?>(nil)
 
   /// The HTTP address of the node that the options reach over SQL.
   /// - Returns: nil where no node answers and only the environment has named it: PGPORT may be meant for a PostgreSQL.
@@ -47,7 +49,10 @@ struct NodePages: ParsableArguments {
       let rows = try node.execute("SELECT http_address FROM sys.nodes WHERE node = \(own)").rows
       found = rows.first?[0].flatMap { Address($0) }.map { Address(host: node.host, port: $0.port) }
     } catch {
-      if connection.port == nil, connection.database == nil { return nil }
+      if connection.port == nil, connection.database == nil {
+        Self.askingFailure.withLock { $0 = error.message }
+        return nil
+      }
       throw CleanExit.failure("error: \(error.message)\nhint: start the cluster, or name a node with --http")
     }
     Self.askedAddress.withLock { $0 = found }
@@ -63,8 +68,11 @@ struct NodePages: ParsableArguments {
     } catch let error as ExitCode {
       throw error
     } catch {
-      throw CleanExit.failure(
-        "error: no node answers on \(address)\nhint: start the cluster, or name another node with --http")
+      let silence = "no node answers on \(address)"
+      let cause = Self.askingFailure.withLock { $0 }.map {
+        "\($0)\ndetail: \(silence), the default HTTP address, either"
+      }
+      throw CleanExit.failure("error: \(cause ?? silence)\nhint: start the cluster, or name another node with --http")
     }
   }
 
