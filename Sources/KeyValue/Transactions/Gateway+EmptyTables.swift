@@ -14,7 +14,7 @@ extension Gateway {
   ///   table's new version already.
   /// - Throws: what the change throws; 57P03 where a tablet does not answer.
   func createIndex(
-    onEmptyTable change: CatalogChange, deadline: Deadline?
+    onEmptyTable change: CatalogChange, lockTimeoutMilliseconds timeout: UInt64, deadline: Deadline?
   ) async throws(SQLError) -> (outcome: CatalogChangeOutcome, isFenced: Bool)? {
     guard case .createIndex(let index, let id, let ifNotExists) = change.unwrapped else { return nil }
     let catalog = catalog
@@ -28,7 +28,7 @@ extension Gateway {
       try await router.pass(.publishIndex)
       var proven = CatalogChange.createIndex(index, on: id, ifNotExists: ifNotExists)
       if case .made(_, let version) = change { proven = .made(proven, from: version) }
-      let outcome = try await perform(proven, for: nil, deadline: deadline)
+      let outcome = try await perform(proven, for: nil, lockTimeoutMilliseconds: timeout, deadline: deadline)
       await liftFence(of: table)
       return (outcome, index.emptyTable != nil && outcome.version == catalog.version + 1)
     } catch {

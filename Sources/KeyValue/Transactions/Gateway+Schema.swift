@@ -14,12 +14,25 @@ import Values
 /// Changes of the catalog, and who waits for whom because of them.
 extension Gateway {
   package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
+    try await make(change, lockTimeoutMilliseconds: 0, deadline: deadline)
+  }
+
+  package func change(
+    _ change: CatalogChange, options: TransactionOptions, deadline: Deadline?
+  ) async throws(SQLError) -> CatalogChangeResult {
+    try await awaitUsers(of: change, options: options, deadline: deadline)
+    return try await make(change, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds, deadline: deadline)
+  }
+
+  private func make(
+    _ change: CatalogChange, lockTimeoutMilliseconds timeout: UInt64, deadline: Deadline?
+  ) async throws(SQLError) -> CatalogChangeResult {
     let outcome: CatalogChangeOutcome
-    if let made = try await createIndex(onEmptyTable: change, deadline: deadline) {
+    if let made = try await createIndex(onEmptyTable: change, lockTimeoutMilliseconds: timeout, deadline: deadline) {
       if made.isFenced { return made.outcome.result }
       outcome = made.outcome
     } else {
-      outcome = try await perform(change, for: nil, deadline: deadline)
+      outcome = try await perform(change, for: nil, lockTimeoutMilliseconds: timeout, deadline: deadline)
     }
     let catalog = self.catalog
     let tables = Self.tablesWritten(under: change, in: catalog).sorted().compactMap { catalog.tables[$0] }
@@ -39,8 +52,10 @@ extension Gateway {
 
   /// Has the catalog's leader make a change, when no other transaction is changing the same.
   /// - Parameter transaction: for which the change is to count until it commits; nil for everybody.
+  /// - Parameter timeout: counts without a transaction, which has its own.
   func perform(
-    _ change: CatalogChange, for transaction: GatewayTransaction?, deadline: Deadline?
+    _ change: CatalogChange, for transaction: GatewayTransaction?, lockTimeoutMilliseconds timeout: UInt64 = 0,
+    deadline: Deadline?
   ) async throws(SQLError) -> CatalogChangeOutcome {
     while true {
       try requireDiskForCatalog()
@@ -52,7 +67,9 @@ extension Gateway {
       await services.catalogReached(outcome.version)
       if change.isSettledBeforeAnswer { services.displaced.noteSpread(of: outcome.version) }
       guard let blocker = outcome.blocker else { return outcome }
-      try await awaitEnd(of: blocker, for: transaction, deadline: deadline)
+      try await wait(for: transaction, on: blocker.table, lockTimeoutMilliseconds: timeout, deadline: deadline) {
+        self.catalog.pending[blocker.table]?.owner == blocker.transaction ? [blocker.transaction] : []
+      }
     }
   }
 
@@ -202,14 +219,6 @@ extension Gateway {
 
   private static var waitNanoseconds: UInt64 { 20_000_000 }
   private static var reportNanoseconds: UInt64 { 100_000_000 }
-
-  private func awaitEnd(
-    of blocker: CatalogChangeOutcome.Blocker, for transaction: GatewayTransaction?, deadline: Deadline?
-  ) async throws(SQLError) {
-    try await wait(for: transaction, on: blocker.table, deadline: deadline) {
-      self.catalog.pending[blocker.table]?.owner == blocker.transaction ? [blocker.transaction] : []
-    }
-  }
 
   /// Returns when no transaction stands in a statement's way any more.
   /// - Parameter blockers: those who do; asked again and again.

@@ -13,11 +13,11 @@ import Values
 ///
 /// Once the catalog has the change, they have a few seconds left (`requireCatalog`). That is for those who come in between.
 extension Gateway {
-  package func awaitUsers(
+  func awaitUsers(
     of change: CatalogChange, options: TransactionOptions, deadline: Deadline?
   ) async throws(SQLError) {
     let question = question(before: change, by: nil)
-    // The catalog's leader would have it wait for these, too, but knows no `lock_timeout`.
+    // A transaction that is changing a table ends first, since others may use the table after it.
     for id in question?.tables ?? [change.changedTable].compactMap({ $0 }) where catalog.holder(of: id) != nil {
       try await wait(for: nil, on: id, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds, deadline: deadline) {
         self.catalog.holder(of: id).map { [$0] } ?? []

@@ -55,12 +55,12 @@ package protocol DataPlane: Sendable {
   /// How many tablets hold rows of this selection.
   func tabletCount(of selection: KeySelection, in table: TableDescriptor) -> Int
 
-  /// Returns when no transaction has written to the tables that a change is about, or locked their rows. Others that come
-  /// later wait for the change.
-  /// - Parameter options: of the transaction that waits.
-  func awaitUsers(
-    of change: CatalogChange, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError)
+  /// Makes a statement's change when no transaction has written to the tables that it is about, or locked their rows. Others that
+  /// come later wait for the change.
+  /// - Parameter options: of the transaction that waits. Its lock timeout limits each wait for another transaction.
+  func change(
+    _ change: CatalogChange, options: TransactionOptions, deadline: Deadline?
+  ) async throws(SQLError) -> CatalogChangeResult
 
   /// Changes the catalog; returns when every node that serves has the change. Transactions that use its tables have a few
   /// seconds left.
@@ -133,9 +133,11 @@ extension DataPlane {
   package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {}
 
   // What a data plane of one node has to say.
-  package func awaitUsers(
-    of change: CatalogChange, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError) {}
+  package func change(
+    _ change: CatalogChange, options: TransactionOptions, deadline: Deadline?
+  ) async throws(SQLError) -> CatalogChangeResult {
+    try await self.change(change, deadline: deadline)
+  }
   package func works(on relation: TableID, _ isWorking: Bool) {}
   package var catalogIsCurrent: Bool { true }
   package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {}

@@ -75,8 +75,7 @@ package struct SchemaChanges: Sendable {
       if let table = change.changedTable { activity.holds(table) }
       return result
     }
-    try await dataPlane.awaitUsers(of: made, options: options, deadline: deadline)
-    let result = try await dataPlane.change(made, deadline: deadline)
+    let result = try await dataPlane.change(made, options: options, deadline: deadline)
     basis.version = nil
     return result
   }

@@ -161,11 +161,12 @@ package final class DatabasePlane: DataPlane {
     } catch { throw database.inner(error) }
   }
 
-  package func awaitUsers(
-    of change: CatalogChange, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError) {
+  package func change(
+    _ change: CatalogChange, options: TransactionOptions, deadline: Deadline?
+  ) async throws(SQLError) -> CatalogChangeResult {
+    try views.requirePresent(database)
     do throws(SQLError) {
-      try await outer.awaitUsers(of: database.outer(change), options: options, deadline: deadline)
+      return try await outer.change(database.outer(change), options: options, deadline: deadline)
     } catch { throw database.inner(error) }
   }
 
