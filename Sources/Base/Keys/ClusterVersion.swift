@@ -107,6 +107,8 @@ package enum ClusterVersion {
   package static let paddedReferences: UInt32 = 13
   /// From here on rows may expire, and a database may have the extension `pg_cron`.
   package static let jobs: UInt32 = 13
+  /// From here on a foreign key records whether `DISABLE TRIGGER ALL` has turned it off.
+  package static let disabledKeys: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }
