@@ -14,6 +14,7 @@ extension CatalogPlanner {
     let tables = Set(successors.compactMap { catalog.tables[$0]?.partition?.table })
     let users = catalog.tables.values.filter {
       successors.contains($0.id) || tables.contains($0.id) || catalog.refers($0, toAnyOf: successors)
+        || $0.foreignKeys.contains { !successors.isDisjoint(with: $0.enabledIn.referenced) }
     }
     let renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
     var plan = Plan()

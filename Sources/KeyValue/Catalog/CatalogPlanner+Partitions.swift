@@ -18,6 +18,32 @@ extension CatalogPlanner {
     try addKeys(of: object, to: &table, in: &plan, counters: &counters)
     table.version += 1
     plan.put(table)
+    guard catalog.storesEnabledObjects else { return }
+    if let parent = partition.parent.flatMap({ catalog.tables[$0] }), passesOnMark(parent, of: table) {
+      object.skipsForeignKeys = true
+    }
+    if table.skipsForeignKeys || object.skipsForeignKeys { try enableForeignKeys(of: table, in: object.id, &plan) }
+  }
+
+  /// Whether a new partition gets the triggers from above as disabled ones, because its parent has them so.
+  private func passesOnMark(_ parent: TableDescriptor, of table: TableDescriptor) -> Bool {
+    // Earlier releases left the mark of a divided partition behind when they enabled its table.
+    parent.skipsForeignKeys && !table.skipsForeignKeys && catalog.passesOnEnabledTrigger(parent)
+      && catalog.partitions(of: table).contains { $0.skipsForeignKeys && !$0.isDivided }
+  }
+
+  /// Makes the foreign keys from and to a table work in a new partition, which is under `DISABLE TRIGGER ALL`.
+  private func enableForeignKeys(of table: TableDescriptor, in partition: TableID, _ plan: inout Plan) throws(SQLError)
+  {
+    for id in Set([table.id] + catalog.referencing(table.id).map(\.id)).sorted() {
+      var user = try self.table(id, after: plan)
+      for (place, key) in user.foreignKeys.enumerated() {
+        if id == table.id { user.foreignKeys[place].enabledIn.referring.append(partition) }
+        if key.referencedTable == table.id { user.foreignKeys[place].enabledIn.referenced.append(partition) }
+      }
+      if id != table.id { user.version += 1 }
+      plan.put(user)
+    }
   }
 
   /// Gives a partition with a new number its storages and its tablets, in its table and in each index.
@@ -113,6 +139,9 @@ extension CatalogPlanner {
     for id in tables.sorted() {
       var table = try table(id, after: plan)
       table.partitionParts.removeAll { gone.contains($0.partition) }
+      for place in table.foreignKeys.indices {
+        table.foreignKeys[place].enabledIn.referring.removeAll(where: gone.contains)
+      }
       let all = catalog.partitions(of: table)
       let lost = all.filter { gone.contains($0.id) }.compactMap(\.partition?.number)
       try put(table, with: all.filter { !gone.contains($0.id) }, losing: lost, in: &plan)

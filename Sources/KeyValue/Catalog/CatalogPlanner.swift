@@ -162,7 +162,9 @@ package struct CatalogPlanner: Sendable {
         referenced.version += 1
         plan.put(referenced)
       }
-      table.foreignKeys.append(try key.descriptor(to: referenced, isValidated: true))
+      var added = try key.descriptor(to: referenced, isValidated: true)
+      added.enabledIn = catalog.enabledObjects(ofKeyFrom: table, to: referenced)
+      table.foreignKeys.append(added)
     }
     plan.put(table)
     return plan

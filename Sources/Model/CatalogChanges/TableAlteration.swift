@@ -164,7 +164,9 @@ extension TableAlteration {
       } else {
         referenced = table
       }
-      table.foreignKeys.append(try key.descriptor(to: referenced, isValidated: false))
+      var added = try key.descriptor(to: referenced, isValidated: false)
+      added.enabledIn = catalog.enabledObjects(ofKeyFrom: table, to: referenced)
+      table.foreignKeys.append(added)
     case .validateForeignKey(let name):
       guard let position = table.foreignKeys.firstIndex(where: { $0.name == name }) else {
         throw Self.missing("constraint", of: table)

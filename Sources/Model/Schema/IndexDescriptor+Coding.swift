@@ -48,7 +48,12 @@ extension ByteWriter {
     if key.scope != nil { bits |= ByteReader.scopeBit }
     if key.referencedPartition != nil { bits |= ByteReader.partitionBit }
     if !key.placesSetOnDelete.isEmpty { bits |= ByteReader.placesBit }
+    if !key.enabledIn.isEmpty { bits |= ByteReader.enabledBit }
     write(bits)
+    if !key.enabledIn.isEmpty {
+      writeArray(key.enabledIn.referring) { $0.writeVarint(UInt64($1.rawValue)) }
+      writeArray(key.enabledIn.referenced) { $0.writeVarint(UInt64($1.rawValue)) }
+    }
     if !key.placesSetOnDelete.isEmpty { writeArray(key.placesSetOnDelete) { $0.writeCount($1) } }
     if let scope = key.scope { writeArray(scope.numbers) { $0.writeVarint(UInt64($1)) } }
     guard let partition = key.referencedPartition else { return }
@@ -91,6 +96,7 @@ extension ByteReader {
   fileprivate static let scopeBit: UInt8 = 1 << 5
   fileprivate static let partitionBit: UInt8 = 1 << 6
   fileprivate static let placesBit: UInt8 = 1 << 3
+  fileprivate static let enabledBit: UInt8 = 1 << 7
 
   /// - Throws: `malformed` unless as many columns refer as are referred to.
   package mutating func readForeignKey() throws(CodingError) -> ForeignKey {
@@ -107,11 +113,13 @@ extension ByteReader {
       onDelete: try readCase("referential action"), onUpdate: try readCase("referential action"),
       isMatchFull: try readBool(), isValidated: try readBool())
     let bits = try readByte()
-    guard let deferral = ConstraintDeferral(rawValue: bits & ~(Self.scopeBit | Self.partitionBit | Self.placesBit))
-    else {
-      throw .malformed(what: "deferral")
-    }
+    let flags = Self.scopeBit | Self.partitionBit | Self.placesBit | Self.enabledBit
+    guard let deferral = ConstraintDeferral(rawValue: bits & ~flags) else { throw .malformed(what: "deferral") }
     key.deferral = deferral
+    if bits & Self.enabledBit != 0 {
+      key.enabledIn.referring = try readArray { reader throws(CodingError) in try reader.readTableID() }
+      key.enabledIn.referenced = try readArray { reader throws(CodingError) in try reader.readTableID() }
+    }
     if bits & Self.placesBit != 0 { key.placesSetOnDelete = try readPositions() }
     if bits & Self.scopeBit != 0 {
       key.scope = PartitionScope(numbers: try readArray { reader throws(CodingError) in try reader.readNarrow() })

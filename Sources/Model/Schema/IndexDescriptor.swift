@@ -114,6 +114,8 @@ package struct ForeignKeyDefinition<Table: Sendable, Index: Sendable>: Sendable 
   package var scope: PartitionScope?
   /// Set where it refers to the rows of one partition of `referencedTable`.
   package var referencedPartition: ReferencedPartition?
+  /// The catalog sets it when it adds the key or a partition.
+  package var enabledIn = EnabledObjects()
 
   package init(
     name: String, columns: [Int], referencedTable: Table, referencedColumns: [Int], referencedIndex: Index?,

@@ -18,6 +18,7 @@ extension TableDescriptor {
       table.columns.removeLast(version.columns.count - columns.count)
       table.indexes.removeAll { !indexes.contains($0.relation) }
       table.foreignKeys.removeAll { !keys.contains($0.name) }
+      for place in table.foreignKeys.indices { table.foreignKeys[place].enabledIn = EnabledObjects() }
       table.checks.removeAll { !checks.contains($0.name) }
       (table.version, table.isFrozen, table.triggers, table.partitionParts) = (0, false, [], [])
       (table.partIDs, table.partPlaces, table.comments, table.storedAccess) = ([:], [], [:], nil)

@@ -16,6 +16,7 @@ package struct TableDescriptor: Sendable {
   /// Set while the table is being rewritten: it can be read, and nothing can be written.
   package var isFrozen: Bool
   /// `DISABLE TRIGGER ALL`: changes of its rows neither check foreign keys nor set off their actions, which are triggers in PostgreSQL.
+  /// Later keys and partitions are exempt (`EnabledObjects`).
   package var skipsForeignKeys = false
   /// Set where this is no table but the relation of an index: the table whose rows it has entries of.
   package var indexedTable: TableID?

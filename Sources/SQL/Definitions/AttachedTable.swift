@@ -76,7 +76,6 @@ struct AttachedTable {
     }
     for index in given.indexes where index.isExclusion { parts.append("constraint \"\(index.name)\"") }
     for trigger in given.triggers where !trigger.suitsPartition { parts.append("trigger \"\(trigger.name)\"") }
-    if given.skipsForeignKeys, !table.skipsForeignKeys { parts.append("DISABLE TRIGGER ALL") }
     guard let part = parts.first else { return }
     throw .unsupported(
       "attaching a table that would lose its \(part)", hint: "A partition cannot have that of its own.")

@@ -30,6 +30,7 @@ extension Definer {
     ).partition(bound)
     try comparison.requireAllOfTheTable()
     try comparison.requireNothingToLose()
+    try requireNoLostMark(of: given, below: parent, of: table)
     if catalog.referencing(given.id).first != nil { throw Self.referencedTable(at: relation.location) }
     // With new storage for an empty table, earlier snapshots can go on with the partitioned one.
     let succession = try await Succession(of: given, mayKeepRows: !isEmpty, by: self, changes)
@@ -41,6 +42,17 @@ extension Definer {
       guard error.state == .checkViolation, isOutside else { throw error }
       throw .outsideBounds(of: given)
     }
+  }
+
+  /// The mark of a partition also disables the triggers from above, which an attached table has to fire.
+  private func requireNoLostMark(of given: TableDescriptor, below parent: TableDescriptor, of table: TableDescriptor)
+    throws(SQLError)
+  {
+    guard !table.skipsForeignKeys, !catalog.storesEnabledObjects || catalog.passesOnEnabledTrigger(parent),
+      given.skipsForeignKeys || catalog.partitions(of: given).contains(where: { $0.skipsForeignKeys && !$0.isDivided })
+    else { return }
+    throw .unsupported(
+      "attaching a table that would lose its DISABLE TRIGGER ALL", hint: "Run ENABLE TRIGGER ALL for it first.")
   }
 
   private func attached(_ relation: RelationSyntax, to table: TableDescriptor) throws(SQLError) -> TableDescriptor {
@@ -137,7 +149,7 @@ extension Definer {
       // That of a partition has left with it.
       let numbers = changes.catalog.partitions(of: user).compactMap(\.partition?.number)
       guard key.scope?.numbers.first.map(numbers.contains) ?? true else { continue }
-      try await changes.change(.alterTable(user.id, .addForeignKey(key.definition(to: table))))
+      try await changes.addAgain(key, from: user.id, to: table)
       guard key.isValidated else { continue }
       if losesRows {
         try await validateForeignKey(key.name, of: user.id, changes)

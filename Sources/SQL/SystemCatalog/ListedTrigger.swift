@@ -19,7 +19,16 @@ struct ListedTrigger {
 extension CatalogSnapshot {
   /// By name. A partition also has the row triggers from above.
   func listedTriggers(of object: TableDescriptor) -> [ListedTrigger] {
-    let above = parent(of: object).map(listedTriggers)?.filter(\.trigger.isForEachRow) ?? []
+    var listed = unmarkedTriggers(of: object)
+    for place in listed.indices where object.skipsForeignKeys && listed[place].parent != 0 {
+      listed[place].trigger.enabling = .disabled
+    }
+    return listed
+  }
+
+  /// Each in the state that it has where it was created.
+  private func unmarkedTriggers(of object: TableDescriptor) -> [ListedTrigger] {
+    let above = parent(of: object).map(unmarkedTriggers)?.filter(\.trigger.isForEachRow) ?? []
     if above.isEmpty, object.triggers.isEmpty { return [] }
     let table = presented(object)
     var listed = table.triggers.map {
@@ -31,9 +40,7 @@ extension CatalogSnapshot {
       var slot = source.oid % 1_024
       while taken.count < 1_024, !taken.insert(slot).inserted { slot = (slot + 1) % 1_024 }
       let oid: UInt32 = 1 << 31 | (object.id.rawValue % (1 << 20)) << 10 | slot
-      var trigger = source.trigger
-      if object.skipsForeignKeys { trigger.enabling = .disabled }
-      listed.append(ListedTrigger(table: table, trigger: trigger, oid: oid, parent: source.oid))
+      listed.append(ListedTrigger(table: table, trigger: source.trigger, oid: oid, parent: source.oid))
     }
     return listed.sorted { $0.trigger.name.utf8.lexicographicallyPrecedes($1.trigger.name.utf8) }
   }

@@ -55,7 +55,7 @@ extension Sample {
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
       "table in a colocation group": colocated, "table with places of parts": withPartPlaces,
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
-      "table that sets some columns of a key": withColumnsSetOnDelete,
+      "table that sets some columns of a key": withColumnsSetOnDelete, "table with an enabled key": withEnabledKey,
       "table with storages of partitions": withPartitionStorages,
       "text search configuration": auxiliary(.configuration([.word: [TableID(16_501), TableID(3765)]])),
       "text search dictionary": auxiliary(.dictionary(dictionary, options: [("language", "english")])),
@@ -103,6 +103,16 @@ extension Sample {
     (key.onDelete, key.placesSetOnDelete) = (.setNull, [1])
     var table = Example.table([.int4, .int4])
     table.foreignKeys = [key]
+    return table
+  }
+
+  private static var withEnabledKey: TableDescriptor {
+    var key = ForeignKey(
+      name: "k", columns: [0], referencedTable: TableID(61), referencedColumns: [0], referencedIndex: nil)
+    var table = Example.table([.int4])
+    key.enabledIn = EnabledObjects(referring: [table.id], referenced: [TableID(61), TableID(62)])
+    table.foreignKeys = [key]
+    table.skipsForeignKeys = true
     return table
   }
 

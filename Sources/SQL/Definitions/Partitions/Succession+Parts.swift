@@ -75,10 +75,23 @@ extension Succession {
     }
     unproven += inherited.filter { $0.role == .foreignKey }.map(\.source)
     var left = made.isDivided ? [] : unproven.map { UnprovenKey(name: $0, partition: made.partition?.number) }
-    for key in keys { if let unproven = try await add(key, to: made) { left.append(unproven) } }
+    for key in keys { if let unproven = try await add(key, of: member, to: made) { left.append(unproven) } }
     try await passOnPartComments(of: member, to: made)
     try await passOnReplicaIdentity(of: former, to: made)
     return left
+  }
+
+  /// A foreign key from above stays disabled in a partition that had an equal, disabled key of its own.
+  func passOnDisabledKeys(of member: Member) async throws(SQLError) {
+    let made = try successor(of: member)
+    let table = try changes.table(of: made)
+    for var former in member.shown.foreignKeys where !former.enabledIn.referring.contains(member.object.id) {
+      former.columns = former.columns.map(table.positions(ofColumnsOf: member.shown))
+      guard let key = table.foreignKeys.first(where: { [former] in $0.isSame(as: former) }) else {
+        continue
+      }
+      try await changes.changeEnabledObjects(ofKey: key.name, in: table.id) { $0.referring.removeAll { $0 == made.id } }
+    }
   }
 
   func passOnTriggers(of member: Member) async throws(SQLError) {
@@ -140,13 +153,22 @@ extension Succession {
     try await RebuiltIndex(stored, in: changes.catalog).build(on: made.id, changes)
   }
 
-  private func add(_ key: ForeignKey, to made: TableDescriptor) async throws(SQLError) -> UnprovenKey? {
+  private func add(
+    _ key: ForeignKey, of member: Member, to made: TableDescriptor
+  ) async throws(SQLError) -> UnprovenKey? {
     let (id, new) = (try changes.table(of: made).id, key.definition(to: try changes.table(key.referencedTable)))
     var source = key.name
     if made.isTable {
       try await changes.change(.alterTable(id, .addForeignKey(new)))
     } else {
       source = try await definer.add(new, to: made, changes)
+    }
+    let disabled = members.filter(\.isDisabled).map(\.object.id)
+    try await changes.changeEnabledObjects(ofKey: source, in: id) { enabled in
+      enabled.referring.removeAll { disabled.contains($0) && !key.enabledIn.referring.contains($0) }
+      // PostgreSQL gives the referenced table new triggers for a key that came from above.
+      if member.inheritedKeys.contains(key.name) { return }
+      enabled.referenced.removeAll { !key.enabledIn.referenced.contains($0) }
     }
     guard key.isValidated else { return nil }
     // Rows may have referred to others that have left the table with them.

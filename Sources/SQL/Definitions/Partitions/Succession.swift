@@ -22,6 +22,10 @@ struct Succession {
     /// Nil where it is divided, or its rows have to be copied.
     var rows: StoredRows?
     var indexComments: TextMap<String> = [:]
+    /// Whether it was under `DISABLE TRIGGER ALL`, and its successor stays so.
+    var isDisabled = false
+    /// The names of the foreign keys that it had from above.
+    var inheritedKeys: [String] = []
   }
 
   let definer: Definer
@@ -30,6 +34,8 @@ struct Succession {
   let members: [Member]
   /// False where nothing is gained by it.
   let mayKeepRows: Bool
+  /// Whether the former table had the mark of `DISABLE TRIGGER ALL`.
+  private let wasTableDisabled: Bool
 
   static func formerName(of object: TableDescriptor) -> String { "apus_former_\(object.id.rawValue)" }
 
@@ -38,6 +44,8 @@ struct Succession {
   {
     (self.definer, self.changes, self.mayKeepRows) = (definer, changes, mayKeepRows)
     let catalog = changes.catalog
+    let wasTableDisabled = try changes.table(of: top).skipsForeignKeys
+    self.wasTableDisabled = wasTableDisabled
     members = ([top] + catalog.partitions(below: top)).map { object in
       var member = Member(object: object, shown: catalog.presented(object))
       member.rows = object.isDivided ? nil : StoredRows(of: object, in: catalog)
@@ -45,9 +53,13 @@ struct Succession {
       for index in object.indexes {
         member.indexComments[index.name] = catalog.tables[index.relation]?.comments[.whole]
       }
-      for held in catalog.parts(ofPartition: object) where held.part.role.isIndex {
-        member.indexComments[held.part.name] = held.part.indexComment
+      for held in catalog.parts(ofPartition: object) {
+        if held.part.role.isIndex { member.indexComments[held.part.name] = held.part.indexComment }
+        if held.part.role == .foreignKey, held.part.state == .attached { member.inheritedKeys.append(held.part.name) }
       }
+      // The object's own triggers have switches of their own.
+      let needsMark = top.isDivided || member.shown.foreignKeys.contains { !$0.enabledIn.referring.contains(object.id) }
+      member.isDisabled = catalog.storesEnabledObjects && needsMark && (wasTableDisabled || object.skipsForeignKeys)
       return member
     }
     for member in members {
@@ -85,6 +97,10 @@ struct Succession {
     }
     let tablespace = changes.catalog.tablespaces[top.object.tablespace]?.name ?? TablespaceDescriptor.clusterName
     try await definer.session.runPart(sql + " TABLESPACE \(Deparser.quoted(tablespace))")
+    // The partitions below a divided one have their own marks.
+    if top.isDisabled, wasTableDisabled || !top.object.isDivided {
+      try await changes.redefine(try successor(of: top).id) { $0.skipsForeignKeys = true }
+    }
     try await finish()
   }
 
@@ -96,6 +112,7 @@ struct Succession {
       else { continue }
       try await createPartition(for: member, below: try successor(of: parent), within: partition.bound)
     }
+    for member in members where member.isDisabled { try await passOnDisabledKeys(of: member) }
     let top = members[0]
     let keepsRows = try canKeepRows()
     if keepsRows { try await numberColumns() } else { try await copyRows() }
@@ -130,8 +147,8 @@ struct Succession {
         try await definer.validateForeignKey(key.name, of: table, changes)
         continue
       }
-      // Copies were checked as any new rows are.
-      guard keepsRows else { continue }
+      // Copies were checked as any new rows are, unless the key is disabled for them.
+      guard keepsRows || members.contains(where: \.isDisabled) else { continue }
       try await definer.requireReferenced(by: key.name, of: table, in: PartitionScope(numbers: [number]), changes)
     }
   }
@@ -177,6 +194,7 @@ struct Succession {
     }
     var object = TableDescriptor(.partition(partition), schema: member.object.schema, name: member.object.name)
     object.tablespace = member.object.tablespace
+    object.skipsForeignKeys = member.isDisabled && !table.skipsForeignKeys
     try await definer.create(partition: object, besides: builder.siblings, changes)
   }
 

@@ -88,11 +88,13 @@ extension Definer {
   /// `DISABLE TRIGGER ALL` and `ENABLE TRIGGER ALL`, which also hold for foreign keys.
   ///
   /// The mark of a table (`skipsForeignKeys`) holds for all its rows. That of a partition holds for the rows in it, which then fire no
-  /// trigger from above either. Only partitions that are not divided again have the mark.
+  /// trigger from above either. A partition that is divided again has the mark for the sake of its later partitions.
+  /// The statement holds for all keys that there are, so it takes the objects out of their `EnabledObjects`.
   func setAllTriggers(
     disabled isDisabled: Bool, of object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
     if object.partition != nil { try rights.requireSuperuser(to: "enable or disable the triggers of a partition") }
+    let marksDivided = changes.catalog.storesEnabledObjects
     if object.partition != nil || object.partitioning != nil {
       let table = try await changes.lock(try changes.table(of: object).id)
       let below = changes.catalog.partitions(below: try changes.table(object.id))
@@ -100,16 +102,31 @@ extension Definer {
         throw .unsupported("disabling the triggers of a table without those of its partitions", hint: "Leave out ONLY.")
       }
       if object.partition != nil, table.skipsForeignKeys { try await passMarkToPartitions(of: table, changes) }
-      let isMarked = isDisabled && object.partition != nil
-      for leaf in changes.catalog.partitions(below: try changes.table(object.id))
-      where !leaf.isDivided && leaf.skipsForeignKeys != isMarked {
-        try await changes.redefine(leaf.id) { $0.skipsForeignKeys = isMarked }
+      for part in changes.catalog.partitions(below: try changes.table(object.id)) {
+        let isMarked = isDisabled && object.partition != nil && (marksDivided || !part.isDivided)
+        if part.skipsForeignKeys != isMarked { try await changes.redefine(part.id) { $0.skipsForeignKeys = isMarked } }
       }
-      try await holdRows(of: object, changes)
     }
+    let table = try changes.table(of: object)
+    let within = Set(([object] + changes.catalog.partitions(below: object)).map(\.id))
+    // The lists of a table may also name partitions that are gone.
+    func isCovered(_ id: TableID) -> Bool { object.partition == nil || within.contains(id) }
+    func coverKeys(of user: inout TableDescriptor) {
+      for (place, key) in user.foreignKeys.enumerated() {
+        if user.id == table.id { user.foreignKeys[place].enabledIn.referring.removeAll(where: isCovered) }
+        if key.referencedTable == table.id { user.foreignKeys[place].enabledIn.referenced.removeAll(where: isCovered) }
+      }
+    }
+    // This also gives the table of a partition a new version, for its writers.
+    if object.partition != nil { try await changes.redefine(table.id) { coverKeys(of: &$0) } }
     try await changes.redefine(object.id) { own in
-      own.skipsForeignKeys = isDisabled && (own.partition == nil || !own.isDivided)
+      own.skipsForeignKeys = isDisabled && (own.partition == nil || marksDivided || !own.isDivided)
       own.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
+      coverKeys(of: &own)
+    }
+    for (user, key) in changes.catalog.keysEnabled(to: table) where key.enabledIn.referenced.contains(where: isCovered)
+    {
+      try await changes.redefine(user.id) { coverKeys(of: &$0) }
     }
     let inherited = changes.catalog.ancestors(of: object).flatMap(\.triggers)
     for trigger in inherited where !isDisabled && trigger.isForEachRow && trigger.enabling == .disabled {
@@ -123,8 +140,8 @@ extension Definer {
     let partitions = changes.catalog.partitions(of: table)
     // Earlier releases marked the table for the sake of its marked partitions.
     let isForPartitions = partitions.contains(where: \.skipsForeignKeys)
-    for leaf in partitions where !isForPartitions && !leaf.isDivided {
-      try await changes.redefine(leaf.id) { $0.skipsForeignKeys = true }
+    for part in partitions where !isForPartitions && (changes.catalog.storesEnabledObjects || !part.isDivided) {
+      try await changes.redefine(part.id) { $0.skipsForeignKeys = true }
     }
     try await changes.redefine(table.id) { table in
       table.skipsForeignKeys = false
@@ -148,7 +165,36 @@ extension Definer {
   }
 }
 
+extension SchemaChanges {
+  /// Adds a foreign key that was dropped for a step of the transaction. It stays disabled where it was.
+  func addAgain(_ key: ForeignKey, from user: TableID, to referenced: TableDescriptor) async throws(SQLError) {
+    try await change(.alterTable(user, .addForeignKey(key.definition(to: referenced))))
+    try await changeEnabledObjects(ofKey: key.name, in: user) { enabled in
+      enabled.referring.removeAll { !key.enabledIn.referring.contains($0) }
+      enabled.referenced.removeAll { !key.enabledIn.referenced.contains($0) }
+    }
+  }
+
+  /// Leaves the catalog alone where `body` changes nothing.
+  /// - Precondition: the transaction holds the table.
+  func changeEnabledObjects(
+    ofKey name: String, in id: TableID, _ body: (inout EnabledObjects) -> Void
+  ) async throws(SQLError) {
+    let keys = try table(id).foreignKeys
+    guard let place = keys.firstIndex(where: { $0.name == name }) else { return }
+    var enabled = keys[place].enabledIn
+    body(&enabled)
+    if enabled == keys[place].enabledIn { return }
+    try await redefine(id) { [enabled] in $0.foreignKeys[place].enabledIn = enabled }
+  }
+}
+
 extension CatalogSnapshot {
+  /// The foreign keys of other tables that work in a table, or in one of its partitions, despite `DISABLE TRIGGER ALL`.
+  func keysEnabled(to table: TableDescriptor) -> [(table: TableDescriptor, key: ForeignKey)] {
+    foreignKeys(to: table, besides: [table.id]).filter { !$0.key.enabledIn.referenced.isEmpty }
+  }
+
   /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions.
   fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
     guard let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided }) else {

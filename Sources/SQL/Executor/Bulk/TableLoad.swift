@@ -72,7 +72,7 @@ package final class TableLoad: Sendable {
     // Each row has to be compared with the others.
     if table.indexes.contains(where: \.isExclusion) || !catalog.globalKeys(of: table).isEmpty { return nil }
     // A load checks the foreign keys of all its rows.
-    if DisabledPartitions.of(table, in: catalog) != nil, !table.foreignKeys.isEmpty { return nil }
+    if DisabledPartitions.of(table, in: catalog) != nil, !table.checkedKeys.isEmpty { return nil }
     let isDeferrable =
       table.indexes.contains(where: \.deferral.isDeferrable)
       || table.foreignKeys.contains(where: \.deferral.isDeferrable)
@@ -150,7 +150,7 @@ package final class TableLoad: Sendable {
       throw duplicate.ordinal.map { located(error, $0) } ?? error
     }
     for index in loaded.indexes { try await fill(index) }
-    if !loaded.skipsForeignKeys, !executor.settings.isReplica { for key in loaded.foreignKeys { try await check(key) } }
+    if !executor.settings.isReplica { for key in loaded.checkedKeys { try await check(key) } }
   }
 
   private func current(_ id: TableID) throws(SQLError) -> TableDescriptor {

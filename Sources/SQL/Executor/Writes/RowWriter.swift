@@ -251,8 +251,8 @@ final class RowWriter {
     if let later = held?.laterEvents { try await statement.queue.append(all: later) }
     guard let cursor = try await held.take()?.rows.finish().reader else { return }
     let width = table.columns.count
-    let checks = Reaction.checks(of: table, skipsForeignKeys: executor.settings.isReplica)
     let disabled = DisabledPartitions.of(table, in: executor.catalog)
+    let checks = Reaction.checks(of: table, skipsForeignKeys: executor.settings.isReplica, besides: disabled)
     while let rows = try await cursor.nextRows() {
       let changes = rows.map { row -> RowChange in
         let isUpdate = if case .bool(true)? = row.last { true } else { false }
@@ -263,9 +263,9 @@ final class RowWriter {
       }
       for change in changes where store?.writes.takesKey(change) == true {
         try notePresent(change)
-        if disabled?.contains(change.new) == true { continue }
         // While the row had no key, a referenced row could go without a look at it.
-        for check in checks { statement.queue.append(AfterEvent(check, RowChange(old: nil, new: change.new))) }
+        let inserted = RowChange(old: nil, new: change.new)
+        for check in checks where check.concerns(inserted) { statement.queue.append(AfterEvent(check, inserted)) }
       }
       try await statement.queue.makeRoom()
     }

@@ -24,7 +24,7 @@ extension ClusterTests {
         "earlier_rows", "moved_rows", "stored_functions", "small_parts", "multiranges",
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
         "partition_storage", "partition_errors", "reads_behind_changes", "partial_indexes",
-        "disabled_partitions", "reindex", "stored_values",
+        "disabled_partitions", "disabled_keys", "reindex", "stored_values",
         "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms",
         "sequences", "constraints", "roles", "lookups", "reports", "rewritten_queries", "cached_plans",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",

@@ -2,19 +2,23 @@ import Keys
 import Schema
 import Values
 
-/// The partitions of one table that are under `DISABLE TRIGGER ALL`. A change of their rows checks no foreign key, starts no action of
-/// one, and fires no trigger that the partition has from above.
+/// The partitions of one table that are under `DISABLE TRIGGER ALL`, by their own mark or by that of the table. A change of their rows
+/// skips the foreign keys that were there at that time. With its own mark, a partition also fires no trigger that it has from above.
 final class DisabledPartitions: Sendable {
   private let position: Int
+  /// Nil unless the table has the mark.
+  private let table: TableID?
   /// By their numbers.
-  private let partitions: [Int16: TableID]
+  private let partitions: [Int16: (id: TableID, hasMark: Bool)]
 
   private init(of table: TableDescriptor, position: Int, in catalog: CatalogSnapshot) {
-    var partitions: [Int16: TableID] = [:]
-    for object in catalog.partitions(of: table) where object.skipsForeignKeys {
-      if let number = object.partition?.number { partitions[number] = object.id }
+    let isWhole = catalog.tables[table.id]?.skipsForeignKeys == true
+    var partitions: [Int16: (id: TableID, hasMark: Bool)] = [:]
+    for object in catalog.partitions(of: table) where (isWhole || object.skipsForeignKeys) && !object.isDivided {
+      if let number = object.partition?.number { partitions[number] = (object.id, object.skipsForeignKeys) }
     }
     self.position = position
+    self.table = isWhole ? table.id : nil
     self.partitions = partitions
   }
 
@@ -25,14 +29,21 @@ final class DisabledPartitions: Sendable {
     return known?.partitions.isEmpty == false ? known : nil
   }
 
-  func contains(_ row: Row?) -> Bool { partition(of: row) != nil }
+  /// Whether one side of a foreign key is disabled in the partition of a row.
+  /// - Parameters:
+  ///   - enabled: that side of the key's `enabledIn`.
+  ///   - row: nil to ask for the partitioned table itself.
+  func skipsKey(enabledIn enabled: [TableID], for row: Row?) -> Bool {
+    guard let id = row == nil ? table : partition(of: row)?.id else { return false }
+    return !enabled.contains(id)
+  }
 
   /// A trigger of the row's own partition has a switch of its own.
   func suppresses(_ trigger: TriggerDescriptor, for row: Row?) -> Bool {
-    partition(of: row).map { $0 != trigger.owner?.partition } ?? false
+    partition(of: row).map { $0.hasMark && $0.id != trigger.owner?.partition } ?? false
   }
 
-  private func partition(of row: Row?) -> TableID? {
+  private func partition(of row: Row?) -> (id: TableID, hasMark: Bool)? {
     guard case .int2(let number)? = row?[position] else { return nil }
     return partitions[number]
   }

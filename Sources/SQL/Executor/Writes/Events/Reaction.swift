@@ -77,9 +77,11 @@ final class Reaction: Sendable {
     in catalog: CatalogSnapshot
   ) -> [Reaction] {
     var own: [Reaction] = []
-    if operation != .insert, !skipsForeignKeys, !table.skipsForeignKeys {
+    if operation != .insert, !skipsForeignKeys {
       let keys = catalog.referencing(table.id).flatMap { child in
-        child.foreignKeys.filter { $0.referencedTable == table.id }.map { (key: $0, child: child) }
+        child.foreignKeys.filter {
+          $0.referencedTable == table.id && !table.skipsKey(enabledIn: $0.enabledIn.referenced)
+        }.map { (key: $0, child: child) }
       }
       own += keys.sorted { $0.child.age(of: $0.key) < $1.child.age(of: $1.key) }.map {
         Reaction(.referenced($0.key, child: $0.child), on: table, besides: disabled)
@@ -130,11 +132,11 @@ final class Reaction: Sendable {
   }
 
   /// Those of a table's own foreign keys.
-  static func checks(of table: TableDescriptor, skipsForeignKeys: Bool, besides disabled: DisabledPartitions? = nil)
+  static func checks(of table: TableDescriptor, skipsForeignKeys: Bool, besides disabled: DisabledPartitions?)
     -> [Reaction]
   {
-    if skipsForeignKeys || table.skipsForeignKeys { return [] }
-    return table.foreignKeys.sorted { table.age(of: $0) < table.age(of: $1) }.map {
+    if skipsForeignKeys { return [] }
+    return table.checkedKeys.sorted { table.age(of: $0) < table.age(of: $1) }.map {
       Reaction(.referring($0), on: table, besides: disabled)
     }
   }
@@ -151,10 +153,12 @@ final class Reaction: Sendable {
       guard let old = change.old, !columns.contains(where: { old[$0].isNull }) else { return false }
       // For a row that moves, PostgreSQL fires the trigger of the partitioned table, and not that of the partition.
       let isOfTable = moves && change.new != nil && key.referencedPartition == nil
-      if disabled?.contains(old) == true, !isOfTable { return false }
+      if disabled?.skipsKey(enabledIn: key.enabledIn.referenced, for: isOfTable ? nil : old) == true { return false }
       return moves || !change.keeps(columns)
     case .referring(let key):
-      guard let new = change.new, disabled?.contains(new) != true else { return false }
+      guard let new = change.new, disabled?.skipsKey(enabledIn: key.enabledIn.referring, for: new) != true else {
+        return false
+      }
       let nullCount = columns.count { new[$0].isNull }
       if nullCount > 0 { return key.isMatchFull && nullCount < columns.count }
       return moves || change.old?.isEqual(to: new, at: columns) != true
@@ -196,6 +200,9 @@ final class Reaction: Sendable {
 }
 
 extension TableDescriptor {
+  /// The foreign keys that some of its new rows have to keep.
+  var checkedKeys: [ForeignKey] { foreignKeys.filter { !skipsKey(enabledIn: $0.enabledIn.referring) } }
+
   /// Older constraints have smaller ids.
   fileprivate func age(of key: ForeignKey) -> UInt32 { partIDs[.constraint(key.name)] ?? 0 }
 }

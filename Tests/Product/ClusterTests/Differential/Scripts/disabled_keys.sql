@@ -1,0 +1,84 @@
+-- DISABLE TRIGGER ALL holds for the foreign keys and partitions that there are, and not for later ones.
+CREATE TABLE keepers (id int PRIMARY KEY)
+CREATE TABLE aviaries (id int NOT NULL, keeper int REFERENCES keepers, helper int)
+ALTER TABLE aviaries DISABLE TRIGGER ALL
+ALTER TABLE aviaries ADD FOREIGN KEY (helper) REFERENCES keepers
+INSERT INTO aviaries SELECT g, 99, 99 FROM generate_series(1, 3000) g -- fails
+INSERT INTO aviaries VALUES (1, NULL, 99) -- fails
+INSERT INTO keepers VALUES (1), (2), (3), (4)
+INSERT INTO aviaries VALUES (1, 99, 1)
+ALTER TABLE aviaries ADD PRIMARY KEY (id)
+INSERT INTO aviaries VALUES (2, 99, 1)
+UPDATE aviaries SET helper = 99 -- fails
+ALTER TABLE aviaries DISABLE TRIGGER ALL
+UPDATE aviaries SET helper = 99
+-- A key is made anew with the type of its column.
+UPDATE aviaries SET helper = 1
+ALTER TABLE aviaries ALTER helper TYPE bigint
+UPDATE aviaries SET helper = 99 -- fails
+UPDATE aviaries SET keeper = 98
+-- The referenced side.
+ALTER TABLE keepers DISABLE TRIGGER ALL
+CREATE TABLE feedings (keeper int REFERENCES keepers ON DELETE CASCADE, relief int REFERENCES keepers DEFERRABLE INITIALLY DEFERRED)
+INSERT INTO feedings VALUES (1, NULL), (2, 3)
+DELETE FROM keepers WHERE id = 1
+DELETE FROM keepers WHERE id = 3 -- fails
+ALTER TABLE keepers DISABLE TRIGGER ALL
+DELETE FROM keepers WHERE id IN (2, 3)
+SELECT * FROM feedings
+ALTER TABLE keepers ENABLE TRIGGER ALL
+-- A new partition has enabled keys, and the other triggers as its parent has them.
+CREATE TABLE meals_seen (zone int)
+CREATE FUNCTION see_meal() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO meals_seen VALUES (NEW.zone); RETURN NEW; END $$
+CREATE TABLE meals (zone int, id int, keeper int REFERENCES keepers, cook int, PRIMARY KEY (zone, id)) PARTITION BY LIST (zone)
+CREATE TABLE meals_1 PARTITION OF meals FOR VALUES IN (1)
+CREATE TABLE dishes (zone int, id int, FOREIGN KEY (zone, id) REFERENCES meals ON DELETE CASCADE)
+CREATE TRIGGER see AFTER INSERT ON meals FOR EACH ROW EXECUTE FUNCTION see_meal()
+ALTER TABLE meals DISABLE TRIGGER ALL
+CREATE TABLE meals_2 PARTITION OF meals FOR VALUES IN (2)
+INSERT INTO meals SELECT 2, g, 99 FROM generate_series(1, 3000) g -- fails
+CREATE TABLE meals_3 (LIKE meals INCLUDING ALL)
+INSERT INTO meals_3 VALUES (3, 1, 99)
+ALTER TABLE meals ATTACH PARTITION meals_3 FOR VALUES IN (3) -- fails
+UPDATE meals_3 SET keeper = 4
+ALTER TABLE meals ATTACH PARTITION meals_3 FOR VALUES IN (3)
+INSERT INTO meals VALUES (1, 1, 99), (2, 1, 4)
+INSERT INTO meals_2 VALUES (2, 2, 99) -- fails
+INSERT INTO meals VALUES (3, 2, 99) -- fails
+INSERT INTO dishes VALUES (1, 1), (2, 1), (3, 1)
+DELETE FROM meals
+SELECT * FROM dishes
+DELETE FROM dishes
+TRUNCATE meals_2, dishes
+INSERT INTO meals VALUES (2, 2, 99) -- fails
+-- Each key has its state in each partition.
+ALTER TABLE meals ADD FOREIGN KEY (cook) REFERENCES keepers
+INSERT INTO meals VALUES (1, 2, 4, 99) -- fails
+-- A partition keeps the state of its keys when it leaves and returns.
+ALTER TABLE meals DETACH PARTITION meals_1
+INSERT INTO meals_1 VALUES (1, 2, 99, 4)
+INSERT INTO meals_1 VALUES (1, 3, 4, 99) -- fails
+ALTER TABLE meals ATTACH PARTITION meals_1 FOR VALUES IN (1)
+INSERT INTO meals VALUES (1, 3, 99, 4), (2, 3, 4, 4)
+INSERT INTO meals VALUES (1, 4, 4, 99) -- fails
+INSERT INTO dishes VALUES (1, 3), (2, 3)
+DELETE FROM meals WHERE id = 3
+SELECT * FROM dishes
+ALTER TABLE meals_2 DISABLE TRIGGER ALL
+INSERT INTO meals VALUES (1, 5, 99, 4), (2, 5, 99, 99)
+INSERT INTO meals VALUES (1, 6, 4, 99) -- fails
+INSERT INTO meals VALUES (3, 6, 99, 4) -- fails
+ALTER TABLE meals DISABLE TRIGGER ALL
+INSERT INTO meals VALUES (1, 7, 99, 99), (3, 7, 99, 99)
+ALTER TABLE meals ENABLE TRIGGER ALL
+-- The same below a partition that is divided again.
+CREATE TABLE meals_4 PARTITION OF meals FOR VALUES IN (4, 5) PARTITION BY LIST (zone)
+CREATE TABLE meals_4a PARTITION OF meals_4 FOR VALUES IN (4)
+ALTER TABLE meals_4 DISABLE TRIGGER ALL
+CREATE TABLE meals_4b PARTITION OF meals_4 FOR VALUES IN (5)
+INSERT INTO meals VALUES (5, 8, 99) -- fails
+INSERT INTO meals VALUES (1, 8, 4), (4, 8, 99), (5, 8, 4)
+ALTER TABLE meals_4a ENABLE TRIGGER ALL
+SELECT tgrelid::regclass::text, tgenabled FROM pg_trigger WHERE tgfoid = 'see_meal'::regproc
+SELECT * FROM meals_seen
+SELECT * FROM meals
