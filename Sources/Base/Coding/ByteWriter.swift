@@ -3,6 +3,8 @@ public struct ByteWriter: Sendable {
   public var bytes: [UInt8]
   /// Whether a `jsonb` is written in its binary form, and not as text. Every reader must know that form (`ClusterVersion.binaryJSON`).
   public var writesBinaryJSON = false
+  /// Whether an error is written with its cause. Every reader must know that form (`ClusterVersion.errorCauses`).
+  public var writesErrorCauses = false
 
   @inlinable public init(reservingCapacity capacity: Int = 0) {
     bytes = []

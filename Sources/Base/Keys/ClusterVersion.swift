@@ -109,6 +109,8 @@ package enum ClusterVersion {
   package static let jobs: UInt32 = 13
   /// From here on a foreign key records whether `DISABLE TRIGGER ALL` has turned it off.
   package static let disabledKeys: UInt32 = 14
+  /// From here on an error travels with its cause.
+  package static let errorCauses: UInt32 = 14
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }
@@ -118,5 +120,6 @@ extension ByteWriter {
   package init(reservingCapacity capacity: Int = 0, clusterVersion: UInt32) {
     self.init(reservingCapacity: capacity)
     writesBinaryJSON = clusterVersion >= ClusterVersion.binaryJSON
+    writesErrorCauses = clusterVersion >= ClusterVersion.errorCauses
   }
 }

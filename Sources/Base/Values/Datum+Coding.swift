@@ -109,7 +109,9 @@ extension ByteWriter {
   package mutating func write(_ error: SQLError) {
     write(error.state.code)
     write(error.message)
-    write(UInt8(error.position == nil ? 0 : 1) | (error.partition == nil ? 0 : 2))
+    let numbers = UInt8(error.position == nil ? 0 : 1) | (error.partition == nil ? 0 : 2)
+    write(writesErrorCauses ? numbers | 4 : numbers)
+    if writesErrorCauses { write(error.cause?.rawValue ?? 0) }
     if let position = error.position { writeSigned(Int64(position)) }
     if let partition = error.partition { writeSigned(Int64(partition)) }
     for field in error.optionalTexts { writeOptional(field) { $0.write($1) } }
@@ -302,7 +304,13 @@ extension ByteReader {
     guard code.utf8.count == 5 else { throw .malformed(what: "SQLSTATE") }
     var error = SQLError(SQLState(code: code), try readString())
     let numbers = try readByte()
-    guard numbers < 4 else { throw .malformed(what: "fields of an error") }
+    guard numbers < 8 else { throw .malformed(what: "fields of an error") }
+    if numbers & 4 == 0 {
+      error.cause = error.causeInVersion13
+    } else if case let number = try readByte(), number != 0 {
+      guard let cause = SQLError.Cause(rawValue: number) else { throw .malformed(what: "cause of an error") }
+      error.cause = cause
+    }
     if numbers & 1 != 0 { error.position = Int(try readSigned()) }
     if numbers & 2 != 0 { error.partition = Int16(clamping: try readSigned()) }
     func text() throws(CodingError) -> String? {

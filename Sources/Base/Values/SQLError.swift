@@ -15,7 +15,7 @@ public struct SQLError: Error, Hashable, Sendable {
     var constraint: String?
     var context: String?
     var partition: Int16?
-    var isRaised = false
+    var cause: Cause?
   }
 
   private indirect enum Box: Hashable { case of(Fields) }
@@ -87,11 +87,12 @@ public struct SQLError: Error, Hashable, Sendable {
     get { fields.partition }
     set { fields.partition = newValue }
   }
-  /// Whether a function's `RAISE` has chosen its state, which then says nothing about the node or the session.
-  package var isRaised: Bool {
-    get { fields.isRaised }
-    set { fields.isRaised = newValue }
+  /// Nil where no code has to tell the error from others of its state.
+  package var cause: Cause? {
+    get { fields.cause }
+    set { fields.cause = newValue }
   }
+  package var isRaised: Bool { cause == .raised }
   /// Operator intervention and the end of a transaction's time: PostgreSQL sends these as FATAL.
   package var hasFatalState: Bool { [.adminShutdown, "57P02", .cannotConnectNow, "25P03", "25P04"].contains(state) }
 }
@@ -104,4 +105,10 @@ extension SQLError: CustomStringConvertible {
 extension SQLError {
   /// A prepared statement would yield other columns than it was described with.
   package static let changedResult = SQLError(.featureNotSupported, "cached plan must not change result type")
+    .with(.changedResult)
+
+  package static func concurrentUpdate(detail: String? = nil, hint: String? = nil) -> SQLError {
+    SQLError(.serializationFailure, "could not serialize access due to concurrent update", detail: detail, hint: hint)
+      .with(.concurrentChange)
+  }
 }

@@ -31,7 +31,7 @@ struct SlotStore: Sendable {
         do throws(SQLError) {
           _ = try await node.gateway.change(.slot(from: old, to: new), deadline: nil)
           return new
-        } catch  where error.message == SQLError.staleSlot.message {}
+        } catch  where error.cause == .staleSlot {}
       }
       guard await node.runtime.sleep(nanoseconds: 50_000_000) else { throw RunningStatement.Reason.userRequest.error }
     }

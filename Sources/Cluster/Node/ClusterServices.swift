@@ -51,7 +51,9 @@ final class ClusterServices: Sendable {
     let loop = service.loop
     transport.handle(NodeService.changeCatalog.rawValue, on: loop) { _, bytes, _ in
       let request = try await self.compute(isLong: bytes.count > 64 << 10) { try CatalogChangeRequest(decoding: bytes) }
-      return await self.change(request).encoded { $1.write(to: &$0) }
+      return await self.change(request).encoded(clusterVersion: self.catalog.current.clusterVersion) {
+        $1.write(to: &$0)
+      }
     }
     transport.handle(NodeService.takeSequence.rawValue, on: loop) { _, bytes, _ in
       await self.service.takeSequence(try SequenceRequest(decoding: bytes)).encoded { $1.write(to: &$0) }

@@ -131,7 +131,7 @@ struct Enrollment {
     asked.recordedTime = time
     do {
       return try await asked.introduce().clusterVersion < ClusterVersion.timelines
-    } catch let error as SQLError where error.message == SQLError.anotherHistory.message {
+    } catch let error as SQLError where error.cause == .anotherHistory {
       return true
     }
   }

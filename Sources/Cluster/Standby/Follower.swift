@@ -57,7 +57,7 @@ struct Follower {
   }
 
   private func report(_ error: SQLError) async {
-    guard !Task.isCancelled, gateway.catalog.isStandby, error.message != SQLError.positionMoved.message else { return }
+    guard !Task.isCancelled, gateway.catalog.isStandby, error.cause != .positionMoved else { return }
     settings.failed(error)
     let text = error.message + (error.hint.map { ". \($0)" } ?? "")
     if text == node.sourceFailure { return }

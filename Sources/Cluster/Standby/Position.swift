@@ -88,7 +88,9 @@ struct PositionStore: Sendable {
 }
 
 extension SQLError {
-  static var positionMoved: SQLError { SQLError(.serializationFailure, "the standby's position has moved meanwhile") }
+  static var positionMoved: SQLError {
+    SQLError(.serializationFailure, "the standby's position has moved meanwhile").with(.positionMoved)
+  }
 }
 
 extension NodeCore {

@@ -54,7 +54,13 @@ extension SQLError {
   static var anotherHistory: SQLError {
     .refusal(
       "the source has another history than the standby: \(TimelineRecorder.causeOfGap)",
-      hint: "Promote the standby to keep its data, or run apus standby follow --replace to copy the source again.")
+      hint: "Promote the standby to keep its data, or run apus standby follow --replace to copy the source again."
+    ).with(.anotherHistory)
+  }
+
+  /// An error that the source has sent as to any client. That protocol has no field for a cause.
+  package static func ofSource(_ state: SQLState, _ message: String, detail: String?, hint: String?) -> SQLError {
+    message == anotherHistory.message ? anotherHistory : SQLError(state, message, detail: detail, hint: hint)
   }
 
   static var standbyChanged: SQLError { .refusal("another command has changed the standby") }

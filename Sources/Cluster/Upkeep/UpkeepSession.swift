@@ -81,7 +81,7 @@ extension SQLError {
   package var isPassing: Bool {
     if isRaised { return false }
     return ["40", "08", "57P03", "58", "53000", "53100", "72"].contains { state.code.hasPrefix($0) }
-      || state == .objectNotInPrerequisiteState && message.hasSuffix("allowed skew")
+      || cause == .clockSkew
   }
 
   /// Whether another transaction has won against this one.

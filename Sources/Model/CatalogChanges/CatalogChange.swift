@@ -194,10 +194,11 @@ package struct NewSequence: Sendable {
 extension SQLError {
   /// Nothing was changed. The statement has to read the catalog again.
   package static var staleChange: SQLError {
-    SQLError(.serializationFailure, "another statement has changed an object that this one depends on")
+    SQLError(.serializationFailure, "another statement has changed an object that this one depends on").with(
+      .staleChange)
   }
 
-  package var isStaleChange: Bool { state == .serializationFailure && message == Self.staleChange.message }
+  package var isStaleChange: Bool { cause == .staleChange }
 
   package static func cannotTruncate(_ table: String, referencedBy user: String) -> SQLError {
     SQLError(

@@ -18,7 +18,9 @@ extension TableDescriptor {
   package func checkViolation(of check: CheckConstraint, in row: Row, _ settings: FormatSettings) -> SQLError {
     if let position = check.notNullPosition { return notNullViolation(at: position, in: row, settings) }
     // The check option of a view has its message in the place of SQL.
-    if check.name.isEmpty { return SQLError(.checkViolation, check.sql, detail: failingRow(row, settings)) }
+    if check.name.isEmpty {
+      return SQLError(.checkViolation, check.sql, detail: failingRow(row, settings)).with(.outsidePartition)
+    }
     var error = violation(
       .checkViolation, "new row for relation \"\(name)\" violates check constraint \"\(check.name)\"", by: row)
     error.detail = failingRow(row, settings)

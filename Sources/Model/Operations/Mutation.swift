@@ -30,7 +30,8 @@ extension TableDescriptor {
 extension SQLError {
   package static var movedToOtherPartition: SQLError {
     SQLError(
-      .serializationFailure, "tuple to be locked was already moved to another partition due to concurrent update")
+      .serializationFailure, "tuple to be locked was already moved to another partition due to concurrent update"
+    ).with(.movedToOtherPartition)
   }
 
   /// Whether another transaction has changed a row that the statement needs. No other 40001 has the field `table`.

@@ -14,8 +14,9 @@ extension SQLError {
   package static var snapshotMiss: SQLError {
     SQLError(
       .serializationFailure, "could not serialize access because rows in another region have changed",
-      hint: "Run the transaction again.")
+      hint: "Run the transaction again."
+    ).with(.snapshotMiss)
   }
 
-  package var isSnapshotMiss: Bool { state == .serializationFailure && message == Self.snapshotMiss.message }
+  package var isSnapshotMiss: Bool { cause == .snapshotMiss }
 }

@@ -193,7 +193,8 @@ extension TableDescriptor {
     }
     var error = SQLError(
       .checkViolation, "no partition of relation \"\(name)\" found for row",
-      detail: "Partition key of the failing row contains (\(names)) = (\(values.joined(separator: ", "))).")
+      detail: "Partition key of the failing row contains (\(names)) = (\(values.joined(separator: ", ")))."
+    ).with(.outsidePartition)
     (error.schema, error.table) = (schema, name)
     return error
   }

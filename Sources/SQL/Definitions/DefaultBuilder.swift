@@ -30,11 +30,11 @@ struct DefaultBuilder {
       throw SQLError(.featureNotSupported, "cannot use column reference in DEFAULT expression", at: names)
     }
     let (given, bound): (Expression, Expression)
-    do {
+    do throws(SQLError) {
       given = try binder.bindUnsettled(syntax)
       bound = try binder.assignment(given, to: column, at: syntax.start)
-    } catch {
-      var error = error
+    } catch  where error.cause == .assignedType {
+      var error = error.with(nil)
       error.message = error.message.replacing("but expression is of type", with: "but default expression is of type")
       throw error
     }

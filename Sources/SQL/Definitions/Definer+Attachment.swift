@@ -37,9 +37,7 @@ extension Definer {
     do throws(SQLError) {
       try await succession.attach(to: parent, within: place.bound)
     } catch {
-      let isOutside =
-        error.message.hasSuffix("violates partition constraint") || error.message.hasPrefix("no partition of relation")
-      guard error.state == .checkViolation, isOutside else { throw error }
+      guard error.cause == .outsidePartition else { throw error }
       throw .outsideBounds(of: given)
     }
   }

@@ -193,8 +193,7 @@ extension Definer {
       TableRead(anyRowOf: table, in: try table.range(of: partition)),
       locking: RowLocking(strength: .keyShare, policy: .wait), deadline: changes.deadline)
     guard try await rows.next() != nil else { return }
-    throw SQLError(
-      .serializationFailure, "could not serialize access due to concurrent update",
+    throw SQLError.concurrentUpdate(
       detail: "Partition \"\(object.name)\" has rows that are newer than the transaction's snapshot.",
       hint: "Run the transaction again.")
   }

@@ -131,8 +131,7 @@ package struct SchemaChanges: Sendable {
   /// - Throws: 40001 where the transaction's snapshot lacks rows of a locked table. Its later reads would mix both states.
   func requireSnapshot(of table: TableDescriptor) async throws(SQLError) {
     guard try await transaction?.confirmSnapshot(of: table.id, deadline: deadline) ?? true else {
-      throw SQLError(
-        .serializationFailure, "could not serialize access due to concurrent update",
+      throw SQLError.concurrentUpdate(
         detail: "Table \"\(table.name)\" has changed since the transaction's snapshot.",
         hint: "Run the transaction again, or lock the table before its first query.")
     }

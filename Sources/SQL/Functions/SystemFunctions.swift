@@ -77,7 +77,8 @@ extension FunctionLibrary {
         throw SQLError(
           .checkViolation,
           "new row for relation \"\(try arguments.argument(0).string())\" violates partition constraint",
-          detail: "Failing row contains (\(values.joined(separator: ", "))).")
+          detail: "Failing row contains (\(values.joined(separator: ", ")))."
+        ).with(.outsidePartition)
       })
     define(
       .rowVersion,

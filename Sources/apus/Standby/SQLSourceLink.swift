@@ -43,7 +43,7 @@ final class SQLSourceLink: SourceLink {
         return answer
       } catch let error as PostgresError {
         if let code = error.sqlState {
-          failure = SQLError(SQLState(code: code), error.message, detail: error.detail, hint: error.hint)
+          failure = .ofSource(SQLState(code: code), error.message, detail: error.detail, hint: error.hint)
         } else if failure.state == .cannotConnectNow {
           failure.message = "the source does not answer: \(error.message.prefix { $0 != "\n" })"
         }

@@ -100,6 +100,30 @@ struct ValuesTests {
     #expect(Datum.compare(.int4(1), .null) == -1)
   }
 
+  private func sent(_ error: SQLError, withCause: Bool) throws -> SQLError {
+    var writer = ByteWriter()
+    writer.writesErrorCauses = withCause
+    writer.write(error)
+    var reader = ByteReader(writer.bytes)
+    return try reader.readSQLError()
+  }
+
+  @Test("An error keeps its cause between nodes, whatever its text says")
+  func sentCauses() throws {
+    for cause in SQLError.Cause.allCases.map(Optional.some) + [nil] {
+      let error = SQLError.concurrentUpdate().with(cause)
+      #expect(try sent(error, withCause: true) == error)
+    }
+  }
+
+  @Test("An error of cluster version 13 gets its cause from its state and text")
+  func derivedCauses() throws {
+    let conflict = SQLError.concurrentUpdate(detail: "d")
+    for error in [conflict, .changedResult, SQLError(.syntaxError, conflict.message)] {
+      #expect(try sent(error.with(nil), withCause: false) == error)
+    }
+  }
+
   @Test("Errors and types keep every field through storage")
   func storedErrors() throws {
     var error = SQLError(.uniqueViolation, "duplicate key", detail: "Key (a)=(1)", hint: "h", position: 7)

@@ -101,6 +101,7 @@ actor FakeSession: Session {
   ) throws(SQLError) {
     guard let found = statements[statement] else {
       throw SQLError(.invalidStatementName, "prepared statement \"\(statement)\" does not exist")
+        .with(.unknownStatement)
     }
     portals[portal] = Portal(sql: found.sql, parameters: parameters, formats: resultFormats)
   }
@@ -108,6 +109,7 @@ actor FakeSession: Session {
   func describe(statement: String) throws(SQLError) -> StatementDescription {
     guard let found = statements[statement] else {
       throw SQLError(.invalidStatementName, "prepared statement \"\(statement)\" does not exist")
+        .with(.unknownStatement)
     }
     let words = found.sql.split(separator: " ")
     let types = words.first == "echo" ? words.dropFirst().map(type) : []

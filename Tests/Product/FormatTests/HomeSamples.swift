@@ -25,6 +25,9 @@ extension Sample {
       [0, 12, 14])
     let report = joined(
       [0, 1, 0], written { $0.write([[.int4(1)]] as [Row]) }, [0, 0], [1, 9, 26], [1, 8, 1, 2, 3], [1, 8, 0, 1], [1])
+    let failure = joined(
+      [1], written { $0.write("40001") }, written { $0.write("m") }, [4, 1], [UInt8](repeating: 0, count: 8), [0, 0],
+      written { $0.write([] as [Row]) }, [0, 0, 0, 0, 0, 0])
     let loan = joined(
       [7, 9], written { $0.write(id) }, [IsolationLevel.readCommitted.rawValue, 0, 0, 4, 10, 1], stake, [1, 12, 2],
       values, [1, 1])
@@ -36,7 +39,10 @@ extension Sample {
     let step = TransactionRequest(tablet: TabletID(7), transaction: id, epoch: 11, step: .commit(commit))
     return [
       Sample("statement for a home", bytes: sent) { try SentStatement(decoding: $0).encoded() },
-      Sample("report of a home", bytes: report) { try StatementReport(decoding: $0).encoded() },
+      Sample("report of a home", bytes: report) { try StatementReport(decoding: $0).encoded(clusterVersion: 13) },
+      Sample("report of an error with its cause", bytes: failure) {
+        try StatementReport(decoding: $0).encoded(clusterVersion: 14)
+      },
       Sample("loan", bytes: loan) { try Loan(decoding: $0).encoded() },
       Sample("return of a loan", bytes: returned) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try LoanReturn(from: &reader) }.encoded {

@@ -72,12 +72,16 @@ package struct TabletDirectory: Sendable {
     }
     transport.handle(NodeService.transaction.rawValue, on: loop) { _, bytes, _ in
       let request = try TransactionRequest(decoding: bytes)
-      return await self.host(of: request.tablet).step(request).encoded { $0.write($1) }
+      return await self.host(of: request.tablet).step(request).encoded(clusterVersion: self.clusterVersion) {
+        $0.write($1)
+      }
     }
     transport.handle(NodeService.transactionSteps.rawValue, on: loop) { _, bytes, _ in
       let requests = try MessageBatch.parts(of: bytes).map { try TransactionRequest(decoding: $0) }
       return MessageBatch.joined(
-        await requests.mapConcurrently { await self.host(of: $0.tablet).step($0).encoded { $0.write($1) } })
+        await requests.mapConcurrently {
+          await self.host(of: $0.tablet).step($0).encoded(clusterVersion: self.clusterVersion) { $0.write($1) }
+        })
     }
     transport.handle(NodeService.writesOfVersion12.rawValue, on: loop) { _, _, _ in MessageBatch.joined([]) }
     let readAtOnce: RequestHandlerAtOnce = { origin, bytes in

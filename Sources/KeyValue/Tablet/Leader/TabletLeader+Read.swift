@@ -13,7 +13,8 @@ extension TabletLeader {
         try environment.clock.observe(time)
       } catch {
         let message = "the read time is ahead of this node's clock by more than the allowed skew"
-        return turns.answer(token, .readTime(.failed(SQLError(.objectNotInPrerequisiteState, message))))
+        return turns.answer(
+          token, .readTime(.failed(SQLError(.objectNotInPrerequisiteState, message).with(.clockSkew))))
       }
     }
     let wish = ReadWaiter(

@@ -289,8 +289,7 @@ extension SQLError {
   }
 
   package static func rowMoved(_ table: String) -> SQLError {
-    var error = SQLError(
-      .serializationFailure, "could not serialize access due to concurrent update",
+    var error = SQLError.concurrentUpdate(
       detail: "Another transaction has changed the key of a row of table \"\(table)\" that the statement found.",
       hint: "Run the transaction again.")
     error.table = table
@@ -298,8 +297,7 @@ extension SQLError {
   }
 
   package static func writeConflict(_ table: String) -> SQLError {
-    var error = SQLError(
-      .serializationFailure, "could not serialize access due to concurrent update",
+    var error = SQLError.concurrentUpdate(
       detail: "A row of table \"\(table)\" was changed by another transaction after this one's snapshot.",
       hint: "Run the transaction again.")
     error.table = table
@@ -318,7 +316,8 @@ extension SQLError {
       .serializationFailure,
       "could not serialize access due to read/write dependencies among transactions",
       detail: "Rows of table \"\(table)\" that this transaction read were changed by another one.",
-      hint: "Run the transaction again.")
+      hint: "Run the transaction again."
+    ).with(.concurrentChange)
     error.table = table
     return error
   }

@@ -29,7 +29,7 @@ package struct BatchExpression: Sendable {
     do throws(SQLError) {
       return try Self.truths(of: try body(batch, context))
     } catch {
-      guard error == .valuesTooLarge, batch.count > 1 else { throw error }
+      guard error.cause == .valuesTooLarge, batch.count > 1 else { throw error }
       let (front, back) = batch.halves
       return try truths(front, context) + truths(back, context).map { $0 + Int32(front.count) }
     }

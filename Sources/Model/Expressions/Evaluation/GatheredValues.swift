@@ -29,5 +29,6 @@ extension SQLError {
   /// Of several rows: fewer of them may do.
   package static let valuesTooLarge = SQLError(
     .outOfMemory, "out of memory", detail: "Values that are computed together take too much.",
-    hint: "Compute shorter values, or fewer at a time.")
+    hint: "Compute shorter values, or fewer at a time."
+  ).with(.valuesTooLarge)
 }

@@ -94,7 +94,7 @@ extension CatalogSnapshot {
 extension SQLError {
   /// Nothing was changed. The caller has to read the slot again.
   package static var staleSlot: SQLError {
-    SQLError(.serializationFailure, "another session has changed the replication slot")
+    SQLError(.serializationFailure, "another session has changed the replication slot").with(.staleSlot)
   }
 }
 

@@ -84,7 +84,8 @@ package struct ExpressionBinder {
         .datatypeMismatch,
         "column \"\(column.name)\" is of type \(TypeCatalog.format(column.type.unmodified)) but expression is of type "
           + TypeCatalog.format(bound.type.unmodified),
-        hint: "You will need to rewrite or cast the expression.", at: location)
+        hint: "You will need to rewrite or cast the expression.", at: location
+      ).with(.assignedType)
     }
     let value = try coerce(
       bound, to: SQLType(column.type.kind.collated(by: nil), column.type.modifier), .assignment, at: location)

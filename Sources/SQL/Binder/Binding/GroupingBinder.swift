@@ -181,12 +181,8 @@ extension FunctionCallSyntax {
 
 extension SQLError {
   static func misplacedAggregate(in clause: String, at location: Int? = nil) -> SQLError {
-    SQLError(.groupingError, "aggregate functions are not allowed in \(clause)", at: location)
-  }
-
-  /// Whether the query would be right if it was grouped: a subquery has an aggregate of its rows.
-  var asksForGroups: Bool {
-    ["SELECT", "ORDER BY"].contains { message == Self.misplacedAggregate(in: $0).message }
+    SQLError(.groupingError, "aggregate functions are not allowed in \(clause)", at: location).with(
+      ["SELECT", "ORDER BY"].contains(clause) ? .needsGroups : nil)
   }
 }
 

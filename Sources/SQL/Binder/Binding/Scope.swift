@@ -117,8 +117,9 @@ package struct Scopes: Sendable {
     if Self.systemColumns.contains(name),
       outer.reduce(list, +).contains(where: { $0.columns.first?.tableOID ?? 0 != 0 })
     {
-      throw .unsupported(
-        "the system column \"\(name)\" here", hint: "Identify rows by their primary key.", at: location)
+      throw SQLError.unsupported(
+        "the system column \"\(name)\" here", hint: "Identify rows by their primary key.", at: location
+      ).with(name == "ctid" ? .needsAddresses : nil)
     }
     if let table {
       // Says that there is no such table, if that is what is wrong.

@@ -17,7 +17,7 @@ extension StatementBinder {
     do throws(SQLError) {
       return try bindSelect(syntax, literals, isGrouped: false).callingLast
     } catch {
-      guard error.asksForGroups else { throw error }
+      guard error.cause == .needsGroups else { throw error }
       self = before
       return try bindSelect(syntax, literals, isGrouped: true).callingLast
     }

@@ -65,7 +65,7 @@ package struct StatementBinder {
     var plan: StatementPlan
     do throws(SQLError) {
       plan = try bind(nil)
-    } catch  where error.state == .featureNotSupported && error.message.contains("\"ctid\"") {
+    } catch  where error.cause == .needsAddresses {
       context.showsAddresses = true
       plan = try bind(nil)
     }

@@ -55,8 +55,7 @@ final class JoinLocker: RowLocker {
       var rows = sources.map { Pending(output: [], source: $0) }
       for lock in plan.locks where !rows.isEmpty { rows = try await self.lock(rows, lock, mayWait: true) }
       guard rows.elementsEqual(sources, by: { $0.source.isIdentical(to: $1) }) else {
-        throw SQLError(
-          .serializationFailure, "could not serialize access due to concurrent update",
+        throw SQLError.concurrentUpdate(
           detail: "A rollback has freed the rows that a cursor had locked ahead.")
       }
     }

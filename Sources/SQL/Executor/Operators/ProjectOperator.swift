@@ -157,7 +157,7 @@ final class ProjectOperator: Operator {
     do throws(SQLError) {
       return try overColumns.output(of: batch, context)
     } catch {
-      guard error == .valuesTooLarge, batch.count > 1 else { throw error }
+      guard error.cause == .valuesTooLarge, batch.count > 1 else { throw error }
       let halves = batch.halves
       batches += [halves.back, halves.front]
       return nil

@@ -113,8 +113,7 @@ final class ConflictResolver {
       // Also after a refusal by another key: an equal row of another transaction has that key and the arbiter's.
       refusal = refused
     }
-    throw SQLError(
-      .serializationFailure, "could not serialize access due to concurrent update",
+    throw SQLError.concurrentUpdate(
       detail: "Another transaction inserted a row with the same key.", hint: "Run the transaction again.")
   }
 

@@ -219,7 +219,8 @@ final class RowOperation {
     }
     guard hasLeft, let place, case .int2(let number)? = change.new?[place] else { return change }
     let name = executor.catalog.partitions(of: table).first { $0.partition?.number == number }?.name ?? table.name
-    throw SQLError(.checkViolation, "new row for relation \"\(name)\" violates partition constraint")
+    throw SQLError(.checkViolation, "new row for relation \"\(name)\" violates partition constraint").with(
+      .outsidePartition)
   }
 
   private func event(_ trigger: TriggerDescriptor, _ operation: TriggerDescriptor.Operation, _ change: RowChange)

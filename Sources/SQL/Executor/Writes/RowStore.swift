@@ -128,7 +128,7 @@ struct RowStore: Sendable {
       if keyValues.base.options.isolation > .readCommitted,
         try await keyValues.lock([obstacle], in: table, Conflicts.watching, seeing: .snapshot).isEmpty
       {
-        throw SQLError(.serializationFailure, "could not serialize access due to concurrent update")
+        throw SQLError.concurrentUpdate()
       }
       return true
     }

@@ -52,9 +52,10 @@ final class StandIn {
       if borrowed.isAlone { try await runDeferred(in: data, session) }
       guard transaction.deferred?.events.isEmpty != false else { return nil }
     } catch {
-      // The gateway may have the memory, or the connections, that this node lacks. And a gateway of 0.3.0 would take
-      // a raised error with a fatal state for the end of its connection.
+      // The gateway may have the memory, or the connections, that this node lacks. And this node's end is not the client's.
       if error.state.code.hasPrefix("53") || error.hasFatalState { return nil }
+      // Without its cause, the gateway would take an application's error for one of Apus.
+      if error.isRaised, data.catalog.clusterVersion < ClusterVersion.errorCauses { return nil }
       report = StatementReport(failure: error)
     }
     guard !need.isNoted, session.portals.isEmpty, let notices = sink.notices else { return nil }
@@ -66,7 +67,7 @@ final class StandIn {
     report.rowsChanged = transaction.rowsChanged
     report.scans = session.registry.scans.removeAll(by: session.facts.processID)
     report.hasID = transaction.hasID
-    let bytes = report.encoded()
+    let bytes = report.encoded(clusterVersion: data.catalog.clusterVersion)
     let commits =
       borrowed.mayCommitHere && bytes.count <= Self.loggedBytesMax
       && mayLog(report, of: boundPlan, in: data.catalog)

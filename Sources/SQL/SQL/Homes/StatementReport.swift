@@ -21,8 +21,8 @@ package struct StatementReport: Sendable {
   /// As `SessionTransaction.hasID`.
   var hasID = false
 
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter(reservingCapacity: 64, clusterVersion: ClusterVersion.homes)
+  package func encoded(clusterVersion: UInt32) -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 64, clusterVersion: clusterVersion)
     writer.writeOptional(failure) { $0.write($1) }
     writer.writeCount(affectedCount)
     writer.writeCount(countInWith)
@@ -47,8 +47,6 @@ package struct StatementReport: Sendable {
       writer.writeCount(counted.count)
     }
     writer.write(hasID)
-    // Last, where a node that does not know this field ignores it.
-    if failure?.isRaised == true { writer.write(true) }
     return writer.bytes
   }
 }
@@ -80,6 +78,5 @@ extension StatementReport {
       (Scan(try reader.readTableID(), isSequential: try reader.readBool()), try reader.readNarrow())
     }
     hasID = try reader.readBool()
-    if !reader.isAtEnd, try reader.readBool() { failure?.isRaised = true }
   }
 }

@@ -109,10 +109,10 @@ final class TriggerCalls: @unchecked Sendable {
     guard let frame = running?.frame else { return }
     do throws(SQLError) { try await calls.finish(frame, after: stop, in: session) } catch {
       // A trigger that asks for locked rows raises 40001 for one that has changed all the same, so that its statement runs again.
-      if error.state == .serializationFailure, event.trigger.arguments == [TriggerDescriptor.lockingArgument] {
-        var conflict = error
-        conflict.isRaised = false
-        throw conflict
+      if error.isRaised, error.state == .serializationFailure,
+        event.trigger.arguments == [TriggerDescriptor.lockingArgument]
+      {
+        throw error.with(nil)
       }
       guard error.state == .insufficientPrivilege, frame.site.context.role ?? frame.site.around.role == .everyone else {
         throw error

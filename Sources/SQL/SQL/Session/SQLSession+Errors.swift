@@ -43,7 +43,7 @@ extension SQLSession {
     let table = catalog.relation(schema: error.shownSchema ?? "", name: name)
     // That of a foreign key may quote the table that is referred to.
     let key = table?.foreignKeys.first { $0.name == error.constraint }
-    return error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
+    return error.cause == .stillReferenced ? key.flatMap { catalog.tables[$0.referencedTable] } : table
   }
 }
 

@@ -103,10 +103,10 @@ extension SQLSession {
 
   /// Whether PostgreSQL's client gets this 40001, too. The snapshot of a block is that of its first statement, also if that loses.
   private func isFinal(_ error: SQLError, in data: (any Transaction)?) -> Bool {
-    if error.message == SQLError.movedToOtherPartition.message { return true }
+    if error.cause == .movedToOtherPartition { return true }
     return transaction?.phase == .block && transaction?.isStale == false
       && data?.options.isolation ?? .readCommitted > .readCommitted
-      && error.message.hasPrefix("could not serialize access due to")
+      && error.cause == .concurrentChange
   }
 
   func chooseSnapshot(for execution: Execution, _ planned: PlannedStatement, in data: any Transaction)

@@ -263,7 +263,8 @@ package actor SQLSession: Session {
   static func noStatement(_ name: String) -> SQLError {
     SQLError(
       .invalidStatementName,
-      name.isEmpty ? "unnamed prepared statement does not exist" : "prepared statement \"\(name)\" does not exist")
+      name.isEmpty ? "unnamed prepared statement does not exist" : "prepared statement \"\(name)\" does not exist"
+    ).with(name.isEmpty ? nil : .unknownStatement)
   }
 
   static func noPortal(_ name: String) -> SQLError {

@@ -257,8 +257,7 @@ final class ForeignKeyActions {
         for row in try await checks.newestRows(part, limit: nil) {
           let key = try action.child.documentKey(for: row)
           if seen.contains(key) || isDone(key) { continue }
-          throw SQLError(
-            .serializationFailure, "could not serialize access due to concurrent update",
+          throw SQLError.concurrentUpdate(
             detail: "Rows that refer to a key which goes away are newer than the transaction's snapshot.",
             hint: "Run the transaction again.")
         }

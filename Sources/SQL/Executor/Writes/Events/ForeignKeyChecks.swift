@@ -178,7 +178,8 @@ struct ForeignKeyChecks {
     var error = SQLError(
       .foreignKeyViolation,
       "update or delete on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
-      detail: "\(shown) is still referenced from table \"\(child.name)\".")
+      detail: "\(shown) is still referenced from table \"\(child.name)\"."
+    ).with(.stillReferenced)
     (error.schema, error.table, error.constraint) = (child.schema, child.name, key.name)
     error.partition = key.scope?.numbers.first
     throw error
@@ -268,8 +269,7 @@ struct References {
       case .failure(let error): return (index, error)
       case .success(let key):
         guard let key, !found.contains(key) else { return nil }
-        let conflict = "could not serialize access due to concurrent update"
-        return (index, gone.contains(key) ? SQLError(.serializationFailure, conflict) : nil)
+        return (index, gone.contains(key) ? SQLError.concurrentUpdate() : nil)
       }
     }
   }

@@ -40,7 +40,7 @@ extension Interpreter {
       hint: fields["hint"])
     (error.schema, error.table, error.column) = (fields["schema"], fields["table"], fields["column"])
     (error.constraint, error.dataType) = (fields["constraint"], fields["datatype"])
-    error.isRaised = true
+    error.cause = .raised
     guard let severity else { throw error }
     error.context = session.naming(error.leaving(callStack(session))).context
     try await session.notice(error, severity, frame.sink)

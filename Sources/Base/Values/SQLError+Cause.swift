@@ -1,0 +1,37 @@
+extension SQLError {
+  /// What code decides by where the state says too little. No code reads an error's text. Nodes send these numbers to each other.
+  package enum Cause: UInt8, CaseIterable, Sendable {
+    /// A function's `RAISE` has chosen the state, which then says nothing about the node or the session.
+    case raised = 1
+    /// Another transaction has changed what this one has read or wants to write.
+    case concurrentChange = 2
+    case movedToOtherPartition = 3
+    case snapshotMiss = 4
+    case staleChange = 5
+    case staleSlot = 6
+    case positionMoved = 7
+    case anotherHistory = 8
+    /// A read time lies further ahead of a node's clock than the allowed skew.
+    case clockSkew = 9
+    /// A foreign key still refers to a key that goes away. The detail quotes the referenced table.
+    case stillReferenced = 10
+    /// A row lies outside the bounds of its partition, or of all partitions.
+    case outsidePartition = 11
+    case valuesTooLarge = 12
+    case changedResult = 13
+    /// No prepared statement has the name.
+    case unknownStatement = 14
+    /// A value cannot be assigned to a column of that type.
+    case assignedType = 15
+    /// The statement names `ctid`, and was bound without the addresses of rows.
+    case needsAddresses = 16
+    /// The query would be right if it was grouped: a subquery has an aggregate of its rows.
+    case needsGroups = 17
+  }
+
+  package func with(_ cause: Cause?) -> SQLError {
+    var error = self
+    error.cause = cause
+    return error
+  }
+}
