@@ -221,7 +221,7 @@ package struct SimulationRun {
     for node in cluster.members { cluster.crash(node) }
     for node in cluster.members { cluster.launch(node) }
     try watch.settle()
-    try setUp(["SELECT apus_finalize_upgrade(\(ClusterVersion.groupTablets))"], in: cluster)
+    try setUp(["SELECT apus_finalize_upgrade(\(ClusterVersion.known.upperBound))"], in: cluster)
   }
 
   private static func check(_ cluster: SimulatedCluster, _ watch: ClusterWatch, _ workload: any Workload) throws {
