@@ -15,24 +15,29 @@ struct HugePage {
   /// Has the kernel collapse the program's code, which `Package.swift` aligns for that. While the node is busy, it does the same for
   /// the heap, where nearly all of a huge page is resident: what `FreeMemory` has given back has to stay free. Blocks its thread for ever.
   static func keepCollapsing() {
-    for page in all(inMappingWith: " r-xp ") { madvise(page.start, bytes, collapse) }
+    for page in mapping(with: " r-xp ").map(all) ?? [] { madvise(page.start, bytes, collapse) }
+    guard let heapStart = mapping(with: "[heap]")?.lowerBound else { return }
     while true {
       let before = clock()
       sleep(secondsBetweenLooks)
       guard Double(clock() - before) / Double(CLOCKS_PER_SEC) > busyShare * Double(secondsBetweenLooks) else {
         continue
       }
-      for page in all(inMappingWith: "[heap]") where page.isMostlyResident { madvise(page.start, bytes, collapse) }
+      let heap = heapStart..<max(heapStart, Int(bitPattern: sbrk(0)))
+      for page in all(in: heap) where page.isMostlyResident { madvise(page.start, bytes, collapse) }
     }
   }
 
-  /// Those of the first mapping whose line in the kernel's list has a text.
-  private static func all(inMappingWith text: String) -> [HugePage] {
+  /// The addresses of the first mapping whose line in the kernel's list has a text.
+  private static func mapping(with text: String) -> Range<Int>? {
     let maps = (try? String(contentsOfFile: "/proc/self/maps", encoding: .utf8)) ?? ""
-    guard let line = maps.split(separator: "\n").first(where: { $0.contains(text) }) else { return [] }
+    guard let line = maps.split(separator: "\n").first(where: { $0.contains(text) }) else { return nil }
     let bounds = line.prefix { $0 != " " }.split(separator: "-").compactMap { Int($0, radix: 16) }
-    guard bounds.count == 2 else { return [] }
-    return stride(from: (bounds[0] + bytes - 1) / bytes, to: bounds[1] / bytes, by: 1).map {
+    return bounds.count == 2 ? bounds[0]..<bounds[1] : nil
+  }
+
+  private static func all(in addresses: Range<Int>) -> [HugePage] {
+    stride(from: (addresses.lowerBound + bytes - 1) / bytes, to: addresses.upperBound / bytes, by: 1).map {
       HugePage(start: UnsafeMutableRawPointer(bitPattern: $0 * bytes))
     }
   }
