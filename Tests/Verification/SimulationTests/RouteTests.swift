@@ -4,6 +4,7 @@ import Operations
 import Simulation
 import Tablet
 import Testing
+import Transport
 
 @Suite("The routes of ordinary statements")
 struct RouteTests {
@@ -58,7 +59,9 @@ struct RouteTests {
       for level in Self.levels {
         for session in sessions {
           for _ in 0..<3 { _ = try route(of: sql, in: level, session) }
-          row.append(try route(of: sql, in: level, session))
+          let messages = try (0..<3).map { _ in try messageCount { _ = try route(of: sql, in: level, session) } }
+          // A ping or a heartbeat may fall into some of the runs.
+          row.append("\(try route(of: sql, in: level, session)); \(messages.min() ?? 0)")
         }
       }
       rows.append(row)
@@ -83,6 +86,17 @@ struct RouteTests {
     if level != nil { try session.run("COMMIT") }
     let place = homeCount > homesBefore ? ", home" : ""
     return "\(meter.count), \(meter.remoteCount), \(recordCount - recordsBefore)\(place)"
+  }
+
+  /// Includes those that follow the client's answer.
+  private func messageCount(of work: () throws -> Void) rethrows -> UInt64 {
+    func sent() -> UInt64 {
+      cluster.world.advance(nanoseconds: 10_000_000)
+      return cluster.members.compactMap(cluster.registry.core).reduce(0) { $0 + UInt64($1.transport.sentFrameCount) }
+    }
+    let before = sent()
+    try work()
+    return sent() - before
   }
 
   private var recordCount: UInt64 {
