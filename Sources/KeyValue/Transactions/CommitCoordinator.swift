@@ -91,14 +91,16 @@ package struct CommitCoordinator: Sendable {
   /// - Parameters:
   ///   - participants: sorted by tablet.
   ///   - reads: the tablets that a serializable transaction has read.
-  ///   - changesSchema: whether the catalog's tablet has to be the anchor.
+  ///   - changesSchema: whether it has begun to. The catalog's tablet is then the anchor, if it has answered.
   ///   - inlineBytesMax: what the anchor may write in the entry of the decision.
   ///   - mayBind: whether all nodes know binding prepares.
   package init(
     _ participants: [Participant], reads: [TabletID], changesSchema: Bool, inlineBytesMax: Int, mayBind: Bool
   ) {
+    // A statement sends its change only after the catalog's leader has answered. It may have been cancelled before that.
+    let catalogDecides = changesSchema && participants.contains { $0.isNeeded && $0.tablet == .catalog }
     let anchor = participants.lazy
-      .filter { $0.isNeeded && (changesSchema ? $0.tablet == .catalog : $0.pendingBytes > 0) }
+      .filter { $0.isNeeded && (catalogDecides ? $0.tablet == .catalog : $0.pendingBytes > 0) }
       .max { $0.rank < $1.rank }
     self.participants = participants
     self.anchor = anchor?.tablet

@@ -126,6 +126,12 @@ struct CommitCoordinatorTests {
       transcript(two + [.init(tablet: c, pendingBytes: 1, contenderCount: 1)]) == [[.prepare([a, b], anchor: c)]])
   }
 
+  @Test("commits the rows of a transaction whose change of the schema ended before the catalog's leader answered")
+  func unansweredCatalog() {
+    let effects = transcript([.init(tablet: .catalog, hasAnswered: false), two[0]], changesSchema: true)
+    #expect(effects == [[.release([.catalog]), .decide(anchor: a, others: [], .alone)]])
+  }
+
   @Test("releases everything after a failure, and nothing where the commit may have happened")
   func failures() {
     #expect(transcript(two, .failed).last == [.release([a, b])])
