@@ -24,7 +24,10 @@ final class ActiveTransactions: Sendable {
   /// Whether heartbeats have to be started: this is the first transaction.
   func add(_ transaction: GatewayTransaction) -> Bool {
     state.withLock { state in
-      state.transactions[transaction.id] = transaction
+      // Two loans of one transaction may reach a home at the same time.
+      if let other = state.transactions.updateValue(transaction, forKey: transaction.id), other.borrowing == nil {
+        precondition(transaction.borrowing != nil, "this gateway begins \(transaction.id) twice")
+      }
       defer { state.isBeating = true }
       return !state.isBeating
     }

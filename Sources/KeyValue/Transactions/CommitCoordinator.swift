@@ -87,11 +87,13 @@ package struct CommitCoordinator: Sendable {
   private var isBinding: Bool
   /// The tablets that keep the decision until all have resolved.
   private var keepers: [TabletID]
+  /// The last effect, which the next event has to answer.
+  private var awaited: Effect?
 
   /// - Parameters:
   ///   - participants: sorted by tablet.
   ///   - reads: the tablets that a serializable transaction has read.
-  ///   - changesSchema: whether it has begun to. The catalog's tablet is then the anchor, if it has answered.
+  ///   - changesSchema: whether the catalog's tablet has to be the anchor, provided that its leader has answered.
   ///   - inlineBytesMax: what the anchor may write in the entry of the decision.
   ///   - mayBind: whether all nodes know binding prepares.
   package init(
@@ -115,15 +117,32 @@ package struct CommitCoordinator: Sendable {
     if !validatesAlone(reads) { preparesAnchor = true }
   }
 
-  package func begin() -> [Effect] {
-    guard let anchor else { return others.isEmpty ? release(participants) : [.confirm(others)] }
-    return release(participants.filter { !$0.isNeeded }) + [firstStep(anchor)]
+  package mutating func begin() -> [Effect] {
+    let effects = firstEffects
+    awaited = effects.last
+    return effects
   }
 
   package mutating func handle(_ event: Event) -> [Effect] {
+    precondition(awaited?.isAnswered(by: event) == true, "a commit does not wait for \(event)")
+    let effects = self.effects(after: event)
+    awaited = effects.last
+    return effects
+  }
+
+  private var firstEffects: [Effect] {
+    guard let anchor else {
+      precondition(
+        !participants.contains { $0.isNeeded && $0.pendingBytes > 0 }, "a commit without an anchor would drop writes")
+      return others.isEmpty ? release(participants) : [.confirm(others)]
+    }
+    return release(participants.filter { !$0.isNeeded }) + [firstStep(anchor)]
+  }
+
+  private mutating func effects(after event: Event) -> [Effect] {
     guard let anchor else { return release(participants) }
     switch event {
-    case .prepared(let time) where isBinding: return handle(.committed(at: time))
+    case .prepared(let time) where isBinding: return effects(after: .committed(at: time))
     case .prepared(let time) where hasReads: return [.validate(through: time)]
     case .prepared(let time), .validated(let time):
       return [.decide(anchor: anchor, others: others, preparesAnchor ? .at(time) : .after(time))]
@@ -132,6 +151,7 @@ package struct CommitCoordinator: Sendable {
       return [.prepare(staged, anchor: anchor)]
     case .split(let all, let reads):
       // The anchor stays: tablets that have prepared name it.
+      precondition(all.contains { $0.tablet == anchor }, "the anchor \(anchor) is no participant after a split")
       participants = all
       // The anchor's prepare may list the old participants. With binding prepares in these, it would commit without the new one.
       if Rule.splitsEndBinding.holds { isBinding = false }
@@ -147,7 +167,9 @@ package struct CommitCoordinator: Sendable {
   }
 
   private func firstStep(_ anchor: TabletID) -> Effect {
-    staged.isEmpty
+    precondition(!isBinding || preparesAnchor, "binding prepares leave out the anchor \(anchor)")
+    precondition(!isBinding || !hasReads, "binding prepares would commit before the reads are validated")
+    return staged.isEmpty
       ? .decide(anchor: anchor, others: [], .alone) : .prepare(staged, anchor: anchor, isBinding: isBinding)
   }
 
@@ -162,4 +184,17 @@ package struct CommitCoordinator: Sendable {
   private var staged: [TabletID] { preparesAnchor ? participants.filter(\.isNeeded).map(\.tablet) : others }
 
   private func release(_ some: [Participant]) -> [Effect] { some.isEmpty ? [] : [.release(some.map(\.tablet))] }
+}
+
+extension CommitCoordinator.Effect {
+  fileprivate func isAnswered(by event: CommitCoordinator.Event) -> Bool {
+    switch (self, event) {
+    case (.release, _), (.resolve, _): false
+    case (_, .failed), (_, .outcomeUnknown), (.confirm, .confirmed): true
+    case (.prepare, .prepared), (.prepare, .split), (.prepare, .preparesUnknown): true
+    case (.validate(let asked), .validated(let time)): time == asked
+    case (.decide, .committed), (.decide, .split), (.decide, .unprepared): true
+    default: false
+    }
+  }
 }

@@ -37,7 +37,8 @@ package final class CommitGate: Sendable {
 
   package func leave(_ ticket: UInt64) {
     let freed = state.withLock { state in
-      state.inside.remove(ticket)
+      let left = state.inside.remove(ticket)
+      precondition(left != nil, "commit \(ticket) leaves the gate, and is not inside")
       let first = state.inside.min() ?? .max
       let freed = state.waiting.filter { first > $0.before }
       state.waiting.removeAll { first > $0.before }

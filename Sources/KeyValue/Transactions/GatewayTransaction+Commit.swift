@@ -79,6 +79,7 @@ extension GatewayTransaction {
   /// Commits a borrowed transaction by one entry, under the request id that its gateway has drawn.
   /// - Returns: nil, with nothing done, where it takes more steps.
   func commit(_ loan: Loan, answer: [UInt8]) async throws(SQLError) -> HybridTime? {
+    precondition(isAlone, "a home commits \(id), and its gateway could not settle that")
     let (anchor, read, written) = state.withLock { ($0.participants[loan.tablet], $0.readSet[loan.tablet], $0.written) }
     guard let anchor, let request = loan.commitID, gateway.catalogIsCurrent, !gateway.catalog.isStandby else {
       return nil
@@ -202,7 +203,10 @@ extension GatewayTransaction {
       PrepareBinding(id: $0.id, floor: $0.loggedFloor, participants: participants.map(\.tablet.id))
     }
     func prepare(_ some: [Participant]) async -> [StepResult] {
-      await send(to: some, deadline: deadline) { .prepare(anchor: anchor, lastKept: $0.lastKept, binding: binding) }
+      await send(to: some, deadline: deadline) {
+        precondition($0.epoch != nil || anchor == .ofGateway, "\(id) prepares in \($0.tablet.id) without an epoch")
+        return .prepare(anchor: anchor, lastKept: $0.lastKept, binding: binding)
+      }
     }
     guard isBinding, router.runtime.faults.perturb("hold back the last binding prepare") else {
       return await prepare(participants)
@@ -328,6 +332,7 @@ extension GatewayTransaction {
     at anchor: Participant, _ others: [TabletID], _ timing: CommitCoordinator.Timing, _ read: [KeySelection]?,
     deadline: Deadline?
   ) async throws(SQLError) -> Verdict {
+    precondition(anchor.epoch != nil, "\(id) commits in \(anchor.tablet.id) without an epoch")
     let ticket = router.ids.next()
     defer { router.ids.finished(ticket.id) }
     let step = CommitStep(

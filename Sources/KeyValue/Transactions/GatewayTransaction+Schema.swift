@@ -222,6 +222,7 @@ extension GatewayTransaction {
   /// The number of the statement that the next change belongs to.
   func beginSchemaStatement() -> UInt32 {
     state.withLock { state in
+      precondition(state.changesSchema, "\(id) changes the catalog, which would not decide its commit")
       state.statement += 1
       state.lastChange = state.statement
       return state.statement

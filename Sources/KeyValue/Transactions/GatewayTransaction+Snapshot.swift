@@ -61,10 +61,11 @@ extension GatewayTransaction {
     let time = max(try await gateway.snapshotTime(of: scope), gateway.clock.now())
     return state.withLock { state in
       guard state.snapshot == nil else { return false }
-      state.snapshot = time
       if case .beginning(let keys) = reach {
-        state.snapshotScope = scope
+        state.take(snapshot: time, of: scope)
         state.snapshotProof = SnapshotProof(after: keys)
+      } else {
+        state.take(snapshot: time, of: nil)
       }
       return true
     }
@@ -135,7 +136,8 @@ extension GatewayTransaction {
     }
     return state.withLock { [scope] state in
       if let known = state.snapshot { return (known, state.snapshotScope) }
-      (state.snapshot, state.snapshotScope, state.fencedAtSnapshot) = (time, scope, fenced)
+      state.take(snapshot: time, of: scope)
+      state.fencedAtSnapshot = fenced
       return (time, scope)
     }
   }
@@ -145,4 +147,15 @@ extension GatewayTransaction {
   }
 
   func hasRead(at time: HybridTime) { state.withLock { $0.lastRead = time } }
+}
+
+extension GatewayTransaction.State {
+  /// - Parameter scope: nil for all keys.
+  mutating func take(snapshot time: HybridTime, of scope: [KeyRange]?) {
+    precondition(snapshot == nil, "a snapshot moves to \(time) while it is in use")
+    precondition(snapshotScope == nil, "the scope of a snapshot has outlived it")
+    precondition(snapshotProof == nil, "the proof of a snapshot has outlived it")
+    snapshot = time
+    snapshotScope = scope
+  }
 }

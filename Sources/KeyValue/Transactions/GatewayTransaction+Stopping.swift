@@ -86,12 +86,14 @@ extension GatewayTransaction.State {
   /// From here until its `end`, the statement can be interrupted.
   mutating func begin(_ statement: UInt32) {
     if running.isEmpty { interruption = nil }
-    running.insert(statement)
+    let isNew = running.insert(statement).inserted
+    precondition(isNew, "two running statements have the number \(statement)")
   }
 
   /// - Returns: why the statement has to fail, whatever the tablets answered.
   mutating func end(_ statement: UInt32) -> SQLError? {
-    running.remove(statement)
+    let ended = running.remove(statement)
+    precondition(ended != nil, "statement \(statement) ends, and does not run")
     splitsKnownToBatches[statement] = nil
     waits.removeAll { $0.report.statement == statement }
     if running.isEmpty { searchingSince = nil }

@@ -23,7 +23,10 @@ final class HistoryRegistry: Sendable {
       self.number = number
     }
 
-    deinit { registry.state.withLock { $0.scans[number] = nil } }
+    deinit {
+      let scan = registry.state.withLock { $0.scans.removeValue(forKey: number) }
+      precondition(scan != nil, "scan \(number) has lost its hold of the history")
+    }
   }
 
   private struct Report {

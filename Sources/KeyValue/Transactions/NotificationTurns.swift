@@ -18,7 +18,8 @@ final class NotificationTurns: Sendable {
 
     init(at gateway: Gateway) {
       (self.gateway, time) = (gateway, gateway.clock.now())
-      gateway.turns.open.withLock { _ = $0.insert(time) }
+      let isNew = gateway.turns.open.withLock { $0.insert(time).inserted }
+      precondition(isNew, "two turns of notifications have the time \(time)")
     }
 
     deinit { end() }

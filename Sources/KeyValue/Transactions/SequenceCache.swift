@@ -32,6 +32,7 @@ final class SequenceCache: Sendable {
     mutating func take(_ count: Int) -> [Int64] {
       var values: [Int64] = []
       while values.count < count, var first = ranges.popFirst() {
+        precondition(first.left > 0, "the cache hands out \(first.next), which is past its range")
         values.append(first.next)
         latest = Range(next: first.next, increment: first.increment, left: 1)
         first.left -= 1

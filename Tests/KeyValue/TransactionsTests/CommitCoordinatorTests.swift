@@ -132,6 +132,14 @@ struct CommitCoordinatorTests {
     #expect(effects == [[.release([.catalog]), .decide(anchor: a, others: [], .alone)]])
   }
 
+  @Test("traps where a commit skips its prepares")
+  func outOfOrder() async {
+    await #expect(processExitsWith: .failure) {
+      let tests = CommitCoordinatorTests()
+      _ = tests.transcript(tests.two, .committed(at: tests.late))
+    }
+  }
+
   @Test("releases everything after a failure, and nothing where the commit may have happened")
   func failures() {
     #expect(transcript(two, .failed).last == [.release([a, b])])

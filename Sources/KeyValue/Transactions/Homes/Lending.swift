@@ -53,6 +53,7 @@ struct Lending {
       guard state.phase == .active, state.running.isEmpty, state.snapshotScope == nil,
         state.participants.count <= Self.stakesMax, state.statement < .max / 4
       else { return nil }
+      precondition(state.lending == nil, "\(transaction.id) is lent twice")
       var loan = Loan(
         tablet: tablet.id, catalogVersion: catalog.version, id: transaction.id, options: options,
         snapshot: state.snapshot,
@@ -85,6 +86,7 @@ struct Lending {
     defer { if let id = loan.commitID { router.ids.finished(id) } }
     let attempt = await call()
     let interruption = transaction.state.withLock { state in
+      precondition(state.lending?.statements == loan.statements, "\(loan.id) returns a loan that is not out")
       state.lending = nil
       state.waits = []
       return state.end(loan.statements.lowerBound)
