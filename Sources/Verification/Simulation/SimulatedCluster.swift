@@ -93,7 +93,7 @@ package final class SimulatedCluster {
   /// The cluster versions that a node knows when it starts next, if it runs another release than this one.
   package var versions: [Int: ClosedRange<UInt32>] = [:]
   /// Whether nodes that start run jobs and the expiry of rows.
-  var runsJobs = false
+  package var runsJobs = false
 
   func region(of node: Int) -> String { regions[node] ?? "r" }
 

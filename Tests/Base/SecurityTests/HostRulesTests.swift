@@ -51,7 +51,8 @@ struct HostRulesTests {
     arguments: [
       "host all all", "hots all all all trust", "host all all 10.0.0.0/33 trust", "host all all db.test trust",
       "host all all all password", "host all all all cert", "host all @admins all trust", "host \"all all all trust",
-      "hostssl all all all cert map=x", "host all all 10.0.0.1 trust",
+      "hostssl all all all cert map=x", "host all all 10.0.0.1 trust", "host all all samehost trust",
+      "host all all samenet trust",
     ])
   func mistakes(line: String) {
     let error = #expect(throws: SecurityError.self) { try Self.rules("\n\(line)".utf8) }

@@ -66,7 +66,8 @@ extension ClusterTests {
     #expect(try backUp().contains(cause))
     #expect(try backUp().contains("increment"))
 
-    #expect(#expect(throws: PostgresError.self) { try advance(to: lost) }?.message.contains(cause) == true)
+    let refusal = #expect(throws: PostgresError.self) { try advance(to: lost) }
+    #expect(refusal?.sqlState == "55000" && refusal?.message.contains(cause) == true)
     #expect(try changes(after: deleted).contains(cause))
     let receiver = ["60", "/usr/lib/postgresql/15/bin/pg_recvlogical", "-d", source, "-S", "s", "--start", "-n", "-f-"]
     #expect(try Program.run("/usr/bin/timeout", receiver + ["-I", lost, "-E", lost]).text.contains(cause))

@@ -1,4 +1,8 @@
+import Executor
 import SQL
+import Schema
+import SessionState
+import Synchronization
 import Testing
 
 /// Statements that are long and not deep, and what one client may take of a node.
@@ -60,6 +64,38 @@ import Testing
       let said = await session.transcript("SELECT \(nested) FROM generate_series(1, 1) g")
       #expect(said.hasPrefix("ERROR: 54001"), "\(before): \(said)")
     }
+  }
+
+  @Test("A table has numbers for 32,767 partitions")
+  func partitionNumbers() async throws {
+    let session = try await TestSession()
+    #expect(await session.transcript("CREATE TABLE t (k int PRIMARY KEY) PARTITION BY LIST (k)") == "CREATE TABLE")
+    var table = try #require(session.plane.catalog.table(schema: "public", name: "t"))
+    table.partitioning?.lastNumber = 32_766
+    session.plane.state.withLock { [table] state in
+      let old = state.catalog
+      var tables = old.tables
+      tables[table.id] = table
+      state.catalog = CatalogSnapshot(
+        version: old.version + 1, tables: tables, tablets: old.tablets, nodes: old.nodes,
+        tablespaces: old.tablespaces, statistics: old.statistics, clusterVersion: old.clusterVersion)
+    }
+    #expect(await session.transcript("CREATE TABLE one PARTITION OF t FOR VALUES IN (1)") == "CREATE TABLE")
+    let said = await session.transcript("CREATE TABLE two PARTITION OF t FOR VALUES IN (2)")
+    #expect(said.hasPrefix("ERROR: 54000: table \"t\" had 32767 partitions"), "\(said)")
+  }
+
+  /// This plane takes no bulk loads, like a transaction above `READ COMMITTED`.
+  @Test("A copy that is no bulk load takes a limited number of rows", arguments: [3, 4])
+  func copiedRows(count: Int) async throws {
+    var limits = SessionLimits()
+    #expect(limits.execution.rewriteRowsMax == 20_000_000)
+    limits.execution.rewriteRowsMax = 3
+    let session = try await TestSession(limits: limits)
+    _ = await session.transcript("CREATE TABLE t (k int)")
+    _ = await session.transcript("INSERT INTO t SELECT generate_series(1, \(count))")
+    let said = await session.transcript("ALTER TABLE t ADD PRIMARY KEY (k)")
+    #expect(said.hasPrefix(count == 3 ? "ALTER TABLE" : "ERROR: 54000"), "\(said)")
   }
 
   @Test("Made-up settings have a limit together")

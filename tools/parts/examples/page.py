@@ -16,6 +16,10 @@ COMMENT = r"<!--\s*(?P<comment>.*?)\s*-->"
 SPAN = r"(?P<ticks>`+)(?P<span>[^\n]+?)(?P=ticks)"
 PART = re.compile(rf"{FENCE}|(?P<table>(?:^[ ]*\|[^\n]*\n)+)|(?P<heading>^\#)|{SPAN}|{COMMENT}", re.M | re.S)
 STATE = r"(?:\d[\dA-Z]|P0|XX|HV|F0)[\dA-Z]{3}"
+# Other words in code font may be numbers.
+NAMED_STATE = re.compile(rf"(?P<tick>`)?\b(?P<state>{STATE})\b(?(tick)`)|{SPAN}|{COMMENT}", re.S)
+# Its errors are those of a cluster that has data or nodes of an earlier release.
+UNCHECKED_STATES = ("Upgrades.md",)
 RUNNABLE = ("sql", "sh", "python")
 
 
@@ -85,6 +89,27 @@ class Page:
                 last_run = None
             elif part["comment"] is not None:
                 mark = self._add_comment(line, part["comment"], text[part.end() :].lstrip().startswith("```"))
+        if self.path.name not in UNCHECKED_STATES:
+            self._require_tested_states(text)
+
+    def _require_tested_states(self, text: str) -> None:
+        """Each SQLSTATE in a sentence needs an example on the page that ends with it, or a mark in its row or section."""
+        shown = {step.state for step in self.steps if isinstance(step, Refusal)}
+        for block in (step for step in self.steps if isinstance(step, Block)):
+            shown.update(re.findall(rf"-- ERROR:? ({STATE})\b", block.code))
+            shown.update(re.findall(rf"\b{STATE}\b", block.output.code if block.output else ""))
+        prose = re.sub(FENCE, lambda block: "\n" * block[0].count("\n"), text, flags=re.M | re.S)
+        number = 0
+        for section in re.split(r"(?m)^(?=#)", prose):
+            lines = section.splitlines()
+            sentences = "\n".join(line for line in lines if not is_row(line))
+            for line in lines:
+                number += 1
+                scope = line if is_row(line) else sentences
+                if not marks(scope, "tested by") and not marks(scope, "check"):
+                    of_apus = line.partition(". PostgreSQL ")[0]
+                    named = {found["state"] for found in NAMED_STATE.finditer(of_apus) if found["state"]}
+                    self.problems += [(number, f"nothing on the page tests {state}") for state in sorted(named - shown)]
 
     def _add_comment(self, line: int, comment: str, precedes_block: bool) -> str:
         """Returns the mark that the comment gives the next block."""
@@ -164,6 +189,10 @@ class Page:
 
     def _require_tests(self, line: int, names: str) -> None:
         self.problems += [(line, f"there is no tool or test `{name.strip()}`") for name in names.split(",") if not is_test(name)]
+
+
+def is_row(line: str) -> bool:
+    return line.lstrip().startswith("|")
 
 
 def cells(row: str) -> list[str]:

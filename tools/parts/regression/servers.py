@@ -56,7 +56,9 @@ def apus(directory: Path, port: int, nodes: int, is_built: bool) -> Iterator[Ser
 
 
 @contextmanager
-def postgresql(directory: Path, port: int, more_settings: str = "", programs: Path = PG_BIN) -> Iterator[Server]:
+def postgresql(
+    directory: Path, port: int, more_settings: str = "", programs: Path = PG_BIN, is_standby: bool = False
+) -> Iterator[Server]:
     run(ROOT / "tools/install-dependencies", "postgresql-15")
     home = directory / "postgresql"
     home.mkdir()
@@ -69,6 +71,8 @@ def postgresql(directory: Path, port: int, more_settings: str = "", programs: Pa
         run(*as_user, programs / program, "-D", home / "data", *arguments, cwd=home)
 
     call("initdb", "-U", "apus", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "--no-sync")
+    if is_standby:
+        (home / "data/standby.signal").touch()
     settings = f"-p {port} -c listen_addresses=127.0.0.1 -k {home} -c fsync=off -c jit=off -c autovacuum=off {more_settings}"
     call("pg_ctl", "-w", "-l", home / "log", "-o", settings, "start")
     try:

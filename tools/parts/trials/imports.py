@@ -108,6 +108,18 @@ class Import:
         self.require_refusal("check", [self.address("mover")], "column twice of table public.customers", "customers", "STORED")
         self.sql(self.source, "ALTER TABLE customers DROP twice")
 
+    def refuse_locales_and_intervals(self) -> None:
+        for name, locale, finding in (
+            ("ruled", "LOCALE_PROVIDER icu ICU_LOCALE 'en' ICU_RULES '&a < g'", "with the rules &a < g"),
+            ("unicode", "LOCALE_PROVIDER builtin BUILTIN_LOCALE 'PG_UNICODE_FAST'", "as PG_UNICODE_FAST does"),
+        ):
+            self.sql(self.address("apus"), f"CREATE DATABASE {name} OWNER keeper TEMPLATE template0 {locale}")
+            self.require_refusal(name, [self.address("mover", name), "--check"], finding)
+            self.sql(self.address("apus"), f"DROP DATABASE {name} WITH (FORCE)")
+        self.sql(self.source, "CREATE TABLE waits AS SELECT interval 'infinity' AS span")
+        self.require_refusal("infinite", [self.address("mover"), "--check"], "infinite intervals", "waits.span")
+        self.sql(self.source, "DROP TABLE waits")
+
     def await_large_copy(self) -> None:
         copying = "SELECT 1 FROM pg_subscription_rel WHERE srrelid = 'pgbench_accounts'::regclass AND srsubstate <> 'i'"
         wait_until("the copy of the largest table has begun", lambda: self.sql(self.apus, copying), 600)
@@ -164,6 +176,7 @@ class Import:
         self.start_source()
         if self.release >= 18:
             self.refuse_virtual_column()
+            self.refuse_locales_and_intervals()
         self.copy_under_faults()
         self.migrate_and_finish()
         self.compare_dumps()

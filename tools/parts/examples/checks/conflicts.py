@@ -2,13 +2,16 @@
 
 from parts.hosting.hosts import require, wait_until
 
-from .scene import Scene
+from .scene import Scene, ending
 
 TABLE = "a: CREATE TABLE t (k int PRIMARY KEY, v int UNIQUE); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)"
 PARTITIONS = """a: CREATE TABLE t (k int PRIMARY KEY, v int) PARTITION BY RANGE (k); CREATE TABLE loose (LIKE t INCLUDING ALL)
     a: CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (9); INSERT INTO t VALUES (1, 1); INSERT INTO loose VALUES (9, 9)"""
 SNAPSHOT = "a: CREATE TABLE other (); BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE other"
 ATTACH = "ALTER TABLE t ATTACH PARTITION loose FOR VALUES FROM (9) TO (99)"
+DETACH = "ALTER TABLE t DETACH PARTITION low"
+# It comes to the table only after its first rows.
+CURSOR = "a: BEGIN; DECLARE c CURSOR FOR SELECT 1 FROM generate_series(1, 100000) UNION ALL SELECT v FROM t; FETCH c"
 
 
 def failed_cursor(scene: Scene) -> None:
@@ -43,18 +46,70 @@ def serializable_duplicate(scene: Scene) -> None:
             a: INSERT INTO t VALUES ({key}) -- {state}""")
 
 
-def running_cursor(scene: Scene) -> None:
-    """The cursor comes to the table only after the change."""
-    for change in ("ALTER TABLE t ALTER v TYPE text", "ALTER TABLE t DETACH PARTITION low", "DROP TABLE low"):
-        scene.play(f"""{PARTITIONS}
-            a: BEGIN; DECLARE c CURSOR FOR SELECT 1 FROM generate_series(1, 100000) UNION ALL SELECT v FROM t; FETCH c
-            b: {change}
-            a: MOVE ALL IN c -- 40001""")
+def cursor_beside_rewrite(scene: Scene) -> None:
+    for change in ("ALTER v TYPE text", "DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (v)"):
+        scene.play(f"{TABLE}\n{CURSOR}\nb: ALTER TABLE t {change}\na: MOVE ALL IN c -- 40001")
+
+
+def cursor_beside_partitions(scene: Scene) -> None:
+    for change in ("DROP TABLE low", DETACH, ATTACH):
+        scene.play(f"{PARTITIONS}\n{CURSOR}\nb: {change}\na: MOVE ALL IN c -- 40001")
+
+
+def cursor_beside_dropped_default(scene: Scene) -> None:
+    for column, state in (("mood DEFAULT 'ok'", "00000"), ("mood[] DEFAULT '{ok}'", "40001"), ("pair DEFAULT '(1)'", "40001")):
+        scene.play(f"""{TABLE}; CREATE TYPE mood AS ENUM ('ok'); CREATE TYPE pair AS (n int); ALTER TABLE t ADD x {column}
+            {CURSOR}
+            b: ALTER TABLE t DROP x
+            a: MOVE ALL IN c -- {state}""")
 
 
 def changed_partitions(scene: Scene) -> None:
-    for change in ("DROP TABLE low", "ALTER TABLE t DETACH PARTITION low", ATTACH):
+    for change in ("DROP TABLE low", DETACH, ATTACH):
         scene.play(f"{PARTITIONS}\n{SNAPSHOT}\nb: {change}\na: TABLE t -- 40001")
+
+
+def emptied_partition(scene: Scene) -> None:
+    scene.play(f"""a: CREATE TABLE t (k int PRIMARY KEY) PARTITION BY RANGE (k); CREATE TABLE rest PARTITION OF t DEFAULT
+        a: INSERT INTO t SELECT generate_series(1, 101)
+        c: BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; TABLE t
+        {SNAPSHOT}
+        b: TRUNCATE rest
+        a: TABLE t -- 40001
+        c: SELECT 1 / count(*) FROM t""")
+
+
+def new_primary_key(scene: Scene) -> None:
+    scene.play(f"""a: CREATE TABLE t (k int, v int); INSERT INTO t VALUES (1, 1)
+        {SNAPSHOT}
+        b: ALTER TABLE t ADD PRIMARY KEY (k)
+        a: SELECT 1 / count(*) FROM t
+        a: UPDATE t SET v = 2 -- 40001""")
+
+
+def index_beside_rewrite(scene: Scene) -> None:
+    """Each step of the build waits for the open writers. The second writer holds it up once the index exists."""
+    first, second, builder, watcher = (scene.session() for _ in range(4))
+    watcher.expect("CREATE TABLE indexed (k int PRIMARY KEY, v int); INSERT INTO indexed VALUES (1, 1)")
+    first.expect("BEGIN; INSERT INTO indexed VALUES (2, 2)")
+    build = builder.start("CREATE INDEX unfinished ON indexed (v)")
+    watcher.await_waiters(1)
+    second.expect("BEGIN; INSERT INTO indexed VALUES (3, 3)")
+    first.expect("COMMIT")
+    wait_until("the index exists", lambda: watcher.value("SELECT to_regclass('unfinished')"))
+    second.expect("ALTER TABLE indexed ALTER v TYPE text; COMMIT")
+    ending("CREATE INDEX", build.result(), "42704")
+    watcher.expect("DROP TABLE indexed")
+
+
+def rebuilt_vector_index(scene: Scene) -> None:
+    """REINDEX replaces an index as an automatic rebuild does."""
+    scene.play(f"""a: CREATE TABLE t (v public.vector(1)); INSERT INTO t VALUES ('[1]')
+        a: CREATE INDEX near ON t USING hnsw (v public.vector_l2_ops)
+        {SNAPSHOT}
+        b: SELECT pg_advisory_lock(1)
+        a waits: INSERT INTO t SELECT '[2]' FROM pg_advisory_xact_lock(1) -- 40001
+        b: REINDEX INDEX near; SELECT pg_advisory_unlock(1)""")
 
 
 def rewrites(scene: Scene) -> None:
@@ -70,7 +125,7 @@ def rewrites(scene: Scene) -> None:
         {SNAPSHOT}
         b: INSERT INTO t VALUES (4)
         a: ALTER TABLE t SET TABLESPACE elsewhere -- 40001""")
-    for table, change in (("loose", ATTACH), ("low", "ALTER TABLE t DETACH PARTITION low")):
+    for table, change in (("loose", ATTACH), ("low", DETACH)):
         scene.play(f"{PARTITIONS}\n{SNAPSHOT}\nb: UPDATE {table} SET v = 0\na: {change} -- 40001")
     scene.session().expect("DROP TABLESPACE elsewhere")
 
@@ -152,3 +207,20 @@ def crosswise_rooms(scene: Scene) -> None:
         waits="BEGIN; INSERT INTO stays VALUES (2, '[3, 4)'); INSERT INTO stays VALUES (1, '[3, 4)')",
         closes="INSERT INTO stays VALUES (2, '[1, 2)')",
     )
+
+
+def write_to_lost_region(scene: Scene) -> None:
+    """The only node of the table's region does not answer the write."""
+    (scene.home / "three.yaml").write_text("nodes:\n" + "".join(f"  - {{cloud: c, region: {r}, zone: a}}\n" for r in "xyz"))
+    scene.start_cluster(5633, "--topology three.yaml")
+    rule = '{"num_replicas": 1, "placement_blocks": [{"cloud": "c", "region": "z", "zone": "a", "min_num_replicas": 1}]}'
+    session = scene.session(5633)
+    session.expect(f"CREATE TABLESPACE far WITH (replica_placement = '{rule}')")
+    session.expect("CREATE TABLE t (k int PRIMARY KEY) TABLESPACE far; INSERT INTO t VALUES (1); SET statement_timeout = '1s'")
+    scene.shell("kill -STOP $(<.apus/5633/node3/apus.pid)")
+    scene.cleanup.callback(scene.shell, "cluster/node 3 kill --dir .apus/5633")
+    session.expect("INSERT INTO t VALUES (2)", "40003")
+
+
+def snapshot_during_copy(scene: Scene) -> None:
+    scene.play(f"{TABLE}\nb: BEGIN; ALTER TABLE t ALTER v TYPE text\n{SNAPSHOT}\nb: COMMIT\na: SELECT count(*) FROM t -- 40001")

@@ -40,8 +40,8 @@ def server(scene: Scene) -> None:
     directory = scene.home.parent / "unprepared"
     directory.mkdir()
     settings = "-c wal_level=replica -c max_replication_slots=1 -c synchronous_standby_names='*' -c synchronous_commit=local"
-    with postgresql(directory, 5431, settings):
-        findings = ("has wal_level = replica", "1 free replication slots", "synchronous_standby_names has a *")
+    with postgresql(directory, 5431, settings, is_standby=True):
+        findings = ("has wal_level = replica", "1 free replication slots", "synchronous_standby_names has a *", "is a standby")
         scene.shell(check("postgres", "apus", 5431), "To mend first", *findings, status=1)
 
 
@@ -50,6 +50,8 @@ def role(scene: Scene) -> None:
     source(scene, "rights", f"{tables}; CREATE ROLE weak LOGIN; GRANT SELECT ON guarded TO weak")
     findings = ("cannot read these", "BYPASSRLS", "Only their owner can publish", "Grant it CREATE on the database")
     scene.shell(check("rights", "weak"), "To mend first", *findings, status=1)
+    source(scene, "owned", "CREATE ROLE keeper LOGIN; ALTER DATABASE owned OWNER TO keeper")
+    scene.shell(check("owned", "keeper"), "To mend first", "as a role with REPLICATION", status=1)
 
 
 def rows(scene: Scene) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from parts.hosting.hosts import Failure, require, wait_until
 from parts.keyvalue.client import Client, Lost, Reply, command
 
-from .scene import Scene
+from .scene import Scene, ending
 
 MIB = 1 << 20
 MISSING = """PFDEBUG, PFSELFTEST, MIGRATE, SWAPDB, OBJECT IDLETIME, OBJECT FREQ, MEMORY STATS, MEMORY DOCTOR, SCRIPT KILL,
@@ -54,6 +54,69 @@ def missing_commands(scene: Scene) -> None:
         require_error(client.ask("EXEC"), "EXECABORT", request)
     for call in MISSING_IN_SCRIPTS:
         require_error(client.ask("EVAL", call, 0), "", call)
+
+
+def sentinel_operators(scene: Scene) -> None:
+    for request in ("FAILOVER apus", "MONITOR other 127.0.0.1 6433 1"):
+        require_error(connect(scene).ask("SENTINEL", *request.split()), "only some of SENTINEL", request)
+
+
+def group_names(scene: Scene) -> None:
+    client = connect(scene)
+    name = "n" * (16 << 10)
+    require(client.ask("XGROUP", "CREATE", "named", name, 0, "MKSTREAM").text == b"OK", "a name of 16 KiB is refused")
+    require_error(client.ask("XGROUP", "CREATE", "named", f"{name}n", 0), "16384 bytes", "a group")
+    require_error(client.ask("XGROUP", "CREATECONSUMER", "named", name, f"{name}n"), "16384 bytes", "a consumer")
+    client.ask("DEL", "named")
+
+
+def patterns(scene: Scene) -> None:
+    client = connect(scene)
+    require(client.ask("KEYS", "p" * 1024).kind == "*", "a pattern of 1 KiB is refused")
+    require_error(client.ask("KEYS", "p" * 1025), "1024 bytes", "KEYS")
+
+
+def queued_commands(scene: Scene) -> None:
+    client = connect(scene)
+    client.ask("MULTI")
+    replies = [client.ask("ECHO", bytes(MIB)) for _ in range(65)]
+    require(all(reply.text == b"QUEUED" for reply in replies[:63]), "less than 64 MiB of commands are refused")
+    require_error(client.ask("EXEC"), "EXECABORT", "EXEC")
+
+
+def libraries(scene: Scene) -> None:
+    client = connect(scene)
+
+    def load(name: str) -> Reply:
+        code = f"#!lua name={name}\nredis.register_function('{name}', function() end) --"
+        return client.ask("FUNCTION", "LOAD", code + "x" * 8 * MIB)
+
+    require(load("first").text == b"first", "a library of 8 MiB is refused")
+    require_error(load("second"), "all libraries together may have 16777216 bytes", "FUNCTION LOAD")
+    client.ask("FUNCTION", "DELETE", "first")
+
+
+def library_steps(scene: Scene) -> None:
+    library = "#!lua name=slow\nfor _ = 1, 2000000 do end redis.register_function('slow', function() end)"
+    require_error(connect(scene).ask("FUNCTION", "LOAD", library), "1000000 steps", "FUNCTION LOAD")
+
+
+def restarts(scene: Scene) -> None:
+    """Six writers hold one key each. Each of them commits when the statement waits for it."""
+    watcher, updater = scene.session(), scene.session()
+    writers = {}
+    for number in range(6):
+        watcher.expect(f"SELECT kv0.set('held:{number}', 'a')")
+        writer = scene.session()
+        writer.expect(f"BEGIN; UPDATE kv0.strings SET value = 'b' WHERE key = 'held:{number}'")
+        writers[writer.value("SELECT pg_backend_pid()")] = writer
+    blocker = f"SELECT (pg_blocking_pids({updater.value('SELECT pg_backend_pid()')}))[1]"
+    update = updater.start("UPDATE kv0.strings SET value = 'c' FROM (SELECT) one WHERE key LIKE 'held:%'")
+    while writers:
+        wait_until("the statement waits for another writer", lambda: watcher.value(blocker) in writers)
+        writers.pop(watcher.value(blocker)).expect("COMMIT")
+    ending("UPDATE", update.result(), "40001")
+    watcher.expect("DELETE FROM kv0.keys WHERE key LIKE 'held:%'")
 
 
 def subscriptions(scene: Scene) -> None:
