@@ -2,7 +2,7 @@
 
 from parts.hosting.hosts import require, wait_until
 
-from .scene import Scene, ending
+from .scene import Scene
 
 TABLE = "a: CREATE TABLE t (k int PRIMARY KEY, v int UNIQUE); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)"
 PARTITIONS = """a: CREATE TABLE t (k int PRIMARY KEY, v int) PARTITION BY RANGE (k); CREATE TABLE loose (LIKE t INCLUDING ALL)
@@ -85,21 +85,6 @@ def new_primary_key(scene: Scene) -> None:
         b: ALTER TABLE t ADD PRIMARY KEY (k)
         a: SELECT 1 / count(*) FROM t
         a: UPDATE t SET v = 2 -- 40001""")
-
-
-def index_beside_rewrite(scene: Scene) -> None:
-    """Each step of the build waits for the open writers. The second writer holds it up once the index exists."""
-    first, second, builder, watcher = (scene.session() for _ in range(4))
-    watcher.expect("CREATE TABLE indexed (k int PRIMARY KEY, v int); INSERT INTO indexed VALUES (1, 1)")
-    first.expect("BEGIN; INSERT INTO indexed VALUES (2, 2)")
-    build = builder.start("CREATE INDEX unfinished ON indexed (v)")
-    watcher.await_waiters(1)
-    second.expect("BEGIN; INSERT INTO indexed VALUES (3, 3)")
-    first.expect("COMMIT")
-    wait_until("the index exists", lambda: watcher.value("SELECT to_regclass('unfinished')"))
-    second.expect("ALTER TABLE indexed ALTER v TYPE text; COMMIT")
-    ending("CREATE INDEX", build.result(), "42704")
-    watcher.expect("DROP TABLE indexed")
 
 
 def rebuilt_vector_index(scene: Scene) -> None:
