@@ -63,7 +63,7 @@ extension Definer {
     if case .addConstraint? = alterations.first, table.partition != nil || table.hasScopedParts { return false }
     if case .skipForeignKeys? = alterations.first, table.partition != nil || table.partitioning != nil { return false }
     if case .skipForeignKeys? = alterations.first, !catalog.keysEnabled(to: table).isEmpty { return false }
-    if case .enableTrigger? = alterations.first, table.partition != nil { return false }
+    if case .enableTrigger? = alterations.first, table.partition != nil || table.isDivided { return false }
     if case .setTablespace(let name)? = alterations.first,
       name == TablespaceDescriptor.referenceName || table.keyLayout.hasProxyLocks
     {

@@ -30,7 +30,7 @@ extension Definer {
     ).partition(bound)
     try comparison.requireAllOfTheTable()
     try comparison.requireNothingToLose()
-    try requireNoLostMark(of: given, below: parent, of: table)
+    try requireNoLostMark(of: given, in: table)
     if catalog.referencing(given.id).first != nil { throw Self.referencedTable(at: relation.location) }
     // With new storage for an empty table, earlier snapshots can go on with the partitioned one.
     let succession = try await Succession(of: given, mayKeepRows: !isEmpty, by: self, changes)
@@ -42,11 +42,9 @@ extension Definer {
     }
   }
 
-  /// The mark of a partition also disables the triggers from above, which an attached table has to fire.
-  private func requireNoLostMark(of given: TableDescriptor, below parent: TableDescriptor, of table: TableDescriptor)
-    throws(SQLError)
-  {
-    guard !table.skipsForeignKeys, !catalog.storesEnabledObjects || catalog.passesOnEnabledTrigger(parent),
+  /// The mark of a partition also disables the triggers from above, so an attached table needs copies of them.
+  private func requireNoLostMark(of given: TableDescriptor, in table: TableDescriptor) throws(SQLError) {
+    guard !table.skipsForeignKeys, !catalog.storesEnabledObjects,
       given.skipsForeignKeys || catalog.partitions(of: given).contains(where: { $0.skipsForeignKeys && !$0.isDivided })
     else { return }
     throw .unsupported(

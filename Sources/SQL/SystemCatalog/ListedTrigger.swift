@@ -20,13 +20,14 @@ extension CatalogSnapshot {
   /// By name. A partition also has the row triggers from above.
   func listedTriggers(of object: TableDescriptor) -> [ListedTrigger] {
     var listed = unmarkedTriggers(of: object)
-    for place in listed.indices where object.skipsForeignKeys && listed[place].parent != 0 {
+    for place in listed.indices
+    where object.skipsForeignKeys && object.trigger(named: listed[place].trigger.name) == nil {
       listed[place].trigger.enabling = .disabled
     }
     return listed
   }
 
-  /// Each in the state that it has where it was created.
+  /// Each in the state that it has where it was created, or in the nearest copy.
   private func unmarkedTriggers(of object: TableDescriptor) -> [ListedTrigger] {
     let above = parent(of: object).map(unmarkedTriggers)?.filter(\.trigger.isForEachRow) ?? []
     if above.isEmpty, object.triggers.isEmpty { return [] }
@@ -37,6 +38,10 @@ extension CatalogSnapshot {
     // No ids are allocated for what a partition has from above: they follow from its own, and from those above.
     var taken: Set<UInt32> = []
     for source in above.sorted(by: { $0.oid < $1.oid }) {
+      if let copy = listed.firstIndex(where: { $0.trigger.name.utf8.elementsEqual(source.trigger.name.utf8) }) {
+        listed[copy].parent = source.oid
+        continue
+      }
       var slot = source.oid % 1_024
       while taken.count < 1_024, !taken.insert(slot).inserted { slot = (slot + 1) % 1_024 }
       let oid: UInt32 = 1 << 31 | (object.id.rawValue % (1 << 20)) << 10 | slot

@@ -95,7 +95,7 @@ extension Succession {
   }
 
   func passOnTriggers(of member: Member) async throws(SQLError) {
-    for former in member.object.triggers {
+    for former in member.triggers {
       let made = try successor(of: member)
       let shape = changes.catalog.shape(of: made)
       let trigger = former.mapColumns { id in

@@ -26,6 +26,10 @@ struct Succession {
     var isDisabled = false
     /// The names of the foreign keys that it had from above.
     var inheritedKeys: [String] = []
+    /// Its triggers, without the copies of those from above.
+    var triggers: [TriggerDescriptor] = []
+    /// The states of its row triggers, also of those from above.
+    var triggerStates: TextMap<TriggerDescriptor.Enabling> = [:]
   }
 
   let definer: Definer
@@ -56,6 +60,10 @@ struct Succession {
       for held in catalog.parts(ofPartition: object) {
         if held.part.role.isIndex { member.indexComments[held.part.name] = held.part.indexComment }
         if held.part.role == .foreignKey, held.part.state == .attached { member.inheritedKeys.append(held.part.name) }
+      }
+      member.triggers = object.triggers.filter { !catalog.isCopy($0, in: object) }
+      for trigger in catalog.rowTriggers(of: object) {
+        member.triggerStates[trigger.name] = catalog.enabling(ofTrigger: trigger.name, in: object)
       }
       // The object's own triggers have switches of their own.
       let needsMark = top.isDivided || member.shown.foreignKeys.contains { !$0.enabledIn.referring.contains(object.id) }
@@ -140,6 +148,9 @@ struct Succession {
       try await passOnTriggers(of: member)
       try await passOnPolicies(of: member)
     }
+    for member in members {
+      try await changes.copyTriggers(to: try successor(of: member).id) { member.triggerStates[$0] }
+    }
     if keepsRows { try await transferRows() }
     let table = try changes.table(of: try successor(of: top)).id
     for key in keys {
@@ -194,7 +205,9 @@ struct Succession {
     }
     var object = TableDescriptor(.partition(partition), schema: member.object.schema, name: member.object.name)
     object.tablespace = member.object.tablespace
-    object.skipsForeignKeys = member.isDisabled && !table.skipsForeignKeys
+    // The mark of a divided partition would disable the triggers from above in later partitions.
+    let needsMark = !member.object.isDivided || member.object.partition != nil && member.object.skipsForeignKeys
+    object.skipsForeignKeys = member.isDisabled && needsMark && !table.skipsForeignKeys
     try await definer.create(partition: object, besides: builder.siblings, changes)
   }
 

@@ -9,7 +9,8 @@ extension Definer {
   func changeTrigger(_ name: String, on relation: RelationSyntax, _ change: TriggerChangeSyntax) async throws(SQLError)
   {
     let context = bindingContext()
-    let changes = try schemaChanges(change.command, isOneStep: context.object(relation)?.partition == nil)
+    let hasRelatives = context.object(relation).map { $0.partition != nil || $0.isDivided } ?? false
+    let changes = try schemaChanges(change.command, isOneStep: !hasRelatives)
     var isMissingFine = false
     if case .drop(ifExists: true) = change { isMissingFine = true }
     if isMissingFine, context.object(relation) == nil {
@@ -19,7 +20,7 @@ extension Definer {
     guard let table = context.object(relation) else {
       throw SQLError(.insufficientPrivilege, "permission denied: \"\(relation.name)\" is a system catalog")
     }
-    let known = table.trigger(named: name)
+    let known = table.trigger(named: name).flatMap { catalog.isCopy($0, in: table) ? nil : $0 }
     if case .create(let syntax) = change {
       try requireUpgradedCluster(for: "triggers")
       try rights.require(.trigger, on: table)
@@ -29,23 +30,35 @@ extension Definer {
           "a statement trigger, constraint trigger or transition table of a partition",
           hint: "Create the trigger on the partitioned table.")
       }
-      try await holdRows(of: table, changes)
-      if trigger.isForEachRow { try changes.catalog.requireNoDisabledPartition(below: table) }
-      try changes.catalog.requireFreeName(of: trigger, aroundPartitionsOf: table)
       if let known {
         guard syntax.replaces else { throw Self.existing(name, on: table) }
         guard known.deferral == nil else {
           throw SQLError(.duplicateObject, "trigger \"\(name)\" for relation \"\(table.name)\" is a constraint trigger")
         }
       }
-      return try await changes.redefine(table.id) { $0.put(trigger) }
+      return try await changes.changeTriggers(of: table, switched: [name: .origin]) { () async throws(SQLError) in
+        if trigger.isForEachRow { try changes.catalog.requireNoDisabledPartition(below: table) }
+        try changes.catalog.requireFreeName(of: trigger, aroundPartitionsOf: table)
+        try await changes.redefine(table.id) { $0.put(trigger) }
+      }
     }
-    guard var trigger = known else {
+    guard let trigger = known else {
       guard isMissingFine else { throw Self.missing(name, on: table) }
       return try await skip("trigger \"\(name)\" for relation \"\(table.name)\" does not exist")
     }
     try rights.requireOwnership(of: table)
-    try await holdRows(of: table, changes)
+    var renamed: (old: String, new: String)?
+    if case .rename(let new) = change { renamed = (name, new) }
+    try await changes.changeTriggers(of: table, renamed: renamed) { () async throws(SQLError) in
+      try await apply(change, to: trigger, of: table, changes)
+    }
+  }
+
+  private func apply(
+    _ change: TriggerChangeSyntax, to former: TriggerDescriptor, of table: TableDescriptor, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let name = former.name
+    var trigger = former
     if case .rename(let new) = change {
       var renamed = trigger
       renamed.name = new
@@ -78,11 +91,14 @@ extension Definer {
         "enabling or disabling a trigger for one partition of its table", hint: "Do it to the partitioned table.")
     }
     if let name, table.trigger(named: name) == nil { throw Self.missing(name, on: table) }
-    try await holdRows(of: table, changes)
-    if enabling != .disabled, table.triggers.contains(where: { $0.isForEachRow && (name == nil || $0.name == name) }) {
-      try changes.catalog.requireNoDisabledPartition(below: table)
+    var switched: TextMap<TriggerDescriptor.Enabling> = [:]
+    for trigger in table.triggers where trigger.isForEachRow && (name == nil || trigger.name == name) {
+      switched[trigger.name] = enabling
     }
-    try await changes.redefine(table.id) { $0.enableTriggers(named: name, enabling) }
+    try await changes.changeTriggers(of: table, switched: switched) { () async throws(SQLError) in
+      if enabling != .disabled, !switched.isEmpty { try changes.catalog.requireNoDisabledPartition(below: table) }
+      try await changes.redefine(table.id) { $0.enableTriggers(named: name, enabling) }
+    }
   }
 
   /// `DISABLE TRIGGER ALL` and `ENABLE TRIGGER ALL`, which also hold for foreign keys.
@@ -94,18 +110,39 @@ extension Definer {
     disabled isDisabled: Bool, of object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
     if object.partition != nil { try rights.requireSuperuser(to: "enable or disable the triggers of a partition") }
-    let marksDivided = changes.catalog.storesEnabledObjects
     if object.partition != nil || object.partitioning != nil {
       let table = try await changes.lock(try changes.table(of: object).id)
       let below = changes.catalog.partitions(below: try changes.table(object.id))
       if isOnly, isDisabled, !below.isEmpty {
         throw .unsupported("disabling the triggers of a table without those of its partitions", hint: "Leave out ONLY.")
       }
-      if object.partition != nil, table.skipsForeignKeys { try await passMarkToPartitions(of: table, changes) }
-      for part in changes.catalog.partitions(below: try changes.table(object.id)) {
-        let isMarked = isDisabled && object.partition != nil && (marksDivided || !part.isDivided)
-        if part.skipsForeignKeys != isMarked { try await changes.redefine(part.id) { $0.skipsForeignKeys = isMarked } }
+      if object.partition != nil, table.skipsForeignKeys {
+        try await changes.changeTriggers(of: table) { () async throws(SQLError) in
+          try await passMarkToPartitions(of: table, changes)
+        }
       }
+    }
+    var switched: TextMap<TriggerDescriptor.Enabling> = [:]
+    for trigger in changes.catalog.rowTriggers(of: try changes.table(object.id)) {
+      switched[trigger.name] = isDisabled ? .disabled : .origin
+    }
+    try await changes.changeTriggers(of: object, switched: switched) { () async throws(SQLError) in
+      try await setMark(isDisabled, of: object, changes)
+    }
+    if isDisabled || changes.catalog.storesEnabledObjects { return }
+    for trigger in changes.catalog.ancestors(of: object).flatMap(\.triggers)
+    where trigger.isForEachRow && trigger.enabling == .disabled {
+      let hint = "Enable it on the partitioned table."
+      try await notice(SQLError("01000", "trigger \"\(trigger.name)\" stays disabled", hint: hint), .warning)
+    }
+  }
+
+  private func setMark(_ isDisabled: Bool, of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError)
+  {
+    let marksDivided = changes.catalog.storesEnabledObjects
+    for part in changes.catalog.partitions(below: try changes.table(object.id)) {
+      let isMarked = isDisabled && object.partition != nil && (marksDivided || !part.isDivided)
+      if part.skipsForeignKeys != isMarked { try await changes.redefine(part.id) { $0.skipsForeignKeys = isMarked } }
     }
     let table = try changes.table(of: object)
     let within = Set(([object] + changes.catalog.partitions(below: object)).map(\.id))
@@ -117,7 +154,6 @@ extension Definer {
         if key.referencedTable == table.id { user.foreignKeys[place].enabledIn.referenced.removeAll(where: isCovered) }
       }
     }
-    // This also gives the table of a partition a new version, for its writers.
     if object.partition != nil { try await changes.redefine(table.id) { coverKeys(of: &$0) } }
     try await changes.redefine(object.id) { own in
       own.skipsForeignKeys = isDisabled && (own.partition == nil || marksDivided || !own.isDivided)
@@ -128,11 +164,6 @@ extension Definer {
     {
       try await changes.redefine(user.id) { coverKeys(of: &$0) }
     }
-    let inherited = changes.catalog.ancestors(of: object).flatMap(\.triggers)
-    for trigger in inherited where !isDisabled && trigger.isForEachRow && trigger.enabling == .disabled {
-      let hint = "Enable it on the partitioned table."
-      try await notice(SQLError("01000", "trigger \"\(trigger.name)\" stays disabled", hint: hint), .warning)
-    }
   }
 
   /// Lets the partitions of a table whose triggers are disabled differ from each other.
@@ -140,11 +171,13 @@ extension Definer {
     let partitions = changes.catalog.partitions(of: table)
     // Earlier releases marked the table for the sake of its marked partitions.
     let isForPartitions = partitions.contains(where: \.skipsForeignKeys)
-    for part in partitions where !isForPartitions && (changes.catalog.storesEnabledObjects || !part.isDivided) {
+    for part in partitions where !isForPartitions && !part.isDivided {
       try await changes.redefine(part.id) { $0.skipsForeignKeys = true }
     }
+    let canCopy = changes.catalog.storesEnabledObjects
     try await changes.redefine(table.id) { table in
       table.skipsForeignKeys = false
+      if canCopy, !isForPartitions { return }
       for trigger in table.triggers where trigger.enabling == .disabled && (trigger.isForEachRow || isForPartitions) {
         table.enableTriggers(named: trigger.name, .origin)
       }
@@ -195,11 +228,13 @@ extension CatalogSnapshot {
     foreignKeys(to: table, besides: [table.id]).filter { !$0.key.enabledIn.referenced.isEmpty }
   }
 
-  /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions.
+  /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions, or in a later one.
   fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
-    guard let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided }) else {
-      return
-    }
+    let marked = ([object] + partitions(below: object)).filter { $0.partition != nil && $0.skipsForeignKeys }
+    // With copies, only the mark that a divided partition passes on is in the way.
+    guard let leaf = marked.first(where: { !$0.isDivided && $0.id != object.id }),
+      let disabled = storesEnabledObjects ? marked.first(where: \.isDivided) : leaf
+    else { return }
     throw .unsupported(
       "enabling a trigger above the partition \"\(disabled.name)\", whose triggers are disabled,",
       hint: "Run ENABLE TRIGGER ALL for that partition first.")

@@ -208,7 +208,7 @@ final class RowOperation {
       guard var row = try await statement.session.fire(event, beforeStatements: storeAdmitted) else { return nil }
       if let place, row[place].isNull, let number = given.new?[place] {
         hasLeft = try !steps.constraints.partition(of: row, executor.evaluation).isIdentical(to: number)
-        if hasLeft, trigger.owner == nil {
+        if hasLeft, table.trigger(named: trigger.name)?.isForEachRow == true {
           throw SQLError(
             .featureNotSupported,
             "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported")

@@ -82,3 +82,28 @@ ALTER TABLE meals_4a ENABLE TRIGGER ALL
 SELECT tgrelid::regclass::text, tgenabled FROM pg_trigger WHERE tgfoid = 'see_meal'::regproc
 SELECT * FROM meals_seen
 SELECT * FROM meals
+-- Each row trigger has its state in each partition, whatever the keys do there.
+CREATE TABLE nests_seen (what text)
+CREATE FUNCTION see_nest() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO nests_seen VALUES (concat_ws(' ', TG_NAME, TG_TABLE_NAME, NEW.id)); RETURN NEW; END $$
+CREATE TABLE nests (zone int, id int, keeper int REFERENCES keepers) PARTITION BY LIST (zone)
+CREATE TABLE nests_1 PARTITION OF nests FOR VALUES IN (1)
+CREATE TABLE nests_2 PARTITION OF nests FOR VALUES IN (2)
+CREATE TRIGGER first BEFORE INSERT ON nests FOR EACH ROW EXECUTE FUNCTION see_nest()
+ALTER TABLE nests_1 DISABLE TRIGGER ALL
+ALTER TABLE nests DETACH PARTITION nests_1
+ALTER TABLE nests ATTACH PARTITION nests_1 FOR VALUES IN (1)
+INSERT INTO nests VALUES (1, 1, 99), (2, 1, 4)
+ALTER TABLE nests DISABLE TRIGGER ALL
+CREATE TRIGGER second AFTER INSERT ON nests FOR EACH ROW EXECUTE FUNCTION see_nest()
+ALTER TABLE nests_1 ENABLE TRIGGER ALL
+CREATE TABLE nests_3 PARTITION OF nests FOR VALUES IN (3)
+INSERT INTO nests VALUES (1, 2, 4), (2, 2, 99), (3, 2, 4)
+SELECT tgrelid::regclass::text, tgname, tgenabled, tgparentid = 0 FROM pg_trigger WHERE tgfoid = 'see_nest'::regproc
+ALTER TRIGGER first ON nests RENAME TO third
+DROP TRIGGER second ON nests
+INSERT INTO nests VALUES (1, 3, 4), (2, 3, 99), (3, 3, 4)
+ALTER TABLE nests ENABLE TRIGGER third
+INSERT INTO nests VALUES (1, 4, 4), (2, 4, 99), (3, 4, 4)
+ALTER TABLE nests DETACH PARTITION nests_2
+INSERT INTO nests_2 VALUES (2, 5, 99)
+SELECT * FROM nests_seen

@@ -1,0 +1,74 @@
+import Keys
+import Schema
+import Values
+
+// In PostgreSQL each partition has a copy of a row trigger from above, with a switch of its own. Here a partition has a copy only
+// where the trigger is enabled for it and would not fire otherwise: it is disabled above, or the partition has the mark of
+// `DISABLE TRIGGER ALL`. The copy is stored among the partition's own triggers, and is known by the name that it shares.
+
+extension SchemaChanges {
+  /// Runs a change of an object's triggers, or of marks below it, while it and its partitions have no copies.
+  /// - Parameters:
+  ///   - switched: the states that `body` gives to triggers. Each partition keeps its state of the others.
+  ///   - renamed: the names of a trigger before and after `body`.
+  func changeTriggers(
+    of object: TableDescriptor, switched: TextMap<TriggerDescriptor.Enabling> = [:],
+    renamed: (old: String, new: String)? = nil, _ body: () async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    guard object.partition != nil || object.isDivided else { return try await body() }
+    // Writers of a partition know only the version of its table.
+    try await redefine(object.partition?.table ?? object.id) { _ in }
+    let before = catalog
+    let parts = ([try table(object.id)] + before.partitions(below: object)).filter { $0.partition != nil }
+    for part in parts where part.triggers.contains(where: { before.isCopy($0, in: part) }) {
+      try await redefine(part.id) { $0.triggers.removeAll { before.isCopy($0, in: part) } }
+    }
+    try await body()
+    for part in before.fromTheTop(parts) {
+      try await copyTriggers(to: part.id) { name in
+        switched[name] ?? before.enabling(ofTrigger: renamed?.new == name ? renamed?.old ?? name : name, in: part)
+      }
+    }
+  }
+
+  /// Gives a partition the copies that it needs.
+  /// - Parameter wanted: its state of a trigger from above, by name; nil for that of its parent.
+  /// - Precondition: it has no copies, and those above it have theirs.
+  func copyTriggers(to id: TableID, wanted: (String) -> TriggerDescriptor.Enabling?) async throws(SQLError) {
+    let part = try table(id)
+    guard catalog.storesEnabledObjects, let parent = catalog.ancestors(of: part).first else { return }
+    var copies: [TriggerDescriptor] = []
+    for var trigger in catalog.rowTriggers(of: parent)
+    where trigger.enabling == .disabled || part.skipsForeignKeys && !part.isDivided {
+      trigger.enabling = wanted(trigger.name) ?? catalog.enabling(ofTrigger: trigger.name, in: parent) ?? .disabled
+      if trigger.enabling != .disabled { copies.append(trigger) }
+    }
+    if copies.isEmpty { return }
+    try await redefine(id) { [copies] part in for copy in copies { part.put(copy) } }
+  }
+}
+
+extension CatalogSnapshot {
+  func isCopy(_ trigger: TriggerDescriptor, in object: TableDescriptor) -> Bool {
+    ancestors(of: object).contains { $0.trigger(named: trigger.name)?.isForEachRow == true }
+  }
+
+  /// Those of an object and those from above, each as its nearest holder has it.
+  func rowTriggers(of object: TableDescriptor) -> [TriggerDescriptor] {
+    let above = ancestors(of: object).first.map(rowTriggers) ?? []
+    return object.triggers.filter(\.isForEachRow) + above.filter { object.trigger(named: $0.name) == nil }
+  }
+
+  /// `pg_trigger.tgenabled`; nil where the object has no such row trigger.
+  func enabling(ofTrigger name: String, in object: TableDescriptor) -> TriggerDescriptor.Enabling? {
+    guard let trigger = rowTriggers(of: object).first(where: { $0.name.utf8.elementsEqual(name.utf8) }) else {
+      return nil
+    }
+    return object.skipsForeignKeys && object.trigger(named: name) == nil ? .disabled : trigger.enabling
+  }
+
+  /// Each before those below it.
+  func fromTheTop(_ objects: [TableDescriptor]) -> [TableDescriptor] {
+    objects.map { (depth: ancestors(of: $0).count, object: $0) }.sorted { $0.depth < $1.depth }.map(\.object)
+  }
+}
