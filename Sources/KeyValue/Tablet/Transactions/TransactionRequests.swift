@@ -306,7 +306,7 @@ extension SQLError {
 
   /// PostgreSQL has no such error, so a session runs a block's first statement again.
   static func keyInSnapshot(_ table: String) -> SQLError {
-    var error = writeConflict(table)
+    var error = writeConflict(table).with(nil)
     error.message = "could not serialize access: a new row has a key that was freed after the snapshot"
     return error
   }
