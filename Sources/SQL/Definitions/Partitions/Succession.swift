@@ -50,7 +50,7 @@ struct Succession {
     let catalog = changes.catalog
     let wasTableDisabled = try changes.table(of: top).skipsForeignKeys
     self.wasTableDisabled = wasTableDisabled
-    members = ([top] + catalog.partitions(below: top)).map { object in
+    members = catalog.fromTheTop([top] + catalog.partitions(below: top)).map { object in
       var member = Member(object: object, shown: catalog.presented(object))
       member.rows = object.isDivided ? nil : StoredRows(of: object, in: catalog)
       member.indexComments[member.shown.primaryKey.constraintName] = member.shown.comments[.primaryKeyIndex]

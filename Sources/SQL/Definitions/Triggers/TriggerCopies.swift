@@ -67,8 +67,9 @@ extension CatalogSnapshot {
     return object.skipsForeignKeys && object.trigger(named: name) == nil ? .disabled : trigger.enabling
   }
 
-  /// Each before those below it.
+  /// Each before those below it, and otherwise in the given order.
   func fromTheTop(_ objects: [TableDescriptor]) -> [TableDescriptor] {
-    objects.map { (depth: ancestors(of: $0).count, object: $0) }.sorted { $0.depth < $1.depth }.map(\.object)
+    var left = Set(objects.map(\.id))
+    return objects.flatMap { ancestors(of: $0).reversed() + [$0] }.filter { left.remove($0.id) != nil }
   }
 }
