@@ -29,7 +29,8 @@ extension CatalogPlanner {
   private func passesOnMark(_ parent: TableDescriptor, of table: TableDescriptor) -> Bool {
     // Earlier releases left the mark of a divided partition behind when they enabled its table.
     parent.skipsForeignKeys && !table.skipsForeignKeys && catalog.passesOnEnabledTrigger(parent)
-      && catalog.partitions(of: table).contains { $0.skipsForeignKeys && !$0.isDivided }
+      && (catalog.partitions(within: parent).isEmpty
+        || catalog.partitions(of: table).contains { $0.skipsForeignKeys && !$0.isDivided })
   }
 
   /// Makes the foreign keys from and to a table work in a new partition, which is under `DISABLE TRIGGER ALL`.

@@ -107,3 +107,17 @@ INSERT INTO nests VALUES (1, 4, 4), (2, 4, 99), (3, 4, 4)
 ALTER TABLE nests DETACH PARTITION nests_2
 INSERT INTO nests_2 VALUES (2, 5, 99)
 SELECT * FROM nests_seen
+-- A partition may be older than its parent, and the parent may have had none when its triggers were disabled.
+CREATE TABLE nests_4a (LIKE nests)
+CREATE TABLE nests_4 (LIKE nests) PARTITION BY LIST (id)
+CREATE TABLE nests_old (LIKE nests) PARTITION BY LIST (zone)
+ALTER TABLE nests_4 ATTACH PARTITION nests_4a DEFAULT
+ALTER TABLE nests_old ATTACH PARTITION nests_4 DEFAULT
+ALTER TABLE nests ATTACH PARTITION nests_old FOR VALUES IN (4)
+ALTER TABLE nests ENABLE TRIGGER ALL
+CREATE TABLE nests_5 PARTITION OF nests FOR VALUES IN (5) PARTITION BY LIST (id)
+ALTER TABLE nests_5 DISABLE TRIGGER ALL
+CREATE TABLE nests_5a PARTITION OF nests_5 DEFAULT
+INSERT INTO nests VALUES (4, 6, 4), (5, 6, 4)
+INSERT INTO nests VALUES (5, 7, 99) -- fails
+SELECT * FROM nests_seen WHERE what LIKE '% 6'
