@@ -59,8 +59,8 @@ struct RouteTests {
       for level in Self.levels {
         for session in sessions {
           for _ in 0..<3 { _ = try route(of: sql, in: level, session) }
-          let messages = try (0..<3).map { _ in try messageCount { _ = try route(of: sql, in: level, session) } }
-          // A ping or a heartbeat may fall into some of the runs.
+          let messages = try (0..<12).map { _ in try messageCount { _ = try route(of: sql, in: level, session) } }
+          // Timers add messages to some of the runs: pings, heartbeats, and entries for the second follower.
           row.append("\(try route(of: sql, in: level, session)); \(messages.min() ?? 0)")
         }
       }
