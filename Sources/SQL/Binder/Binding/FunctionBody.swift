@@ -32,11 +32,11 @@ package struct FunctionBody {
     if function.result == .record, function.columns.isEmpty, function.declaredResult == nil { return true }
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }
     guard statements.count == 1, case .select(let query) = statements[0].syntax else { return true }
-    // The query of a function without a value runs to its end, for the effects of all rows.
+    // The query of a function without a value runs to its end, for the effects of all rows. A set of no values has no rows.
     let readsRows =
       !query.from.isEmpty || query.setOperation != nil || !query.values.isEmpty
       || query.items.contains { callsSetFunction($0.value) }
-    return query.changesData || function.result.kind == .void && readsRows
+    return query.changesData || function.result.kind == .void && (readsRows || function.returnsSet)
   }
 
   /// Whether a text may read or change the setting, or has values that name objects.

@@ -33,6 +33,8 @@ CREATE FUNCTION start(n int) RETURNS int LANGUAGE sql AS 'SELECT generate_series
 CREATE FUNCTION lists() RETURNS SETOF int[] LANGUAGE sql AS 'VALUES (ARRAY[1]), (ARRAY[2, 3])';
 CREATE FUNCTION pg_temp.nothing() RETURNS void LANGUAGE sql AS 'SELECT 1';
 SELECT start(2), lists(), pg_temp.nothing();
+CREATE FUNCTION pg_temp.nothings() RETURNS SETOF void LANGUAGE sql AS 'SELECT pg_sleep(0)';
+SELECT count(*) FROM pg_temp.nothings();
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE FUNCTION less(positive) RETURNS positive LANGUAGE sql AS 'SELECT abs($1 - 1)';
 SELECT less(2);
