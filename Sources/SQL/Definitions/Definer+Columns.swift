@@ -143,8 +143,9 @@ extension Definer {
     dependents += policies.map { $0.policy.shown(on: $0.table) }
     let members = catalog.members(reading: name, of: table)
     dependents += members.map(\.shown)
-    dependents += triggers.map {
-      "trigger \($0.name) on table \(catalog.tables[$0.owner?.partition ?? table.id]?.name ?? "")"
+    for trigger in triggers {
+      let holder = catalog.tables[trigger.owner?.partition ?? table.id] ?? table
+      if !catalog.isCopy(trigger, in: holder) { dependents.append("trigger \(trigger.name) on table \(holder.name)") }
     }
     // It may be a key, or have dependents of its own.
     if cascade, let other = generated.first {
