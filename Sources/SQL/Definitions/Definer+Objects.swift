@@ -114,7 +114,8 @@ extension Definer {
   func noticeDependents(
     of ids: [TableID], _ catalog: CatalogSnapshot
   ) async throws(SQLError) {
-    let names = Dependents(of: ids, in: catalog).names
+    let dependents = Dependents(of: ids, in: catalog)
+    let names = catalog.withoutCopies(dependents.names, of: dependents)
     guard let first = names.first else { return }
     let message = names.count == 1 ? "drop cascades to \(first)" : "drop cascades to \(names.count) other objects"
     let detail = names.count == 1 ? nil : names.map { "drop cascades to \($0)" }.joined(separator: "\n")

@@ -53,9 +53,13 @@ extension Definer {
     let hasDefault = builder.siblings.contains { $0.partition?.condition == nil }
     // A transaction shuts out the writers that would not ask the new partition for their keys.
     let hasGlobalKey = table.indexes.contains(where: \.isGlobal)
-    let changes = try schemaChanges("CREATE TABLE", isOneStep: !hasDefault && own.isEmpty && !hasGlobalKey)
+    // The catalog passes the mark of the parent on, which would hide the triggers that are enabled there.
+    let needsCopies = parent.map { $0.skipsForeignKeys && !context.catalog.rowTriggers(of: $0).isEmpty } ?? false
+    let isOneStep = !hasDefault && own.isEmpty && !hasGlobalKey && !needsCopies
+    let changes = try schemaChanges("CREATE TABLE", isOneStep: isOneStep)
     try await create(partition: object, besides: builder.siblings, changes)
     guard let made = changes.catalog.relation(schema: object.schema, name: object.name) else { return }
+    if needsCopies { try await changes.copyTriggers(to: made.id) { _ in nil } }
     for (constraint, column) in own {
       if case .notNull = constraint.kind, let column {
         try await setNotNull(true, at: try table.requirePosition(of: column), ofPartition: made, changes)

@@ -123,7 +123,13 @@ extension Definer {
         try await deleteRows(of: object, changes)
       }
     }
-    try await changes.change(.dropObjects(ids, cascade: cascade))
+    do throws(SQLError) { try await changes.change(.dropObjects(ids, cascade: cascade)) } catch {
+      var error = error
+      if let lines = error.detail?.split(separator: "\n", omittingEmptySubsequences: false) {
+        error.detail = catalog.withoutCopies(lines.map { String($0) }, of: dependents).joined(separator: "\n")
+      }
+      throw error
+    }
   }
 
   /// A partition is dropped without a look at its rows, so no foreign key may refer to them.

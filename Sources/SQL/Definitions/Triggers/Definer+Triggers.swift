@@ -36,7 +36,8 @@ extension Definer {
           throw SQLError(.duplicateObject, "trigger \"\(name)\" for relation \"\(table.name)\" is a constraint trigger")
         }
       }
-      return try await changes.changeTriggers(of: table, switched: [name: .origin]) { () async throws(SQLError) in
+      let switched: TextMap<TriggerDescriptor.Enabling> = trigger.isForEachRow ? [name: .origin] : [:]
+      return try await changes.changeTriggers(of: table, switched: switched) { () async throws(SQLError) in
         if trigger.isForEachRow { try changes.catalog.requireNoDisabledPartition(below: table) }
         try changes.catalog.requireFreeName(of: trigger, aroundPartitionsOf: table)
         try await changes.redefine(table.id) { $0.put(trigger) }
@@ -116,11 +117,7 @@ extension Definer {
       if isOnly, isDisabled, !below.isEmpty {
         throw .unsupported("disabling the triggers of a table without those of its partitions", hint: "Leave out ONLY.")
       }
-      if object.partition != nil, table.skipsForeignKeys {
-        try await changes.changeTriggers(of: table) { () async throws(SQLError) in
-          try await passMarkToPartitions(of: table, changes)
-        }
-      }
+      if object.partition != nil, table.skipsForeignKeys { try await passMarkToPartitions(of: table, changes) }
     }
     var switched: TextMap<TriggerDescriptor.Enabling> = [:]
     for trigger in changes.catalog.rowTriggers(of: try changes.table(object.id)) {
@@ -171,8 +168,12 @@ extension Definer {
     let partitions = changes.catalog.partitions(of: table)
     // Earlier releases marked the table for the sake of its marked partitions.
     let isForPartitions = partitions.contains(where: \.skipsForeignKeys)
-    for part in partitions where !isForPartitions && !part.isDivided {
-      try await changes.redefine(part.id) { $0.skipsForeignKeys = true }
+    if !isForPartitions {
+      try await changes.changeTriggers(of: table) { () async throws(SQLError) in
+        for part in partitions where !part.isDivided {
+          try await changes.redefine(part.id) { $0.skipsForeignKeys = true }
+        }
+      }
     }
     let canCopy = changes.catalog.storesEnabledObjects
     try await changes.redefine(table.id) { table in
@@ -228,12 +229,10 @@ extension CatalogSnapshot {
     foreignKeys(to: table, besides: [table.id]).filter { !$0.key.enabledIn.referenced.isEmpty }
   }
 
-  /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions, or in a later one.
+  /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions, which cannot have a copy yet.
   fileprivate func requireNoDisabledPartition(below object: TableDescriptor) throws(SQLError) {
-    let marked = ([object] + partitions(below: object)).filter { $0.partition != nil && $0.skipsForeignKeys }
-    // With copies, only the mark that a divided partition passes on is in the way.
-    guard let leaf = marked.first(where: { !$0.isDivided && $0.id != object.id }),
-      let disabled = storesEnabledObjects ? marked.first(where: \.isDivided) : leaf
+    guard !storesEnabledObjects,
+      let disabled = partitions(below: object).first(where: { $0.skipsForeignKeys && !$0.isDivided })
     else { return }
     throw .unsupported(
       "enabling a trigger above the partition \"\(disabled.name)\", whose triggers are disabled,",

@@ -1,10 +1,11 @@
+import CatalogChanges
 import Keys
 import Schema
 import Values
 
 // In PostgreSQL each partition has a copy of a row trigger from above, with a switch of its own. Here a partition has a copy only
-// where the trigger is enabled for it and would not fire otherwise: it is disabled above, or the partition has the mark of
-// `DISABLE TRIGGER ALL`. The copy is stored among the partition's own triggers, and is known by the name that it shares.
+// where its state differs from that above, or the mark of `DISABLE TRIGGER ALL` does not tell it. The copy is stored among the
+// partition's own triggers, and is known by the name that it shares. For a row, only the nearest holder of a name counts.
 
 extension SchemaChanges {
   /// Runs a change of an object's triggers, or of marks below it, while it and its partitions have no copies.
@@ -38,10 +39,13 @@ extension SchemaChanges {
     let part = try table(id)
     guard catalog.storesEnabledObjects, let parent = catalog.ancestors(of: part).first else { return }
     var copies: [TriggerDescriptor] = []
-    for var trigger in catalog.rowTriggers(of: parent)
-    where trigger.enabling == .disabled || part.skipsForeignKeys && !part.isDivided {
+    for var trigger in catalog.rowTriggers(of: parent) {
+      let above = trigger.enabling
       trigger.enabling = wanted(trigger.name) ?? catalog.enabling(ofTrigger: trigger.name, in: parent) ?? .disabled
-      if trigger.enabling != .disabled { copies.append(trigger) }
+      // The mark hides a trigger from the partition's own rows, and not from those of partitions below it.
+      let isHidden = part.skipsForeignKeys && trigger.enabling != .disabled
+      let differs = trigger.enabling != above && (part.isDivided || !part.skipsForeignKeys)
+      if isHidden || differs { copies.append(trigger) }
     }
     if copies.isEmpty { return }
     try await redefine(id) { [copies] part in for copy in copies { part.put(copy) } }
@@ -64,7 +68,23 @@ extension CatalogSnapshot {
     guard let trigger = rowTriggers(of: object).first(where: { $0.name.utf8.elementsEqual(name.utf8) }) else {
       return nil
     }
-    return object.skipsForeignKeys && object.trigger(named: name) == nil ? .disabled : trigger.enabling
+    guard object.skipsForeignKeys, object.trigger(named: name) == nil else { return trigger.enabling }
+    // Earlier releases left the mark of a divided partition behind when they enabled its table.
+    let below = object.isDivided ? partitions(below: object) : []
+    return below.isEmpty || below.contains { $0.skipsForeignKeys && !$0.isDivided } ? .disabled : trigger.enabling
+  }
+
+  /// PostgreSQL does not name the copies that go with a trigger.
+  /// - Parameter lines: each begins with the name of one of the dependents.
+  func withoutCopies(_ lines: [String], of dependents: Dependents) -> [String] {
+    var lines = lines
+    for (part, name) in dependents.triggers {
+      guard let trigger = part.trigger(named: name), isCopy(trigger, in: part) else { continue }
+      let shown = "trigger \(name) on \(part.shownKind)"
+      let place = lines.lastIndex { $0 == shown || $0.hasPrefix("\(shown) depends on ") }
+      if let place { lines.remove(at: place) }
+    }
+    return lines
   }
 
   /// Each before those below it, and otherwise in the given order.

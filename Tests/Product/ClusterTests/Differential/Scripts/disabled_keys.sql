@@ -121,3 +121,20 @@ CREATE TABLE nests_5a PARTITION OF nests_5 DEFAULT
 INSERT INTO nests VALUES (4, 6, 4), (5, 6, 4)
 INSERT INTO nests VALUES (5, 7, 99) -- fails
 SELECT * FROM nests_seen WHERE what LIKE '% 6'
+-- The table's statement leaves the triggers of a divided partition as they are below it.
+CREATE TRIGGER middle AFTER INSERT ON nests_4 FOR EACH ROW EXECUTE FUNCTION see_nest()
+ALTER TABLE nests_4a DISABLE TRIGGER ALL
+ALTER TABLE nests ENABLE TRIGGER ALL
+INSERT INTO nests VALUES (4, 8, 4)
+-- A trigger that is made above a disabled partition also fires in the later partitions of that.
+CREATE TABLE nests_6 PARTITION OF nests FOR VALUES IN (6, 7) PARTITION BY LIST (zone)
+CREATE TABLE nests_6a PARTITION OF nests_6 FOR VALUES IN (6)
+ALTER TABLE nests_6 DISABLE TRIGGER ALL
+CREATE TRIGGER fourth AFTER INSERT ON nests FOR EACH ROW EXECUTE FUNCTION see_nest()
+CREATE TABLE nests_6b PARTITION OF nests_6 FOR VALUES IN (7)
+INSERT INTO nests VALUES (6, 8, 99), (7, 8, 4)
+SELECT * FROM nests_seen WHERE what LIKE '% 8'
+SELECT tgrelid::regclass::text, tgname, tgenabled FROM pg_trigger WHERE tgfoid = 'see_nest'::regproc
+DROP FUNCTION see_nest -- fails
+DROP FUNCTION see_nest CASCADE
+INSERT INTO nests VALUES (4, 9, 4), (7, 9, 4)
