@@ -64,6 +64,7 @@ extension GatewayTransaction {
       }
     }
     guard await takeBack(mark.sequence, through: statement, tablets) else {
+      if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
       // A client would retry 40001 for as long as the region is away.
       let lost = router.lostRegions(askedSince: started)
       let waited = router.now - started
