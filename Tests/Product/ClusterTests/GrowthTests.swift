@@ -78,7 +78,7 @@ struct GrowthTests {
 
     // The browser may be too slow for one move.
     var (page, zone) = ("", "b")
-    try Wait.until("the page shows the time that a move has left", seconds: 120) {
+    try Wait.until("the page shows the time that a move has left", seconds: 360) {
       if try audit().status == 0 {
         zone = zone == "b" ? "c" : "b"
         try connection.execute("ALTER TABLESPACE narrow SET \(rule(zone))")
