@@ -169,7 +169,8 @@ extension Definer {
         return
       }
     case .skipForeignKeys(let skips): try await setAllTriggers(disabled: skips, of: table, isOnly: isOnly, changes)
-    case .enableTrigger(let name, let enabling): try await enableTrigger(name, enabling, of: table, changes)
+    case .enableTrigger(let name, let enabling):
+      try await enableTrigger(name, enabling, of: table, isOnly: isOnly, changes)
     case .setTrait(let trait): try await set(trait, of: table, changes)
     case .validateConstraint(let name): try await validateConstraint(name, of: table, changes)
     case .addColumn(let column, let ifNotExists):

@@ -171,7 +171,11 @@ struct TypeChange {
       let positions =
         (user.id == table.id ? key.columns : []) + (referenced.id == table.id ? key.referencedColumns : [])
       let losesIndex = indexes.contains { $0.descriptor.relation == key.referencedIndex }
-      guard losesIndex || !reaching.isDisjoint(with: positions) else { continue }
+      // A key is enabled again by any change of its columns' types.
+      let mayBeDisabled = [user, referenced].flatMap { [$0] + catalog.partitions(of: $0) }.contains(
+        where: \.skipsForeignKeys)
+      let concerned = mayBeDisabled ? Set(conversions.map(\.position)) : reaching
+      guard losesIndex || !concerned.isDisjoint(with: positions) else { continue }
       for (from, to) in zip(key.columns, key.referencedColumns) {
         try user.columns[from].requireReferable(to: referenced.columns[to], by: key.name, at: nil)
       }

@@ -84,19 +84,18 @@ extension Definer {
 
   /// - Parameter name: nil for all triggers of the table.
   func enableTrigger(
-    _ name: String?, _ enabling: TriggerDescriptor.Enabling, of table: TableDescriptor, _ changes: SchemaChanges
+    _ name: String?, _ enabling: TriggerDescriptor.Enabling, of table: TableDescriptor, isOnly: Bool,
+    _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let inherited = changes.catalog.ancestors(of: table).flatMap(\.triggers)
-    if inherited.contains(where: { $0.isForEachRow && (name == nil || $0.name == name) }) {
+    let named = changes.catalog.rowTriggers(of: table).filter { name == nil || $0.name == name }
+    if !changes.catalog.storesEnabledObjects, named.contains(where: { changes.catalog.isCopy($0, in: table) }) {
       throw .unsupported(
         "enabling or disabling a trigger for one partition of its table", hint: "Do it to the partitioned table.")
     }
-    if let name, table.trigger(named: name) == nil { throw Self.missing(name, on: table) }
+    if let name, named.isEmpty, table.trigger(named: name) == nil { throw Self.missing(name, on: table) }
     var switched: TextMap<TriggerDescriptor.Enabling> = [:]
-    for trigger in table.triggers where trigger.isForEachRow && (name == nil || trigger.name == name) {
-      switched[trigger.name] = enabling
-    }
-    try await changes.changeTriggers(of: table, switched: switched) { () async throws(SQLError) in
+    for trigger in named { switched[trigger.name] = enabling }
+    try await changes.changeTriggers(of: table, switched: switched, isOnly: isOnly) { () async throws(SQLError) in
       if enabling != .disabled, !switched.isEmpty { try changes.catalog.requireNoDisabledPartition(below: table) }
       try await changes.redefine(table.id) { $0.enableTriggers(named: name, enabling) }
     }
@@ -106,7 +105,7 @@ extension Definer {
   ///
   /// The mark of a table (`skipsForeignKeys`) holds for all its rows. That of a partition holds for the rows in it, which then fire no
   /// trigger from above either. A partition that is divided again has the mark for the sake of its later partitions.
-  /// The statement holds for all keys that there are, so it takes the objects out of their `EnabledObjects`.
+  /// The statement takes the objects out of the `EnabledObjects` of their keys. It does not disable the key of a partition below them.
   func setAllTriggers(
     disabled isDisabled: Bool, of object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
@@ -137,18 +136,34 @@ extension Definer {
   private func setMark(_ isDisabled: Bool, of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError)
   {
     let marksDivided = changes.catalog.storesEnabledObjects
-    for part in changes.catalog.partitions(below: try changes.table(object.id)) {
+    let below = changes.catalog.partitions(below: try changes.table(object.id))
+    for part in below {
       let isMarked = isDisabled && object.partition != nil && (marksDivided || !part.isDivided)
       if part.skipsForeignKeys != isMarked { try await changes.redefine(part.id) { $0.skipsForeignKeys = isMarked } }
     }
     let table = try changes.table(of: object)
-    let within = Set(([object] + changes.catalog.partitions(below: object)).map(\.id))
-    // The lists of a table may also name partitions that are gone.
-    func isCovered(_ id: TableID) -> Bool { object.partition == nil || within.contains(id) }
+    let within = Set(([object] + below).map(\.id))
+    // Their own keys stay as they are.
+    let spared = isDisabled && marksDivided ? below : []
+    let unmarked = table.skipsForeignKeys ? [] : below.filter { !$0.skipsForeignKeys }.map(\.id)
+    func cover(_ enabled: inout [TableID], isSpared: Bool) {
+      if isSpared {
+        enabled += unmarked.filter { [enabled] in !enabled.contains($0) }
+      } else {
+        // The lists of a table may also name partitions that are gone.
+        enabled.removeAll { object.partition == nil || within.contains($0) }
+      }
+    }
     func coverKeys(of user: inout TableDescriptor) {
       for (place, key) in user.foreignKeys.enumerated() {
-        if user.id == table.id { user.foreignKeys[place].enabledIn.referring.removeAll(where: isCovered) }
-        if key.referencedTable == table.id { user.foreignKeys[place].enabledIn.referenced.removeAll(where: isCovered) }
+        if user.id == table.id {
+          let isSpared = spared.contains { key.scope?.isOwned(by: $0) == true }
+          cover(&user.foreignKeys[place].enabledIn.referring, isSpared: isSpared)
+        }
+        if key.referencedTable == table.id {
+          let isSpared = spared.contains { key.referencedPartition?.id == $0.id }
+          cover(&user.foreignKeys[place].enabledIn.referenced, isSpared: isSpared)
+        }
       }
     }
     if object.partition != nil { try await changes.redefine(table.id) { coverKeys(of: &$0) } }
@@ -157,8 +172,10 @@ extension Definer {
       own.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
       coverKeys(of: &own)
     }
-    for (user, key) in changes.catalog.keysEnabled(to: table) where key.enabledIn.referenced.contains(where: isCovered)
-    {
+    for user in changes.catalog.referencing(table.id) where user.id != table.id {
+      var covered = user
+      coverKeys(of: &covered)
+      if covered.foreignKeys.map(\.enabledIn) == user.foreignKeys.map(\.enabledIn) { continue }
       try await changes.redefine(user.id) { coverKeys(of: &$0) }
     }
   }

@@ -11,9 +11,10 @@ extension SchemaChanges {
   /// Runs a change of an object's triggers, or of marks below it, while it and its partitions have no copies.
   /// - Parameters:
   ///   - switched: the states that `body` gives to triggers. Each partition keeps its state of the others.
+  ///   - isOnly: whether the partitions below the object keep their states of these, too.
   ///   - renamed: the names of a trigger before and after `body`.
   func changeTriggers(
-    of object: TableDescriptor, switched: TextMap<TriggerDescriptor.Enabling> = [:],
+    of object: TableDescriptor, switched: TextMap<TriggerDescriptor.Enabling> = [:], isOnly: Bool = false,
     renamed: (old: String, new: String)? = nil, _ body: () async throws(SQLError) -> Void
   ) async throws(SQLError) {
     guard object.partition != nil || object.isDivided else { return try await body() }
@@ -26,8 +27,9 @@ extension SchemaChanges {
     }
     try await body()
     for part in before.fromTheTop(parts) {
+      let own = isOnly && part.id != object.id ? [:] : switched
       try await copyTriggers(to: part.id) { name in
-        switched[name] ?? before.enabling(ofTrigger: renamed?.new == name ? renamed?.old ?? name : name, in: part)
+        own[name] ?? before.enabling(ofTrigger: renamed?.new == name ? renamed?.old ?? name : name, in: part)
       }
     }
   }

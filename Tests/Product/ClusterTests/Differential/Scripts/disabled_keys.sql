@@ -138,3 +138,37 @@ SELECT tgrelid::regclass::text, tgname, tgenabled FROM pg_trigger WHERE tgfoid =
 DROP FUNCTION see_nest -- fails
 DROP FUNCTION see_nest CASCADE
 INSERT INTO nests VALUES (4, 9, 4), (7, 9, 4)
+-- A partition has a switch of its own for each trigger from above, which dumps use.
+CREATE TABLE perches (zone int, id int, keeper int, PRIMARY KEY (zone, id)) PARTITION BY LIST (zone)
+CREATE TABLE perches_1 PARTITION OF perches FOR VALUES IN (1)
+CREATE TABLE perches_2 PARTITION OF perches FOR VALUES IN (2)
+CREATE FUNCTION fill_perch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.id := NEW.id + 100; RETURN NEW; END $$
+CREATE TRIGGER fill BEFORE INSERT ON perches FOR EACH ROW EXECUTE FUNCTION fill_perch()
+ALTER TABLE perches_1 DISABLE TRIGGER fill
+INSERT INTO perches VALUES (1, 1), (2, 1) RETURNING *
+ALTER TABLE perches DISABLE TRIGGER fill
+ALTER TABLE perches_1 ENABLE TRIGGER USER
+INSERT INTO perches VALUES (1, 2), (2, 2) RETURNING *
+ALTER TABLE ONLY perches ENABLE REPLICA TRIGGER fill
+SELECT tgrelid::regclass::text, tgenabled FROM pg_trigger WHERE tgname = 'fill'
+ALTER TABLE perches ENABLE REPLICA TRIGGER fill
+ALTER TABLE perches_2 ENABLE TRIGGER ALL
+INSERT INTO perches VALUES (1, 3), (2, 3) RETURNING *
+ALTER TABLE perches_1 DISABLE TRIGGER unknown -- fails
+DROP FUNCTION fill_perch CASCADE
+-- The table's statement does not disable the keys of single partitions.
+CREATE TABLE wardens (id int PRIMARY KEY)
+ALTER TABLE perches_1 ADD FOREIGN KEY (keeper) REFERENCES wardens
+CREATE TABLE roosts (zone int, perch int, FOREIGN KEY (zone, perch) REFERENCES perches_1)
+INSERT INTO roosts VALUES (1, 1)
+ALTER TABLE perches DISABLE TRIGGER ALL
+INSERT INTO perches VALUES (1, 4, 99) -- fails
+DELETE FROM perches WHERE zone = 1 AND id = 1 -- fails
+ALTER TABLE perches_1 DISABLE TRIGGER ALL
+INSERT INTO perches VALUES (1, 4, 99)
+DELETE FROM perches WHERE zone = 1 AND id = 1
+-- A new type enables a key again, also where no row changes.
+CREATE TABLE rings (code varchar(5) PRIMARY KEY, former varchar(5) REFERENCES rings)
+ALTER TABLE rings DISABLE TRIGGER ALL
+ALTER TABLE rings ALTER former TYPE varchar(9)
+INSERT INTO rings VALUES ('a', 'lost') -- fails
