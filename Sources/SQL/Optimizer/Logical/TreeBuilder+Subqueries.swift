@@ -88,7 +88,15 @@ extension TreeBuilder {
   ///
   /// PostgreSQL runs one when a row first asks for it. So one in a branch of CASE, which might fail, is left to the rows.
   func fixSubqueries(of expressions: [Expression], in block: inout Block) {
-    for number in block.missingSubqueries(of: expressions) {
+    let all = block.query.subqueries
+    // `GuardingSubqueries` puts a condition behind a volatile call, and the guards of the condition's own calls do not say so.
+    let guarded = expressions.flatMap { condition -> Set<Int> in
+      guard case .when(let clauses, _, _) = condition, let clause = clauses.first,
+        all.asked(by: [clause.condition]).contains(where: { all[$0].isOrderedCall })
+      else { return [] }
+      return all.asked(by: [clause.result])
+    }
+    for number in block.missingSubqueries(of: expressions) where !guarded.contains(number) {
       var subquery = block.query.subqueries[number]
       guard subquery.inputs.allSatisfy(block.knows), !subquery.isVolatile else { continue }
       if subquery.isCall {
