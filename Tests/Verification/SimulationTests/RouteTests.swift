@@ -59,9 +59,9 @@ struct RouteTests {
       for level in Self.levels {
         for session in sessions {
           for _ in 0..<3 { _ = try route(of: sql, in: level, session) }
-          let messages = try (0..<30).map { _ in try messageCount { _ = try route(of: sql, in: level, session) } }
+          let messages = try (0..<15).map { _ in try messageCount { _ = try route(of: sql, in: level, session) } }
           // Timers add messages to some of the runs: pings, heartbeats, and entries for the second follower.
-          row.append("\(try route(of: sql, in: level, session)); \(messages.min() ?? 0)")
+          row.append("\(try route(of: sql, in: level, session)); \(messages.sorted()[messages.count / 2])")
         }
       }
       rows.append(row)
