@@ -59,9 +59,9 @@ struct RouteTests {
       for level in Self.levels {
         for session in sessions {
           for _ in 0..<3 { _ = try route(of: sql, in: level, session) }
-          let messages = try (0..<15).map { _ in try messageCount { _ = try route(of: sql, in: level, session) } }
+          let messages = try (0..<30).map { _ in try messageCount { _ = try route(of: sql, in: level, session) } }
           // Timers add messages to some of the runs: pings, heartbeats, and entries for the second follower.
-          row.append("\(try route(of: sql, in: level, session)); \(messages.sorted()[messages.count / 2])")
+          row.append("\(try route(of: sql, in: level, session)); \(messages.min() ?? 0)")
         }
       }
       rows.append(row)
@@ -91,7 +91,7 @@ struct RouteTests {
   /// Includes those that follow the client's answer.
   private func messageCount(of work: () throws -> Void) rethrows -> UInt64 {
     func sent() -> UInt64 {
-      cluster.world.advance(nanoseconds: 3_000_000)
+      cluster.world.advance(nanoseconds: 10_000_000)
       return cluster.members.compactMap(cluster.registry.core).reduce(0) { $0 + UInt64($1.transport.sentFrameCount) }
     }
     let before = sent()
