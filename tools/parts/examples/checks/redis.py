@@ -198,3 +198,38 @@ def require_few_scripts(scene: Scene) -> None:
     for client in clients:
         reply = client.read()
         require(reply.text == b"1", f"a script gets {reply}")
+
+
+def _start_redis(scene: Scene, port: int, options: str) -> None:
+    scene.cleanup.callback(scene.shell, f"redis-cli -p {port} shutdown nosave")
+    scene.shell(f"redis-server --bind 127.0.0.1 --port {port} --save '' --daemonize yes {options}")
+    scene.shell(f"until redis-cli -p {port} ping; do sleep 0.1; done")
+
+
+def cluster_as_source(scene: Scene) -> None:
+    _start_redis(scene, 6380, "--cluster-enabled yes")
+    scene.shell("apus import redis://127.0.0.1:6380 --port 6433 --check", "a Redis Cluster", status=1)
+
+
+def refused_keys(scene: Scene) -> None:
+    def text(value: bytes) -> bytes:
+        return bytes([len(value)]) + value
+
+    # The types and fields of an RDB file. A checksum of zeros is not compared.
+    no_entries = bytes(9)
+    producer = b"\x01" + text(b"producer") + b"\x01" + text(b"request") + b"\x01\x01"
+    group = b"\x01" + text(b"group") + bytes(3) + b"\x01" + bytes(24) + b"\x01" + b"\x00" + b"\x01" + bytes(16)
+    keys = {
+        "with IDMP": b"\x1a" + text(b"idempotent") + no_entries + bytes(3) + producer + bytes(2),
+        "with XNACK": b"\x1b" + text(b"released") + no_entries + group + bytes(5),
+        "module": b"\x07" + text(b"module") + b"\x81" + bytes(8) + b"\x00",
+        "plain": b"\x00" + text(b"plain") + text(b"1"),
+        "in database 16": b"\xfe\x10\x00" + text(b"far") + text(b"1"),
+    }
+    (scene.home / "refused.rdb").write_bytes(b"REDIS0014\xfe\x00" + b"".join(keys.values()) + b"\xff" + bytes(8))
+    scene.start_cluster(5533)
+    run = "apus import refused.rdb --port 6533"
+    reasons = ("idempotent producers", "XNACK", "the module type", "Apus has 16 databases")
+    scene.shell(run, *reasons, "4 keys cannot be imported", status=1)
+    scene.shell(f"{run} --skip-refused")
+    require(connect(scene, 6533).ask("GET", "plain").text == b"1", "the import leaves out a key that it can take")
