@@ -26,6 +26,8 @@ struct ElectionTimer: Hashable, Sendable {
   var attempt: UInt64 = 0
   /// The connection to the last leader broke, and no other one was elected since.
   var leaderIsGone = false
+  /// Until then this replica, which has granted a pre-vote, drops what the leader of its term sends.
+  var awaitsCandidateUntil: UInt64 = 0
 }
 
 extension RaftGroup {
@@ -134,6 +136,9 @@ extension RaftGroup {
         refuse(request, by: candidate, effects: &effects)
         return
       }
+      // The candidate raises its term on this answer, which deposes the leader. A late heartbeat must not bind this
+      // replica to that leader again before the request for its vote comes.
+      timer.awaitsCandidateUntil = now + settings.leaseDuration / 4
       let grant = VoteReply(isPreVote: true, granted: true, horizon: horizon)
       effects.append(.send(to: candidate, Message(term: asked, body: .voteReply(grant))))
       return
@@ -247,6 +252,7 @@ extension RaftGroup {
       pendingVote = nil
       persistHardState(effects: &effects)
       following.reset()
+      timer.awaitsCandidateUntil = 0
       timer.attempt = 0
       timer.timeout = electionTimeout(attempt: 0)
     }

@@ -155,6 +155,7 @@ package struct RaftGroup: Hashable, Sendable {
     }
     // Two leaders in one term: impossible, so the sender does not follow the protocol.
     if theirs == term, isLeader || leader != nil && leader != sender { return false }
+    if theirs == term, now < timer.awaitsCandidateUntil { return false }
     if theirs > term || candidacy != nil || leader != sender {
       becomeFollower(of: sender, in: theirs, effects: &effects)
     }

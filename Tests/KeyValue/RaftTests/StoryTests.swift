@@ -328,6 +328,26 @@ struct StoryTests {
     #expect([patience(of: 2, heardAgain: true), patience(of: 3, heardAgain: true)].sorted() == [6, 7])
   }
 
+  @Test("A late heartbeat does not take back a pre-vote, unless the candidate stays away", arguments: [true, false])
+  func lateHeartbeat(isCandidatePrompt: Bool) {
+    func heartbeat(_ round: UInt64) -> Message.Body { .heartbeat(Heartbeat(commit: .zero, round: round, horizon: 0)) }
+    func request(isPreVote: Bool) -> Message.Body {
+      .voteRequest(VoteRequest(isPreVote: isPreVote, last: .zero, releasedRound: nil))
+    }
+    var voter = Replica(2)
+    voter.receive(heartbeat(1), term: 1, from: 1, at: StoryTests.second)
+    voter.persist()
+    let asked = 3 * StoryTests.second
+    for _ in 0..<RaftSettings().electionTicks {
+      voter.step { group, effects in group.tick(now: asked, mayCampaign: false, effects: &effects) }
+    }
+    voter.receive(request(isPreVote: true), term: 2, from: 3, at: asked)
+    let late = asked + (isCandidatePrompt ? 1 : StoryTests.second / 2)
+    voter.receive(heartbeat(2), term: 1, from: 1, at: late)
+    voter.receive(request(isPreVote: false), term: 2, from: 3, at: late)
+    #expect(voter.group.term == Term(isCandidatePrompt ? 2 : 1))
+  }
+
   @Test("A restarted voter is bound for one lease by what it may have promised; a new one is not")
   func restart() {
     let request = Message.Body.voteRequest(VoteRequest(isPreVote: false, last: .zero, releasedRound: 9))
