@@ -116,6 +116,9 @@ extension Definer {
       if isOnly, isDisabled, !below.isEmpty {
         throw .unsupported("disabling the triggers of a table without those of its partitions", hint: "Leave out ONLY.")
       }
+      if isOnly, below.contains(where: { table.skipsForeignKeys || changes.catalog.differsFromEnabled($0) }) {
+        throw .unsupported("enabling the triggers of a table without those of its partitions", hint: "Leave out ONLY.")
+      }
       if object.partition != nil, table.skipsForeignKeys { try await passMarkToPartitions(of: table, changes) }
     }
     var switched: TextMap<TriggerDescriptor.Enabling> = [:]
@@ -244,6 +247,11 @@ extension CatalogSnapshot {
   /// The foreign keys of other tables that work in a table, or in one of its partitions, despite `DISABLE TRIGGER ALL`.
   func keysEnabled(to table: TableDescriptor) -> [(table: TableDescriptor, key: ForeignKey)] {
     foreignKeys(to: table, besides: [table.id]).filter { !$0.key.enabledIn.referenced.isEmpty }
+  }
+
+  /// Whether `ENABLE TRIGGER ALL` would change the state of a partition's row trigger or mark.
+  fileprivate func differsFromEnabled(_ part: TableDescriptor) -> Bool {
+    part.skipsForeignKeys || rowTriggers(of: part).contains { $0.enabling != .origin }
   }
 
   /// - Throws: 0A000 where a row trigger of the object would not fire in one of its partitions, which cannot have a copy yet.
