@@ -62,6 +62,7 @@ final class Optimizer {
       var plan = given.withFixedValues(planning)
       let order = ConditionOrder(planning, subqueries: plan.subqueries)
       plan.conditions = plan.conditions.compactMap { .conjunction(order.sorted($0.conjuncts)) }
+      for condition in plan.conditions { plan.removeLaterGuards(among: condition.conjuncts) }
       plan.search = planned(plan.search)
       plan.subqueries = planned(plan.subqueries, where: given.equalities)
       for place in plan.clauses.indices { plan.clauses[place].checks = planned(plan.clauses[place].checks) }
@@ -190,6 +191,20 @@ final class Optimizer {
 }
 
 extension ChangePlan {
+  /// The binder guards a call with the conjuncts that are written before it. One that is tested later must not run for the call's sake.
+  fileprivate mutating func removeLaterGuards(among conjuncts: [Expression]) {
+    for (place, conjunct) in conjuncts.enumerated() {
+      let later = conjuncts[(place + 1)...]
+      for number in conjunct.subqueriesUsed where subqueries[number].isCall {
+        subqueries[number].guards = subqueries[number].guards.compactMap { test in
+          guard case .not(.isBool(.not(let operand), expected: true)) = test else { return test }
+          let earlier = operand.conjuncts.filter { !later.contains(where: $0.isSame) }
+          return Expression.conjunction(earlier).map { .not(.isBool(.not($0), expected: true)) }
+        }
+      }
+    }
+  }
+
   /// The same change, in which the search, the tablets and each recheck of a row share one run of the subqueries of its conditions.
   /// Those with one value, and short lists, become parameters. So they can choose keys.
   fileprivate func withFixedValues(_ planning: Planning) -> ChangePlan {

@@ -53,6 +53,16 @@ extension Expression {
     return operands.contains(where: \.mayFail)
   }
 
+  /// The columns of its parts that may fail. A sum, difference or product does not count: it fails only at the ends of its type's range.
+  var columnsOfFailures: Set<Int> {
+    guard mayFail else { return [] }
+    var failsItself = mapOperands { .column(0, $0.type) }.mayFail
+    if case .call(let id, _, _) = self, ["+", "-", "*"].contains(FunctionCatalog.operatorName(of: id)) {
+      failsItself = false
+    }
+    return failsItself ? columnsUsed : Set(operands.flatMap(\.columnsOfFailures))
+  }
+
   /// These targets have a value for each value of the source.
   private static let totalCasts: [TypeKind: [TypeKind]] = [
     .int2: [.float4, .float8], .int4: [.float4, .float8], .int8: [.float4, .float8], .float4: [.float8],

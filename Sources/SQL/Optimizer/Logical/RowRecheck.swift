@@ -50,14 +50,29 @@ struct RowRecheck {
 
   var hasConditionWithEffects: Bool { plainConditions.count < query.filter?.conjuncts.count ?? 0 }
 
-  private var plainConditions: [Expression] {
-    (query.filter?.conjuncts ?? []).filter { condition in
-      !condition.isVolatile
-        && query.subqueries.asked(by: [condition]).allSatisfy { number in
-          let subquery = query.subqueries[number]
-          return !subquery.isOrderedCall && !subquery.query.isVolatile && subquery.query.innermostLocking == nil
-        }
+  /// Whether a condition with effects tests a column of one relation for which a join's condition may fail.
+  var guardsJoinByEffects: Bool {
+    guard case .joined(let tree) = query.source else { return false }
+    // A call that stands behind the join's condition has that one as its guard.
+    var block = Block(query)
+    block.removeGuards(among: query.filter?.conjuncts ?? [])
+    func columns(of condition: Expression) -> Set<Int> {
+      ([condition] + block.query.subqueries.inputs(of: [condition])).columnsUsed
     }
+    func isOfOneRelation(_ read: Set<Int>) -> Bool { tree.leaves.contains { read.allSatisfy($0.range.contains) } }
+    let tested = (query.filter?.conjuncts ?? []).filter(hasEffects).map(columns).filter(isOfOneRelation).joined()
+    let joining = tree.conditions + plainConditions.filter { !isOfOneRelation(columns(of: $0)) }
+    return !Set(tested).isDisjoint(with: joining.flatMap(\.columnsOfFailures))
+  }
+
+  private var plainConditions: [Expression] { (query.filter?.conjuncts ?? []).filter { !hasEffects($0) } }
+
+  private func hasEffects(_ condition: Expression) -> Bool {
+    condition.isVolatile
+      || query.subqueries.asked(by: [condition]).contains { number in
+        let subquery = query.subqueries[number]
+        return subquery.isOrderedCall || subquery.query.isVolatile || subquery.query.innermostLocking != nil
+      }
   }
 
   /// The query over one row of its source. A view or a policy over a locked table is evaluated again, too.

@@ -151,7 +151,9 @@ extension TreeBuilder {
     join.premise = .conjunction(ofLeft.map { translated($0, in: block) })
     right = withParameters(for: read.union(others.columnsUsed), of: node.left, &join, in: &block) { [right] block in
       block.relation = right
-      test(others, in: &block)
+      test(
+        others, in: &block,
+        callsMayGuard: others.flatMap(\.columnsOfFailures).contains(where: node.right.places.contains))
       return block.relation
     }
     return []

@@ -29,9 +29,9 @@ extension TreeBuilder {
     plan.allowsTablets = allowsTablets
     let rechecks = (leftOut == .output ? [false, true] : [false]).map { isTested in
       let mark = initValues.count
-      return placingInitValues(from: mark, over: rows(of: recheck.query(over: parameters, isTested: isTested))) { _ in
-        true
-      }
+      let row = recheck.query(over: parameters, isTested: isTested)
+      let guarded = GuardingSubqueries(planning).apply(toLocking: row, isRecheck: true)
+      return placingInitValues(from: mark, over: rows(of: guarded)) { _ in true }
     }
     let locked = Relation(.lock(plan, rechecked: rechecks.map(\.output)), [search.relation] + rechecks.map(\.relation))
     let order = query.sort.map { SortKey(column: ids[$0.column], descending: $0.descending, nullsFirst: $0.nullsFirst) }
@@ -56,7 +56,7 @@ extension TreeBuilder {
 
   private func leftOut(of query: SelectPlan, _ recheck: RowRecheck) -> LockPlan.LeftOut {
     if query.hasEffectsInOutputOnly { return .outputAndConditionsWithEffects }
-    if recheck.hasConditionWithEffects, query.limit != nil || depth > 1,
+    if recheck.hasConditionWithEffects, !recheck.guardsJoinByEffects, query.limit != nil || depth > 1,
       query.sort.isEmpty
         || needsNoSort(recheck.search(sortedBy: query.sort, leavingOut: .outputAndConditionsWithEffects))
     {

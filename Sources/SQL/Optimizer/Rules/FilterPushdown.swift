@@ -50,7 +50,9 @@ struct FilterPushdown: RewriteRule {
         return push(own + conditions, into: relation.input, everywhere: everywhere)
       }
       let (volatile, plain) = own.divided(by: \.isVolatile)
-      return push(plain + conditions, into: relation.input, everywhere: everywhere).filtered(by: volatile)
+      let added =
+        everywhere ? conditions : GuardingSubqueries(planning).guarded(conditions, by: plain, over: relation.input)
+      return push(plain + added, into: relation.input, everywhere: everywhere).filtered(by: volatile)
     case .compute(let computed):
       let values = computed.values
       return passing { condition in

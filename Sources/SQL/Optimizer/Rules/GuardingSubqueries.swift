@@ -7,6 +7,8 @@ import Schema
 /// In `v::int > 1 AND id NOT IN (SELECT id FROM bad)` a hash table answers the second condition, so PostgreSQL tests it first. Here the
 /// subquery is a join above the scan. The cast moves above that join, as `CASE WHEN id NOT IN (…) THEN v::int > 1 END`, which no later
 /// pushdown can take back. A function with a low `COST` guards in the same way.
+///
+/// PostgreSQL tests any condition of one table before that table's joins. So such a test moves below a join whose condition may fail.
 struct GuardingSubqueries {
   private let planning: Planning
   private let order: ConditionOrder
@@ -21,26 +23,35 @@ struct GuardingSubqueries {
     guard case .filter(let conditions) = relation.operation, let added = addedValue(of: relation.input),
       !relation.isVolatile
     else { return relation }
-    return guarding(by: conditions, over: relation.input, added) ?? relation
+    return belowJoins(conditions, over: relation.input, added)
+      ?? guarding(by: conditions, over: relation.input, added) ?? relation
   }
 
   /// The same while a query's conditions are added. After that, a volatile call may be one of a view's output, which must not see more rows.
-  func apply(toTestOfVolatileCall relation: Relation) -> Relation {
+  /// - Parameter isLimited: whether the query may end early. Its effects then reach further rows only for a test of the failing value itself.
+  func apply(toTestOfVolatileCall relation: Relation, isLimited: Bool) -> Relation {
     guard case .filter(let conditions) = relation.operation, case .call(let call, let column) = relation.input.operation
     else { return relation }
     let rows = relation.input.input
-    guard !rows.isVolatile, !(conditions + call.inputs).contains(where: \.isVolatile) else { return relation }
+    guard !(conditions + call.inputs).contains(where: \.isVolatile) else { return relation }
     // A condition of the same cost may come first in PostgreSQL, and spare the call's effects.
     let added = (id: column.id, cost: order.cost(of: call) + 0.25)
-    if let guarded = guarding(by: conditions, over: relation.input, added) { return guarded }
-    let pushed = FilterPushdown(planning).push([], into: rows, everywhere: true)
-    return guarding(by: conditions, over: relation.input.over(pushed), added) ?? relation
+    // Earlier calls must not see more rows, so no condition leaves its scan.
+    if rows.isVolatile {
+      return belowJoins(conditions, over: relation.input, added, onlyForSameColumn: true) ?? relation
+    }
+    let pushed = relation.input.over(FilterPushdown(planning).push([], into: rows, everywhere: true))
+    return belowJoins(conditions, over: pushed, added, onlyForSameColumn: isLimited)
+      ?? guarding(by: conditions, over: relation.input, added)
+      ?? guarding(by: conditions, over: pushed, added) ?? relation
   }
 
   /// The same for a locking query, before its conditions are divided: its search may run without the volatile calls, and its recheck
   /// has no scan to take a condition from.
-  func apply(toLocking query: SelectPlan) -> SelectPlan {
-    guard query.subqueries.contains(where: \.isOrderedCall), let all = query.filter?.conjuncts else { return query }
+  /// - Parameter isRecheck: there any call guards, and also the conditions of joins, which need no hash table for one row.
+  func apply(toLocking query: SelectPlan, isRecheck: Bool = false) -> SelectPlan {
+    func isGuard(_ subquery: SubqueryPlan) -> Bool { isRecheck ? subquery.isCall : subquery.isOrderedCall }
+    guard query.subqueries.contains(where: isGuard), let all = query.filter?.conjuncts else { return query }
     func asked(by condition: Expression) -> [SubqueryPlan] {
       query.subqueries.asked(by: [condition]).map { query.subqueries[$0] }
     }
@@ -48,7 +59,7 @@ struct GuardingSubqueries {
     var block = Block(query)
     block.removeGuards(among: places.map { all[$0] })
     // Any other call keeps the volatile calls before it as its guards, so that the search leaves it out.
-    let subqueries = zip(query.subqueries, block.query.subqueries).map { $0.isOrderedCall ? $1 : $0 }
+    let subqueries = zip(query.subqueries, block.query.subqueries).map { isGuard($0) ? $1 : $0 }
     let order = ConditionOrder(planning, subqueries: subqueries)
     var leaves = [JoinLeaf(offset: 0, types: query.source.types, name: "", source: query.source)]
     if case .joined(let tree) = query.source { leaves = tree.leaves }
@@ -56,11 +67,16 @@ struct GuardingSubqueries {
       let read = ([condition] + subqueries.inputs(of: [condition])).columnsUsed
       return read.isEmpty ? nil : leaves.firstIndex { read.allSatisfy($0.range.contains) }
     }
-    let calling = places.filter { asked(by: all[$0]).contains(where: \.isOrderedCall) }
+    let calling = places.filter { asked(by: all[$0]).contains(where: isGuard) }
     let guards = order.sorted(calling.map { all[$0] }).filter { !$0.isVolatile }
     var conditions = all
     for place in places where !calling.contains(place) {
       let condition = all[place]
+      if isRecheck, leaf(of: condition) == nil {
+        let failing = condition.columnsOfFailures
+        let tests = guards.filter { leaf(of: $0).map { !failing.isDisjoint(with: leaves[$0].range) } ?? false }
+        if let test = Expression.conjunction(tests) { conditions[place] = condition.guarded(by: test) }
+      }
       guard let own = leaf(of: condition),
         let test = guards.last(where: { leaf(of: $0) == own && order.cost(of: $0) < order.cost(of: condition) })
       else { continue }
@@ -74,6 +90,69 @@ struct GuardingSubqueries {
     guarded.subqueries = subqueries
     guarded.filter = .conjunction(conditions)
     return guarded
+  }
+
+  /// The conditions that a loop adds to a table are those of a join. One that may fail stays behind the table's own tests of a call.
+  func guarded(_ conditions: [Expression], by own: [Expression], over subquery: Relation) -> [Expression] {
+    guard let added = addedValue(of: subquery),
+      let test = Expression.conjunction(own.filter { $0.columnsUsed.contains(added.id) })
+    else { return conditions }
+    var rows = subquery.inputs[0]
+    if case .readAhead = rows.operation { rows = rows.input }
+    guard let scan = rows.scannedTable else { return conditions }
+    return conditions.map { condition in
+      let fails =
+        !condition.columnsOfFailures.isDisjoint(with: rows.ids) && condition.reads(only: rows.ids)
+        && scan.onTable(condition).failsBesideIndexes(of: scan.table)
+      return fails ? condition.guarded(by: test) : condition
+    }
+  }
+
+  /// - Returns: nil unless the conditions test one side of a join whose own condition may fail for that side's values.
+  private func belowJoins(
+    _ conditions: [Expression], over subquery: Relation, _ added: (id: Int, cost: Double),
+    onlyForSameColumn: Bool = false
+  )
+    -> Relation?
+  {
+    var rows = subquery.inputs[0]
+    var readsAhead = false
+    if case .readAhead = rows.operation {
+      rows = rows.input
+      readsAhead = true
+    }
+    let (tests, others) = conditions.divided { $0.columnsUsed.contains(added.id) }
+    let read = tests.columnsUsed.union(subquery.columnsRead).intersection(rows.ids)
+    if tests.isEmpty || read.isEmpty { return nil }
+    /// - Parameter failing: the columns that the conditions on the way may fail for.
+    func testing(_ relation: Relation, failing: Set<Int>) -> Relation? {
+      var failing = failing
+      var sides: [Int] = []
+      if case .join(let join) = relation.operation, join.parameters.isEmpty {
+        if case .full = join.type {} else { sides = join.type.isInner ? [0, 1] : [0] }
+      } else if case .join(let join) = relation.operation, !join.isOfSubquery,
+        relation.inputs[1].mayFail(for: join.parameters), case let outer = join.parameters.map(\.value).columnsUsed,
+        !outer.isDisjoint(with: read)
+      {
+        // A `LATERAL` query may fail for the tested column.
+        sides = [0]
+        failing.formUnion(outer.intersection(read))
+      } else if case .filter = relation.operation, case .join = relation.input.operation {
+        sides = [0]
+      }
+      guard let side = sides.first(where: { read.isSubset(of: relation.inputs[$0].ids) }) else {
+        if failing.isDisjoint(with: onlyForSameColumn ? read : relation.ids) { return nil }
+        let tested = readsAhead ? Relation(.readAhead, [relation]) : relation
+        let own = subquery.over([tested] + subquery.inputs.dropFirst())
+        return guarding(by: tests, over: own, added) ?? own.filtered(by: tests)
+      }
+      failing.formUnion(relation.expressions.flatMap(\.columnsOfFailures))
+      guard let tested = testing(relation.inputs[side], failing: failing) else { return nil }
+      var inputs = relation.inputs
+      inputs[side] = tested
+      return relation.over(inputs)
+    }
+    return testing(rows, failing: [])?.filtered(by: others)
   }
 
   /// - Returns: nil where the conditions guard nothing.

@@ -53,6 +53,26 @@ SELECT id FROM queued WHERE raw::int > 5 AND counts_number(raw) LIMIT 2 FOR UPDA
 SELECT id FROM queued WHERE number(raw) > 5 AND counts_number(raw) ORDER BY id LIMIT 1 FOR SHARE
 SELECT id FROM queued WHERE counts_number(raw) AND number(raw) > 5 AND raw::int < 9 LIMIT 1 FOR UPDATE
 SELECT q.id FROM probes p JOIN queued q ON q.id = p.id WHERE raw::int > 5 AND counts_number(raw) LIMIT 1 FOR UPDATE OF q
+SELECT q.id FROM queued q JOIN probes p ON p.id = q.id AND raw::int > 5 WHERE counts_number(raw) LIMIT 1 FOR UPDATE OF q
+SELECT q.id FROM queued q JOIN probes p ON p.id = raw::int WHERE is_number(raw)
+SELECT q.id FROM probes p JOIN queued q ON p.id = raw::int AND is_number(raw) JOIN probes o ON o.id = q.id
+SELECT q.id FROM queued q LEFT JOIN probes p ON p.id = raw::int WHERE is_number(raw) AND raw::int > 5
+SELECT q.id FROM queued q WHERE is_number(raw) AND raw::int IN (SELECT id FROM probes)
+SELECT q.id FROM queued q JOIN probes p ON p.id = raw::int WHERE q.id NOT IN (SELECT id * id FROM probes)
+SELECT q.id FROM queued q JOIN probes p ON p.id = raw::int WHERE counts_number(raw)
+SELECT q.id FROM queued q JOIN probes p ON p.id = raw::int WHERE counts_number(raw) ORDER BY q.id LIMIT 1 FOR UPDATE OF q
+SELECT q.id FROM queued q, probes p WHERE p.id = raw::int AND counts_number(raw) ORDER BY q.id LIMIT 1 FOR UPDATE OF q
+SELECT q.id FROM queued q LEFT JOIN probes p ON p.id = raw::int WHERE counts_number(raw) ORDER BY q.id LIMIT 1 FOR UPDATE OF q
+SELECT q.id FROM queued q JOIN probes p ON p.id = raw::int WHERE is_number(raw) AND p.id = 1
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = raw::int AND counts_number(raw) WHERE p.id = 1
+SELECT q.id FROM queued q, LATERAL (SELECT FROM probes WHERE id = raw::int LIMIT 1) p WHERE is_number(raw)
+SELECT q.id FROM queued q JOIN queued o ON q.raw::int = o.raw::int WHERE counts_number(q.raw) AND counts_number(o.raw)
+-- A call that guards nothing sees only the rows that the join finds, and the limit wants.
+SELECT setval('calls', 1)
+SELECT s.id FROM queued q JOIN signals s ON s.id = q.raw::int WHERE q.id = 3 AND counts_number(s.raw)
+SELECT last_value < 10 FROM calls
+SELECT s.id FROM signals s JOIN signals o ON o.id = s.id + 1 WHERE counts_number(s.id::text) ORDER BY s.id LIMIT 1 FOR UPDATE OF s
+SELECT last_value < 10 FROM calls
 SELECT v FROM unnest(ARRAY['1', 'x']) v WHERE v::int > 0 AND counts_number(v)
 SELECT v FROM (VALUES ('1'), ('x')) t (v) WHERE v::int > 0 AND v NOT IN (SELECT 'x' FROM probes)
 -- A list of one value is an equality.
