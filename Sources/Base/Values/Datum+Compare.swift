@@ -231,4 +231,29 @@ package struct GroupKey: Hashable, Sendable {
   package func hash(into hasher: inout Hasher) {
     for value in values { value.groupingHash(into: &hasher) }
   }
+
+  /// Differs between processes, so that a client cannot choose keys that collide.
+  private static let secret = (Hasher().finalize(), [0].hashValue | 1)
+
+  /// What sets and dictionaries call. A key of integers takes one multiplication for each, where SipHash would take twenty times as long.
+  package func _rawHashValue(seed: Int) -> Int {
+    var hash = UInt(bitPattern: seed ^ Self.secret.0)
+    let own = values.span
+    for place in own.indices {
+      let number: Int64
+      switch own[place] {
+      case .int4(let value), .date(let value): number = Int64(value)
+      case .int8(let value): number = value
+      default:
+        var hasher = Hasher()
+        hasher.combine(seed)
+        self.hash(into: &hasher)
+        return hasher.finalize()
+      }
+      let product = (hash ^ UInt(truncatingIfNeeded: number)).multipliedFullWidth(by: UInt(bitPattern: Self.secret.1))
+      let mixed = (product.high ^ product.low).multipliedFullWidth(by: 0x9e37_79b9_7f4a_7c15)
+      hash = mixed.high ^ mixed.low
+    }
+    return Int(bitPattern: hash)
+  }
 }

@@ -1,4 +1,12 @@
 extension Datum {
+  @inline(__always)
+  fileprivate var mayUseHeap: Bool {
+    switch self {
+    case .text, .json, .jsonb, .bytes, .numeric, .array, .record, .range: true
+    default: false
+    }
+  }
+
   /// Bytes outside the value itself, roughly.
   package var heapSizeEstimate: Int {
     switch self {
@@ -19,6 +27,10 @@ extension Datum {
 extension [Datum] {
   /// Bytes that the row takes in memory, roughly.
   package var sizeEstimate: Int {
-    reduce(32 + count * MemoryLayout<Datum>.stride) { $0 + $1.heapSizeEstimate }
+    var size = 32 + count * MemoryLayout<Datum>.stride
+    // A span lends its values, and the array's subscript would copy each.
+    let values = span
+    for place in values.indices where values[place].mayUseHeap { size += values[place].heapSizeEstimate }
+    return size
   }
 }

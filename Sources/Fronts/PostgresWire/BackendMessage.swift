@@ -67,7 +67,12 @@ extension BackendMessage {
       }
     case .backendKeyData(let key):
       out.writeMessage("K") { $0.writeMultipleIntegers(key.processID, key.secret) }
-    case .readyForQuery(let status): out.writeMultipleIntegers(UInt8(ascii: "Z"), 5 as UInt32, status.rawValue)
+    case .readyForQuery(let status):
+      out.writeFields(byteCount: 6) { fields in
+        fields.add(UInt8(ascii: "Z"))
+        fields.add(5 as UInt32)
+        fields.add(status.rawValue)
+      }
     case .parseComplete: out.writeEmptyMessage("1")
     case .bindComplete: out.writeEmptyMessage("2")
     case .closeComplete: out.writeEmptyMessage("3")
@@ -104,9 +109,14 @@ extension BackendMessage {
       out.writeInteger(UInt16(clamping: columns.count))
       for column in columns {
         out.writeCString(column.name, encoding)
-        out.writeMultipleIntegers(
-          column.tableOID, column.attributeNumber, column.type.oid, TypeCatalog.entry(column.type.kind).length,
-          TypeCatalog.typmod(column.type), column.format.rawValue)
+        out.writeFields(byteCount: 18) { fields in
+          fields.add(column.tableOID)
+          fields.add(column.attributeNumber)
+          fields.add(column.type.oid)
+          fields.add(TypeCatalog.entry(column.type.kind).length)
+          fields.add(TypeCatalog.typmod(column.type))
+          fields.add(column.format.rawValue)
+        }
       }
     }
   }
@@ -146,19 +156,45 @@ extension BackendMessage {
   }
 }
 
+/// Room for some integers in network order. Each write to a `ByteBuffer` checks its storage anew.
+private struct Fields {
+  let room: UnsafeMutableRawBufferPointer
+  var count = 0
+
+  @inline(__always)
+  mutating func add<Value: FixedWidthInteger & BitwiseCopyable>(_ value: Value) {
+    precondition(count + MemoryLayout<Value>.size <= room.count, "a message has more fields than room")
+    room.storeBytes(of: value.bigEndian, toByteOffset: count, as: Value.self)
+    count += MemoryLayout<Value>.size
+  }
+}
+
 extension ByteBuffer {
+  @inline(__always)
+  fileprivate mutating func writeFields(byteCount: Int, _ body: (inout Fields) -> Void) {
+    writeWithUnsafeMutableBytes(minimumWritableBytes: byteCount) { room in
+      var fields = Fields(room: room)
+      body(&fields)
+      return fields.count
+    }
+  }
+
   /// Writes type byte, length, and the body that `body` writes.
   @inline(__always)
   mutating func writeMessage(_ kind: Unicode.Scalar, _ body: (inout ByteBuffer) -> Void) {
     let start = writerIndex + 1
     writeEmptyMessage(kind)
     body(&self)
-    setInteger(UInt32(truncatingIfNeeded: writerIndex - start), at: start)
+    let length = UInt32(truncatingIfNeeded: writerIndex - start)
+    withVeryUnsafeMutableBytes { $0.storeBytes(of: length.bigEndian, toByteOffset: start, as: UInt32.self) }
   }
 
   @inline(__always)
   mutating func writeEmptyMessage(_ kind: Unicode.Scalar) {
-    writeMultipleIntegers(UInt8(ascii: kind), 4 as UInt32)
+    writeFields(byteCount: 5) { fields in
+      fields.add(UInt8(ascii: kind))
+      fields.add(4 as UInt32)
+    }
   }
 
   /// Writes a string and a NUL. A NUL inside the string would end it early for the client and put the stream out of

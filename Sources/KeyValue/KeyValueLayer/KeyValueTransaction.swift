@@ -103,7 +103,7 @@ package struct KeyValueTransaction: Sendable {
         returning: key)
       rows = try await base.mutateAlone(rewrite, deadline: deadline).returned
     }
-    return try Self.keys(of: rows, in: relation)
+    return rows.count == keys.count ? Set(keys) : try Self.keys(of: rows, in: relation)
   }
 
   /// The same for keys of a global table, which it reads without a lock at their leader.
@@ -195,7 +195,7 @@ package struct KeyValueTransaction: Sendable {
 extension RowBatches {
   /// The rows that are left.
   package func all() async throws(SQLError) -> [Row] {
-    var rows: [Row] = []
+    guard var rows = try await next() else { return [] }
     while let batch = try await next() { rows += batch }
     return rows
   }

@@ -32,6 +32,7 @@ struct PackedRowLayout {
   private let valuesStart: Int
   private let byteCount: Int
 
+  @inline(__always)
   init(_ bytes: Span<UInt8>) throws(CodingError) {
     byteCount = bytes.count
     guard byteCount > 0 else { throw .truncated }
@@ -85,6 +86,7 @@ struct PackedRowLayout {
     return valuesStart + start..<valuesStart + end
   }
 
+  @inline(__always)
   private func end(_ index: Int, in bytes: Span<UInt8>) -> Int {
     if endWidth == 1 { return Int(bytes[endsStart + index]) }
     let start = endsStart + index * endWidth

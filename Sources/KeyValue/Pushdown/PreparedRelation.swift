@@ -45,7 +45,7 @@ final class PreparedRelation: RelationEvaluator {
     let context = mutation.isBlind ? blindContext : node.context(until: target.isCanceled)
     var run = MutationRun(mutation, reading: reader, in: target, rules, context)
     switch mutation.mutation {
-    case .insert(let rows, _) where mutation.isBlind: try run.replace(rows)
+    case .insert(let rows, _) where mutation.isBlind: try run.replace(rows, firstKey: firstKey)
     case .insert(let rows, .fail): try run.insert(rows, skipsTaken: false, firstKey: firstKey)
     case .insert(let rows, .doNothing): try run.insert(rows, skipsTaken: true, firstKey: firstKey)
     case .insert(let rows, .update(let assignments, let filter)):

@@ -100,11 +100,11 @@ extension GatewayTransaction {
     func microseconds(since past: UInt64) -> UInt64 { (now - min(now, past)) / 1000 }
     let waits = currentWaits
     return state.withLock { state in
-      let uses = state.firstUses
+      let uses = state.relations
       let touched = state.participants.values.sorted { $0.tablet.id < $1.tablet.id }.map { participant in
         var relations: [TableID: Bool] = [:]
         for (relation, writes) in participant.relations {
-          relations[relation] = uses[relation].map { writes && $0.write != nil }
+          relations[relation] = uses.writesRows(of: relation).map { writes && $0 }
         }
         return TransactionActivity.Touched(
           tablet: participant.tablet.id, relations: relations, pendingBytes: UInt64(participant.pendingBytes))

@@ -119,7 +119,7 @@ extension GatewayTransaction {
   /// Whether it has locked rows of a table, or written some.
   func uses(_ table: TableID, writing: Bool = false) -> Bool {
     state.withLock { state in
-      state.loading.contains(table) || state.firstUses[table].map { $0.write != nil || !writing } ?? false
+      state.loading.contains(table) || state.relations.writesRows(of: table).map { $0 || !writing } ?? false
     }
   }
 }

@@ -17,29 +17,18 @@ extension GatewayTransaction {
   package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
     var left = mutations[...]
     while let next = left.first {
-      let placed = left.count > 1 && !isLedOnThisLoop(next) ? try placedPrefix(of: left) : []
+      if LeaderCall.write(next, in: self) != nil {
+        left.removeFirst()
+        continue
+      }
+      let placed = left.count > 1 ? try placedPrefix(of: left) : []
       if placed.count > 1 {
         if try await !writeTogether(placed, deadline: deadline) { try await write(placed, deadline: deadline) }
         left.removeFirst(placed.count)
       } else {
-        _ = try await mutateAlone(left.removeFirst(), deadline: deadline)
+        _ = try await request(left.removeFirst(), early: nil, deadline: deadline)
       }
     }
-  }
-
-  /// Such a mutation is a call, and gains nothing by a batch.
-  private func isLedOnThisLoop(_ mutation: TableMutation) -> Bool {
-    let catalog = gateway.catalog
-    guard let placed = catalog.placed(mutation.table), placed.relation.version == mutation.schemaVersion else {
-      return false
-    }
-    if let tablet = placed.tablet { return isLedOnThisLoop(tablet) }
-    let key: [UInt8]? =
-      switch mutation.mutation {
-      case .insert(let rows, _): rows.first.flatMap { try? placed.relation.documentKey(for: $0) }
-      case .update(let keys, _, _), .delete(let keys, _): keys.firstKey
-      }
-    return key.flatMap { catalog.map.tablet(of: $0) }.map(isLedOnThisLoop) ?? false
   }
 
   /// The first mutations, as far as each lies in one tablet and all are small enough for a message.
@@ -95,8 +84,8 @@ extension GatewayTransaction {
     }
     state.withLock { state in
       for one in placed {
-        state.note(writing: one.relation)
-        state.note(using: one.relation.id, writes: true, by: state.statement + 1)
+        state.relations.note(writing: one.relation, by: state.statement + 1)
+        state.relations.note(using: one.relation.id, writes: true, by: state.statement + 1)
         state.participants[one.tablet.id, default: Participant(tablet: one.tablet)].touch(one.relation.id, writes: true)
       }
     }

@@ -29,7 +29,7 @@ extension GatewayTransaction {
     do throws(SQLError) {
       try requireActive()
       // Its tables may have been emptied since, and a leader that is cut off from the catalog, too, would not know.
-      if state.withLock({ !$0.written.isEmpty }) { try await gateway.requireCurrentCatalog(deadline: deadline) }
+      if state.withLock({ $0.relations.hasWritten }) { try await gateway.requireCurrentCatalog(deadline: deadline) }
     } catch {
       await rollback()
       throw error
@@ -53,7 +53,8 @@ extension GatewayTransaction {
     let (participants, readSet, written, changesSchema) = state.withLock { state in
       state.phase = .ended
       return (
-        state.participants.values.sorted { $0.tablet.id < $1.tablet.id }, state.readSet, state.written,
+        state.participants.values.sorted { $0.tablet.id < $1.tablet.id }, state.readSet,
+        state.relations.writtenVersions,
         state.changesSchema
       )
     }
@@ -63,7 +64,9 @@ extension GatewayTransaction {
     defer { gateway.commits.leave(ticket) }
     do throws(SQLError) {
       // On a standby only the follower commits, and it records its position each time.
-      if changesSchema || !written.isEmpty, written[.standbyPosition] == nil, gateway.catalog.isStandby {
+      if changesSchema || !written.isEmpty, gateway.catalog.isStandby,
+        !written.contains(where: { $0.relation == .standbyPosition })
+      {
         throw .writeOnStandby
       }
       try requireUnchanged(written)
@@ -80,7 +83,9 @@ extension GatewayTransaction {
   /// - Returns: nil, with nothing done, where it takes more steps.
   func commit(_ loan: Loan, answer: [UInt8]) async throws(SQLError) -> HybridTime? {
     precondition(isAlone, "a home commits \(id), and its gateway could not settle that")
-    let (anchor, read, written) = state.withLock { ($0.participants[loan.tablet], $0.readSet[loan.tablet], $0.written) }
+    let (anchor, read, written) = state.withLock {
+      ($0.participants[loan.tablet], $0.readSet[loan.tablet], $0.relations.writtenVersions)
+    }
     guard let anchor, let request = loan.commitID, gateway.catalogIsCurrent, !gateway.catalog.isStandby else {
       return nil
     }

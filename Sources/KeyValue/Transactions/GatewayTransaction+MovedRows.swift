@@ -29,7 +29,7 @@ extension GatewayTransaction {
         state.withLock { state in
           let writes = if case .rows = part.payload { true } else { false }
           state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(table.id, writes: writes)
-          state.note(using: table.id, writes: writes, by: statement)
+          state.relations.note(using: table.id, writes: writes, by: statement)
         }
         let answer = try await self.answer(
           of: part, isWhole: false, statement: statement, readTime: readTime, isolation: isolation, early: early,

@@ -15,9 +15,9 @@ extension GatewayTransaction {
     let parts = locks.held.proxyParts(of: child, in: catalog)
     state.withLock { state in
       // A new version of the referring table may have other tablets, which lack the locks.
-      if locks.held.locking.strength == .update { state.note(writing: child) }
+      if locks.held.locking.strength == .update { state.relations.note(writing: child, by: state.statement + 1) }
       // A change of the referenced table waits for the transaction, as if that had locked its rows.
-      state.note(using: locks.referenced, writes: false, by: state.statement + 1)
+      state.relations.note(using: locks.referenced, writes: false, by: state.statement + 1)
       for (tablet, _) in parts.prefix(1) {
         state.participants[tablet.id, default: Participant(tablet: tablet)].touch(locks.referenced, writes: false)
       }

@@ -14,6 +14,7 @@ import Values
 extension GatewayTransaction {
   package var catalog: CatalogSnapshot {
     let newest = gateway.catalog
+    if options.isolation == .readCommitted, options.chosenTime == nil, !changesSchema { return newest }
     let newer = newerIndexes(in: newest)
     return state.withLock { state in
       let time = catalogTime(state, newest)
@@ -165,8 +166,8 @@ extension GatewayTransaction {
   private func inheritWrites(_ ids: [TableID: TableID]) {
     state.withLock { state in
       for (old, new) in ids {
-        guard let use = state.firstUses[old] else { continue }
-        state.note(using: new, writes: use.write != nil, by: state.statement)
+        guard let writes = state.relations.writesRows(of: old) else { continue }
+        state.relations.note(using: new, writes: writes, by: state.statement)
       }
       for (tablet, participant) in state.participants {
         for (old, new) in ids {
@@ -247,7 +248,7 @@ extension GatewayTransaction {
     let left = gateway.catalog
     state.withLock { state in
       if releasesTables { state.lastChange = mark.sequence }
-      for table in made where left.pending[table] == nil { state.written[table] = nil }
+      for table in made where left.pending[table] == nil { state.relations.forgetWrites(to: table) }
       state.fenced = state.fenced.filter { left.pending[$0]?.owner == id }
       state.fencedAtSnapshot.formIntersection(state.fenced)
     }
@@ -260,9 +261,8 @@ extension GatewayTransaction {
       for (table, pending) in catalog.pending where pending.owner == id && pending.states[0].statement > mark.sequence {
         guard let restored = catalog.tables[table] else { continue }
         state.fenced.remove(table)
-        if state.written[table] != nil { state.written[table] = pending.restoredVersion }
-        if let known = state.storages[table], pending.states.contains(where: { $0.table?.storage == known }) {
-          state.storages[table] = restored.storage
+        state.relations.restore(restored, as: pending.restoredVersion) { known in
+          pending.states.contains { $0.table?.storage == known }
         }
       }
     }
@@ -323,8 +323,8 @@ extension GatewayTransaction {
     }
     if options.isolation > .readCommitted || options.readTime != nil { try requireSameTable(as: table) }
     let known = state.withLock { state in
-      if options.isolation > .readCommitted, state.storages[id] == nil { state.storages[id] = table.storage }
-      return state.storages[id]
+      if options.isolation > .readCommitted { state.relations.note(table.storage, of: id) }
+      return state.relations.storage(of: id)
     }
     if let storage = known, storage != table.storage,
       gateway.catalog.pending[id]?.owner != self.id
@@ -419,7 +419,7 @@ extension GatewayTransaction {
 
   /// - Throws: 40001 where the table has taken the name of one that the transaction has used. The snapshot would lose its rows.
   private func requireSameTable(as relation: TableDescriptor) throws(SQLError) {
-    guard state.withLock({ $0.storages[relation.id] == nil }),
+    guard state.withLock({ $0.relations.storage(of: relation.id) == nil }),
       let table = catalog.tables[relation.indexedTable ?? relation.id], gateway.catalog.pending[table.id]?.owner != id
     else { return }
     let name = [Array(table.schema.utf8), Array(table.name.utf8)]
@@ -438,7 +438,7 @@ extension GatewayTransaction {
 
   /// What was written is right only for the schema that it was written under (`Gateway.requireCatalog`); and for the
   /// transaction's own changes of it.
-  func requireUnchanged(_ written: [TableID: UInt32]) throws(SQLError) {
+  func requireUnchanged(_ written: [(relation: TableID, version: UInt32)]) throws(SQLError) {
     let catalog = gateway.catalog
     let required = gateway.requiredCatalog
     for (table, version) in written where catalog.pending[table]?.owner != id {
@@ -454,7 +454,7 @@ extension GatewayTransaction {
   func isOlder(than catalog: CatalogSnapshot) -> Bool {
     let now = router.now
     return state.withLock { state in
-      let isOlder = state.written.contains { table, version in
+      let isOlder = state.relations.writtenVersions.contains { table, version in
         catalog.pending[table]?.owner != id && catalog.tables[table].map { version < $0.version } ?? true
       }
       guard isOlder else { return false }

@@ -11,13 +11,7 @@ extension GatewayTransaction {
   /// Participants that were split or merged since the gateway last asked them.
   var reshapedParticipants: [Participant] {
     let catalog = gateway.catalog
-    return state.withLock { state in
-      state.participants.values.filter { participant in
-        let tablet = participant.tablet
-        if let current = catalog.tablets[tablet.id] { return current.upper != tablet.upper }
-        return participant.epoch != nil && tablet.id != .catalog && catalog.isCurrent(tablet)
-      }
-    }
+    return state.withLock { $0.participants.values.filter { $0.isReshaped(in: catalog) } }
   }
 
   /// Comes before a request that may go to a new tablet. That one needs the transaction's epoch to show it its own writes. And

@@ -33,71 +33,9 @@ extension GatewayTransaction {
       readTime = try await self.readTime(of: selections(of: reading, in: table))
       if let readTime { hasRead(at: readTime) }
     }
-    if parts.count == 1, let result = attempt(parts[0], of: table.id, readTime: readTime, isolation: isolation) {
-      return [result]
-    }
     return try await send(
       parts, searches: searches, table: table, readTime: readTime, isolation: isolation, early: early,
       deadline: deadline)
-  }
-
-  /// A call of a leader on this loop for a few rows.
-  /// - Returns: nil, with nothing written, where it would wait or fail.
-  private func attempt(_ part: Part, of table: TableID, readTime: HybridTime?, isolation: IsolationLevel)
-    -> MutationResult?
-  {
-    guard part.payload.namesFewRows, isLedOnThisLoop(part.tablet.id), !Task.isCancelled,
-      !router.runtime.faults.perturb("carry out a statement in steps")
-    else { return nil }
-    return attempt(
-      part.payload, MutateRequest.Whole(catalogVersion: 0), in: part.tablet.id, readTime: readTime, isolation: isolation
-    ) {
-      $0.note(part, of: table)
-    }
-  }
-
-  func isLedOnThisLoop(_ tablet: TabletID) -> Bool {
-    let host = router.tablets.host(of: tablet)
-    return host.loop.isCurrent && host.onOwnLoop(with: tablet) { $0.leads($1) }
-  }
-
-  /// - Parameter note: records what the new statement may write or lock.
-  /// - Precondition: `isLedOnThisLoop`.
-  func attempt(
-    _ payload: MutateRequest.Payload, _ whole: MutateRequest.Whole, in tablet: TabletID, readTime: HybridTime?,
-    isolation: IsolationLevel,
-    note: (inout State) -> Void
-  ) -> MutationResult? {
-    guard reference(in: tablet) != nil || reshapedParticipants.isEmpty else { return nil }
-    let context = state.withLock { state -> TransactionContext? in
-      let known = state.participants[tablet].map { (epoch: $0.epoch, lastKept: $0.lastKept, split: $0.splits.last) }
-      // Another request may be on its way to the tablet.
-      guard state.running.isEmpty, known == nil || known?.epoch != nil else { return nil }
-      state.statement += 1
-      note(&state)
-      var context = TransactionContext(
-        id: id, isolation: isolation, readTime: readTime, statement: state.statement, oldestRunning: state.statement,
-        lastKept: known?.lastKept ?? 0, epoch: known?.epoch, lockTimeoutMilliseconds: 0)
-      context.knownSplit = known?.split
-      context.isWhole = true
-      return context
-    }
-    guard let context else { return nil }
-    let ticket = ids.next(in: id)
-    defer { ids.finished(ticket.id) }
-    let request = MutateRequest(
-      tablet: tablet, id: ticket.id, floor: ticket.floor, payload: payload, whole: whole, transaction: context)
-    guard let answer = router.tablets.host(of: tablet).onOwnLoop(with: request, { $0.attempt($1) }) else { return nil }
-    precondition(answer.rest == nil, "an attempt has left rows")
-    state.withLock { state in
-      // Through the key, the change would allocate two coroutines.
-      if let place = state.participants.index(forKey: tablet) {
-        state.participants.values[place].note(answer, of: context.statement)
-      }
-      state.lastRead = readTime ?? state.lastRead
-    }
-    RoundTripMeter.current?.countAnswered()
-    return answer.result
   }
 
   func send(
@@ -287,30 +225,18 @@ extension GatewayTransaction.State {
     let writes = if case .rows = part.payload { true } else { false }
     let relation = if case .lock(let read, _) = part.payload { read.table } else { table }
     participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(relation, writes: writes)
-    note(using: relation, writes: writes, by: statement)
+    relations.note(using: relation, writes: writes, by: statement)
   }
 }
 
 extension MutateRequest.Payload {
-  fileprivate var namesFewRows: Bool {
-    let countMax = 32
-    // A lock that is to be kept goes through the log.
-    if case .lock(_, let locking) = self, locking.keptKey != nil { return false }
-    if case .rows(let mutation) = self, case .insert(let rows, _) = mutation.mutation { return rows.count <= countMax }
-    return if case .points(let keys)? = selection { keys.count <= countMax } else { false }
-  }
-
   var isBatch: Bool { if case .entries = self { true } else { false } }
 
   var selection: KeySelection? {
     switch self {
     case .lock(let read, _): read.selection
     case .hold(let held): .points(held.keys)
-    case .rows(let mutation):
-      switch mutation.mutation {
-      case .update(let selection, _, _), .delete(let selection, _): selection
-      case .insert: nil
-      }
+    case .rows(let mutation): mutation.selection
     case .documents, .entries, .run: nil
     }
   }

@@ -71,13 +71,9 @@ extension GatewayTransaction {
       let known = tablets.compactMap { gateway.catalog.tablets[$0.tablet.id] }
       throw known.compactMap { lost.error(for: $0, waited: waited) }.first ?? SQLError.transactionLost
     }
-    // A statement that runs again under a newer version must not leave the older one behind.
     state.withLock { state in
-      while let last = state.firstWrites.last, last.statement > mark.sequence {
-        state.written[state.firstWrites.removeLast().table] = nil
-        if options.isolation == .readCommitted { state.storages[last.table] = nil }
-      }
-      if mark.releasesTables { state.forgetUses(after: mark.sequence) }
+      state.relations.forgetWrites(after: mark.sequence, keepsStorages: options.isolation != .readCommitted)
+      if mark.releasesTables { state.relations.forgetRows(after: mark.sequence) }
     }
     try await rollBackSchema(to: mark)
   }

@@ -9,11 +9,11 @@ import Values
 /// A statement whose keys all lie in one tablet is one request to its leader.
 extension GatewayTransaction {
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    if let result = attempt(write) { return result }
     let catalog = gateway.catalog
     guard let route = route(of: write, in: catalog), let tablet = catalog.tablets[route.tablet]
     else { return nil }
     try borrowing?.requireNumbers(after: mark().sequence)
-    if !Task.isCancelled, let result = attempt(route, in: catalog) { return result }
     var readTime: HybridTime?
     if route.searches || options.isolation > .readCommitted {
       readTime = try await self.readTime(of: [route.searchedSelection ?? .points([])])
@@ -47,17 +47,11 @@ extension GatewayTransaction {
   }
 
   package func attempt(_ write: LeaderWrite) -> MutationResult? {
-    let catalog = gateway.catalog
-    return route(of: write, in: catalog).flatMap { attempt($0, in: catalog) }
-  }
-
-  /// Nil also where a snapshot has to be taken, or a `READ COMMITTED` statement has one.
-  private func attempt(_ route: WriteRoute, in catalog: CatalogSnapshot) -> MutationResult? {
-    let snapshot = state.withLock { $0.snapshot }
-    guard isLedOnThisLoop(route.tablet), (snapshot == nil) == (options.isolation == .readCommitted) else { return nil }
-    noteReads(of: route, in: catalog)
-    return attempt(route.payload, route.whole, in: route.tablet, readTime: snapshot, isolation: options.isolation) {
-      $0.note(route, in: catalog)
+    guard write.program == nil else { return nil }
+    return switch write.step {
+    case .change(let mutation): LeaderCall.write(mutation, keysFrom: write.keySource, in: self)
+    case .lock(let read, let locking): LeaderCall.lock(read, locking, keysFrom: write.keySource, in: self)
+    case .hold: nil
     }
   }
 
@@ -121,7 +115,9 @@ extension WriteRoute {
 extension GatewayTransaction.State {
   /// Whether no other request is under way, and no relation was emptied since the transaction wrote to it.
   fileprivate func mayTake(_ route: WriteRoute) -> Bool {
-    func isSame(_ relation: TableDescriptor) -> Bool { storages[relation.id] ?? relation.storage == relation.storage }
+    func isSame(_ relation: TableDescriptor) -> Bool {
+      relations.storage(of: relation.id) ?? relation.storage == relation.storage
+    }
     return phase == .active && !changesSchema && running.isEmpty && isSame(route.table)
       && route.uses.allSatisfy { isSame($0.relation) }
   }
@@ -132,8 +128,8 @@ extension GatewayTransaction.State {
       participants[route.tablet] = catalog.tablets[route.tablet].map { GatewayTransaction.Participant(tablet: $0) }
     }
     func note(_ relation: TableDescriptor, writes: Bool) {
-      if writes { self.note(writing: relation, by: statement) }
-      self.note(using: relation.id, writes: writes, by: statement)
+      if writes { relations.note(writing: relation, by: statement) }
+      relations.note(using: relation.id, writes: writes, by: statement)
       participants[route.tablet]?.touch(relation.id, writes: writes)
     }
     if case .lock = route.payload { note(route.table, writes: false) } else { note(route.table, writes: true) }

@@ -31,6 +31,15 @@ package final class GatewayTransaction: Transaction {
     /// The tablets that splits gave parts of the transaction to, as the leader lists them (`OpenTransaction.splits`).
     var splits: [TabletID] = []
 
+    /// Most transactions use no more relations, and each growth of a dictionary hashes its keys again.
+    private static let firstRoom = 6
+
+    /// Whether the tablet was split or merged since the gateway last asked it.
+    func isReshaped(in catalog: CatalogSnapshot) -> Bool {
+      if let current = catalog.tablets[tablet.id] { return current.upper != tablet.upper }
+      return epoch != nil && tablet.id != .catalog && catalog.isCurrent(tablet)
+    }
+
     /// False where its requests have left neither a lock nor a write.
     var mayHoldRows: Bool { epoch == nil || locksRows || pendingBytes > 0 }
 
@@ -45,7 +54,8 @@ package final class GatewayTransaction: Transaction {
     }
 
     mutating func touch(_ relation: TableID, writes: Bool) {
-      relations[relation] = (relations[relation] ?? false) || writes
+      if relations.isEmpty { relations.reserveCapacity(Self.firstRoom) }
+      if case let known = relations[relation], known == nil || writes && known == false { relations[relation] = writes }
     }
   }
 
@@ -78,12 +88,7 @@ package final class GatewayTransaction: Transaction {
     var readPartitions: [TableID: Set<StorageID>] = [:]
     /// Why the running statements have to fail.
     var interruption: SQLError?
-    /// The oldest versions of the tables that it has written, as it knew them.
-    var written: [TableID: UInt32] = [:]
-    /// With which statement each of them came.
-    var firstWrites: [(statement: UInt32, table: TableID)] = []
-    /// Where their rows lay then; with a snapshot of its own, also those of tables that it has read.
-    var storages: [TableID: StorageID] = [:]
+    var relations = RelationUses()
     /// With a snapshot of its own: the tables that it has used, by schema and name.
     var names: [[[UInt8]]: TableID] = [:]
     /// Since when one of them is not the newest any more; monotonic nanoseconds.
@@ -115,45 +120,10 @@ package final class GatewayTransaction: Transaction {
     /// Whether its locks hold without it (`keepLocks`), and whether they are gone all the same.
     var keepsLocks = false
     var hasLostLocks = false
-    /// The last statement that has written to each relation, or tried to.
-    var lastWrites: [TableID: UInt32] = [:]
-    /// The first statement that has locked or written rows of each relation, and the first that has written some. A change of the
-    /// relation waits for the transaction, unless a savepoint has undone these statements.
-    var firstUses: [TableID: (lock: UInt32, write: UInt32?)] = [:]
     /// The statements that were rolled back, ascending.
     var undone: [ClosedRange<UInt32>] = []
     /// Set while another node runs a statement of it.
     var lending: Lending.Mark?
-
-    /// Most transactions write no more relations, and each growth of a dictionary hashes its keys again.
-    private static let firstRoom = 6
-
-    /// - Parameter statement: nil for one that has no number yet.
-    mutating func note(writing table: TableDescriptor, by statement: UInt32? = nil) {
-      if written.isEmpty {
-        written.reserveCapacity(Self.firstRoom)
-        storages.reserveCapacity(Self.firstRoom)
-        lastWrites.reserveCapacity(Self.firstRoom)
-        firstWrites.reserveCapacity(Self.firstRoom)
-        firstUses.reserveCapacity(Self.firstRoom)
-      }
-      if written[table.id] == nil { firstWrites.append((statement ?? self.statement + 1, table.id)) }
-      written[table.id] = min(written[table.id] ?? .max, table.version)
-      storages[table.id] = table.storage
-      lastWrites[table.id] = statement ?? self.statement + 1
-    }
-
-    mutating func note(using relation: TableID, writes: Bool, by statement: UInt32) {
-      let known = firstUses[relation]
-      guard known == nil || writes && known?.write == nil else { return }
-      firstUses[relation] = (known?.lock ?? statement, writes ? statement : nil)
-    }
-
-    mutating func forgetUses(after statement: UInt32) {
-      for (relation, use) in firstUses where use.write ?? use.lock > statement {
-        firstUses[relation] = use.lock > statement ? nil : (use.lock, nil)
-      }
-    }
   }
 
   struct Wait {
@@ -207,7 +177,8 @@ package final class GatewayTransaction: Transaction {
   package func read(
     _ read: TableRead, locking: RowLocking?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
-    try await self.read(read, locking: locking, at: nil, deadline: deadline)
+    if let locking, let locked = LeaderCall.lock(read, locking, in: self) { return ListedBatches(locked.returned) }
+    return try await self.read(read, locking: locking, at: nil, deadline: deadline)
   }
 
   /// - Parameter time: for a read without locks, in the place of the snapshot's.
@@ -281,6 +252,7 @@ package final class GatewayTransaction: Transaction {
   package func readNewest(
     _ read: TableRead, locking: RowLocking, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
+    if let locked = LeaderCall.lock(read, locking, isNewest: true, in: self) { return ListedBatches(locked.returned) }
     let table = try await newestTable(of: read, deadline: deadline)
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     return try await lock(read, locking, table, shares, isNewest: true, deadline: deadline)
@@ -317,9 +289,7 @@ package final class GatewayTransaction: Transaction {
     _ read: TableRead, _ locking: RowLocking, _ table: TableDescriptor,
     _ shares: [(tablet: TabletDescriptor, selection: KeySelection)], isNewest: Bool = false, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
-    // A look at keys that only waits decides nothing: its caller goes on to claim them, lock them, or read them in the snapshot.
-    let onlyLooks = if case .points = read.selection { isNewest && locking.policy == .waitOnly } else { false }
-    if !onlyLooks { note(reading: shares, of: table) }
+    if !locking.onlyLooks(at: read.selection, isNewest: isNewest) { note(reading: shares, of: table) }
     var locking = locking
     if catalog.clusterVersion < ClusterVersion.rowVersions {
       (locking.tellsVersionsSince, locking.followsRows) = (nil, false)
@@ -345,7 +315,7 @@ package final class GatewayTransaction: Transaction {
   package func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
     // A home does not know which relations the statements before its loan have written.
     if let loan = borrowing?.loan, mark.sequence < loan.statement { return true }
-    return state.withLock { $0.lastWrites[relation] ?? 0 > mark.sequence }
+    return state.withLock { $0.relations.hasWritten(to: relation, after: mark.sequence) }
   }
 
   package func hasUndone(before mark: SavepointMark) -> Bool {
@@ -353,14 +323,22 @@ package final class GatewayTransaction: Transaction {
   }
 
   package func mutateAlone(
-    _ given: TableMutation, early: EarlyChanges?, deadline: Deadline?
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
   ) async throws(SQLError) -> MutationResult {
+    if let result = LeaderCall.write(mutation, in: self) { return result }
+    return try await request(mutation, early: early, deadline: deadline)
+  }
+
+  /// Sends each tablet its share of a mutation.
+  func request(_ given: TableMutation, early: EarlyChanges?, deadline: Deadline?) async throws(SQLError)
+    -> MutationResult
+  {
     try requireActive()
     try await gateway.awaitWritable(given.table, for: self, deadline: deadline)
     let table = try table(of: given)
     let mutation = gateway.sendable(given, of: table)
     guard !mutation.needsCatalog else { throw .catalogAtTablet }
-    state.withLock { $0.note(writing: table) }
+    state.withLock { $0.relations.note(writing: table, by: $0.statement + 1) }
     let shares = TabletShares(of: table, in: catalog)
     switch mutation.mutation {
     case .insert(let rows, _) where rows.count > Self.insertedRowsMax:

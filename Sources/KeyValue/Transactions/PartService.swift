@@ -129,6 +129,8 @@ extension GatewayTransaction {
         (try? requireSnapshot(has: use.columns, of: relation)) != nil, !needsProof(for: relation, in: tablet)
       else { return nil }
     }
-    return state.withLock { $0.phase == .active && $0.written.isEmpty && $0.participants.isEmpty ? $0.snapshot : nil }
+    return state.withLock {
+      $0.phase == .active && !$0.relations.hasWritten && $0.participants.isEmpty ? $0.snapshot : nil
+    }
   }
 }

@@ -4,9 +4,11 @@ import Synchronization
 /// What higher modules have worked out about the relations of one catalog: one object of each class for a relation. None of them may
 /// keep the catalog. A full cache begins anew.
 package final class DerivedValues: Sendable {
-  private struct Key: Hashable {
+  private struct Key: NumberHashed {
     var type: ObjectIdentifier
     var relation: TableID
+
+    var hashedNumber: UInt64 { UInt64(UInt(bitPattern: type)) &+ relation.hashedNumber << 40 }
   }
 
   private let values = Mutex<[Key: any AnyObject & Sendable]>([:])

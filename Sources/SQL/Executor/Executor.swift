@@ -8,30 +8,6 @@ import Schema
 import SessionState
 import Values
 
-/// Bounds of one statement's use of the gateway.
-package struct ExecutionLimits: Sendable {
-  /// Bytes that one sort or grouping may hold at the gateway (`work_mem`).
-  package var memoryBytesMax = 64 << 20
-  /// What the session may hold with all that it does; nil for as much as it wants.
-  package var memory: MemoryBudget?
-  /// Where sorts and groupings go beyond that; nil where they fail.
-  package var spillSpace: SpillSpace?
-  /// Those on which a query may compute beside its own.
-  package var threads: [any Loop] = []
-  /// Rows that a definition reads and writes at a time.
-  package var insertBatchRows = 1_000
-  /// Rows that a statement writes at a time. An INSERT with more of them may fill an empty table in bulk.
-  package var queriedBatchRows = 4_000
-  /// A bulk write sends a sorted run when it has so many bytes.
-  package var runBytesMax = 4 << 20
-  /// Rows that a rewrite of a table copies at most, where it cannot write them in bulk.
-  package var rewriteRowsMax = 20_000_000
-  package init() {}
-
-  /// For one sort, grouping or the like.
-  package func share() -> MemoryShare { MemoryShare(of: memory, bytesMax: memoryBytesMax) }
-}
-
 /// The session, as a statement that calls functions needs it.
 package protocol SessionCalls: AnyObject, Sendable {
   /// The value of a function that a query calls for each row.
@@ -65,6 +41,11 @@ package struct Executor: Sendable {
       self.facts = facts
       self.registry = registry
       self.virtualTables = virtualTables
+    }
+
+    /// - Parameter later: of the same session.
+    package func has(_ later: Settings) -> Bool {
+      settings.changeCount == later.changeCount && settings.currentCharacteristics == later.currentCharacteristics
     }
   }
 
@@ -128,7 +109,7 @@ package struct Executor: Sendable {
   package func read(_ read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any RowBatches {
     if locking != nil { counters?.countWrite() }
     await budget?.admit(read, in: catalog)
-    limits.spillSpace?.sources?.add(read.selection, in: catalog)
+    limits.spillSources?.add(read.selection, in: catalog)
     var read = read
     read.schemaVersion = version(of: read.table, planned: read.schemaVersion)
     read.usesColumnCache = locking == nil && usesColumnCache
@@ -139,7 +120,7 @@ package struct Executor: Sendable {
   }
 
   package func readAtOnce(_ read: TableRead) -> [Row]? {
-    limits.spillSpace?.sources?.add(read.selection, in: catalog)
+    limits.spillSources?.add(read.selection, in: catalog)
     return if let transaction { transaction.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
   }
 

@@ -40,7 +40,7 @@ package struct KeyPlan: Sendable {
     case null
 
     package var isOneValue: Bool { if case .values(let values) = self { values.count == 1 } else { isNull } }
-    package var isNull: Bool { if case .null = self { true } else { false } }
+    @inlinable package var isNull: Bool { if case .null = self { true } else { false } }
     package var isSpan: Bool { if case .span = self { true } else { false } }
     /// Whether an execution may find more of them than keys are worth.
     package var isOpen: Bool { if case .values = self { false } else { !isNull } }

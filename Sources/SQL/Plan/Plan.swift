@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Schema
 import SessionState
+import Synchronization
 import Syntax
 import Values
 
@@ -44,6 +45,7 @@ package final class StatementPlan: Sendable {
   package let writesRowByRow: Bool
   /// For each parameter, whether it has its value before the statement runs.
   package let parametersKnownAtStart: [Bool]
+  private let compiled = Mutex<(any AnyObject & Sendable)?>(nil)
 
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
@@ -66,6 +68,14 @@ package final class StatementPlan: Sendable {
       Array(repeating: true, count: userParameterCount)
       + slots.map { if case .outerColumn = $0 { false } else { true } }
     writesRowByRow = writes && Self.writesRowByRow(Self.parts(of: body, behind: changes), runsRoutines: runsRoutines)
+  }
+
+  /// Keeps what the executor has made of the plan, for all its executions. That is always of one class, and must not keep the plan.
+  package func program<Program: AnyObject & Sendable>(_ make: () -> Program) -> Program {
+    if let known = compiled.withLock({ $0 }) { return unsafeDowncast(known, to: Program.self) }
+    let made = make()
+    compiled.withLock { $0 = made }
+    return made
   }
 
   /// The types of the user's parameters as a client sees them: a domain has its own id.

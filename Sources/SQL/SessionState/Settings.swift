@@ -33,7 +33,7 @@ package struct Settings: Sendable {
   /// Statements that take so long are logged; negative for none.
   package private(set) var logMinDurationMilliseconds = -1
   /// `apus.traceparent`, with `apus.tracestate`.
-  package private(set) var traceParent: TraceContext?
+  package var traceParent: TraceContext? { box.parts.traceParent }
   /// The time as of which the session reads, as it was written; nil for now.
   package var readTime: String? { box.parts.readTime }
   /// How far in the past queries may read; the second is for read-only transactions alone, as in YugabyteDB.
@@ -58,10 +58,16 @@ package struct Settings: Sendable {
   private var functionNumber = 0
   /// Whether the cluster was a standby when the transaction began.
   package var isOnStandby = false {
-    didSet { if isOnStandby != oldValue { changeCount += 1 } }
+    didSet {
+      guard isOnStandby != oldValue else { return }
+      changeCount += 1
+      builtInChangeCount += 1
+    }
   }
   /// Counts all changes.
   package private(set) var changeCount = 0
+  /// Counts those of built-in settings, but for the roles, the search path and the trace.
+  package private(set) var builtInChangeCount = 0
   /// `session_user`.
   package private(set) var sessionRole = RoleID.superuser
   /// What `SET ROLE` has chosen.
@@ -121,8 +127,16 @@ package struct Settings: Sendable {
     Self.reportedNames.map { ($0.name, shown($0.key) ?? "") }
   }
 
+  /// The places in `reported` that may change while `builtInChangeCount` stays, with their values.
+  package var reportedOfRoles: [(place: Int, value: String)] {
+    Self.placesOfRoles.map { ($0, values[Self.reportedNames[$0].key] ?? "") }
+  }
+
   private static let reportedNames = SettingCatalog.own.filter(\.isReported).map {
     (name: $0.name, key: $0.name.lowercased())
+  }
+  private static let placesOfRoles = reportedNames.indices.filter {
+    roleKeys.contains(reportedNames[$0].key) || reportedNames[$0].key == pathKey
   }
 
   /// Every setting, in order of name.
@@ -338,12 +352,13 @@ package struct Settings: Sendable {
     if changed?.contains(where: {
       !Self.isOfTrace($0) && $0 != Self.pathKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
     }) ?? true {
+      builtInChangeCount += 1
       readValues()
     }
     if changed?.contains(where: Self.isOfTrace) ?? true {
       var context = TraceContext(traceparent: current(Self.traceKey).utf8)
       context?.state = TraceState(current(Self.traceStateKey).utf8) ?? TraceState()
-      traceParent = context
+      parts.traceParent = context
     }
     sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
     chosenRole = UInt32(current("role id")).map { RoleID($0) }
@@ -431,6 +446,7 @@ package struct Settings: Sendable {
     var searchPath: SearchPath = ["public"]
     var applicationName = ""
     var readTime: String?
+    var traceParent: TraceContext?
     var planning = PlanSettings()
     var bindings = RecentValues<Binding>()
   }

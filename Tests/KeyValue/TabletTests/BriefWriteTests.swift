@@ -26,7 +26,6 @@ struct BriefWriteTests {
 
   @Test("leaves nothing behind where it is declined")
   func declined() throws {
-    #expect(try group.increaseAtOnce(1, in: a, catalogVersion: .max) == "declined")
     #expect(try group.increaseAtOnce(1, in: a, at: 1) == "declined")
     #expect(try group.increaseAtOnce(1, in: b) == "1")
   }
@@ -40,6 +39,30 @@ struct BriefWriteTests {
     #expect(try group.increaseAtOnce(2, in: b) == "declined")
     #expect(group.result(commit) == "done")
     #expect(try group.increaseAtOnce(2, in: b) == "2")
+  }
+
+  @Test("is declined for a row that has changed since the snapshot")
+  func changedRow() throws {
+    let earlier = ReplicaGroup.Transaction(in: group, hasSnapshot: true)
+    #expect(group.result(try group.increase(1)) == "1")
+    #expect(try group.increaseAtOnce(1, in: earlier) == "declined")
+    #expect(try group.increaseAtOnce(2, in: earlier) == "1")
+    #expect(group.result(try group.increase(1, in: earlier)) == "40001")
+  }
+
+  @Test("leaves a key without a row unlocked")
+  func missingRow() throws {
+    #expect(try group.increaseAtOnce(1_000, in: a) == "no row")
+    #expect(try group.increaseAtOnce(1_000, in: b) == "no row")
+  }
+
+  @Test("keeps a late copy of an earlier request from running again")
+  func lateCopy() throws {
+    let first = try group.increase(1, in: a)
+    #expect(group.result(first) == "1")
+    #expect(try group.increaseAtOnce(1, in: a) == "2")
+    #expect(group.result(try group.increase(1, in: .init(rewinding: a), retrying: first)) == "40001")
+    #expect(try group.increaseAtOnce(1, in: a) == "3")
   }
 
   @Test("is declined by a leader that has not got the transaction")

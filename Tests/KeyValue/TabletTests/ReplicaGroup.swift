@@ -187,16 +187,9 @@ final class ReplicaGroup {
   }
 
   /// The same without waiting: the value, or "declined".
-  func increaseAtOnce(_ key: Int64, in transaction: Transaction, at replica: Int = 0, catalogVersion: UInt64 = 0)
-    throws -> String
-  {
-    number += 1
-    let request = MutateRequest(
-      tablet: Self.tablet, id: Self.id(of: RequestToken(number)), floor: 0,
-      payload: .rows(Self.rows(try Self.increase(key))),
-      whole: MutateRequest.Whole(catalogVersion: catalogVersion), transaction: nextContext(of: transaction)
-    )
-    let answer = replicas[replica].attempt(request, token: RequestToken(number))
+  func increaseAtOnce(_ key: Int64, in transaction: Transaction, at replica: Int = 0) throws -> String {
+    let increase = Self.rows(try Self.increase(key))
+    let answer = replicas[replica].call(.rows(increase), keysFrom: nil, for: nextContext(of: transaction))
     guard let answer else { return "declined" }
     let token = ask { answers[$0] = .write(.done(answer)) }
     transaction.statements.append(token)

@@ -12,6 +12,6 @@ extension MutationRun {
     guard filter == nil, takesProposed, assigned.count + table.keyPositions.count == width else {
       throw .statement(SQLError(.internalError, "a tablet does not resolve the conflicts of an insert"))
     }
-    try replace(rows)
+    try replace(rows, firstKey: nil)
   }
 }

@@ -32,7 +32,7 @@ package protocol RelationEvaluator: AnyObject, Sendable {
     throws(MVCCError) -> FoundKeys
 
   /// What a mutation makes of the newest versions.
-  /// - Parameter firstKey: of an insert of many rows, the first in key order: behind it there is often nothing.
+  /// - Parameter firstKey: of an insert, the first in key order: behind it there is often nothing.
   /// - Throws: `statement` for rows that break a rule of the table (class 23), and for errors of the expressions.
   func writes(of mutation: TableMutation, firstKey: [UInt8]?, by reader: RowReader, in target: WriteTarget)
     throws(MVCCError) -> EvaluatedMutation

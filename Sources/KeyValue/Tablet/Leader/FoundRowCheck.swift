@@ -62,7 +62,7 @@ struct FoundRowCheck {
   func requireUnchangedDuringProbe(_ keys: [[UInt8]], _ target: WriteTarget) throws(MVCCError) {
     guard operation.probeMilliseconds != nil, let time = operation.request.transaction?.readTime,
       Rule.probesNoticeMoves.holds,
-      try !leader.keys(keys, changedSince: time, for: operation, target, reader.store).isEmpty
+      try !leader.keys(keys, changedSince: time, besides: operation.transaction, target, reader.store).isEmpty
     else { return }
     leader.probe("a key loses its row during a probe")
     throw .statement(SQLError(.lockNotAvailable, "a key of relation \"\(table.name)\" has just changed"))

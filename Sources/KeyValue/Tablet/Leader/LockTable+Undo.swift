@@ -14,9 +14,12 @@ extension LockTable {
   mutating func note(
     _ keys: some Collection<[UInt8]>, before: RowLockStrength?, takenBy statement: UInt32, of owner: Owner
   ) {
-    // Taken out of the dictionary, so that it changes in place.
-    var all = taken.removeValue(forKey: owner) ?? []
-    defer { taken[owner] = all }
+    Self.note(keys, before: before, takenBy: statement, in: &taken[owner, default: []])
+  }
+
+  private static func note(
+    _ keys: some Collection<[UInt8]>, before: RowLockStrength?, takenBy statement: UInt32, in all: inout [Taken]
+  ) {
     if all.isEmpty { all.reserveCapacity(8) }
     // Parts of a load overlap, but hardly ever more than a few.
     var place = all.endIndex

@@ -93,7 +93,7 @@ package struct LockTable: Sendable {
 
   package var isEmpty: Bool { locks.isEmpty && ranges.isEmpty }
   /// Keys that somebody holds.
-  package var lockedCount: Int { rangeKeyCounts.values.reduce(locks.count, +) }
+  package var lockedCount: Int { rangeKeyCounts.isEmpty ? locks.count : rangeKeyCounts.values.reduce(locks.count, +) }
   /// About how many bytes the locks take once all are single ones: each key is in three tables.
   package var memoryEstimate: Int { lockedCount * 300 }
   package func heldCount(of owner: Owner) -> Int { (held[owner]?.count ?? 0) + (rangeKeyCounts[owner] ?? 0) }
@@ -144,6 +144,12 @@ package struct LockTable: Sendable {
   /// Whether the owner could have all of the keys at once.
   package func isFree(_ wish: Wish, for owner: Owner) -> Bool {
     wish.keys.allSatisfy { isFree($0, wish.strength, for: owner, passesWaiters: wish.passesWaiters) }
+  }
+
+  /// The same where the wish may meet range locks.
+  package mutating func admits(_ wish: Wish, for owner: Owner) -> Bool {
+    dissolveRanges(meeting: wish)
+    return isFree(wish, for: owner)
   }
 
   /// Takes keys for which `isFree` holds.

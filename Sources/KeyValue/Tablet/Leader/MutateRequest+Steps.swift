@@ -6,17 +6,23 @@ extension MutateRequest {
   /// Gives the writes of one of its mutations their steps.
   func recordSteps(of mutation: TableMutation, in writes: inout [DocumentWrite]) {
     // No client has seen the id of a write that is a transaction of its own.
-    var step = RowStep(
-      transaction: transaction?.id.start.rawValue ?? id.client &+ id.sequence,
-      number: mutation.stepNumber ?? transaction?.statement ?? 0)
+    let name = transaction?.id.start.rawValue ?? id.client &+ id.sequence
+    mutation.recordSteps(in: &writes, by: name, statement: transaction?.statement ?? 0)
+  }
+}
+
+extension TableMutation {
+  /// Gives its writes their steps.
+  func recordSteps(in writes: inout [DocumentWrite], by transaction: UInt64, statement: UInt32) {
+    var step = RowStep(transaction: transaction, number: stepNumber ?? statement)
     // Only the updates of statements follow their rows.
-    if case .update = mutation.mutation { step.isInternal = !mutation.followsRows }
+    if case .update = mutation { step.isInternal = !followsRows }
     for place in writes.indices {
-      if case .insert = mutation.mutation {
-        step.place = UInt32(clamping: place < mutation.places.count ? mutation.places[place] : place)
-        step.isArrival = mutation.movesRows
+      if case .insert = mutation {
+        step.place = UInt32(clamping: place < places.count ? places[place] : place)
+        step.isArrival = movesRows
       }
-      step.newKey = mutation.newKeys[writes[place].documentKey]
+      step.newKey = newKeys[writes[place].documentKey]
       writes[place].steps = step.record
     }
   }

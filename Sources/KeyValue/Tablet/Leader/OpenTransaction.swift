@@ -166,6 +166,16 @@ final class OpenTransaction {
     }
   }
 
+  /// A statement has come by a call on the leader's loop. So the gateway has the answers to all earlier requests.
+  func noteCall(_ statement: UInt32, at now: UInt64) {
+    precondition(statement > newestStatement, "statement \(statement) of \(id) comes behind \(newestStatement)")
+    newestStatement = statement
+    refusedThrough = max(refusedThrough, statement - 1)
+    lastHeard = now
+    changeCount += 1
+    if !answers.isEmpty { answers = [:] }
+  }
+
   var answerCount: Int { answers.count }
 
   func answer(to request: RequestID) -> MutateAnswer? { answers[request] }

@@ -62,7 +62,7 @@ final class ProgramRun: LocalTransaction {
       return rows
     }
     let target = try target(of: read.table, version: read.schemaVersion)
-    try require(operation.mayWait && operation.transaction?.overlay.isEmpty != false)
+    try require(operation.transaction?.overlay.isEmpty != false)
     try require(read.selection.isWithin(target.bounds) && !leader.tablet.hasGivenAway(read.selection))
     operation.answeredAfter = max(operation.answeredAfter, leader.unapplied.lastIndex(of: unapplied))
     var overlay = TransactionOverlay()
@@ -180,18 +180,17 @@ final class ProgramRun: LocalTransaction {
     leader.locks.dissolveRanges(meeting: wish)
     while let held = leader.locks.holders(against: wish, for: operation.owner) {
       // Only locks for which no operation waits: that one would run in the middle of this program.
-      try require(operation.mayWait && leader.handOn(from: held.owners.filter { !leader.locks.isAwaited($0) }))
+      try require(leader.handOn(from: held.owners.filter { !leader.locks.isAwaited($0) }))
     }
     try require(!leader.tablet.hasGivenAway(.points(keys)))
     operation.answeredAfter = max(operation.answeredAfter, leader.unapplied.lastIndex(of: keys))
-    try require(operation.mayWait || operation.answeredAfter == 0)
   }
 
   /// Above `READ COMMITTED`, the newest versions have to be those of the snapshot.
   private func requireUnchanged(_ keys: [[UInt8]], _ target: WriteTarget) throws(SQLError) {
     guard let context, context.isolation > .readCommitted else { return }
     guard let snapshot = context.readTime,
-      (try? leader.keys(keys, changedSince: snapshot, for: operation, target, store))?.isEmpty == true
+      (try? leader.keys(keys, changedSince: snapshot, besides: operation.transaction, target, store))?.isEmpty == true
     else { throw .needsSteps }
   }
 

@@ -43,20 +43,25 @@ struct RowEvaluation: Sendable {
       return try target.evaluate(
         mutation.restricted(to: keys), reading: store, overlay: overlay, firstKey: keys.first)
     case .lock(let read, _):
-      guard let versions else { return EvaluatedMutation(writes: [], result: try rows(of: read, at: keys)) }
-      var all = MutationResult.none
-      for version in RowVersion.allCases {
-        guard let keys = versions[version] else { continue }
-        var found = try rows(of: read, at: keys)
-        for place in found.returned.indices { found.returned[place].append(.int2(version.rawValue)) }
-        all.add(found)
-      }
-      return EvaluatedMutation(writes: [], result: all)
+      let reader = RowReader(store: store, codec: target.codec, historyCutoff: .zero, overlay: overlay)
+      let rows = try target.readLocked(read, keys: keys, versions: versions, by: reader, at: readTime ?? .max)
+      return EvaluatedMutation(writes: [], result: rows)
     }
   }
+}
 
-  private func rows(of read: TableRead, at keys: [[UInt8]]) throws(MVCCError) -> MutationResult {
-    try target.readLocked(read, keys: keys, reading: store, overlay: overlay, at: readTime ?? .max)
+extension RowReader {
+  /// Some keys by the versions of their rows.
+  /// - Parameter newer: those that another transaction has written since the snapshot.
+  func versions(of keys: [[UInt8]], since mark: SavepointMark, newer: Set<[UInt8]>) throws(MVCCError)
+    -> [RowVersion: [[UInt8]]]
+  {
+    var versions: [RowVersion: [[UInt8]]] = [:]
+    for key in keys {
+      let isOwn = try hasOwnWrite(of: key, after: mark.sequence)
+      versions[isOwn ? .own : !newer.isEmpty && newer.contains(key) ? .newer : .seen, default: []].append(key)
+    }
+    return versions
   }
 }
 

@@ -25,12 +25,7 @@ extension TabletLeader {
       if computed.changeCount == operation.transaction?.changeCount { return try computed.result.get() }
       probe("a transaction wrote while a thread evaluated its statement")
     }
-    if rows.isCheap,
-      !operation.mayWait || !environment.runtime.faults.perturb("evaluate a cheap write on a thread")
-    {
-      return try rows.run()
-    }
-    guard operation.mayWait else { throw .statement(.needsSteps) }
+    if rows.isCheap, !environment.runtime.faults.perturb("evaluate a cheap write on a thread") { return try rows.run() }
     var costly = CostlyEvaluation(
       tablet: id, request: operation.request.id, transaction: operation.transaction?.id,
       changeCount: operation.transaction?.changeCount, rows: rows)

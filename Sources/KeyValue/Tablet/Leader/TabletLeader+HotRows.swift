@@ -89,9 +89,9 @@ extension TabletLeader {
 
   /// What an evaluation of these rows, and of no others, sees over the store.
   func overlay(over keys: [[UInt8]], of transaction: OpenTransaction?) -> OverlayView? {
-    let own = transaction.map { transaction in
+    let own = transaction.flatMap { transaction in
       if let (first, last) = keys.extremes, !transaction.overlay.mayWrite(from: first, through: last) {
-        return OverlayView(spilled: spilledWrites(of: transaction))
+        return spilledWrites(of: transaction).map(OverlayView.init(spilled:))
       }
       return view(of: transaction, scanning: .points([]))
     }
@@ -125,7 +125,7 @@ extension TabletLeader {
   }
 
   private func finish(_ operation: WriteOperation, _ answer: TabletAnswer<MutateAnswer>) {
-    if let transaction = operation.transaction, operation.mayWait, case .done(let done) = answer {
+    if let transaction = operation.transaction, case .done(let done) = answer {
       transaction.remember(done, of: operation.request.id, floor: operation.request.floor)
     }
     complete(operation, answer)

@@ -3,6 +3,7 @@ import MVCC
 import Mutants
 import Raft
 import Schema
+import Storage
 import Values
 
 /// Statements of transactions: they lock and evaluate as other writes do, and leave what they write in memory.
@@ -49,6 +50,10 @@ extension TabletLeader {
     guard transaction.isOpen, context.statement > transaction.refusedThrough,
       context.oldestRunning > transaction.newestStatement
     else { return }
+    if context.lastKept >= transaction.newestStatement, transaction.running.isEmpty {
+      transaction.refusedThrough = max(transaction.refusedThrough, context.oldestRunning - 1)
+      return
+    }
     keep(through: context.lastKept, of: transaction, refusingThrough: context.oldestRunning - 1)
   }
 
@@ -56,11 +61,14 @@ extension TabletLeader {
     if let known = transactions[context.id] {
       return context.epoch.map { $0 == known.epoch } ?? true ? known : nil
     }
+    return mayOpen(context) ? open(context.id, epoch: drawEpoch(), state: .open) : nil
+  }
+
+  /// Whether a transaction that this leader does not know may begin here.
+  func mayOpen(_ context: TransactionContext) -> Bool {
     // What a late copy of a request spilled would count as committed beside its transaction's decision.
-    guard context.epoch == nil, tablet.ledger.staged[context.id] == nil, tablet.ledger.decisions[context.id] == nil,
-      spilling[context.id] == nil
-    else { return nil }
-    return open(context.id, epoch: drawEpoch(), state: .open)
+    context.epoch == nil && tablet.ledger.staged[context.id] == nil && tablet.ledger.decisions[context.id] == nil
+      && spilling[context.id] == nil
   }
 
   private func open(_ id: TransactionID, epoch: UInt64, state: OpenTransaction.State) -> OpenTransaction {
@@ -104,10 +112,8 @@ extension TabletLeader {
             hint: "Write in several transactions.")))
       return false
     }
-    if let spilled = spilledWrites(of: transaction), let store = tablet.store, !isOfIndex(operation),
-      transaction.mayChangeFates(of: operation.documents)
-    {
-      do { try spilled.beReplaced(by: &operation.documents, tellsDeletes: tellsDeletes, reading: store) } catch {
+    if transaction.hasSpilled, !isOfIndex(operation) {
+      do { try settleFates(of: &operation.documents, in: transaction) } catch {
         complete(operation, tablet.answer(for: .storage(error)))
         return false
       }
@@ -136,6 +142,14 @@ extension TabletLeader {
     operation.documents = []
     spillIfLarge(transaction)
     return true
+  }
+
+  /// Has new rows of one table say what became of those that the transaction has spilled at their keys.
+  func settleFates(of documents: inout [DocumentWrite], in transaction: OpenTransaction) throws(StorageError) {
+    guard let spilled = spilledWrites(of: transaction), let store = tablet.store,
+      transaction.mayChangeFates(of: documents)
+    else { return }
+    try spilled.beReplaced(by: &documents, tellsDeletes: tellsDeletes, reading: store)
   }
 
   /// Whether a row may say that it follows a deleted one. No request follows the catalog's rows.

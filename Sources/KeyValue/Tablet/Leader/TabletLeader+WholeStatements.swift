@@ -1,6 +1,5 @@
 import Keys
 import MVCC
-import Mutants
 import Operations
 import Schema
 import Storage
@@ -33,19 +32,10 @@ extension TabletLeader {
     return rowCount <= LeaderWrite.rowsMax && (operation.isInsert || operation.onlyHolds || rowCount <= unslicedMax)
   }
 
-  /// Whether an operation could not be answered in this turn.
-  func wouldWait(_ wish: LockTable.Wish, for operation: WriteOperation) -> Bool {
-    guard let transaction = operation.transaction, transaction.overlay.memoryEstimate <= spillBytes,
-      locks.isFree(wish, for: operation.owner), operation.answeredAfter == 0
-    else { return true }
-    return unapplied.lastIndex(of: wish.keys) > 0 && Rule.briefWritesSeeHotRows.holds
-  }
-
   /// Leaves the statement to its gateway. A transaction remembers that answer, so that no copy of the request runs later.
   func decline(_ operation: WriteOperation) {
     probe("a leader leaves a statement to its gateway")
     (operation.documents, operation.result, operation.rest) = ([], nil, .whole)
-    guard operation.mayWait else { return complete(operation, .notReady) }
     guard let transaction = operation.transaction else { return complete(operation, .failed(.needsSteps)) }
     var granted: [LockTable.RequestNumber] = []
     if let statement = operation.request.transaction?.statement, statement == transaction.newestStatement,

@@ -68,19 +68,10 @@ extension TabletLeader {
     if operation.request.whole != nil, !fitsOneTurn(operation, rowCount: wish.keys.count) { return decline(operation) }
     operation.rest = found?.rest
     operation.foundAt = found?.time ?? operation.request.transaction?.readTime
-    // Those of rows that it has written go with the rows when it spills.
-    if let transaction = operation.transaction {
-      let count = locks.heldCount(of: operation.owner) - transaction.overlay.count + wish.keys.count
-      let countMax = environment.settings.rowLocksMax
-      // A transaction at its limit can still write.
-      if count > (operation.isLockingRead ? countMax : countMax + countMax / 10) {
-        return complete(operation, .failed(.tooManyLocks(countMax)))
-      }
-      // Transactions of a few rows go on where the others have taken all.
-      if count > Self.fewLocks, environment.runtime.memory.isSpent {
-        return complete(
-          operation, .failed(.noMemory(for: "the row locks of a transaction", environment.runtime.memory)))
-      }
+    if let transaction = operation.transaction,
+      let error = refusal(ofLocks: wish.keys.count, isRead: operation.isLockingRead, for: transaction)
+    {
+      return complete(operation, .failed(error))
     }
     locks.dissolveRanges(meeting: wish)
     let adopted: [AdoptedLock]
@@ -88,7 +79,6 @@ extension TabletLeader {
       return complete(operation, tablet.answer(for: .storage(error)))
     }
     defer { giveUp(adopted) }
-    if !operation.mayWait, wouldWait(wish, for: operation) { return decline(operation) }
     if let refusal = refusal(ofInsert: operation, before: wish) { return completeInOrder(operation, refusal) }
     var policy = operation.request.payload.proxyLocks?.locking.policy ?? .wait
     if case .lock(let read, let locking) = operation.request.payload {
@@ -154,6 +144,19 @@ extension TabletLeader {
       holder: locks.blockers(of: operation.lockRequest)?.owners.compactMap { transactionOwners[$0] }.first)
     if waitsForPostponed(operation) { proposePostponed() }
     handOn(to: operation)
+  }
+
+  /// Why a transaction cannot have so many more locks.
+  func refusal(ofLocks more: Int, isRead: Bool, for transaction: OpenTransaction) -> SQLError? {
+    let countMax = environment.settings.rowLocksMax
+    if locks.lockedCount + more <= min(Self.fewLocks, countMax) { return nil }
+    // Those of rows that it has written go with the rows when it spills.
+    let count = locks.heldCount(of: transaction.owner) - transaction.overlay.count + more
+    // A transaction at its limit can still write.
+    if count > (isRead ? countMax : countMax + countMax / 10) { return .tooManyLocks(countMax) }
+    // Transactions of a few rows go on where the others have taken all.
+    guard count > Self.fewLocks, environment.runtime.memory.isSpent else { return nil }
+    return .noMemory(for: "the row locks of a transaction", environment.runtime.memory)
   }
 
   struct Refused: Error {
@@ -366,14 +369,9 @@ extension TabletLeader {
     // Above READ COMMITTED, `requireSnapshot` has dealt with newer rows.
     if let context = operation.request.transaction, context.isolation == .readCommitted, let snapshot = context.readTime
     {
-      newer = Set(try self.keys(keys, changedSince: snapshot, for: operation, target, reader.store))
+      newer = Set(try self.keys(keys, changedSince: snapshot, besides: operation.transaction, target, reader.store))
     }
-    var versions: [RowVersion: [[UInt8]]] = [:]
-    for key in keys {
-      let isOwn = try reader.hasOwnWrite(of: key, after: mark.sequence)
-      versions[isOwn ? .own : !newer.isEmpty && newer.contains(key) ? .newer : .seen, default: []].append(key)
-    }
-    return versions
+    return try reader.versions(of: keys, since: mark, newer: newer)
   }
 
   /// Whether an operation has more rows than one turn should evaluate.
@@ -447,8 +445,8 @@ extension TabletLeader {
 
   /// Those of some keys that another transaction has written after a snapshot.
   func keys(
-    _ keys: [[UInt8]], changedSince snapshot: HybridTime, for operation: WriteOperation, _ target: WriteTarget,
-    _ store: any Store
+    _ keys: [[UInt8]], changedSince snapshot: HybridTime, besides transaction: OpenTransaction?,
+    _ target: WriteTarget, _ store: any Store
   ) throws(MVCCError) -> [[UInt8]] {
     // What was deleted after such a snapshot may have left no trace.
     guard snapshot >= tablet.historyCutoff else { throw .statement(.snapshotTooOld) }
@@ -459,7 +457,7 @@ extension TabletLeader {
       if newest > snapshot { changed.append(key) }
     }
     // What it has written itself was compared with the snapshot then, and is locked since.
-    if let transaction = operation.transaction { changed.removeAll { transaction.overlay.contains($0) } }
+    if let transaction { changed.removeAll { transaction.overlay.contains($0) } }
     return changed
   }
 
@@ -472,7 +470,7 @@ extension TabletLeader {
     else { return }
     // The entry's row was compared with the snapshot. A build may have written the entry itself later.
     if operation.isBlind, isOfIndex(operation) { return }
-    let changed = try keys(operation.keys, changedSince: snapshot, for: operation, target, store)
+    let changed = try keys(operation.keys, changedSince: snapshot, besides: operation.transaction, target, store)
     if changed.isEmpty { return }
     let reader = RowReader(store: store, codec: target.codec, historyCutoff: tablet.historyCutoff)
     if operation.isInsert {

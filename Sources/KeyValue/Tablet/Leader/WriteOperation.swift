@@ -70,8 +70,6 @@ final class WriteOperation {
     tokens = [token]
   }
 
-  var mayWait: Bool { request.whole?.mayWait ?? true }
-
   var isInsert: Bool {
     if case .rows(let mutation) = request.payload, case .insert = mutation.mutation { true } else { false }
   }

@@ -47,11 +47,18 @@ final class NodeRows: LeaderRows {
     /// Without the keys of dropped partitions, where rows may be left.
     let bounds: [KeyRange]
     /// Set once a read by key has shown that no other one can meet an obstacle.
-    var points: RowReader?
+    var points: PointReader?
 
     init(_ known: RetiredRelation, in tablet: Tablet, bounds: [KeyRange]) {
       (table, self.known, self.tablet, self.bounds) = (known.relation.id, known, tablet, bounds)
     }
+  }
+
+  /// A reader behind a reference: each read by key would copy it.
+  private final class PointReader {
+    let reader: RowReader
+
+    init(_ reader: RowReader) { self.reader = reader }
   }
 
   private let request: LeaderRequest
@@ -120,10 +127,10 @@ final class NodeRows: LeaderRows {
   // MARK: Reads
 
   func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
-    let reader = try pointReader(for: key, in: relation)
+    let points = try pointReader(for: key, in: relation)
     if request.listsKeys { visited.add(key, of: relation.table) }
     do throws(MVCCError) {
-      guard try reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
+      guard try points.reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
     } catch { throw Self.failure(error) }
     answer.rowsRead += 1
     return true
@@ -171,13 +178,13 @@ final class NodeRows: LeaderRows {
     if case .statement(let error) = error { error } else { stopped }
   }
 
-  private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> RowReader {
+  private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> PointReader {
     for part in parts where part.table == use.table {
       if let reader = part.points, part.bounds.contains(key) { return reader }
     }
     guard let id = request.reach == nil ? request.read.tablet : catalog.map.tablet(of: key) else { throw Self.stopped }
     let part = try part(of: use, in: id)
-    let reader = try reader(of: .points([key]), in: part)
+    let reader = PointReader(try reader(of: .points([key]), in: part))
     let isFree =
       switch part.tablet.store {
       case .replica(let replica): replica.ledger.staged.isEmpty && !part.tablet.isLeased

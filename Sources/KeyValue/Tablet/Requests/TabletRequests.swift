@@ -24,8 +24,6 @@ package struct MutateRequest: Sendable {
     package var catalogVersion: UInt64
     package var keySource: TableRead?
     package var program: (any WriteProgram)?
-    /// False for a call on the leader's own loop, which takes its answer with it.
-    var mayWait = true
     /// Set where the host has found that it takes too long, or cannot run its program.
     package internal(set) var mustDecline = false
 
@@ -97,15 +95,7 @@ extension MutateRequest.Payload {
 
 extension MutateRequest {
   /// The table whose rows it is about, as the gateway knows it; nil for documents that are no rows.
-  var table: (id: TableID, version: UInt32)? {
-    switch payload {
-    case .documents, .entries: nil
-    case .run(let ingestion): (ingestion.relation, ingestion.version)
-    case .rows(let mutation): (mutation.table, mutation.schemaVersion)
-    case .lock(let read, _): (read.table, read.schemaVersion)
-    case .hold(let held): (held.table, held.schemaVersion)
-    }
-  }
+  var table: (id: TableID, version: UInt32)? { payload.table }
 
   /// Where the rows have to be looked for before they can be locked; nil where the request names them.
   package var searchedSelection: KeySelection? {
@@ -117,6 +107,18 @@ extension MutateRequest {
       case .insert, .update(.points, _, _), .delete(.points, _): nil
       case .update(let ranges, _, _), .delete(let ranges, _): ranges
       }
+    }
+  }
+}
+
+extension MutateRequest.Payload {
+  var table: (id: TableID, version: UInt32)? {
+    switch self {
+    case .documents, .entries: nil
+    case .run(let ingestion): (ingestion.relation, ingestion.version)
+    case .rows(let mutation): (mutation.table, mutation.schemaVersion)
+    case .lock(let read, _): (read.table, read.schemaVersion)
+    case .hold(let held): (held.table, held.schemaVersion)
     }
   }
 }

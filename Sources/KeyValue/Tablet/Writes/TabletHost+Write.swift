@@ -42,16 +42,17 @@ extension TabletHost {
     return answer.map { _ in locked }
   }
 
-  /// Carries out a whole statement of a transaction of this node, if that needs no waiting.
-  /// - Returns: nil where it has written nothing. Then `mutate` does it, or says what is wrong.
-  package func attempt(_ request: MutateRequest) -> MutateAnswer? {
-    guard let replica = replicas[request.tablet] else { return nil }
-    lastToken.number += 1
-    let span = beginSpan("write", in: request.tablet, table: request.table?.id)
-    guard let answer = replica.attempt(request, token: lastToken) else { return nil }
+  /// Locks or writes a few rows for a transaction that runs on this loop (`HeldTablet`).
+  /// - Returns: nil, with nothing done, where that would wait or fail. Then `mutate` does it, or says what is wrong.
+  package func call(
+    _ payload: MutateRequest.Payload, keysFrom source: TableRead?, in tablet: TabletID, for context: TransactionContext
+  ) -> MutateAnswer? {
+    guard let replica = replicas[tablet], replica.leader != nil else { return nil }
+    let span = beginSpan("write", in: tablet, table: payload.table?.id)
+    guard let answer = replica.call(payload, keysFrom: source, for: context) else { return nil }
     span?.end()
-    replica.origins.count(request.transaction?.id.gateway ?? environment.node)
-    sample(request.payload, in: request.tablet, request.transaction)
+    replica.origins.count(context.id.gateway)
+    sample(payload, in: tablet, context)
     return answer
   }
 
@@ -122,31 +123,14 @@ extension TabletHost {
 }
 
 extension TabletReplica {
-  /// As `TabletHost.attempt`: the same request as one that may wait, answered within the call.
-  package func attempt(_ request: MutateRequest, token: RequestToken) -> MutateAnswer? {
-    guard let leader, let context = request.transaction, request.whole != nil else { return nil }
-    var (request, found): (MutateRequest, FoundRows?) = (request, nil)
-    request.whole?.mayWait = false
-    if let source = request.whole?.keySource {
-      guard let time = leader.readTimeAtOnce(context.readTime, of: source.selection, for: context.id) else {
-        return nil
-      }
-      request = leader.restricted(request, toKeysOf: source, at: time)
-    }
-    if let selection = request.searchedSelection {
-      guard let time = leader.readTimeAtOnce(context.readTime, of: selection, for: context.id),
-        !hasGivenAway(selection),
-        let rows = try? leader.search(for: request, at: time).get().runBriefly(), rows.rest == nil
-      else { return nil }
-      found = rows
-    }
-    switch turns.answerAtOnce(to: token, { begin(request, found: found, token: $0) }) {
-    case .write(.done(let answer))?: return answer
-    case .some: return nil
-    case nil:
-      // It has written so much that it would have to spill first.
-      leader.transactions[context.id].map { leader.rollBack($0, to: context.lastKept, through: context.statement) }
-      return nil
+  /// As `TabletHost.call`.
+  package func call(_ payload: MutateRequest.Payload, keysFrom source: TableRead?, for context: TransactionContext)
+    -> MutateAnswer?
+  {
+    switch payload {
+    case .rows(let mutation): HeldTablet(self, for: context)?.write(mutation, keysFrom: source)
+    case .lock(let read, let locking): HeldTablet(self, for: context)?.lock(read, locking, keysFrom: source)
+    case .hold, .documents, .entries, .run: nil
     }
   }
 }

@@ -93,7 +93,9 @@ package struct WriteTarget: Sendable {
   // MARK: - Evaluation
 
   /// Evaluates the mutation over the newest versions. The store is not changed.
-  /// - Parameter overlay: what the mutation's transaction has written before.
+  /// - Parameters:
+  ///   - overlay: what the mutation's transaction has written before.
+  ///   - firstKey: the least key of an insert's rows, from its `lockScope`.
   package func evaluate(
     _ mutation: TableMutation, reading store: any Store, overlay: OverlayView? = nil, firstKey: [UInt8]? = nil
   ) throws(MVCCError) -> EvaluatedMutation {
@@ -147,10 +149,22 @@ package struct WriteTarget: Sendable {
   }
 
   /// The rows at locked keys through the read's pipeline, in their newest versions, or as of a time.
+  /// - Parameter versions: the same keys by the versions of their rows. Each row then gets its version as one more column.
   package func readLocked(
-    _ read: TableRead, keys: [[UInt8]], reading store: any Store, overlay: OverlayView?, at time: HybridTime = .max
+    _ read: TableRead, keys: [[UInt8]], versions: [RowVersion: [[UInt8]]]? = nil, by reader: RowReader,
+    at time: HybridTime = .max
   ) throws(MVCCError) -> MutationResult {
-    let reader = RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay)
+    if let versions {
+      var all = MutationResult.none
+      for version in RowVersion.allCases {
+        guard let own = versions[version] else { continue }
+        var found = try readLocked(read, keys: own, by: reader, at: time)
+        for place in found.returned.indices { found.returned[place].append(.int2(version.rawValue)) }
+        if versions.count == 1 { return found }
+        all.add(found)
+      }
+      return all
+    }
     var read = read
     read.selection = .points(keys)
     var batchLimits = BatchLimits()

@@ -34,10 +34,15 @@ final class Borrowing: Sendable {
     return .needsGateway
   }
 
-  /// Comes before each request. Half of the numbers are kept for the calls that are under way.
-  func requireNumbers(after statement: UInt32) throws(SQLError) {
+  /// Half of the numbers are kept for the calls that are under way.
+  func hasNumbers(after statement: UInt32) -> Bool {
     let countMax = Loan.numberCount / 2
-    guard statement - loan.statement < countMax, ids.upcoming - loan.firstRequest < countMax else { throw decline() }
+    return statement - loan.statement < countMax && ids.upcoming - loan.firstRequest < countMax
+  }
+
+  /// Comes before each request.
+  func requireNumbers(after statement: UInt32) throws(SQLError) {
+    guard hasNumbers(after: statement) else { throw decline() }
   }
 
   /// The holder of a lock may have taken later values than those that came with the loan. A log that triggers write would then

@@ -40,8 +40,8 @@ struct Footprint: Sendable {
         contenderCount: $0.contenderCount,
         relations: $0.relations)
     }.sorted { $0.stake.tablet < $1.stake.tablet }
-    written = state.written
-    storages = state.storages
+    written = Dictionary(uniqueKeysWithValues: state.relations.writtenVersions.map { ($0.relation, $0.version) })
+    storages = state.relations.storages
     reads = state.readSet.sorted { $0.key < $1.key }.flatMap { tablet, reads in
       reads.entries.map { Read(tablet: tablet, whole: $0.whole, selection: $0.selection) }
     }
@@ -61,20 +61,18 @@ struct Footprint: Sendable {
       guard state.participants[id] != nil, state.divide(id, among: part.splits) else { return false }
     }
     guard (loan.statement...loan.statements.upperBound).contains(statement),
-      storages.allSatisfy({ state.storages[$0.key] ?? $0.value == $0.value })
+      storages.allSatisfy({ state.relations.storage(of: $0.key) ?? $0.value == $0.value })
     else { return false }
     let first = loan.statements.lowerBound
     state.statement = max(statement, first)
     for part in parts {
       state.participants[part.stake.tablet]?.add(part)
-      for (relation, writes) in part.relations { state.note(using: relation, writes: writes, by: first) }
+      for (relation, writes) in part.relations { state.relations.note(using: relation, writes: writes, by: first) }
     }
     for (table, version) in written {
-      if state.written[table] == nil { state.firstWrites.append((first, table)) }
-      state.written[table] = min(state.written[table] ?? .max, version)
-      state.lastWrites[table] = state.statement
+      state.relations.note(writing: table, version: version, in: nil, by: first...state.statement)
     }
-    state.storages.merge(storages) { known, _ in known }
+    for (table, storage) in storages { state.relations.note(storage, of: table) }
     for read in reads { state.readSet[read.tablet, default: ReadSelections()].add(read.selection, within: read.whole) }
     state.readPartitions.merge(readPartitions) { known, _ in known }
     return true

@@ -65,7 +65,7 @@ struct Lending {
         loan.commit = (ticket.id.sequence, ticket.loggedFloor)
       }
       state.participants[tablet.id, default: .init(tablet: tablet)].touch(statement.table, writes: true)
-      state.note(using: statement.table, writes: true, by: loan.statements.lowerBound)
+      state.relations.note(using: statement.table, writes: true, by: loan.statements.lowerBound)
       state.begin(loan.statements.lowerBound)
       state.statement = loan.statements.upperBound
       state.lending = Mark(statements: loan.statements)

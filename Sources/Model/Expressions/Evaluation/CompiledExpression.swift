@@ -5,7 +5,7 @@ import Values
 /// It is a tree of closures. Beside the general lane, in which each closure yields a `Datum`, there are two unboxed
 /// ones: integers (and dates and timestamps) as `Int64`, truth values as a `Truth`. A comparison of integers
 /// thus never makes a `Datum`. Results and errors are those of `Expression.evaluate`.
-package struct CompiledExpression: Sendable {
+package final class CompiledExpression: Sendable {
   package let type: SQLType
   private let lane: Lane
 
@@ -19,7 +19,7 @@ package struct CompiledExpression: Sendable {
 
   /// For the condition of a scan or a filter, which stops at the first conjunct that is not true. AND as a value goes on behind a
   /// NULL, and would show a later conjunct the rows that an earlier one rejects.
-  package init(condition: Expression) {
+  package convenience init(condition: Expression) {
     guard case .and = condition, !condition.isDeeper(than: Expression.depthMax) else {
       self.init(condition)
       return

@@ -4,48 +4,55 @@ import Values
 package struct GroupTable: Sendable {
   private let groups: [CompiledExpression]
   private let groupKinds: [TypeKind]
+  private let hasLooseEquality: Bool
   private let calls: [CompiledCall]
   private let fresh: [AggregateState]
   private var positions: [GroupKey: Int] = [:]
   /// In the order in which the groups were first met.
   private var entries: [(values: Row, states: [AggregateState])] = []
   package private(set) var memoryEstimate = 0
+  /// The values of the latest row's group. The next row takes their memory, unless they have begun a group.
+  private var latest: Row = []
 
-  private struct CompiledCall: Sendable {
-    var call: AggregateCall
-    var first: CompiledExpression?
-    var second: CompiledExpression?
-    var filter: CompiledExpression?
-    var order: [CompiledExpression]
+  private final class CompiledCall: Sendable {
+    let call: AggregateCall
+    let first: CompiledExpression?
+    let second: CompiledExpression?
+    let filter: CompiledExpression?
+    let order: [CompiledExpression]
     /// Whether its states grow with the rows, and have to be measured.
-    var grows: Bool
+    let grows: Bool
+
+    init(_ call: AggregateCall) {
+      self.call = call
+      first = call.arguments.first.map { CompiledExpression($0) }
+      second = call.arguments.dropFirst().first.map { CompiledExpression($0) }
+      filter = call.filter.map { CompiledExpression($0) }
+      order = call.order.map { CompiledExpression($0.key) }
+      grows = call.keepsRows || FunctionCatalog.aggregate(call.function)?.kind.growsWithRows == true
+    }
   }
 
   /// - Throws: XX000 for an aggregate that this node does not have.
   package init(by groups: [Expression], aggregates: [AggregateCall]) throws(SQLError) {
     self.groups = groups.map { CompiledExpression($0) }
     groupKinds = groups.map(\.type.kind)
+    hasLooseEquality = groupKinds.contains(where: \.hasLooseEquality)
     var fresh: [AggregateState] = []
     for call in aggregates { fresh.append(try AggregateState(call)) }
     self.fresh = fresh
-    calls = aggregates.map { call in
-      CompiledCall(
-        call: call, first: call.arguments.first.map { CompiledExpression($0) },
-        second: call.arguments.dropFirst().first.map { CompiledExpression($0) },
-        filter: call.filter.map { CompiledExpression($0) }, order: call.order.map { CompiledExpression($0.key) },
-        grows: call.keepsRows || FunctionCatalog.aggregate(call.function)?.kind.growsWithRows == true)
-    }
+    calls = aggregates.map(CompiledCall.init)
   }
 
   package var groupCount: Int { entries.count }
 
   /// Takes one input row.
   package mutating func add(_ row: Row, _ context: EvaluationContext) throws(SQLError) {
-    var values: Row = []
-    values.reserveCapacity(groups.count)
-    for group in groups { values.append(try group.evaluate(row, context)) }
-    let position = position(of: values)
-    for (index, call) in calls.enumerated() {
+    if latest.count != groups.count { latest = Row(repeating: .null, count: groups.count) }
+    for place in groups.indices { latest[place] = try groups[place].evaluate(row, context) }
+    let position = position(of: latest)
+    for index in calls.indices {
+      let call = calls[index]
       if let filter = call.filter, try !filter.isTrue(row, context) { continue }
       let first = try call.first?.evaluate(row, context) ?? .null
       let second = try call.second?.evaluate(row, context) ?? .null
@@ -75,8 +82,7 @@ package struct GroupTable: Sendable {
   private mutating func position(of values: Row) -> Int {
     // Without grouping there is one group: no need to look for it.
     if groups.isEmpty && !entries.isEmpty { return 0 }
-    let key = GroupKey(
-      groupKinds.contains(where: \.hasLooseEquality) ? zip(values, groupKinds).map { $0.groupable(as: $1) } : values)
+    let key = GroupKey(hasLooseEquality ? zip(values, groupKinds).map { $0.groupable(as: $1) } : values)
     if let position = positions[key] { return position }
     positions[key] = entries.count
     entries.append((values, fresh))

@@ -46,7 +46,7 @@ package struct IndexFill: Sendable {
       }
     }
     let keys = table.allKeys.asRanges.flatMap(ranges.intersection)
-    limits.spillSpace?.sources?.add(.ranges(keys), in: transaction.catalog)
+    limits.spillSources?.add(.ranges(keys), in: transaction.catalog)
     var maker = IndexEntries(of: index, on: table)
     maker.models = try await models(partition: partition)
     let scope = partition.map { PartitionScope(numbers: [$0]) } ?? table.scope(of: index)

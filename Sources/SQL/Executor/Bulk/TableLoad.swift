@@ -60,7 +60,7 @@ package final class TableLoad: Sendable {
     guard let tables = emptiedTables()?.tables else { return nil }
     try await ingester.willLoad(table.id, deadline: executor.deadline)
     guard try await areEmpty(tables) else { return nil }
-    executor.limits.spillSpace?.sources?.add(table.allKeys, in: transaction.catalog)
+    executor.limits.spillSources?.add(table.allKeys, in: transaction.catalog)
   }
 
   /// The table and all that refer to it, which get new storage together; nil where one of them cannot.

@@ -152,7 +152,7 @@ final class ExchangeOperator: Operator {
     for scan in plan.scans {
       let table = scan.access.table
       let keys = scan.isDivided ? table.allKeys.restricted(to: hashes, of: table) : table.allKeys
-      executor.limits.spillSpace?.sources?.add(keys, in: executor.catalog)
+      executor.limits.spillSources?.add(keys, in: executor.catalog)
     }
   }
 }

@@ -96,6 +96,7 @@ struct KnownRuns {
 
     static func == (a: Key, b: Key) -> Bool { a.values.isIdentical(to: b.values) }
     func hash(into hasher: inout Hasher) { GroupKey(values).hash(into: &hasher) }
+    func _rawHashValue(seed: Int) -> Int { GroupKey(values)._rawHashValue(seed: seed) }
   }
 
   private let repetition: NestedLoop.Repetition

@@ -34,15 +34,23 @@ final class ChangeOperator: WriteOperator {
   }
 
   /// What the operator has once the search is open.
-  private struct Run {
-    var search: any Operator
-    var clauses: [Clause]
-    var maker: RowMaker
-    var writer: RowWriter
-    var locks: RowLocks?
+  private final class Run {
+    let search: any Operator
+    let clauses: [Clause]
+    let maker: RowMaker
+    let writer: RowWriter
+    let locks: RowLocks?
+
+    init(search: any Operator, clauses: [Clause], maker: RowMaker, writer: RowWriter, locks: RowLocks?) {
+      self.search = search
+      self.clauses = clauses
+      self.maker = maker
+      self.writer = writer
+      self.locks = locks
+    }
   }
 
-  private var plan: ChangePlan
+  private let compiled: CompiledChange
   private var executor: Executor
   private let statement: WritingStatement
   private let output: WriteOutput
@@ -57,16 +65,18 @@ final class ChangeOperator: WriteOperator {
   /// The keys that a join has yielded, of a view that is changed as a table is. Nil for any other relation.
   private var viewKeys: Set<[UInt8]>?
 
-  init(_ plan: ChangePlan, isDeclined: Bool, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
-    (self.plan, self.isDeclined, self.executor, self.output) = (plan, isDeclined, executor, output)
-    (statement, columnCount) = (try executor.writingStatement, plan.table.columns.count)
-    keyColumn = plan.command == .merge ? plan.table.keyPositions.first : nil
-    if plan.isJoined, !plan.table.isStored,
-      plan.table.triggers.contains(where: { $0.arguments == [TriggerDescriptor.lockingArgument] })
-    {
-      viewKeys = []
-    }
+  init(_ compiled: CompiledChange, isDeclined: Bool, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
+    self.compiled = compiled
+    self.isDeclined = isDeclined
+    self.executor = executor
+    self.output = output
+    statement = try executor.writingStatement
+    columnCount = compiled.table.columns.count
+    keyColumn = compiled.plan.command == .merge ? compiled.table.keyPositions.first : nil
+    if compiled.joinsLockedView { viewKeys = [] }
   }
+
+  private var plan: ChangePlan { _read { yield compiled.plan } }
 
   func advance() async throws(SQLError) -> Bool {
     if run == nil { run = try await begin() }
@@ -214,22 +224,27 @@ final class ChangeOperator: WriteOperator {
   /// - Returns: nil where the tablets have made the change.
   private func begin() async throws(SQLError) -> Run? {
     var operations = try self.operations()
-    for operation in operations { try await operation.begin() }
-    executor = try await executor.withFixedValues(of: plan)
-    if !plan.fixedValues.isEmpty { operations = try self.operations() }
-    let results = plan.subqueries.isEmpty ? nil : try await assignedSubqueries()
-    if let results {
-      let assignments = plan.direct?.assignments?.putting(results)
-      plan.direct?.assignments = assignments
+    for operation in operations where operation.steps.hasStatementEvents { try await operation.begin() }
+    if !plan.fixedValues.isEmpty {
+      executor = try await executor.withFixedValues(of: plan)
+      operations = try self.operations()
     }
-    if !statement.hasParts, let first = operations.first, let change = try TabletChange(plan, first, executor),
+    let results = plan.subqueries.isEmpty ? nil : try await assignedSubqueries()
+    var direct = compiled.direct
+    if let results, var own = plan.direct {
+      own.assignments = own.assignments?.putting(results)
+      direct = TabletChange.Compiled(own, of: plan)
+    }
+    if !statement.hasParts, let direct, let first = operations.first,
+      let change = TabletChange(direct, first, executor),
       try await change.execute(isDeclined: isDeclined, output)
     {
       return nil
     }
-    for place in plan.clauses.indices {
-      guard let results, case .update(let own) = plan.clauses[place].action else { continue }
-      plan.clauses[place].action = .update(own.putting(results))
+    var clauses = plan.clauses
+    for place in clauses.indices {
+      guard let results, case .update(let own) = clauses[place].action else { continue }
+      clauses[place].action = .update(own.putting(results))
     }
     if executor.transaction == nil {
       executor = try await executor.inTransaction()
@@ -245,18 +260,17 @@ final class ChangeOperator: WriteOperator {
       writer.changedKeys = statement.changedKeys(in: table.id, isNeeded: plan.isJoined || mayMove)
     }
     return Run(
-      search: try await executor.open(plan.search), clauses: plan.clauses.map { clause(of: $0, operations) },
-      maker: RowMaker(table: table, subqueries: plan.subqueries, executor: executor),
+      search: try await executor.open(plan.search), clauses: clauses.map { clause(of: $0, operations) },
+      maker: RowMaker(compiled.rows, executor),
       writer: writer, locks: writer.store.map { RowLocks($0, writer, executor) })
   }
 
   /// One for each kind of change, in the order in which their statement triggers fire.
   private func operations() throws(SQLError) -> [RowOperation] {
     var operations: [RowOperation] = []
-    for kind in [TriggerDescriptor.Operation.insert, .update, .delete] {
-      guard let first = plan.clauses.first(where: { $0.action.operation == kind }) else { continue }
-      let assigned = kind == .update ? plan.assignments.map(\.column) : []
-      let operation = try RowOperation(kind, on: plan.table, assigned: assigned, checks: first.checks, executor)
+    for kind in compiled.kinds {
+      let operation = try RowOperation(
+        kind.operation, on: compiled.table, assigned: kind.assigned, checks: kind.checks, executor)
       operation.returning = plan.returning.map {
         RowProgram($0.expressions, $0.subqueries, behind: plan.width, executor)
       }
@@ -295,16 +309,5 @@ final class ChangeOperator: WriteOperator {
     var wanted = plan.subqueries
     for number in wanted.indices where !assigned.contains(number) { wanted[number].isPruned = true }
     return try await executor.results(of: wanted)
-  }
-}
-
-extension ChangePlan.Action {
-  fileprivate var operation: TriggerDescriptor.Operation? {
-    switch self {
-    case .nothing: nil
-    case .insert: .insert
-    case .update: .update
-    case .delete: .delete
-    }
   }
 }

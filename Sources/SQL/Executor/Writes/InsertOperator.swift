@@ -9,8 +9,8 @@ import Values
 
 /// `INSERT`. It writes rows as it reads them, so their number is not bounded by the gateway's memory.
 final class InsertOperator: WriteOperator {
-  private var plan: InsertPlan
-  private var executor: Executor
+  private var compiled: CompiledInsert
+  private let executor: Executor
   private let statement: WritingStatement
   private let output: WriteOutput
   private let isDeclined: Bool
@@ -31,8 +31,13 @@ final class InsertOperator: WriteOperator {
 
   private static let windowBytesMax = 4 << 20
 
-  init(_ plan: InsertPlan, declined: DeclinedWrite?, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
-    (self.plan, self.executor, self.output, statement) = (plan, executor, output, try executor.writingStatement)
+  init(_ compiled: CompiledInsert, declined: DeclinedWrite?, _ executor: Executor, _ output: WriteOutput)
+    throws(SQLError)
+  {
+    self.compiled = compiled
+    self.executor = executor
+    self.output = output
+    statement = try executor.writingStatement
     isDeclined = declined != nil
     proposed = (declined?.rows ?? [])[...]
   }
@@ -41,11 +46,7 @@ final class InsertOperator: WriteOperator {
 
   func advance() async throws(SQLError) -> Bool {
     let inserter = if let inserter { inserter } else { try await begin() }
-    guard !isAtEnd else {
-      precondition(window.isEmpty && proposed.isEmpty, "an insert ends with rows that are not stored")
-      try await inserter.finish()
-      return false
-    }
+    if isAtEnd { return try await finish(inserter) }
     var failure: SQLError?
     do throws(SQLError) {
       isAtEnd = try await admit(by: inserter)
@@ -62,14 +63,14 @@ final class InsertOperator: WriteOperator {
     let areAll = isFirstWindow && isAtEnd
     if isFirstWindow {
       isFirstWindow = false
-      if isAtEnd, plan.fitsLeader, try await insertAtLeader(rows, inserter) { return false }
+      if isAtEnd, compiled.fitsLeader, try await insertAtLeader(rows, inserter) { return false }
       if !isAtEnd { try await beginMany(inserter) }
     }
     if let load, !load.isOver {
       try await load.add(rows, ordinals: loadedCount...)
       loadedCount += rows.count
       if isAtEnd, !load.isOver { try await load.finish() }
-      try await output.append([], count: rows.count)
+      output.add(count: rows.count)
     } else {
       try await inserter.store(rows, areAll: areAll)
     }
@@ -77,17 +78,25 @@ final class InsertOperator: WriteOperator {
     return true
   }
 
+  private func finish(_ inserter: RowInserter) async throws(SQLError) -> Bool {
+    precondition(window.isEmpty && proposed.isEmpty, "an insert ends with rows that are not stored")
+    try await inserter.finish()
+    return false
+  }
+
   private func begin() async throws(SQLError) -> RowInserter {
-    if !plan.subqueries.isEmpty, executor.settings.optimizes, !statement.hasParts {
+    if !compiled.plan.subqueries.isEmpty, executor.settings.optimizes, !statement.hasParts {
       // The rule that computes early what is the same for all rows, so that a leader can take the statement.
+      var plan = compiled.plan
       let results = try await executor.results(of: plan.subqueries.waitingForTheirRows)
       if case .values(let rows) = plan.source { plan.source = .values(rows.map { $0.map { $0.putting(results) } }) }
       plan.onConflict = plan.onConflict.mapped { $0.putting(results) }
       plan.subqueries = plan.subqueries.putting(results)
+      compiled = CompiledInsert(plan)
     }
-    let inserter = try await RowInserter(plan, executor, output)
+    let inserter = try await RowInserter(compiled, executor, output)
     self.inserter = inserter
-    switch plan.source {
+    switch compiled.plan.source {
     case .values(let rows): if !isDeclined { values = rows[...] }
     case .query(let source, _): query = try await executor.open(source)
     }
@@ -122,11 +131,12 @@ final class InsertOperator: WriteOperator {
 
   /// - Returns: false where the source has no more rows.
   private func propose(upTo count: Int) async throws(SQLError) -> Bool {
-    let maker = self.maker ?? RowMaker(table: plan.table, subqueries: plan.subqueries, executor: executor)
+    let maker = self.maker ?? RowMaker(compiled.rows, executor)
     self.maker = maker
-    guard case .query(_, let sources) = plan.source else {
+    guard case .query(_, let sources) = compiled.plan.source else {
+      if values.isEmpty { return false }
       // A call may read what the defaults of the rows before it have drawn.
-      let count = plan.subqueries.containsCall(where: \.isOrdered) ? 1 : count
+      let count = compiled.rows.hasOrderedCalls ? 1 : count
       // The slice keeps the indices of the whole list.
       proposed = try await maker.rows(values.prefix(count), areOfList: values.endIndex > 1)[...]
       values = values.dropFirst(count)
@@ -146,17 +156,17 @@ final class InsertOperator: WriteOperator {
 
   /// The rule that sends a whole statement to the leader of its tablet.
   private func insertAtLeader(_ rows: [Row], _ inserter: RowInserter) async throws(SQLError) -> Bool {
-    guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet, plan.table.isStored else {
-      return false
-    }
-    let write = WritePlan.insert(rows, plan, executor.evaluation, hasStableChecks: plan.table.hasStableChecks)
-    guard let result = try await executor.runAtLeader(write, on: plan.table) else { return false }
-    try await output.append(result.returned, count: result.affectedCount)
+    guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet else { return false }
+    let table = compiled.table
+    let write = WritePlan.insert(rows, compiled.plan, executor.evaluation, hasStableChecks: table.hasStableChecks)
+    guard let result = try await executor.runAtLeader(write, on: table) else { return false }
+    try await output.append(result)
     return true
   }
 
   /// Shows the progress of a statement with many rows. The rule that fills an empty table in bulk applies here.
   private func beginMany(_ inserter: RowInserter) async throws(SQLError) {
+    let plan = compiled.plan
     guard case .query = plan.source, let shown = executor.loadPermission?.activity else { return }
     if !shown.showsProgress {
       activity = shown

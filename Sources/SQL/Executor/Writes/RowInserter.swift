@@ -10,7 +10,7 @@ package final class RowInserter: @unchecked Sendable {
   // `@unchecked`: it belongs to one statement. COPY admits rows while it stores others, but only where `isQuiet`: `admit` then changes
   // nothing.
 
-  private let plan: InsertPlan
+  private let compiled: CompiledInsert
   private let insert: RowOperation
   /// Of `ON CONFLICT DO UPDATE`.
   private let update: RowOperation?
@@ -24,39 +24,39 @@ package final class RowInserter: @unchecked Sendable {
   let mayWaitForTriggers: Bool
 
   /// Fires the `BEFORE` triggers of the statement.
-  init(_ plan: InsertPlan, _ executor: Executor, _ output: WriteOutput) async throws(SQLError) {
-    let table = plan.table
+  init(_ compiled: CompiledInsert, _ executor: Executor, _ output: WriteOutput) async throws(SQLError) {
+    let table = compiled.table
     func returning(isUpdate: Bool) -> RowProgram? {
-      var parameters = executor.evaluation.parameters
-      if let mark = plan.updateMark { parameters[mark] = .bool(isUpdate) }
-      return plan.returning.map {
-        RowProgram($0.expressions, $0.subqueries, behind: table.columns.count, executor.with(parameters: parameters))
+      guard let returning = compiled.plan.returning else { return nil }
+      var own = executor
+      if let mark = compiled.plan.updateMark {
+        var parameters = executor.evaluation.parameters
+        parameters[mark] = .bool(isUpdate)
+        own = executor.with(parameters: parameters)
       }
+      return RowProgram(returning.expressions, returning.subqueries, behind: table.columns.count, own)
     }
-    let insert = try RowOperation(.insert, on: table, checks: plan.checks, executor)
+    let insert = try RowOperation(.insert, on: table, checks: compiled.plan.checks, executor)
     insert.returning = returning(isUpdate: false)
     var update: RowOperation?
-    if case .update(let assignments, _) = plan.onConflict {
-      update = try RowOperation(.update, on: table, assigned: assignments.map(\.column), checks: plan.checks, executor)
+    if let assigned = compiled.assigned {
+      update = try RowOperation(.update, on: table, assigned: assigned, checks: compiled.plan.checks, executor)
       update?.mayChangePartition = false
-      update?.returning = plan.updateMark == nil ? insert.returning : returning(isUpdate: true)
+      update?.returning = compiled.plan.updateMark == nil ? insert.returning : returning(isUpdate: true)
     }
-    let sources: [ColumnSource] =
-      switch plan.source {
-      case .values(let rows): table.hasRoutineDefaults ? Array(rows.joined()) : []
-      case .query(_, let sources): sources
-      }
     let statement = try executor.writingStatement
-    let hasOtherCause = statement.isRowByRow || sources.contains(where: \.callsRoutine)
+    let hasOtherCause = statement.isRowByRow || compiled.callsRoutines
     isRowByRow = hasOtherCause || insert.steps.callsBetweenRows || update?.steps.callsBetweenRows == true
-    let failsOnConflict = if case .fail = plan.onConflict { true } else { false }
     mayWaitForTriggers =
-      insert.steps.callsOnlyTriggersBetweenRows && !hasOtherCause && failsOnConflict && !statement.hasParts
-      && table.isStored
-      && !insert.hasCheckOptions
-    (self.plan, self.insert, self.update, self.output, self.executor) = (plan, insert, update, output, executor)
-    try await insert.begin()
-    try await update?.begin()
+      insert.steps.callsOnlyTriggersBetweenRows && !hasOtherCause && compiled.failsOnConflict && !statement.hasParts
+      && table.isStored && !insert.hasCheckOptions
+    self.compiled = compiled
+    self.insert = insert
+    self.update = update
+    self.output = output
+    self.executor = executor
+    if insert.steps.hasStatementEvents { try await insert.begin() }
+    if let update, update.steps.hasStatementEvents { try await update.begin() }
   }
 
   /// For COPY.
@@ -65,7 +65,7 @@ package final class RowInserter: @unchecked Sendable {
     async throws(SQLError)
   {
     let plan = InsertPlan(table: table, source: .values([sources]), onConflict: .fail)
-    try await self.init(plan, executor, WriteOutput("COPY", executor.limits))
+    try await self.init(CompiledInsert(plan), executor, WriteOutput("COPY", executor.limits))
   }
 
   /// Whether the session runs no function for its rows.
@@ -105,21 +105,21 @@ package final class RowInserter: @unchecked Sendable {
 
   /// Queues the `AFTER` triggers of the statement.
   package func finish() async throws(SQLError) {
-    try await update?.end()
-    try await insert.end()
+    if let update, update.steps.hasStatementEvents { try await update.end() }
+    if insert.steps.hasStatementEvents { try await insert.end() }
   }
 
   private func openWriter() async throws(SQLError) -> RowWriter {
     if let writer { return writer }
-    let executor = try await executor.inTransaction()
+    let executor = executor.transaction == nil ? try await executor.inTransaction() : executor
     let operations = [insert] + (update.map { [$0] } ?? [])
     let writer = try RowWriter(
-      operations, of: plan.table, output: output, holdsClaims: false, takesWindows: mayWaitForTriggers, executor)
+      operations, of: compiled.table, output: output, holdsClaims: false, takesWindows: mayWaitForTriggers, executor)
     self.writer = writer
     guard let store = writer.store else { return writer }
-    writer.changedKeys = try executor.writingStatement.changedKeys(in: plan.table.id, isNeeded: update != nil)
-    if case .fail = plan.onConflict { return writer }
-    conflicts = try ConflictResolver(plan, insert: insert, update: update, writer, store, executor)
+    writer.changedKeys = try executor.writingStatement.changedKeys(in: compiled.table.id, isNeeded: update != nil)
+    if compiled.failsOnConflict { return writer }
+    conflicts = try ConflictResolver(compiled.plan, insert: insert, update: update, writer, store, executor)
     return writer
   }
 }

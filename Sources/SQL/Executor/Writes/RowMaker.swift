@@ -9,36 +9,57 @@ import Values
 
 /// Makes the rows that a statement proposes: given values, defaults and numbers of sequences. Generated columns stay NULL.
 package struct RowMaker: Sendable {
-  package let table: TableDescriptor
-  private let executor: Executor
-  /// Those that the values read.
-  private let subqueries: [SubqueryPlan]
-  private let rowIDs = RowIDs()
-  /// Whether a call among the values may change a setting, which a default in a later column may read.
-  private let hasOrderedCalls: Bool
-  /// Whether two columns take numbers of one sequence. Each row then takes all of its numbers before the next.
-  private let sharesSequence: Bool
+  /// What follows from the table and the plan.
+  final class Compiled: Sendable {
+    fileprivate let table: TableDescriptor
+    /// Those that the values read.
+    fileprivate let subqueries: [SubqueryPlan]
+    /// Whether a call among the values may change a setting, which a default in a later column may read.
+    let hasOrderedCalls: Bool
+    /// Whether two columns take numbers of one sequence. Each row then takes all of its numbers before the next.
+    fileprivate let sharesSequence: Bool
 
-  package init(table: TableDescriptor, subqueries: [SubqueryPlan] = [], executor: Executor) {
-    (self.table, self.subqueries, self.executor) = (table, subqueries, executor)
-    hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
-    let sequences = table.columns.flatMap { $0.insertedDefault == nil ? [] : ColumnSource(defaultOf: $0).sequences }
-    sharesSequence = sequences.count > 1 && Set(sequences).count < sequences.count
+    init(_ table: TableDescriptor, subqueries: [SubqueryPlan]) {
+      self.table = table
+      self.subqueries = subqueries
+      hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
+      let sequences = table.columns.flatMap { $0.insertedDefault == nil ? [] : ColumnSource(defaultOf: $0).sequences }
+      sharesSequence = sequences.count > 1 && Set(sequences).count < sequences.count
+    }
   }
 
-  private func waits(_ source: ColumnSource) -> Bool { source.waits || hasOrderedCalls && source.needsCatalog }
+  private let compiled: Compiled
+  private let executor: Executor
+  private let rowIDs = RowIDs()
+
+  package init(table: TableDescriptor, executor: Executor) { self.init(Compiled(table, subqueries: []), executor) }
+
+  init(_ compiled: Compiled, _ executor: Executor) {
+    self.compiled = compiled
+    self.executor = executor
+  }
+
+  package var table: TableDescriptor { compiled.table }
+
+  private func waits(_ source: ColumnSource) -> Bool { source.waits || compiled.hasOrderedCalls && source.needsCatalog }
 
   /// Rows of VALUES.
   /// - Parameter areOfList: PostgreSQL computes a row of a list before its defaults, and a single row column by column.
   func rows(_ sources: ArraySlice<[ColumnSource]>, areOfList: Bool) async throws(SQLError) -> [Row] {
     var rows: [Row] = []
-    if sharesSequence, sources.count > 1 {
+    if compiled.sharesSequence, sources.count > 1 {
       for own in sources { rows += try await self.rows([own], areOfList: areOfList) }
       return rows
     }
     rows.reserveCapacity(sources.count)
+    var mayWait = [Bool](repeating: false, count: table.columns.count)
     for own in sources {
-      let plain = own.map { waits($0) ? .value(.constant(.null, .unknown)) : $0 }
+      var plain = own
+      for column in own.indices where waits(own[column]) {
+        mayWait[column] = true
+        // A sequence leaves NULL by itself.
+        if case .value = own[column] { plain[column] = .value(.constant(.null, .unknown)) }
+      }
       rows.append(try Self.values(plain, over: [], rowIDs, executor.evaluation))
     }
     var order: [Int]?
@@ -46,8 +67,9 @@ package struct RowMaker: Sendable {
       let all = table.columns.indices
       order = all.filter { first[$0].readsSubquery } + all.filter { !first[$0].readsSubquery }
     }
-    for place in table.columns.indices {
+    for place in mayWait.indices {
       let column = order?[place] ?? place
+      guard mayWait[column] else { continue }
       var numbered: [Int] = []
       for (index, own) in sources.enumerated() where waits(own[column]) {
         if case .sequence = own[column] {
@@ -67,7 +89,7 @@ package struct RowMaker: Sendable {
   /// Rows over those of a query or a file.
   package func rows(from inputs: [Row], _ sources: [ColumnSource]) async throws(SQLError) -> [Row] {
     var rows: [Row] = []
-    if sharesSequence, inputs.count > 1 {
+    if compiled.sharesSequence, inputs.count > 1 {
       for input in inputs { rows += try await self.rows(from: [input], sources) }
       return rows
     }
@@ -146,7 +168,7 @@ package struct RowMaker: Sendable {
       let executor = executor.running(defaultOf: table.columns[column], of: table)
       for input in inputs { values.append(try await executor.value(ofStored: value, input)) }
     case .value(let value):
-      let program = RowProgram([value], subqueries, behind: inputs.first?.count ?? 0, executor)
+      let program = RowProgram([value], compiled.subqueries, behind: inputs.first?.count ?? 0, executor)
       for input in inputs { values += try await program.values(over: input) }
     case .generated, .rowID: throw SQLError(.internalError, "a value that needs no waiting")
     }
@@ -177,7 +199,7 @@ extension ColumnSource {
   /// Whether its value needs the session, a subquery or a sequence.
   fileprivate var waits: Bool {
     switch self {
-    case .value(.constant), .value(.column), .generated, .rowID: false
+    case .value(.constant), .value(.column), .value(.parameter), .generated, .rowID: false
     case .sequence, .numbered: true
     case .value(let value): value.callsRoutine || readsSubquery
     }

@@ -44,7 +44,7 @@ final class RowOperation {
     reactions =
       kind == .insert
       ? steps.reactions
-      : steps.reactions.map { $0.referencedKey == nil ? $0 : Reaction($0.kind, on: table, besides: disabled) }
+      : steps.reactions.map { $0.isOfReferencedKey ? Reaction($0.kind, on: table, besides: disabled) : $0 }
     isStored = table.isStored
     actionOwner = isAction ? table.access.owner : nil
     self.checks = checks.map { check in
@@ -127,7 +127,7 @@ final class RowOperation {
     reactions.contains { $0.action(for: change)?.isOnDelete == true && $0.concerns(change) }
   }
 
-  var mayUpdateReferenced: Bool { kind == .update && reactions.contains { $0.referencedKey != nil } }
+  var mayUpdateReferenced: Bool { kind == .update && reactions.contains(where: \.isOfReferencedKey) }
 
   var mayDeleteReferenced: Bool {
     reactions.compactMap(\.referencedKey).contains { kind == .delete || $0.referencedPartition != nil }

@@ -46,6 +46,11 @@ final class RowSteps: Sendable {
   /// Whether a trigger looks at the statement as a whole. As in PostgreSQL, one of other columns counts too: the first part of a
   /// statement decides which `BEFORE` triggers fire, and the last one which `AFTER` triggers do.
   let hasStatementEvents: Bool
+  let hasTransitionTables: Bool
+  /// Whether the `WHEN` of a trigger calls a function.
+  let conditionsCallFunctions: Bool
+  /// Whether its rows may refer to keys.
+  let checksKeys: Bool
   /// How it locks a stored row, unless the new values change a key.
   let strength: RowLockStrength
 
@@ -105,6 +110,9 @@ final class RowSteps: Sendable {
     hasStatementEvents =
       fired.contains { !$0.isForEachRow || $0.hasTransitionTable }
       || table.triggers.contains { !$0.isForEachRow && $0.operations.contains(operation) }
+    hasTransitionTables = fired.contains(where: \.hasTransitionTable)
+    conditionsCallFunctions = fired.contains { !$0.functionsOfCondition.isEmpty }
+    checksKeys = reactions.contains { if case .referring = $0.kind { true } else { false } }
     strength = operation == .update && !namesKey ? .noKeyUpdate : .update
   }
 }

@@ -32,7 +32,9 @@ struct RowStore: Sendable {
     var own = try writes.writes(of: changes, parts, models: models)
     own.batch.number(as: (mark ?? keyValues.mark()).sequence + 1)
     if let session { own.batch.check(table.id, in: session) }
-    _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
+    if !own.rekeyed.isEmpty {
+      _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
+    }
     do throws(SQLError) {
       if !own.global.isEmpty { return try await claim(own, ofOneRow: changes.count == 1) }
       // The holder of an exclusion constraint's lock must meet no entry of a writer that waits for it.

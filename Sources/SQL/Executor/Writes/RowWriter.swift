@@ -190,10 +190,10 @@ final class RowWriter {
 
   /// Writes what is left, and queues the statement triggers.
   func finish() async throws(SQLError) {
-    try await flush()
-    try await makeHeldClaims()
+    if !window.isEmpty { try await flush() }
+    if held != nil { try await makeHeldClaims() }
     precondition(window.isEmpty && held == nil, "a command ends with rows or claims that are not written")
-    for operation in operations.reversed() { try await operation.end() }
+    for operation in operations.reversed() where operation.steps.hasStatementEvents { try await operation.end() }
   }
 
   /// The error to report when a row has failed: the rows before it come first.
@@ -206,13 +206,20 @@ final class RowWriter {
   // MARK: Claims
 
   /// Rows that are written but for their claims, which a later row of the command may make possible.
-  private struct HeldClaims {
+  private final class HeldClaims {
     var rows: RowKeeper
     let refusal: SQLError
     let foreignWriteCount: Int
     /// With `mayPassKeys`: the events of all rows but the deleted ones. These go first, as they must have in PostgreSQL, and so do not meet
     /// the rows that follow a key to its next owner.
     let laterEvents: AfterQueue?
+
+    init(rows: RowKeeper, refusal: SQLError, foreignWriteCount: Int, laterEvents: AfterQueue?) {
+      self.rows = rows
+      self.refusal = refusal
+      self.foreignWriteCount = foreignWriteCount
+      self.laterEvents = laterEvents
+    }
   }
 
   private func write(_ entries: ArraySlice<Entry>, _ parts: RowStore.Parts) async throws(SQLError) {
@@ -304,13 +311,13 @@ final class RowWriter {
   private func send(_ changes: [RowChange], _ parts: RowStore.Parts) async throws(SQLError) {
     guard let store, !changes.isEmpty else { return }
     _ = foreignWriteCount
-    if let sources = executor.limits.spillSpace?.sources {
+    if let sources = executor.limits.spillSources {
       let rows = changes.compactMap(\.old) + changes.compactMap(\.new)
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
     }
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
     try await store.write(
-      changes, parts, behind: heldSince, in: table.hasStableChecks ? executor.evaluation.session : nil)
+      changes, parts, behind: heldSince, in: store.writes.hasStableChecks ? executor.evaluation.session : nil)
     lastWrite = store.keyValues.mark()
   }
 
@@ -322,7 +329,8 @@ final class RowWriter {
 
   /// - Parameter areClaimed: false where rows with new keys are not there yet.
   private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool) async throws(SQLError) {
-    var (returned, returnedBytes, count): ([Row], Int, Int) = ([], 0, 0)
+    var returned: [Row] = []
+    var returnedBytes = 0
     var start = entries.startIndex
     writtenCount += entries.count
     let (moves, written) = (statement.moves.filter { $0.table == table.id }, lastWrite)
@@ -331,7 +339,8 @@ final class RowWriter {
       let run = entries[start...].prefix { $0.operation === operation }
       start = run.endIndex
       let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
-      let keepsRows = (isOfMerge ? table.triggers : operation.steps.triggers).contains(where: \.hasTransitionTable)
+      let keepsRows =
+        isOfMerge ? table.triggers.contains(where: \.hasTransitionTable) : operation.steps.hasTransitionTables
       let unsettled = try await checkAhead(run)?.unsettled() ?? [:]
       for (index, entry) in run.enumerated() {
         let change = entry.change
@@ -347,7 +356,7 @@ final class RowWriter {
           let reaction = operation.reactions[place]
           guard reaction.concerns(change) else { continue }
           if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
-          if let event = reaction.triggerEvent(for: change, actionOwner: operation.actionOwner) {
+          if reaction.hasCondition, let event = reaction.triggerEvent(for: change, actionOwner: operation.actionOwner) {
             let known = entry.conditions[place]
             if reaction.isOnlyCondition {
               if known == nil { asked.append(event) }
@@ -361,22 +370,23 @@ final class RowWriter {
         // A row that has left its partition and reached no other does not count.
         if let row = operation.kind == .delete ? change.old : change.new {
           if hasCheckOptions { try await operation.requireCheckOptions(of: row) }
-          count += 1
-          if let values = try await operation.returning?.values(over: row + entry.joined) {
+          if let values = try await operation.returning?.values(over: entry.joined.isEmpty ? row : row + entry.joined) {
             returned.append(values)
             returnedBytes += values.sizeEstimate
+          } else {
+            output?.add(count: 1)
           }
         }
         for event in asked { _ = try await statement.session.holds(event) }
         if returnedBytes >= Self.windowBytesMax {
-          try await output?.append(exchange(&returned, with: []), count: 0)
+          try await output?.append(exchange(&returned, with: []))
           returnedBytes = 0
         }
       }
     }
-    try await output?.append(returned, count: count)
+    if !returned.isEmpty { try await output?.append(returned) }
     try await held?.laterEvents?.makeRoom()
-    try await statement.queue.makeRoom()
+    if statement.queue.isFull { try await statement.queue.makeRoom() }
   }
 
   /// Adds a row to the transition tables. As in PostgreSQL, those of MERGE show a move between partitions as a delete and an insert.
@@ -393,7 +403,7 @@ final class RowWriter {
 
   /// For entries of one operation; nil where the rule is off.
   private func checkAhead(_ entries: ArraySlice<Entry>) -> CheckAhead? {
-    guard executor.settings.optimizes, let store, let operation = entries.first?.operation, !table.foreignKeys.isEmpty
+    guard executor.settings.optimizes, let store, let operation = entries.first?.operation, operation.steps.checksKeys
     else { return nil }
     return CheckAhead(entries.map(\.change), of: operation, store) { place, key, checks in
       // The early lock of a deferred key shows: a transaction that deletes the key waits, and then fails in this one's place.
@@ -408,7 +418,7 @@ final class RowWriter {
   /// Whether no function runs between the write of the command's only row and one of its reactions.
   private func comesNext(_ place: Int, of operation: RowOperation) -> Bool {
     hasOneRow && operations.count == 1 && !statement.isRowByRow && !statement.hasParts
-      && operation.steps.triggers.allSatisfy { $0.functionsOfCondition.isEmpty }
+      && !operation.steps.conditionsCallFunctions
       && !operation.reactions[..<place].contains(where: \.isTrigger)
   }
 }

@@ -76,6 +76,7 @@ final class TableWrites: Sendable {
 
   /// Those of its key, its indexes and its foreign keys.
   let followedColumns: [Int]
+  let hasStableChecks: Bool
 
   /// Made once for each catalog, where that has the same table.
   /// - Throws: 40001 where an index is gone.
@@ -95,6 +96,7 @@ final class TableWrites: Sendable {
     }
     (self.table, keyPositions) = (table, table.keyPositions)
     lockingColumns = table.lockingColumns
+    hasStableChecks = table.hasStableChecks
     followedColumns = keyPositions + indexes.flatMap(\.columns) + table.foreignKeys.flatMap(\.columns)
   }
 

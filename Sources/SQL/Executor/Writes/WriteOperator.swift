@@ -1,4 +1,5 @@
 import Expressions
+import Operations
 import Plan
 import Runtime
 import Values
@@ -13,13 +14,33 @@ protocol WriteOperator: AnyObject {
 /// How many rows a write has changed, and what RETURNING has made of them.
 final class WriteOutput {
   private(set) var count = 0
-  private(set) var rows: GrowingRows
+  private let what: String
+  private let limits: ExecutionLimits
+  /// Nil until a row is returned.
+  private(set) var rows: GrowingRows?
 
-  init(_ what: String, _ limits: ExecutionLimits) { rows = GrowingRows(what, limits) }
+  init(_ what: String, _ limits: ExecutionLimits) {
+    self.what = what
+    self.limits = limits
+  }
 
-  func append(_ returned: [Row], count: Int) async throws(SQLError) {
-    self.count += count
-    if !returned.isEmpty { try await rows.append(returned) }
+  var pieces: [KeptRows] { rows?.pieces ?? [] }
+
+  /// Counts changed rows that return nothing.
+  func add(count: Int) { self.count += count }
+
+  /// Counts changed rows, and keeps what they return.
+  func append(_ returned: [Row]) async throws(SQLError) {
+    count += returned.count
+    if returned.isEmpty { return }
+    let kept = rows ?? GrowingRows(what, limits)
+    rows = kept
+    try await kept.append(returned)
+  }
+
+  /// Takes the rows that tablets have changed.
+  func append(_ result: MutationResult) async throws(SQLError) {
+    if result.returned.isEmpty { add(count: result.affectedCount) } else { try await append(result.returned) }
   }
 }
 
@@ -31,17 +52,17 @@ final class WrittenRows {
   /// A change cannot go on after an error, so later readers get the same one.
   private var failure: SQLError?
 
-  init(_ body: StatementPlan.Body, named name: String, _ executor: Executor) throws(SQLError) {
+  init(_ part: CompiledWrites.Part, named name: String, _ executor: Executor) throws(SQLError) {
     output = WriteOutput("WITH \(name)", executor.limits)
-    write = try executor.writeOperator(body, declined: nil, output: output)
+    write = try executor.writeOperator(part, declined: nil, output: output)
   }
 
   var reader: any Operator {
     var position = 0
     return AwaitedRows(rows: { [self] () throws(SQLError) in
-      while position == output.rows.count, write != nil { try await advance() }
-      guard position < output.rows.count else { return nil }
-      let rows = try await output.rows.rows(from: position)
+      while position == output.rows?.count ?? 0, write != nil { try await advance() }
+      guard let kept = output.rows, position < kept.count else { return nil }
+      let rows = try await kept.rows(from: position)
       position += rows.count
       return rows
     })

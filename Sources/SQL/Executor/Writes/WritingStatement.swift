@@ -86,35 +86,34 @@ package final class WritingStatement: @unchecked Sendable {
   fileprivate func execute(_ plan: StatementPlan, declined: DeclinedWrite?, _ executor: Executor)
     async throws(SQLError) -> WriteOutcome
   {
+    let compiled = CompiledWrites.of(plan)
     isRowByRow = isRowByRow || plan.writesRowByRow
     hasParts = !plan.changes.isEmpty
-    var named: Set<TableID> = []
-    for table in hasParts ? plan.parts.compactMap(\.changedTable) : [] where !named.insert(table.id).inserted {
-      namedTwice.insert(table.id)
-    }
+    namedTwice = compiled.namedTwice
     // Each part keeps the executor, which keeps the statement.
     defer { parts = [:] }
-    for table in plan.changes {
-      guard case .change(let body) = table.rows else { continue }
-      parts[ObjectIdentifier(table)] = try WrittenRows(body, named: table.name, executor)
+    for (table, part) in zip(plan.changes, compiled.parts) {
+      if let part { parts[ObjectIdentifier(table)] = try WrittenRows(part, named: table.name, executor) }
     }
-    if hasParts || plan.body.subqueries.readTables { try await executor.transaction?.takeSnapshot() }
+    if compiled.needsSnapshot { try await executor.transaction?.takeSnapshot() }
     for table in plan.changes where parts[ObjectIdentifier(table)] == nil { try await executor.complete(table) }
 
     let output = WriteOutput("RETURNING", limits)
-    if case .select(let query) = plan.body {
-      let cursor = try await executor.open(query)
-      while let rows = try await cursor.nextRows() { try await output.append(rows, count: rows.count) }
-    } else {
-      let body = try executor.writeOperator(plan.body, declined: declined, output: output)
+    if let part = compiled.body {
+      let body = try executor.writeOperator(part, declined: declined, output: output)
       while try await body.advance() {}
+    } else if case .select(let query) = plan.body {
+      let cursor = try await executor.open(query)
+      while let rows = try await cursor.nextRows() { try await output.append(rows) }
+    } else {
+      throw SQLError(.internalError, "a statement that changes no rows")
     }
     for table in plan.changes.reversed() { try await parts[ObjectIdentifier(table)]?.complete() }
-    try await executor.endStatement()
+    if !queue.isEmpty { try await executor.endStatement() }
     precondition(queue.isEmpty, "a statement ends with AFTER events that have not run")
     return WriteOutcome(
       affectedCount: output.count, countInWith: parts.values.reduce(0) { $0 + $1.changedCount },
-      returned: output.rows.pieces)
+      returned: output.pieces)
   }
 }
 
@@ -125,7 +124,10 @@ package struct WriteOutcome: Sendable {
   package var countInWith: Int
   package var returned: [KeptRows]
 
-  package var reader: any Operator { returned.count == 1 ? returned[0].reader : AppendOperator(returned.map(\.reader)) }
+  package var reader: any Operator {
+    if returned.isEmpty { return ListedRows([]) }
+    return returned.count == 1 ? returned[0].reader : AppendOperator(returned.map(\.reader))
+  }
 }
 
 extension Executor {
@@ -139,7 +141,7 @@ extension Executor {
   package func endStatement() async throws(SQLError) {
     let statement = try writingStatement
     if statement.queue.isEmpty { return }
-    try await EventRunner(try await inTransaction()).drain()
+    try await EventRunner(transaction == nil ? try await inTransaction() : self).drain()
   }
 
   /// Fires the triggers of `TRUNCATE` around the work that empties the tables.
@@ -169,13 +171,12 @@ extension Executor {
     return copy
   }
 
-  func writeOperator(_ body: StatementPlan.Body, declined: DeclinedWrite?, output: WriteOutput) throws(SQLError)
+  func writeOperator(_ part: CompiledWrites.Part, declined: DeclinedWrite?, output: WriteOutput) throws(SQLError)
     -> any WriteOperator
   {
-    switch body {
-    case .insert(let plan): return try InsertOperator(plan, declined: declined, self, output)
-    case .change(let plan): return try ChangeOperator(plan, isDeclined: declined != nil, self, output)
-    case .select, .explain, .utility, .routine: throw SQLError(.internalError, "a statement that changes no rows")
+    switch part {
+    case .insert(let insert): try InsertOperator(insert, declined: declined, self, output)
+    case .change(let change): try ChangeOperator(change, isDeclined: declined != nil, self, output)
     }
   }
 }

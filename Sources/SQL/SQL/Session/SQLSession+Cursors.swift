@@ -123,11 +123,11 @@ extension SQLSession {
     }
   }
 
+  var hasOpenRows: Bool { transaction?.data != nil && portals.values.contains { $0.rows != nil } }
+
   /// - Parameter locking: whether a `LockingCursor` locks its rows now, as their table may change. Otherwise it only finds them.
   func keepOpenRows(writing: Bool, locking: Bool = false) async throws(SQLError) {
-    guard let data = transaction?.data, portals.values.contains(where: { $0.rows != nil }),
-      Rule.cursorsAreSnapshots.holds
-    else { return }
+    guard let data = transaction?.data, hasOpenRows, Rule.cursorsAreSnapshots.holds else { return }
     for portal in portals.values.sorted(by: { $0.number < $1.number }) {
       // The running statement may be that of a function which the portal is calling.
       guard let rows = portal.rows, !rows.isFetching else { continue }

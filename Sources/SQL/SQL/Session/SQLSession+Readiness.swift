@@ -19,7 +19,9 @@ extension SQLSession {
     counts.temporaryBytes = spills.written.load(ordering: .relaxed)
     activity.becameIdle(status, at: clock.wallMicroseconds(), counts)
     var readiness = SessionReadiness(status: status, changedSettings: changedSettings(), idleLimit: idleLimit(status))
-    if keepalive.generation != settings.changeCount { keepalive = (settings.changeCount, Keepalive(settings)) }
+    if keepalive.generation != settings.builtInChangeCount {
+      keepalive = (settings.builtInChangeCount, Keepalive(settings))
+    }
     readiness.keepalive = keepalive.value
     return readiness
   }
@@ -55,13 +57,7 @@ extension SQLSession {
   }
 
   /// The reported settings that the client does not know yet. It counts as told.
-  func changedSettings() -> [(name: String, value: String)] {
-    guard reported.generation != settings.changeCount else { return [] }
-    let values = settings.reported
-    let changed = zip(reported.values, values).filter { $0.value != $1.value }.map(\.1)
-    reported = (settings.changeCount, values)
-    return changed
-  }
+  func changedSettings() -> [(name: String, value: String)] { reported.takeChanges(of: settings) }
 }
 
 extension Keepalive {

@@ -29,19 +29,22 @@ extension SQLSession {
     var execution = begun
     var restarts = 0
     var planned = try await optimize(execution)
-    try await keepOpenRows(from: execution.plan)
-    if runsAlone, transaction?.data == nil, planned.near == nil, let rows = try await rowsAtLeader(execution) {
+    if hasOpenRows { try await keepOpenRows(from: execution.plan) }
+    if planned.leaderQuery != nil, runsAlone, transaction?.data == nil, planned.near == nil,
+      let rows = try await rowsAtLeader(execution)
+    {
       return .rows(ListedRows(rows), columns: execution.plan.columns, .select, count: nil)
     }
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
       let access = planned.near == nil ? execution.plan.rowAccess : .several
       let data = try dataTransaction(for: access, writes: execution.plan.writes, query: query)
-      if let data, data.options.isolation > .readCommitted, !data.hasSnapshot {
-        try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: self)
+      let isolation = data?.options.isolation ?? .readCommitted
+      if let data, isolation != .readCommitted {
+        if !data.hasSnapshot { try await SnapshotChoice.tryRegion(for: execution, planned, in: data, of: self) }
+        // Also by a statement that finds no reason to look at a row.
+        try await data.fixSnapshot()
       }
-      // Also by a statement that finds no reason to look at a row.
-      try await data?.fixSnapshot()
       let mark = data?.mark()
       let choosesSnapshot = !hasSnapshot || restarts > 0
       if let data, choosesSnapshot { try await chooseSnapshot(for: execution, planned.near ?? planned, in: data) }
@@ -60,8 +63,9 @@ extension SQLSession {
             try await chooseSnapshot(for: execution, planned, in: data)
           }
         }
-        try await execution.executor.notePartitions(readBy: execution.plan)
-        let result = try await carryOut(execution, sink: sink).withFirstRows()
+        if isolation == .serializable { try await execution.executor.notePartitions(readBy: execution.plan) }
+        var result = try await carryOut(execution, sink: sink)
+        if !result.isComplete { result = try await result.withFirstRows() }
         if data != nil || execution.plan.changesRows && transaction?.data != nil { try await finishStep(result) }
         return result
       } catch {

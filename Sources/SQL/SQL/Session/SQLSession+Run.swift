@@ -191,12 +191,16 @@ extension SQLSession {
     if !dataPlane.catalog.tablespaces.isEmpty {
       limits.spillSpace = limits.spillSpace.map(SpillSpace.init(notingSourcesIn:))
     }
+    let shared =
+      sharedWithExecutors.flatMap { $0.has(settings) ? $0 : nil }
+      ?? Executor.Session(
+        dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard)
+    sharedWithExecutors = shared
     var executor = Executor(
-      session: Executor.Session(
-        dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard),
+      session: shared,
       evaluation: evaluation(parameters: parameters),
       deadline: isTimed ? statementDeadline() : nil, limits: limits, sequenceValues: sequenceValues)
-    executor.ownStatistics = transaction?.statistics
+    if let statistics = transaction?.statistics { executor.ownStatistics = statistics }
     return executor
   }
 

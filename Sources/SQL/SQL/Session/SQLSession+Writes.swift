@@ -16,7 +16,7 @@ extension SQLSession {
     try requireWritable(plan.body.command)
     let (count, rows): (Int, any Operator)
     var countInWith = 0
-    switch try await send(execution) {
+    switch execution.planned?.writePlan == nil ? .declined(nil) : try await send(execution) {
     case .done(let result): (count, rows) = (result.affectedCount, ListedRows(result.returned))
     case .declined(let declined):
       if let report = try await HomeCall.run(execution, of: self, sink: sink) {
@@ -31,14 +31,16 @@ extension SQLSession {
         executor.loadPermission = loadPermission
       }
       let outcome = try await execute(
-        plan, executor, declined: declined, isCheap: execution.planned?.isCheap ?? false, within: execution.planned,
+        plan, consume executor, declined: declined, isCheap: execution.planned?.isCheap ?? false,
+        within: execution.planned,
         sink: sink)
       (count, countInWith, rows) = (outcome.affectedCount, outcome.countInWith, outcome.reader)
     }
     transaction?.noteWrite(of: count, inWith: countInWith, by: plan)
-    guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }
-    guard let tag = plan.body.tag else { return .command(tag: "MERGE \(count)") }
-    transaction?.rowsChanged[table.id, default: RowChanges()].add(count, by: tag)
+    let compiled = CompiledWrites.of(plan)
+    guard let table = compiled.table else { return .rows(rows, columns: plan.columns, .select, count: nil) }
+    guard let tag = compiled.tag else { return .command(tag: "MERGE \(count)") }
+    transaction?.rowsChanged[table, default: RowChanges()].add(count, by: tag)
     guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
     return .rows(rows, columns: columns, tag, count: count)
   }
@@ -47,35 +49,32 @@ extension SQLSession {
   ///   - isCheap: whether it stays on the session's loop.
   ///   - planned: knows the keys that it reads.
   func execute(
-    _ plan: StatementPlan, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool,
+    _ plan: StatementPlan, _ given: consuming Executor, declined: DeclinedWrite? = nil, isCheap: Bool,
     within planned: PlannedStatement?, sink: any ResultSink
   )
     async throws(SQLError) -> WriteOutcome
   {
-    var watched = given
-    transaction?.watchLocks(of: &watched)
-    let executor = writing(watched, sink: sink) { [catalog] in
-      planned?.keys(in: catalog, given.evaluation) ?? [.everything]
-    }
-    return try await queryLoop.compute(unless: isCheap) { () throws(SQLError) in
-      try await executor.execute(plan, declined: declined)
-    }
+    transaction?.watchLocks(of: &given)
+    let evaluation = given.evaluation
+    let executor = writing(given, sink: sink) { [catalog] in planned?.keys(in: catalog, evaluation) ?? [.everything] }
+    if isCheap { return try await executor.execute(plan, declined: declined) }
+    return try await queryLoop.compute { () throws(SQLError) in try await executor.execute(plan, declined: declined) }
   }
 
   /// The executor of a new statement that changes rows.
   /// - Parameter scope: the keys that it reads, if it has no transaction yet.
-  func writing(_ given: Executor, sink: any ResultSink, scope: @escaping @Sendable () -> [KeyRange] = { [] })
-    -> Executor
-  {
+  func writing(
+    _ given: consuming Executor, sink: any ResultSink, scope: @escaping @Sendable () -> [KeyRange] = { [] }
+  ) -> Executor {
     var executor = given
     attachValues(to: &executor, sink: sink)
-    let triggers = TriggerCalls(from: CallingStatement(of: given, in: catalog), in: self, sink: sink)
-    executor.writing = WritingStatement(
+    let triggers = TriggerCalls(from: CallingStatement(of: executor, in: catalog), in: self, sink: sink)
+    let statement = WritingStatement(
       SessionOfWrites(session: self, triggers: triggers, scope: scope), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart, moves: portals.values.compactMap(\.current?.moves), for: executor)
-    if facts.isSubscriber, routines.frames.isEmpty, runningPortal?.statement.isOfParse == true {
-      executor.writing?.skipsStatementTriggers = true
-    }
+    statement.skipsStatementTriggers =
+      facts.isSubscriber && routines.frames.isEmpty && runningPortal?.statement.isOfParse == true
+    executor.writing = statement
     return executor
   }
 
@@ -180,15 +179,6 @@ private struct SessionOfWrites: WritingSession {
 }
 
 extension StatementPlan.Body {
-  /// Nil for MERGE, and for what changes no rows.
-  fileprivate var tag: CommandTag? {
-    switch self {
-    case .insert: .insert
-    case .change(let plan): plan.command == .merge ? nil : plan.command == .update ? .update : .delete
-    case .select, .explain, .routine, .utility: nil
-    }
-  }
-
   /// Of a statement that changes rows, as errors name it.
   var command: String {
     switch self {

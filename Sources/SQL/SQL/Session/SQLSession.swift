@@ -62,9 +62,8 @@ package actor SQLSession: Session {
   }
   /// The start of a transaction that has yet to begin, once a literal or a parameter may have read it as `'now'`.
   var nextTransactionTime: Int64?
-  /// What the client was last told of the settings that it is told.
-  var reported: (generation: Int, values: [(name: String, value: String)])
-  /// As of the settings' `changeCount`.
+  var reported: ReportedSettings
+  /// As of the settings' `builtInChangeCount`.
   var keepalive = (generation: -1, value: Keepalive())
   nonisolated let activity: SessionActivity
   let registry: SessionRegistry
@@ -79,6 +78,8 @@ package actor SQLSession: Session {
   /// Made anew when the catalog or the search path is another.
   var catalogNames: CatalogNames?
   var knownFormat: KnownFormat?
+  /// Made anew when the settings are others.
+  var sharedWithExecutors: Executor.Session?
   var counts = SessionCounts(sessions: 1, open: 1)
   let spills = SpillMeter()
   /// For the functions that tell sizes, as one statement sees them.
@@ -140,7 +141,7 @@ package actor SQLSession: Session {
     cache = StatementCache(countMax: limits.cachedTextsMax)
     liftedStatements = LiftedStatements(countMax: limits.cachedTextsMax)
     self.sharedPlans = sharedPlans
-    reported = (settings.changeCount, settings.reported)
+    reported = ReportedSettings(settings)
     self.registry = registry
     meter = facts.isObserver ? StatementMeter() : registry.statements.meter(of: loop)
     trace = facts.isObserver ? nil : limits.tracer.map { SessionTrace($0, facts: facts) }

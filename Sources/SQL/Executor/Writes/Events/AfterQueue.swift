@@ -91,9 +91,11 @@ final class AfterQueue {
     }
   }
 
+  var isFull: Bool { recentBytes > min(Self.recentBytesMax, limits.memoryBytesMax) }
+
   /// Called after each batch of events.
   func makeRoom() async throws(SQLError) {
-    guard recentBytes > min(Self.recentBytesMax, limits.memoryBytesMax) else { return }
+    guard isFull else { return }
     let rows = recent.map(row(of:))
     (recent, recentBytes) = ([], 0)
     var keeper = kept.take() ?? RowKeeper("The queue of AFTER triggers", limits)

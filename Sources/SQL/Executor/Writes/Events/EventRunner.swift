@@ -20,7 +20,8 @@ final class EventRunner {
   private let executor: Executor
   private let statement: WritingStatement
   private let keyValues: KeyValueTransaction
-  private let actions: ForeignKeyActions
+  /// Nil until a foreign key has an action.
+  private var knownActions: ForeignKeyActions?
   private var groups: [Group] = []
   /// The events of the groups, in order.
   private var batch: [AfterEvent] = []
@@ -30,13 +31,18 @@ final class EventRunner {
 
   init(_ executor: Executor) throws(SQLError) {
     (self.executor, statement, keyValues) = (executor, try executor.writingStatement, try executor.keyValues)
-    actions = ForeignKeyActions(executor, keyValues)
+  }
+
+  private var actions: ForeignKeyActions {
+    let actions = knownActions ?? ForeignKeyActions(executor, keyValues)
+    knownActions = actions
+    return actions
   }
 
   /// Runs the statement's queue until it is empty.
   func drain() async throws(SQLError) {
     repeat {
-      while var level = try await statement.queue.takeLevel() {
+      while !statement.queue.isEmpty, var level = try await statement.queue.takeLevel() {
         let rank = statement.deferred.drawRank()
         while let events = try await statement.queue.next(of: &level) {
           for event in events {
@@ -48,10 +54,10 @@ final class EventRunner {
           }
           try await statement.breathe()
         }
-        try await runBatch()
-        try await actions.endLevel()
+        if !groups.isEmpty { try await runBatch() }
+        try await knownActions?.endLevel()
       }
-    } while try await actions.searchAgain()
+    } while try await knownActions?.searchAgain() == true
     precondition(groups.isEmpty, "batched events have not run")
   }
 
@@ -66,7 +72,7 @@ final class EventRunner {
 
   private func add(_ event: AfterEvent) async throws(SQLError) {
     if event.reaction.isTrigger {
-      try await runBatch()
+      if !groups.isEmpty { try await runBatch() }
       return try await fire(event)
     }
     var new = Group(reaction: event.reaction, action: event.reaction.action(for: event.change))

@@ -76,6 +76,7 @@ struct ForeignKeyChecks {
     let wanted = asksSnapshot ? try await keyValues.present(references.keys, in: keys.target) : references.keys
     let pinned = byProxy ? try await pin(wanted, of: keys, beside: rows[0]) : nil
     let (found, hasWaited) = if let pinned { (pinned, false) } else { try await lock(wanted, of: keys) }
+    if found.count == rows.count { return [] }
     return references.missing(
       from: found, goneSinceSnapshot: asksSnapshot || hasWaited ? Set(wanted).subtracting(found) : [])
   }
@@ -102,6 +103,7 @@ struct ForeignKeyChecks {
   private func lock(_ wanted: [[UInt8]], of keys: ReferencedKeys) async throws(SQLError) -> (
     found: Set<[UInt8]>, hasWaited: Bool
   ) {
+    let mindsWaits = mindsWaits
     if mindsWaits {
       let mark = keyValues.mark()
       do throws(SQLError) { return (try await pin(wanted, of: keys, mayWait: false), false) } catch {

@@ -38,6 +38,10 @@ final class Reaction: Sendable {
   let kind: Kind
   let table: TableDescriptor
   let isTrigger: Bool
+  /// Whether it is a trigger with `WHEN`.
+  let hasCondition: Bool
+  /// Whether it is about a key that goes away.
+  let isOfReferencedKey: Bool
   /// Nil unless it is of a deferrable constraint.
   let deferrable: (name: DeferrableConstraint, isInitiallyDeferred: Bool)?
   /// Those whose change calls for it.
@@ -62,6 +66,8 @@ final class Reaction: Sendable {
     }
     isOnlyCondition = if case .trigger(_, .update) = kind { isOfMoves == true } else { false }
     isTrigger = if case .trigger = kind { true } else { false }
+    hasCondition = if case .trigger(let trigger, _) = kind { trigger.condition != nil } else { false }
+    isOfReferencedKey = if case .referenced = kind { true } else { false }
     deferrable =
       deferral?.isDeferrable == true ? (DeferrableConstraint(table: owner, name: name), deferral == .initially) : nil
     (self.kind, self.table, self.isOfMoves, partitionPosition) = (kind, table, isOfMoves, table.partitionPosition)

@@ -14,10 +14,30 @@ import Values
 final class TabletChange: @unchecked Sendable {
   // `@unchecked`: the transaction hands over the changes of several tablets one part at a time.
 
-  private let table: TableDescriptor
-  private let plan: WritePlan
+  /// What follows from the plan.
+  final class Compiled: Sendable {
+    fileprivate let plan: WritePlan
+    /// Nil for a delete.
+    fileprivate let assigned: [Int]?
+    /// Whether a unique or exclusion constraint can refuse the new values.
+    fileprivate let mayBeRefused: Bool
+    fileprivate let inlinesTriggers: Bool
+    fileprivate let returnsSubqueries: Bool
+
+    /// Nil where an expression waits for a subquery.
+    init?(_ direct: ChangePlan.Direct, of change: ChangePlan) {
+      let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
+      if expressions.contains(where: { $0.hasPlaceholder() }) { return nil }
+      plan = WritePlan(direct, of: change.table, returning: change.returning?.expressions)
+      assigned = direct.assignments?.map(\.column)
+      mayBeRefused = assigned.map(change.table.hasUniqueColumn) ?? false
+      inlinesTriggers = direct.inlinesTriggers
+      returnsSubqueries = change.returning?.subqueries.isEmpty == false
+    }
+  }
+
+  private let compiled: Compiled
   private let operation: RowOperation
-  private let assigned: [Int]?
   /// False where the session runs a function or a subquery for the changed rows.
   private let mayUseLeader: Bool
   private var executor: Executor
@@ -27,21 +47,22 @@ final class TabletChange: @unchecked Sendable {
   private static let rowsPerPart = 20_000
 
   /// - Returns: nil where the operator has to run.
-  init?(_ change: ChangePlan, _ operation: RowOperation, _ executor: Executor) throws(SQLError) {
-    guard let direct = change.direct else { return nil }
-    let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
-    if expressions.contains(where: { $0.hasPlaceholder() }) { return nil }
+  init?(_ compiled: Compiled, _ operation: RowOperation, _ executor: Executor) {
     // The tablets would see what a trigger or a function of the statement has written.
-    if let mark = executor.beginning, executor.transaction?.hasWritten(to: change.table.id, since: mark) == true {
+    if let mark = executor.beginning, executor.transaction?.hasWritten(to: compiled.plan.table.id, since: mark) == true
+    {
       return nil
     }
-    (table, self.operation, self.executor) = (change.table, operation, executor)
-    assigned = direct.assignments?.map(\.column)
+    self.compiled = compiled
+    self.operation = operation
+    self.executor = executor
     mayUseLeader =
-      (operation.steps.isQuiet || direct.inlinesTriggers) && !executor.settings.isReplica
-      && change.returning?.subqueries.isEmpty != false
-    plan = WritePlan(direct, of: change.table, returning: change.returning?.expressions)
+      (operation.steps.isQuiet || compiled.inlinesTriggers) && !executor.settings.isReplica
+      && !compiled.returnsSubqueries
   }
+
+  private var plan: WritePlan { compiled.plan }
+  private var table: TableDescriptor { compiled.plan.table }
 
   /// - Returns: false, with nothing done, where the operator has to run.
   func execute(isDeclined: Bool, _ output: WriteOutput) async throws(SQLError) -> Bool {
@@ -51,8 +72,8 @@ final class TabletChange: @unchecked Sendable {
       try executor.requirePartitions(of: table)
     }
     var step = try plan.step(over: nil, executor.evaluation)
-    if !isDeclined, try await runAtLeader(step, output) { return true }
-    executor = try await executor.inTransaction()
+    if !isDeclined, mayUseLeader, try await runAtLeader(step, output) { return true }
+    if executor.transaction == nil { executor = try await executor.inTransaction() }
     if let index = plan.index, !step.isNothing {
       step =
         try await executor.keys(of: index).map { keys throws(SQLError) in try plan.step(over: keys, executor.evaluation)
@@ -70,17 +91,17 @@ final class TabletChange: @unchecked Sendable {
   }
 
   private func runAtLeader(_ step: WritePlan.Step, _ output: WriteOutput) async throws(SQLError) -> Bool {
-    guard mayUseLeader, plan.fits(executor.transaction), case .send(let write) = step,
+    guard plan.fits(executor.transaction), case .send(let write) = step,
       let result = try await executor.runAtLeader(write, on: table)
     else { return false }
     if let scan = plan.scan { executor.count(scan) }
-    try await output.append(result.returned, count: result.affectedCount)
+    try await output.append(result)
     return true
   }
 
   private func send(_ given: TableMutation, _ writer: RowWriter, _ output: WriteOutput) async throws(SQLError) -> Bool {
     guard let store = writer.store else { return false }
-    let mayBeRefused = assigned.map(table.hasUniqueColumn) ?? false
+    let mayBeRefused = compiled.mayBeRefused
     let isFew =
       if case .points(let keys) = given.keys(in: executor.catalog) { keys.count <= Self.rowsPerPart } else { false }
     // The writer follows many rows while the tablets go on. It can neither roll back nor run a statement then.
@@ -91,8 +112,8 @@ final class TabletChange: @unchecked Sendable {
     if mutation.needsCatalog { return false }
     mutation.wantsChanges =
       operation.returning != nil || !operation.reactions.isEmpty
-      || operation.steps.triggers.contains(where: \.hasTransitionTable)
-      || assigned.map(store.writes.hasIndex) ?? !table.indexes.isEmpty
+      || operation.steps.hasTransitionTables
+      || compiled.assigned.map(store.writes.hasIndex) ?? !table.indexes.isEmpty
     var early: EarlyChanges?
     if mutation.wantsChanges, !isFew {
       early = EarlyChanges(rowCount: Self.rowsPerPart) { changes throws(SQLError) in
@@ -103,7 +124,7 @@ final class TabletChange: @unchecked Sendable {
     let mark = store.keyValues.mark()
     let result = try await store.keyValues.base.mutateAlone(mutation, early: early, deadline: executor.deadline)
     guard mutation.wantsChanges else {
-      try await output.append([], count: result.affectedCount)
+      output.add(count: result.affectedCount)
       return true
     }
     if mayBeRefused, try await !store.lockKeysIfFree(of: result.changes) {

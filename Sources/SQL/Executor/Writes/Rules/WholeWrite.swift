@@ -25,7 +25,7 @@ extension Executor {
     guard settings.optimizes, version(of: table.id, planned: table.version) == table.version,
       write.standsAlone(in: catalog)
     else { return nil }
-    limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
+    limits.spillSources?.add(table.allKeys, in: catalog)
     let result =
       if let transaction { try await transaction.run(write, deadline: deadline) } else {
         try await dataPlane.run(write, deadline: deadline)

@@ -11,7 +11,7 @@ import Values
 package final class WritePlan: Sendable {
   /// What an execution has to do.
   package enum Step {
-    case send(LeaderWrite)
+    indirect case send(LeaderWrite)
     /// No row can match.
     case nothing
     /// It needs something that has to be waited for. Nothing was done.

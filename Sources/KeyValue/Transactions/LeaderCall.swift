@@ -1,0 +1,199 @@
+import Keys
+import Operations
+import Runtime
+import Schema
+import Synchronization
+import Tablet
+import Values
+
+/// A statement of a transaction as a call of its tablet's leader, which runs on the caller's loop (`HeldTablet` in `Tablet`).
+///
+/// Each function returns nil, with nothing done, wherever a request would wait or fail, or is needed for another reason.
+struct LeaderCall {
+  private let transaction: GatewayTransaction
+  private let catalog: CatalogSnapshot
+  private let relation: TableDescriptor
+  private let tablet: TabletID
+  private let host: TabletHost
+
+  /// - Parameter source: yields the primary keys that take the place of the mutation's selection.
+  static func write(_ given: TableMutation, keysFrom source: TableRead? = nil, in transaction: GatewayTransaction)
+    -> MutationResult?
+  {
+    guard
+      let call = LeaderCall(
+        on: given.table, version: given.schemaVersion, in: transaction,
+        at: { source?.selection.firstKey ?? given.firstKey(in: $0) }), !given.needsCatalog,
+      (try? transaction.table(of: given)) != nil
+    else { return nil }
+    var mutation = given
+    mutation.recordsSteps = transaction.gateway.catalog.recordsSteps(of: call.relation)
+    let selection = given.selection
+    var searches = given.hasFoundKeys
+    if case .ranges? = selection { searches = true }
+    guard let result = call.run(.rows(mutation), over: selection, keysFrom: source, writes: true, searches: searches)
+    else { return nil }
+    if source == nil, case .ranges(let ranges)? = selection { call.note(reading: .ranges(ranges), of: call.relation) }
+    return result
+  }
+
+  /// - Parameter isNewest: whether it sees what is committed now, whatever the transaction's snapshot is.
+  static func lock(
+    _ read: TableRead, _ locking: RowLocking, keysFrom source: TableRead? = nil, isNewest: Bool = false,
+    in transaction: GatewayTransaction
+  ) -> MutationResult? {
+    guard
+      let call = LeaderCall(
+        on: read.table, version: read.schemaVersion, in: transaction, at: { _ in (source ?? read).selection.firstKey }),
+      !read.needsCatalog, (try? transaction.table(of: read)) != nil,
+      // Rows that fail its condition are not locked, so a serializable transaction would have to know their keys.
+      source == nil || transaction.options.isolation != .serializable
+    else { return nil }
+    if isNewest {
+      guard (try? transaction.requireAttachedRows(of: call.relation, readsNewest: true)) != nil else { return nil }
+    } else if locking.strength == .update, call.relation.keyLayout.hasProxyLocks {
+      // `LockedReferences` has more to lock.
+      return nil
+    }
+    let result = call.run(
+      .lock(read, locking), over: read.selection, keysFrom: source, writes: false, searches: true, isNewest: isNewest)
+    if result != nil, !locking.onlyLooks(at: read.selection, isNewest: isNewest) {
+      call.note(reading: read.selection, of: call.relation)
+    }
+    return result
+  }
+
+  /// Nil unless the tablet of the first key lives on this loop, and no change of the relation is in the way.
+  private init?(
+    on id: TableID, version: UInt32, in transaction: GatewayTransaction, at firstKey: (TableDescriptor) -> [UInt8]?
+  ) {
+    let catalog = transaction.catalog
+    let router = transaction.router
+    guard transaction.options.readTime == nil, !transaction.isHomeRegionOnly,
+      catalog.clusterVersion >= ClusterVersion.blindWrites, let placed = catalog.placed(id),
+      placed.relation.version == version, !placed.hasDeadKeys,
+      let tablet = placed.tablet ?? firstKey(placed.relation).flatMap(catalog.map.tablet),
+      case let host = router.tablets.host(of: tablet), host.loop.isCurrent,
+      host.onOwnLoop(with: tablet, { $0.leads($1) }), !Task.isCancelled,
+      !router.runtime.faults.perturb("carry out a statement in steps"),
+      transaction.gateway.isWritable(id, by: transaction)
+    else { return nil }
+    self.transaction = transaction
+    self.catalog = catalog
+    self.tablet = tablet
+    self.host = host
+    relation = placed.relation
+  }
+
+  /// - Parameters:
+  ///   - selection: nil for an insert, which looks at the newest versions of its keys.
+  ///   - searches: whether the rows are those of the snapshot, also at `READ COMMITTED`.
+  private func run(
+    _ payload: MutateRequest.Payload, over selection: KeySelection?, keysFrom source: TableRead?, writes: Bool,
+    searches: Bool, isNewest: Bool = false
+  ) -> MutationResult? {
+    // Keys of other relations may lie between those of its partitions.
+    if case .ranges? = selection, catalog.isPartitioned(relation) { return nil }
+    let sourceRelation = source.flatMap { try? transaction.table(of: $0) }
+    if let source {
+      guard let sourceRelation, !source.needsCatalog, !transaction.seesOwnCatalog,
+        !sourceRelation.isStraddled(by: source.selection)
+      else { return nil }
+    }
+    let isolation = isNewest ? .readCommitted : transaction.options.isolation
+    let usesSnapshot = !isNewest && (searches || isolation != .readCommitted)
+    let newest = transaction.gateway.catalog
+    // The lock keeps the transaction's other statements out, so the call needs no place among the running ones.
+    let result = transaction.state.withLock { state -> MutationResult? in
+      guard var context = state.contextOfCall(in: tablet, of: transaction.id, isolation, newest),
+        transaction.borrowing?.hasNumbers(after: context.statement) != false
+      else { return nil }
+      if usesSnapshot {
+        guard state.snapshot != nil || isolation == .readCommitted else { return nil }
+        if let scope = state.snapshotScope {
+          guard (source?.selection ?? selection)?.isWithin(scope) != false, source == nil || state.snapshotProof == nil
+          else { return nil }
+        }
+        context.readTime = state.snapshot
+      }
+      let place = state.participants.index(forKey: tablet)
+      guard let descriptor = place.map({ state.participants.values[$0].tablet }) ?? catalog.tablets[tablet],
+        let answer = host.onOwnLoop(
+          with: (payload, source, tablet, context), { $0.call($1.0, keysFrom: $1.1, in: $1.2, for: $1.3) })
+      else { return nil }
+      state.note(answer, to: context, in: descriptor, using: relation, writes: writes)
+      return answer.result
+    }
+    guard let result else { return nil }
+    RoundTripMeter.current?.countAnswered()
+    if let source, let sourceRelation { note(reading: source.selection, of: sourceRelation) }
+    return result
+  }
+
+  private func note(reading selection: KeySelection, of relation: TableDescriptor) {
+    guard transaction.options.isolation == .serializable, let descriptor = catalog.tablets[tablet] else { return }
+    transaction.note(reading: [(descriptor, selection)], of: relation)
+  }
+}
+
+extension GatewayTransaction.State {
+  /// Nil while a request may be on its way to the tablet, or a split may have brought a part of the transaction there.
+  fileprivate func contextOfCall(
+    in tablet: TabletID, of id: TransactionID, _ isolation: IsolationLevel, _ catalog: CatalogSnapshot
+  ) -> TransactionContext? {
+    guard phase == .active, running.isEmpty else { return nil }
+    var context = TransactionContext(
+      id: id, isolation: isolation, readTime: nil, statement: statement + 1, oldestRunning: statement + 1, lastKept: 0,
+      epoch: nil, lockTimeoutMilliseconds: 0)
+    guard let place = participants.index(forKey: tablet) else {
+      return participants.values.contains { $0.isReshaped(in: catalog) } ? nil : context
+    }
+    context.epoch = participants.values[place].epoch
+    context.lastKept = participants.values[place].lastKept
+    context.knownSplit = participants.values[place].splits.last
+    return context.epoch == nil ? nil : context
+  }
+
+  fileprivate mutating func note(
+    _ answer: MutateAnswer, to context: TransactionContext, in tablet: TabletDescriptor,
+    using relation: TableDescriptor, writes: Bool
+  ) {
+    precondition(answer.rest == nil, "a call has left rows")
+    precondition(lending == nil, "a statement of \(context.id) runs during a loan")
+    statement = context.statement
+    lastRead = context.readTime ?? lastRead
+    if writes { relations.note(writing: relation, by: statement) }
+    relations.note(using: relation.id, writes: writes, by: statement)
+    participants[tablet.id, default: Participant(tablet: tablet)]
+      .note(answer, of: statement, in: relation.id, writes: writes)
+  }
+}
+
+extension GatewayTransaction.Participant {
+  fileprivate mutating func note(_ answer: MutateAnswer, of statement: UInt32, in relation: TableID, writes: Bool) {
+    touch(relation, writes: writes)
+    note(answer, of: statement)
+  }
+}
+
+extension TableMutation {
+  /// Nil for an insert.
+  var selection: KeySelection? {
+    switch mutation {
+    case .update(let selection, _, _), .delete(let selection, _): selection
+    case .insert: nil
+    }
+  }
+
+  fileprivate func firstKey(in relation: TableDescriptor) -> [UInt8]? {
+    guard case .insert(let rows, _) = mutation else { return selection?.firstKey }
+    return rows.first.flatMap { try? relation.documentKey(for: $0) }
+  }
+}
+
+extension RowLocking {
+  /// A look at keys that only waits decides nothing: its caller goes on to claim them, lock them, or read them in the snapshot.
+  func onlyLooks(at selection: KeySelection, isNewest: Bool) -> Bool {
+    if case .points = selection { isNewest && policy == .waitOnly } else { false }
+  }
+}

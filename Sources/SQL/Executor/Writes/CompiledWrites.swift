@@ -1,0 +1,128 @@
+import Expressions
+import Keys
+import Operations
+import Plan
+import Schema
+import SessionState
+
+/// What all executions of a statement that changes rows have in common. Its plan keeps it.
+package final class CompiledWrites: Sendable {
+  enum Part: Sendable {
+    case insert(CompiledInsert)
+    case change(CompiledChange)
+
+    /// Nil for what changes no rows.
+    init?(_ body: StatementPlan.Body) {
+      switch body {
+      case .insert(let plan): self = .insert(CompiledInsert(plan))
+      case .change(let plan): self = .change(CompiledChange(plan))
+      case .select, .explain, .utility, .routine: return nil
+      }
+    }
+  }
+
+  /// Nil where only its tables of WITH change rows.
+  let body: Part?
+  /// For each of the plan's `changes`; nil for one that only locks rows.
+  let parts: [Part?]
+  /// The tables that several of its parts change.
+  let namedTwice: Set<TableID>
+  /// Whether it reads before it writes, or in several parts, so that it needs a snapshot from its start.
+  let needsSnapshot: Bool
+  /// The table whose rows its body changes.
+  package let table: TableID?
+  /// Nil for MERGE, and where its body changes no rows.
+  package let tag: CommandTag?
+
+  package static func of(_ plan: StatementPlan) -> CompiledWrites { plan.program { CompiledWrites(plan) } }
+
+  private init(_ plan: StatementPlan) {
+    body = Part(plan.body)
+    parts = plan.changes.map { if case .change(let body) = $0.rows { Part(body) } else { nil } }
+    var named: Set<TableID> = []
+    namedTwice = Set(plan.parts.compactMap(\.changedTable?.id).filter { !named.insert($0).inserted })
+    needsSnapshot = !plan.changes.isEmpty || plan.body.subqueries.readTables
+    table = plan.body.changedTable?.id
+    tag =
+      switch body {
+      case .insert: .insert
+      case .change(let change) where change.plan.command == .update: .update
+      case .change(let change) where change.plan.command == .delete: .delete
+      case .change, nil: nil
+      }
+  }
+}
+
+/// `INSERT` or `COPY`, ready for many executions.
+final class CompiledInsert: Sendable {
+  let plan: InsertPlan
+  let table: TableDescriptor
+  let rows: RowMaker.Compiled
+  /// The columns that `ON CONFLICT DO UPDATE` sets; nil without that clause.
+  let assigned: [Int]?
+  let failsOnConflict: Bool
+  /// Whether a value or a default calls a function of a user.
+  let callsRoutines: Bool
+  /// Whether a leader may take the statement once its rows are made.
+  let fitsLeader: Bool
+
+  init(_ plan: InsertPlan) {
+    self.plan = plan
+    table = plan.table
+    rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
+    assigned = if case .update(let assignments, _) = plan.onConflict { assignments.map(\.column) } else { nil }
+    failsOnConflict = if case .fail = plan.onConflict { true } else { false }
+    callsRoutines =
+      switch plan.source {
+      case .values(let rows): plan.table.hasRoutineDefaults && rows.joined().contains(where: \.callsRoutine)
+      case .query(_, let sources): sources.contains(where: \.callsRoutine)
+      }
+    fitsLeader = plan.fitsLeader && plan.table.isStored
+  }
+}
+
+/// `UPDATE`, `DELETE` or `MERGE`, ready for many executions.
+final class CompiledChange: Sendable {
+  /// One kind of change that its clauses make.
+  struct Kind: Sendable {
+    let operation: TriggerDescriptor.Operation
+    let assigned: [Int]
+    let checks: [RowCheck]
+  }
+
+  let plan: ChangePlan
+  let table: TableDescriptor
+  /// In the order in which their statement triggers fire.
+  let kinds: [Kind]
+  let rows: RowMaker.Compiled
+  /// Set where the tablets can make the change.
+  let direct: TabletChange.Compiled?
+  /// Whether it is a join that changes a view as a table is changed.
+  let joinsLockedView: Bool
+
+  init(_ plan: ChangePlan) {
+    self.plan = plan
+    table = plan.table
+    kinds = [TriggerDescriptor.Operation.insert, .update, .delete].compactMap { kind in
+      plan.clauses.first { $0.action.operation == kind }.map {
+        Kind(operation: kind, assigned: kind == .update ? plan.assignments.map(\.column) : [], checks: $0.checks)
+      }
+    }
+    rows = RowMaker.Compiled(plan.table, subqueries: plan.subqueries)
+    direct = plan.direct.flatMap { TabletChange.Compiled($0, of: plan) }
+    joinsLockedView =
+      plan.isJoined && !plan.table.isStored
+      && plan.table.triggers.contains { $0.arguments == [TriggerDescriptor.lockingArgument] }
+  }
+}
+
+extension ChangePlan.Action {
+  var operation: TriggerDescriptor.Operation? {
+    switch self {
+    case .nothing: nil
+    case .insert: .insert
+    case .update: .update
+    case .delete: .delete
+    }
+  }
+}
