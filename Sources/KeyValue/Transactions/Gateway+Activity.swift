@@ -101,7 +101,7 @@ extension GatewayTransaction {
     let waits = currentWaits
     return state.withLock { state in
       let uses = state.relations
-      let touched = state.participants.values.sorted { $0.tablet.id < $1.tablet.id }.map { participant in
+      let touched = state.participants.all.map { participant in
         var relations: [TableID: Bool] = [:]
         for (relation, writes) in participant.relations {
           relations[relation] = uses.writesRows(of: relation).map { writes && $0 }

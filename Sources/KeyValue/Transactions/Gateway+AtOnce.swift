@@ -65,10 +65,8 @@ extension GatewayTransaction {
     // The table may have changed in a way that the snapshot cannot follow.
     if options.isolation > .readCommitted, (try? table(of: read)) == nil { return nil }
     let (isReadable, snapshot) = state.withLock { state in
-      let hasTime = state.snapshot != nil || options.isolation == .readCommitted
-      return (
-        state.phase == .active && hasTime && state.snapshotScope.map(read.selection.isWithin) != false, state.snapshot
-      )
+      let hasTime = state.snapshot.time != nil || options.isolation == .readCommitted
+      return (state.isActive && hasTime && state.snapshot.covers(read.selection), state.snapshot.time)
     }
     let reference = reference(in: tablet)
     guard isReadable, reference != nil || reshapedParticipants.isEmpty,

@@ -174,30 +174,15 @@ extension GatewayTransaction {
   /// was answered.
   func waits(for report: WaitReport) -> Bool {
     let now = router.now
-    return state.withLock { state in
-      let isAtHome = state.lending?.statements.contains(report.statement) == true
-      // A home does not tell when one of its requests ends.
-      if isAtHome { state.waits.removeAll { $0.report.statement < report.statement } }
-      guard isAtHome || state.running.contains(report.statement) || !Rule.keepsAnsweredStatements.holds else {
-        return false
-      }
-      // A statement may wait in several tablets at once; each says its own.
-      let since = state.waits.filter { now - min(now, $0.reported) < Self.waitLifetime }.map(\.since).min() ?? now
-      state.waits.removeAll { $0.report.tablet == report.tablet && $0.report.statement == report.statement }
-      state.waits.append(Wait(report: report, since: since, reported: now))
-      return true
-    }
+    return state.withLock { $0.statements.note(report, now: now) }
   }
 
   /// What leaders have reported lately, the newest last; none while it runs.
-  var currentWaits: [Wait] {
+  var currentWaits: [StatementSequence.Wait] {
     let now = router.now
-    return state.withLock { $0.waits }.filter { now - min(now, $0.reported) < Self.waitLifetime }
+    return state.withLock { $0.statements.waits(at: now) }
   }
 
   /// The transactions that hold what it waits for.
   var blockers: [TransactionID] { Set(currentWaits.flatMap(\.report.holders)).sorted() }
-
-  /// Leaders report with every tick.
-  private static var waitLifetime: UInt64 { 500_000_000 }
 }

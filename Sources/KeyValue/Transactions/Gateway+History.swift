@@ -88,8 +88,8 @@ extension GatewayTransaction {
   /// The earliest time at which it may still look for rows, its scans aside.
   fileprivate var oldestReadTime: HybridTime? {
     state.withLock { state in
-      options.readTime ?? state.snapshot
-        ?? state.searchingSince?.subtracting(microseconds: NeededHistory.marginMicroseconds)
+      options.readTime ?? state.snapshot.time
+        ?? state.statements.searchingSince?.subtracting(microseconds: NeededHistory.marginMicroseconds)
     }
   }
 }

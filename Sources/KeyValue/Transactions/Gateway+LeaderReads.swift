@@ -159,7 +159,7 @@ extension GatewayTransaction {
   private func request(for read: LeaderRead) -> LeaderRequest? {
     // A read of the past asks any replica.
     guard options.readTime == nil, !seesOwnCatalog else { return nil }
-    let (isActive, snapshot, scope) = state.withLock { ($0.phase == .active, $0.snapshot, $0.snapshotScope) }
+    let (isActive, snapshot, scope) = state.withLock { ($0.isActive, $0.snapshot.time, $0.snapshot.scope) }
     guard isActive, snapshot != nil || options.isolation == .readCommitted else { return nil }
     if options.isolation > .readCommitted || isHomeRegionOnly || scope != nil {
       guard read.plan.relations.allSatisfy({ isReadable($0, in: read.tablet, scope: scope) }) else { return nil }
@@ -168,8 +168,9 @@ extension GatewayTransaction {
     (request.time, request.transaction) = (snapshot, reference(in: read.tablet))
     request.listsKeys = options.isolation == .serializable && !options.isReadOnly
     if request.reach != nil, !isHomeRegionOnly, scope == nil, reshapedParticipants.isEmpty {
-      request.reach?.transactions = state.withLock { state in
-        state.participants.compactMapValues { $0.epoch.map { TransactionReference(id: id, epoch: $0) } }
+      for participant in participants {
+        guard let epoch = participant.epoch else { continue }
+        request.reach?.transactions[participant.tablet.id] = TransactionReference(id: id, epoch: epoch)
       }
       return request
     }

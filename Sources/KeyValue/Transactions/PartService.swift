@@ -70,7 +70,7 @@ final class PartService: Sendable {
     let leadership = await host.membership(MembershipRequest(tablet: request.tablet))
     guard case .done = leadership, let run = runner.withLock({ $0.run }) else { return leadership.map { _ in nil } }
     let transaction = gateway.beginTransaction(TransactionOptions(isReadOnly: true))
-    transaction.state.withLock { $0.take(snapshot: request.snapshot, of: nil) }
+    transaction.state.withLock { $0.snapshot.take(request.snapshot, of: nil) }
     var found = await run(request.part, transaction)
     found?.node = gateway.router.node
     await transaction.rollback()
@@ -130,7 +130,7 @@ extension GatewayTransaction {
       else { return nil }
     }
     return state.withLock {
-      $0.phase == .active && !$0.relations.hasWritten && $0.participants.isEmpty ? $0.snapshot : nil
+      $0.isActive && !$0.relations.hasWritten && $0.participants.all.isEmpty ? $0.snapshot.time : nil
     }
   }
 }

@@ -124,8 +124,8 @@ extension GatewayTransaction: BorrowedTransaction {
     guard isAlone, let tablet = borrowing?.loan.tablet else { return false }
     let bytesMax = router.settings.inlineCommitBytesMax
     return state.withLock { state in
-      state.participants.allSatisfy { $0.key == tablet && $0.value.pendingBytes <= bytesMax }
-        && state.readSet.keys.allSatisfy { $0 == tablet }
+      state.participants.all.allSatisfy { $0.tablet.id == tablet && $0.pendingBytes <= bytesMax }
+        && state.reads.byTablet.keys.allSatisfy { $0 == tablet }
     }
   }
 }

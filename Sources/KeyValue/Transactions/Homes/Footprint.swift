@@ -33,19 +33,19 @@ struct Footprint: Sendable {
   private let readPartitions: [TableID: Set<StorageID>]
 
   init(of state: borrowing GatewayTransaction.State) {
-    statement = state.statement
-    parts = state.participants.values.map {
+    statement = state.statements.last
+    parts = state.participants.all.map {
       Part(
         stake: Loan.Stake($0), splits: $0.splits, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
         contenderCount: $0.contenderCount,
         relations: $0.relations)
-    }.sorted { $0.stake.tablet < $1.stake.tablet }
+    }
     written = Dictionary(uniqueKeysWithValues: state.relations.writtenVersions.map { ($0.relation, $0.version) })
     storages = state.relations.storages
-    reads = state.readSet.sorted { $0.key < $1.key }.flatMap { tablet, reads in
+    reads = state.reads.byTablet.sorted { $0.key < $1.key }.flatMap { tablet, reads in
       reads.entries.map { Read(tablet: tablet, whole: $0.whole, selection: $0.selection) }
     }
-    readPartitions = state.readPartitions
+    readPartitions = state.reads.partitions
   }
 
   /// Adds it to the lender's state.
@@ -57,24 +57,25 @@ struct Footprint: Sendable {
     // A new tablet comes behind the one that it was split from, and inherits what the earlier statements have there.
     for part in parts {
       let id = part.stake.tablet
-      if state.participants[id] == nil { state.participants[id] = descriptor(id).map { .init(tablet: $0) } }
-      guard state.participants[id] != nil, state.divide(id, among: part.splits) else { return false }
+      let isNew = !state.participants.contains(id)
+      let tablet = isNew ? descriptor(id) : nil
+      guard !isNew || tablet != nil, state.participants.divide(id, as: tablet, among: part.splits) else { return false }
     }
     guard (loan.statement...loan.statements.upperBound).contains(statement),
       storages.allSatisfy({ state.relations.storage(of: $0.key) ?? $0.value == $0.value })
     else { return false }
     let first = loan.statements.lowerBound
-    state.statement = max(statement, first)
+    state.statements.reclaim(after: max(statement, first))
     for part in parts {
-      state.participants[part.stake.tablet]?.add(part)
+      state.participants.add(part)
       for (relation, writes) in part.relations { state.relations.note(using: relation, writes: writes, by: first) }
     }
     for (table, version) in written {
-      state.relations.note(writing: table, version: version, in: nil, by: first...state.statement)
+      state.relations.note(writing: table, version: version, in: nil, by: first...state.statements.last)
     }
     for (table, storage) in storages { state.relations.note(storage, of: table) }
-    for read in reads { state.readSet[read.tablet, default: ReadSelections()].add(read.selection, within: read.whole) }
-    state.readPartitions.merge(readPartitions) { known, _ in known }
+    for read in reads { state.reads.add(read.selection, within: read.whole, in: read.tablet) }
+    state.reads.add(partitions: readPartitions)
     return true
   }
 
@@ -120,16 +121,5 @@ struct Footprint: Sendable {
     readPartitions = try reader.readByTable { reader throws(CodingError) in
       Set(try reader.readArray { reader throws(CodingError) in try reader.readStorageID() })
     }
-  }
-}
-
-extension GatewayTransaction.Participant {
-  fileprivate mutating func add(_ part: Footprint.Part) {
-    epoch = epoch ?? part.stake.epoch
-    lastKept = part.stake.lastKept
-    pendingBytes = max(pendingBytes, part.pendingBytes)
-    locksRows = locksRows || part.locksRows
-    contenderCount = max(contenderCount, part.contenderCount)
-    for (relation, writes) in part.relations { touch(relation, writes: writes) }
   }
 }

@@ -93,14 +93,14 @@ final class HomeService: Sendable {
           try await transaction.commit(deadline: nil)
           return .done(returned)
         }
-        returned.commitTime = try await transaction.commit(loan, answer: reply.bytes)
+        returned.commitTime = try await Commit.run(transaction, borrowedBy: loan, answer: reply.bytes)
         if returned.commitTime != nil { return .done(returned) }
       } catch {
         return error.state == .serializationFailure ? .failed(error) : .outcomeUnknown
       }
     }
     returned.footprint = transaction.state.withLock { state in
-      state.phase = .ended
+      state.end()
       return Footprint(of: state)
     }
     return .done(returned)
@@ -121,17 +121,13 @@ extension Gateway {
     let loan = borrowing.loan
     let transaction = GatewayTransaction(id: loan.id, options: loan.options, gateway: self, borrowing: borrowing)
     let catalog = catalog
-    guard catalog.version == loan.catalogVersion, catalogIsCurrent, transactions[loan.id] == nil else { return nil }
-    var participants: [TabletID: GatewayTransaction.Participant] = [:]
-    for stake in loan.stakes {
-      guard let tablet = catalog.tablets[stake.tablet] else { return nil }
-      participants[tablet.id] = .init(
-        tablet: tablet, epoch: stake.epoch, lastKept: stake.lastKept, splits: stake.lastSplit.map { [$0] } ?? [])
-    }
+    guard catalog.version == loan.catalogVersion, catalogIsCurrent, transactions[loan.id] == nil,
+      let participants = Participants(loan.stakes, in: catalog)
+    else { return nil }
     transaction.state.withLock { state in
       state.participants = participants
-      state.statement = loan.statement
-      state.snapshot = loan.snapshot
+      state.statements = StatementSequence(after: loan.statement)
+      state.snapshot = SnapshotState(at: loan.snapshot)
     }
     // The router may remember an earlier leader.
     router.noteLeader(router.node, of: loan.tablet)

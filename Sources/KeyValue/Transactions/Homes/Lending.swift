@@ -10,13 +10,6 @@ import Values
 
 /// The gateway's side of one `Loan` ("Homes" in the module's pages).
 struct Lending {
-  /// What the transaction knows while it is lent.
-  struct Mark {
-    let statements: ClosedRange<UInt32>
-    /// Ends the call of the home.
-    var recall: (@Sendable () -> Void)?
-  }
-
   private let transaction: GatewayTransaction
   private let catalog: CatalogSnapshot
   private let tablet: TabletDescriptor
@@ -50,25 +43,21 @@ struct Lending {
       !gateway.router.runtime.faults.perturb("run a statement at its gateway")
     else { return nil }
     let loan = transaction.state.withLock { state -> Loan? in
-      guard state.phase == .active, state.running.isEmpty, state.snapshotScope == nil,
-        state.participants.count <= Self.stakesMax, state.statement < .max / 4
+      guard state.isActive, state.statements.isIdle, state.snapshot.scope == nil,
+        state.participants.all.count <= Self.stakesMax, state.statements.last < .max / 4
       else { return nil }
-      precondition(state.lending == nil, "\(transaction.id) is lent twice")
       var loan = Loan(
         tablet: tablet.id, catalogVersion: catalog.version, id: transaction.id, options: options,
-        snapshot: state.snapshot,
-        statement: state.statement, firstRequest: gateway.router.ids.skip(UInt64(Loan.numberCount)),
-        stakes: state.participants.values.map(Loan.Stake.init).sorted { $0.tablet < $1.tablet }, bytes: statement.bytes)
+        snapshot: state.snapshot.time, statement: state.statements.last,
+        firstRequest: gateway.router.ids.skip(UInt64(Loan.numberCount)),
+        stakes: state.participants.all.map(Loan.Stake.init), bytes: statement.bytes)
       loan.options.lockTimeoutMilliseconds = state.lockTimeoutMilliseconds
-      if statement.mayCommit, state.participants.isEmpty, state.readSet.isEmpty {
+      if statement.mayCommit, state.participants.all.isEmpty, state.reads.byTablet.isEmpty {
         let ticket = gateway.router.ids.next()
         loan.commit = (ticket.id.sequence, ticket.loggedFloor)
       }
-      state.participants[tablet.id, default: .init(tablet: tablet)].touch(statement.table, writes: true)
-      state.relations.note(using: statement.table, writes: true, by: loan.statements.lowerBound)
-      state.begin(loan.statements.lowerBound)
-      state.statement = loan.statements.upperBound
-      state.lending = Mark(statements: loan.statements)
+      state.note(using: statement.table, writes: true, in: tablet, by: loan.statements.lowerBound)
+      state.statements.lend(loan.statements)
       return loan
     }
     guard let loan else { return nil }
@@ -85,12 +74,7 @@ struct Lending {
   func run() async throws(SQLError) -> HomeOutcome {
     defer { if let id = loan.commitID { router.ids.finished(id) } }
     let attempt = await call()
-    let interruption = transaction.state.withLock { state in
-      precondition(state.lending?.statements == loan.statements, "\(loan.id) returns a loan that is not out")
-      state.lending = nil
-      state.waits = []
-      return state.end(loan.statements.lowerBound)
-    }
+    let interruption = transaction.state.withLock { $0.statements.endLoan(of: loan.statements) }
     let outcome: HomeOutcome
     switch attempt {
     case .answer(.done(let returned)): outcome = try await take(returned)
@@ -123,8 +107,8 @@ struct Lending {
       }
     }
     let isInterrupted = transaction.state.withLock { state in
-      state.lending?.recall = { task.cancel() }
-      return state.interruption != nil
+      state.statements.setRecall { task.cancel() }
+      return state.statements.interruption != nil
     }
     if isInterrupted { task.cancel() }
     let attempt = await withTaskCancellationHandler {
@@ -138,7 +122,7 @@ struct Lending {
 
   /// The home has done nothing.
   private func withdraw() {
-    transaction.state.withLock { $0.statement = loan.statements.lowerBound }
+    transaction.state.withLock { $0.statements.reclaim(after: loan.statements.lowerBound) }
     for (sequence, values) in loan.values { gateway.giveBack(values[...], of: sequence, takenSince: catalog.version) }
   }
 
@@ -190,7 +174,7 @@ struct Lending {
 
   private func end(at time: HybridTime?) {
     AdmissionPass.current?.endRefusals()
-    transaction.state.withLock { $0.phase = .ended }
+    transaction.state.withLock { $0.end() }
     gateway.transactions.remove(transaction.id)
     if let time { gateway.transactions.committed(transaction.id, at: time) }
   }

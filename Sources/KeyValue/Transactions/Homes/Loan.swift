@@ -79,7 +79,7 @@ extension Loan {
 }
 
 extension Loan.Stake {
-  init(_ participant: GatewayTransaction.Participant) {
+  init(_ participant: Participant) {
     self.init(
       tablet: participant.tablet.id, epoch: participant.epoch, lastKept: participant.lastKept,
       lastSplit: participant.splits.last)

@@ -18,26 +18,28 @@ extension GatewayTransaction {
     let newer = newerIndexes(in: newest)
     return state.withLock { state in
       let time = catalogTime(state, newest)
-      guard state.changesSchema || time != nil || !newer.isEmpty else { return newest }
-      if let view = state.view, view.version == newest.version { return view }
+      guard state.schema.isChanged || time != nil || !newer.isEmpty else { return newest }
+      if let view = state.schema.view, view.version == newest.version { return view }
       // A statement relies on its own changes until its next request tells it that they are lost.
-      if let view = state.view, state.phase == .active, !state.fenced.isEmpty, !hasChanges(in: newest) { return view }
+      if let view = state.schema.view, state.isActive, !state.schema.fenced.isEmpty, !hasChanges(in: newest) {
+        return view
+      }
       let isReadOnly = options.isReadOnly || options.readTime != nil
       var view =
         if let time { newest.asOf(time, isReadOnly: isReadOnly, isPast: options.readTime != nil) } else {
           newest.view(of: id)
         }
       if let past = options.chosenTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
-      let avoided = newer + state.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
+      let avoided = newer + state.schema.outdated.flatMap { view.tables[$0]?.indexes.map(\.relation) ?? [] }
       if !avoided.isEmpty { view = view.avoiding(avoided) }
-      state.view = view
+      state.schema.keep(view)
       return view
     }
   }
 
   package var seesOwnCatalog: Bool {
     let newest = gateway.catalog
-    return state.withLock { $0.changesSchema || catalogTime($0, newest) != nil } || !newerIndexes(in: newest).isEmpty
+    return state.withLock { $0.schema.isChanged || catalogTime($0, newest) != nil } || !newerIndexes(in: newest).isEmpty
   }
 
   /// Those that lack entries at the time of its snapshot.
@@ -51,21 +53,21 @@ extension GatewayTransaction {
   /// The time that relations are looked up at which were dropped or emptied since: that of the snapshot. Not where the
   /// transaction has to be as if it ran when it commits, nor where there are none. A read of the past also needs it where rights have changed.
   private func catalogTime(_ state: State, _ newest: CatalogSnapshot) -> HybridTime? {
-    if state.changesSchema || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
+    if state.schema.isChanged || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
     if let past = options.chosenTime, past < newest.revisions.rights.lastChange { return past }
     let isFixed =
       options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
-    return (options.readTime ?? (isFixed ? state.snapshot : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }
+    return (options.readTime ?? (isFixed ? state.snapshot.time : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }
   }
 
-  package var changesSchema: Bool { state.withLock { $0.changesSchema } }
+  package var changesSchema: Bool { state.withLock { $0.schema.isChanged } }
 
   package var hasSnapshot: Bool {
-    options.isolation > .readCommitted && state.withLock { $0.snapshot != nil }
+    options.isolation > .readCommitted && state.withLock { $0.snapshot.time != nil }
   }
 
   package func mayMissRows(of table: TableID) -> Bool {
-    hasSnapshot && !state.withLock { $0.fencedAtSnapshot.contains(table) }
+    hasSnapshot && !state.withLock { $0.schema.snapshotHasAllRows(of: table) }
   }
 
   package func confirmSnapshot(of id: TableID, deadline: Deadline?) async throws(SQLError) -> Bool {
@@ -74,22 +76,17 @@ extension GatewayTransaction {
     guard mayMissRows(of: id), let table = newest.tables[id], catalog.tables[id]?.storage == table.storage else {
       return true
     }
-    if state.withLock({ $0.outdated.contains(id) }) { return false }
+    if state.withLock({ $0.schema.outdated.contains(id) }) { return false }
     _ = try self.table(id, version: catalog.tables[id]?.version ?? table.version)
-    var reads: [TabletID: ReadSelections] = [:]
-    Self.add(
-      TabletShares(of: table, in: newest).shares(of: .ranges([table.wholeRange])), of: table,
-      in: newest.parts(of: table).map { ($0.tablet.id, $0.range) }, to: &reads)
+    var reads = SerializableReads()
+    reads.add(TabletShares(of: table, in: newest).shares(of: .ranges([table.wholeRange])), of: table, in: newest)
     do throws(SQLError) {
-      try await requireUnchanged(ReadSet(reads), deadline: deadline)
+      try await ReadValidation(ReadSet(reads.byTablet), of: self).run(deadline: deadline)
     } catch  where error.state == .serializationFailure {
-      state.withLock { state in
-        state.outdated.insert(id)
-        state.view = nil
-      }
+      state.withLock { $0.schema.noteOutdated(id) }
       return false
     }
-    state.withLock { _ = $0.fencedAtSnapshot.insert(id) }
+    state.withLock { $0.schema.noteUnchanged(id) }
     return true
   }
 
@@ -117,16 +114,16 @@ extension GatewayTransaction {
     try requireActive()
     try requireCurrentTypes(for: change)
     try await gateway.awaitUsers(before: change, by: self, deadline: deadline)
-    try await joinCatalog(deadline: deadline)
+    try await TabletStatement.joinCatalog(self, deadline: deadline)
     let before = gateway.catalog
     if hasLostChanges { throw .transactionLost }
     let outcome: CatalogChangeOutcome
     do throws(SQLError) {
       outcome = try await gateway.perform(change, for: self, deadline: deadline)
     } catch {
-      if error.state == .statementCompletionUnknown { state.withLock { $0.unsettledChange = $0.lastChange } }
+      if error.state == .statementCompletionUnknown { state.withLock { $0.schema.doubtLastChange() } }
       // The catalog's leader may have given the transaction up while this node was not heard.
-      guard error.state == .undefinedTable, state.withLock({ !$0.fenced.isEmpty }) else { throw error }
+      guard error.state == .undefinedTable, state.withLock({ !$0.schema.fenced.isEmpty }) else { throw error }
       if hasLostChanges { throw .transactionLost }
       guard case .done(.status(.aborted))? = await gateway.step(.status, of: id, in: .catalog) else { throw error }
       router.runtime.faults.probe("a transaction hears from the catalog's leader that it was given up")
@@ -167,13 +164,9 @@ extension GatewayTransaction {
     state.withLock { state in
       for (old, new) in ids {
         guard let writes = state.relations.writesRows(of: old) else { continue }
-        state.relations.note(using: new, writes: writes, by: state.statement)
+        state.relations.note(using: new, writes: writes, by: state.statements.last)
       }
-      for (tablet, participant) in state.participants {
-        for (old, new) in ids {
-          if let writes = participant.relations[old] { state.participants[tablet]?.touch(new, writes: writes) }
-        }
-      }
+      state.participants.inheritRows(ids)
     }
   }
 
@@ -190,49 +183,31 @@ extension GatewayTransaction {
 
   /// Whether all that it had changed is gone, as a leader of the catalog was lost. Then it misses tables that it has made itself.
   var hasLostChanges: Bool {
-    state.withLock { !$0.fenced.isEmpty } && !hasChanges(in: gateway.catalog)
-  }
-
-  /// Makes the transaction known to the catalog's leader, where it will be decided. A leader that forgets it has decided
-  /// that it never commits.
-  private func joinCatalog(deadline: Deadline?) async throws(SQLError) {
-    if state.withLock({ $0.participants[.catalog]?.epoch != nil }) { return }
-    let tablet = gateway.catalogTablet
-    let statement = state.withLock { state in
-      state.statement += 1
-      state.changesSchema = true
-      state.participants[.catalog] = Participant(tablet: tablet)
-      return state.statement
-    }
-    let answer = await answer(
-      of: (tablet, .documents([])), isWhole: true, statement: statement, readTime: nil, isolation: .readCommitted,
-      deadline: deadline)
-    guard case .done = try answer.get() else { throw .transactionLost }
+    state.withLock { !$0.schema.fenced.isEmpty } && !hasChanges(in: gateway.catalog)
   }
 
   /// Others' transactions that wrote to what this one changes end; from here on they wait (`Gateway.awaitWritable`).
   private func fenceOwn(in view: CatalogSnapshot, deadline: Deadline?) async throws(SQLError) {
     let catalog = gateway.catalog
     let mine = view.pending.filter { $0.value.owner == id }.map(\.key).sorted()
-    let fenced = state.withLock { $0.fenced }
+    let fenced = state.withLock { $0.schema.fenced }
     let tables = mine.filter { !fenced.contains($0) }.compactMap { catalog.tables[$0] }
     try await gateway.fence(tables, owner: id, deadline: deadline)
-    state.withLock { $0.fenced.formUnion(mine) }
+    state.withLock { $0.schema.fence(mine) }
   }
 
   /// The number of the statement that the next change belongs to.
   func beginSchemaStatement() -> UInt32 {
     state.withLock { state in
-      precondition(state.changesSchema, "\(id) changes the catalog, which would not decide its commit")
-      state.statement += 1
-      state.lastChange = state.statement
-      return state.statement
+      let statement = state.statements.draw()
+      state.schema.noteChange(by: statement)
+      return statement
     }
   }
 
   /// Drops the changes of statements after the mark.
   func rollBackSchema(to mark: SavepointMark) async throws(SQLError) {
-    let (last, unsettled) = state.withLock { ($0.lastChange, $0.unsettledChange) }
+    let (last, unsettled) = state.withLock { ($0.schema.lastChange, $0.schema.unsettledChange) }
     // Such a change could arrive behind the rollback, and the commit would publish it.
     guard unsettled <= mark.sequence else { throw .transactionLost }
     // This node's catalog cannot tell: it may lack the change yet.
@@ -247,10 +222,8 @@ extension GatewayTransaction {
     let made = catalog.pending.filter { $0.value.owner == id && catalog.tables[$0.key] == nil }.keys
     let left = gateway.catalog
     state.withLock { state in
-      if releasesTables { state.lastChange = mark.sequence }
       for table in made where left.pending[table] == nil { state.relations.forgetWrites(to: table) }
-      state.fenced = state.fenced.filter { left.pending[$0]?.owner == id }
-      state.fencedAtSnapshot.formIntersection(state.fenced)
+      state.schema.rollBack(to: releasesTables ? mark.sequence : nil) { left.pending[$0]?.owner == id }
     }
   }
 
@@ -258,12 +231,13 @@ extension GatewayTransaction {
   /// right under that one. This comes before the rollback, whose answer waits for the writers of older versions.
   private func prepareRelease(after mark: SavepointMark, in catalog: CatalogSnapshot) {
     state.withLock { state in
-      for (table, pending) in catalog.pending where pending.owner == id && pending.states[0].statement > mark.sequence {
-        guard let restored = catalog.tables[table] else { continue }
-        state.fenced.remove(table)
-        state.relations.restore(restored, as: pending.restoredVersion) { known in
-          pending.states.contains { $0.table?.storage == known }
-        }
+      for (table, pending) in catalog.pending where pending.owner == id {
+        let kept = pending.states.last { $0.statement <= mark.sequence }
+        guard let restored = kept == nil ? catalog.tables[table] : kept?.table else { continue }
+        state.relations.restore(storageOf: restored) { known in pending.states.contains { $0.table?.storage == known } }
+        guard kept == nil else { continue }
+        state.schema.release(table)
+        state.relations.restore(version: pending.restoredVersion, of: table)
       }
     }
   }
@@ -279,9 +253,8 @@ extension GatewayTransaction {
     guard !catalog.hasDependents(table) else { return nil }
     let isFirst = state.withLock { state in
       // Rows that it has written or locked there would stand in its own way.
-      guard state.participants.values.allSatisfy({ $0.relations[table.id] == nil }) else { return false }
-      state.statement += 1
-      state.loaded = state.statement
+      guard !state.participants.hasRows(of: table.id) else { return false }
+      state.statements.drawIrrevocable()
       return true
     }
     guard isFirst else { return nil }
@@ -293,16 +266,10 @@ extension GatewayTransaction {
   /// A statement begins to wait before it has sent anything: with a number of its own, so that an interrupt takes back
   /// nothing of the statement before. `timeout` is its `lock_timeout`, in milliseconds.
   func beginWaiting() -> (statement: UInt32, timeout: UInt64) {
-    state.withLock { state in
-      state.statement += 1
-      state.begin(state.statement)
-      return (state.statement, state.lockTimeoutMilliseconds)
-    }
+    state.withLock { ($0.statements.begin(), $0.lockTimeoutMilliseconds) }
   }
 
-  func endWaiting(_ statement: UInt32) { _ = state.withLock { $0.end(statement) } }
-
-  var interruption: SQLError? { state.withLock { $0.interruption } }
+  func endWaiting(_ statement: UInt32) { _ = state.withLock { $0.statements.end(statement) } }
 
   // MARK: Tables
 
@@ -347,7 +314,7 @@ extension GatewayTransaction {
     guard options.isolation > .readCommitted else { return }
     let newest = gateway.catalog
     guard newest.isPartitioned(relation),
-      let snapshot = state.withLock({ readsNewest || catalogTime($0, newest) == nil ? $0.snapshot : nil }),
+      let snapshot = state.withLock({ readsNewest || catalogTime($0, newest) == nil ? $0.snapshot.time : nil }),
       newest.parentsOfAttached(since: snapshot).contains(relation.indexedTable ?? relation.id)
     else { return }
     throw Self.tooNew(relation)
@@ -358,7 +325,7 @@ extension GatewayTransaction {
   func continued(_ read: TableRead) -> TableRead {
     let newest = gateway.catalog
     guard let table = newest.tables[read.table], table.version != read.schemaVersion,
-      let snapshot = state.withLock({ $0.snapshot }),
+      let snapshot = state.withLock({ $0.snapshot.time }),
       newest.letsRead(table, plannedAt: read.schemaVersion, asOf: snapshot),
       newest.pending[read.table]?.owner != id, catalog.tables[read.table]?.version == table.version
     else { return read }
@@ -372,7 +339,7 @@ extension GatewayTransaction {
   func formerRelation(of read: TableRead) -> TableDescriptor? {
     let newest = gateway.catalog
     let now = newest.tables[read.table]
-    guard now?.version != read.schemaVersion, let snapshot = state.withLock({ $0.snapshot }) else {
+    guard now?.version != read.schemaVersion, let snapshot = state.withLock({ $0.snapshot.time }) else {
       return nil
     }
     if let now {
@@ -422,12 +389,7 @@ extension GatewayTransaction {
     guard state.withLock({ $0.relations.storage(of: relation.id) == nil }),
       let table = catalog.tables[relation.indexedTable ?? relation.id], gateway.catalog.pending[table.id]?.owner != id
     else { return }
-    let name = [Array(table.schema.utf8), Array(table.name.utf8)]
-    let first = state.withLock { state in
-      if state.names[name] == nil { state.names[name] = table.id }
-      return state.names[name]
-    }
-    if first != table.id { throw Self.tooNew(table) }
+    guard state.withLock({ $0.schema.noteName(of: table) }) else { throw Self.tooNew(table) }
   }
 
   static func tooNew(_ table: TableDescriptor) -> SQLError {

@@ -62,7 +62,7 @@ extension GatewayTransaction: Ingester {
           let catalog = catalog
           guard let relation = catalog.tables[relation] else { throw Gateway.dropped }
           skipped += try await gateway.ingestFirstPart(
-            of: &rest, into: relation, in: catalog, snapshot: hasSnapshot ? state.withLock { $0.snapshot } : nil,
+            of: &rest, into: relation, in: catalog, snapshot: hasSnapshot ? state.withLock { $0.snapshot.time } : nil,
             deadline: deadline)
         }
       }
@@ -86,7 +86,7 @@ extension GatewayTransaction: Ingester {
   }
 
   package func hasRows(in table: TableID) -> Bool {
-    state.withLock { $0.participants.values.contains { $0.relations[table] != nil } }
+    state.withLock { $0.participants.hasRows(of: table) }
   }
 
   /// Asks tablet by tablet. A leader that chooses the read's time waits for what is prepared, and sees it if it commits.

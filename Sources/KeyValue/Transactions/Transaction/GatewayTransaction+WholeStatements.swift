@@ -19,31 +19,9 @@ extension GatewayTransaction {
       readTime = try await self.readTime(of: [route.searchedSelection ?? .points([])])
       if let readTime { hasRead(at: readTime) }
     }
-    let statement = state.withLock { state in
-      state.statement += 1
-      state.note(route, in: catalog)
-      state.begin(state.statement)
-      if route.searches, state.searchingSince == nil { state.searchingSince = gateway.clock.latest() }
-      return state.statement
-    }
     noteReads(of: route, in: catalog)
-    let received = await withTaskCancellationHandler { [readTime] in
-      await answer(
-        to: route.payload, whole: route.whole, in: tablet, isWhole: true, statement: statement, readTime: readTime,
-        isolation: options.isolation, deadline: deadline)
-    } onCancel: {
-      interrupt(SQLError(.queryCanceled, "canceling statement due to user request"))
-    }
-    if let interruption = state.withLock({ $0.end(statement) }) { throw interruption }
-    switch try received.get() {
-    case .done(let done): return done.isDeclined ? nil : done.result
-    case .moved: return nil
-    case .failed(let error):
-      throw await reported(error, of: route.table, by: route.payload, in: route.tablet, deadline: deadline)
-    case .schemaMismatch, .unknownTablet: throw await gateway.changed(route.table)
-    case .notLeader, .notReady, .noRoom, .outcomeUnknown:
-      throw SQLError(.internalError, "the router passed on an answer that it must handle")
-    }
+    return try await TabletStatement.run(
+      route, in: tablet, of: self, searches: route.searches, at: readTime, deadline: deadline)
   }
 
   package func attempt(_ write: LeaderWrite) -> MutationResult? {
@@ -118,21 +96,7 @@ extension GatewayTransaction.State {
     func isSame(_ relation: TableDescriptor) -> Bool {
       relations.storage(of: relation.id) ?? relation.storage == relation.storage
     }
-    return phase == .active && !changesSchema && running.isEmpty && isSame(route.table)
+    return isActive && !schema.isChanged && statements.isIdle && isSame(route.table)
       && route.uses.allSatisfy { isSame($0.relation) }
-  }
-
-  /// Notes all that the newest statement may write or lock.
-  fileprivate mutating func note(_ route: WriteRoute, in catalog: CatalogSnapshot) {
-    if participants[route.tablet] == nil {
-      participants[route.tablet] = catalog.tablets[route.tablet].map { GatewayTransaction.Participant(tablet: $0) }
-    }
-    func note(_ relation: TableDescriptor, writes: Bool) {
-      if writes { relations.note(writing: relation, by: statement) }
-      relations.note(using: relation.id, writes: writes, by: statement)
-      participants[route.tablet]?.touch(relation.id, writes: writes)
-    }
-    if case .lock = route.payload { note(route.table, writes: false) } else { note(route.table, writes: true) }
-    for use in route.uses { note(use.relation, writes: use.writes) }
   }
 }

@@ -109,15 +109,13 @@ struct LeaderCall {
         transaction.borrowing?.hasNumbers(after: context.statement) != false
       else { return nil }
       if usesSnapshot {
-        guard state.snapshot != nil || isolation == .readCommitted else { return nil }
-        if let scope = state.snapshotScope {
-          guard (source?.selection ?? selection)?.isWithin(scope) != false, source == nil || state.snapshotProof == nil
-          else { return nil }
-        }
-        context.readTime = state.snapshot
+        guard state.snapshot.time != nil || isolation == .readCommitted,
+          (source?.selection ?? selection).map(state.snapshot.covers) != false,
+          source == nil || state.snapshot.proof == nil
+        else { return nil }
+        context.readTime = state.snapshot.time
       }
-      let place = state.participants.index(forKey: tablet)
-      guard let descriptor = place.map({ state.participants.values[$0].tablet }) ?? catalog.tablets[tablet],
+      guard let descriptor = catalog.tablets[tablet],
         let answer = host.onOwnLoop(
           with: (payload, source, tablet, context), { $0.call($1.0, keysFrom: $1.1, in: $1.2, for: $1.3) })
       else { return nil }
@@ -141,17 +139,14 @@ extension GatewayTransaction.State {
   fileprivate func contextOfCall(
     in tablet: TabletID, of id: TransactionID, _ isolation: IsolationLevel, _ catalog: CatalogSnapshot
   ) -> TransactionContext? {
-    guard phase == .active, running.isEmpty else { return nil }
+    guard isActive, statements.isIdle else { return nil }
+    let next = statements.last + 1
     var context = TransactionContext(
-      id: id, isolation: isolation, readTime: nil, statement: statement + 1, oldestRunning: statement + 1, lastKept: 0,
-      epoch: nil, lockTimeoutMilliseconds: 0)
-    guard let place = participants.index(forKey: tablet) else {
-      return participants.values.contains { $0.isReshaped(in: catalog) } ? nil : context
-    }
-    context.epoch = participants.values[place].epoch
-    context.lastKept = participants.values[place].lastKept
-    context.knownSplit = participants.values[place].splits.last
-    return context.epoch == nil ? nil : context
+      id: id, isolation: isolation, readTime: nil, statement: next, oldestRunning: next, lastKept: 0, epoch: nil,
+      lockTimeoutMilliseconds: 0)
+    participants.address(&context, to: tablet)
+    if context.epoch != nil { return context }
+    return participants.contains(tablet) || participants.all.contains { $0.isReshaped(in: catalog) } ? nil : context
   }
 
   fileprivate mutating func note(
@@ -159,20 +154,12 @@ extension GatewayTransaction.State {
     using relation: TableDescriptor, writes: Bool
   ) {
     precondition(answer.rest == nil, "a call has left rows")
-    precondition(lending == nil, "a statement of \(context.id) runs during a loan")
-    statement = context.statement
+    statements.noteCall(context.statement)
     lastRead = context.readTime ?? lastRead
-    if writes { relations.note(writing: relation, by: statement) }
-    relations.note(using: relation.id, writes: writes, by: statement)
-    participants[tablet.id, default: Participant(tablet: tablet)]
-      .note(answer, of: statement, in: relation.id, writes: writes)
-  }
-}
-
-extension GatewayTransaction.Participant {
-  fileprivate mutating func note(_ answer: MutateAnswer, of statement: UInt32, in relation: TableID, writes: Bool) {
-    touch(relation, writes: writes)
-    note(answer, of: statement)
+    if writes { relations.note(writing: relation, by: context.statement) }
+    note(using: relation.id, writes: writes, in: tablet, by: context.statement)
+    let isKnown = participants.note(answer, to: context, in: tablet.id)
+    precondition(isKnown, "a call of \(context.id) has begun a second epoch in \(tablet.id)")
   }
 }
 

@@ -18,8 +18,8 @@ final class SnapshotProof: Sendable {
     let time = if let known = laterSnapshot.withLock({ $0 }) { known } else { try await gateway.snapshotTime() }
     laterSnapshot.withLock { $0 = time }
     do throws(SQLError) {
-      try await transaction.requireUnchanged(
-        try reads(of: selections, in: gateway.catalog), through: time, deadline: nil)
+      var validation = ReadValidation(try reads(of: selections, in: gateway.catalog), of: transaction)
+      try await validation.run(through: time, deadline: nil)
     } catch  where error.state == .serializationFailure {
       gateway.regionalSnapshots.noteMiss(after: firstKeys, now: gateway.router.now)
       throw .snapshotMiss

@@ -7,130 +7,40 @@ import Tablet
 import Values
 
 /// One transaction, run by this node's gateway: what it reads at which time, which tablets it has touched, and how it
-/// ends (`GatewayTransaction+Commit`).
+/// ends.
 ///
 /// Its writes and locks are in the memory of the tablets' leaders until it commits. Each call is a statement with a
 /// number of its own, so that it can be undone alone.
 package final class GatewayTransaction: Transaction {
-  /// One tablet that the transaction has locks or writes in.
-  struct Participant {
-    var tablet: TabletDescriptor
-    /// Nil until a request was answered.
-    var epoch: UInt64?
-    /// The last statement that was answered and not taken back since.
-    var lastKept: UInt32 = 0
-    /// The most that it has had there; some of it may have been taken back since.
-    var pendingBytes = 0
-    /// Whether it has had locks there on rows that it had not written.
-    var locksRows = false
-    /// How many others wanted the rows of one of its statements.
-    var contenderCount = 0
-    /// Relations of which it has rows there, and whether it has written to them, or tried to; otherwise it has only locked
-    /// rows.
-    var relations: [TableID: Bool] = [:]
-    /// The tablets that splits gave parts of the transaction to, as the leader lists them (`OpenTransaction.splits`).
-    var splits: [TabletID] = []
-
-    /// Most transactions use no more relations, and each growth of a dictionary hashes its keys again.
-    private static let firstRoom = 6
-
-    /// Whether the tablet was split or merged since the gateway last asked it.
-    func isReshaped(in catalog: CatalogSnapshot) -> Bool {
-      if let current = catalog.tablets[tablet.id] { return current.upper != tablet.upper }
-      return epoch != nil && tablet.id != .catalog && catalog.isCurrent(tablet)
-    }
-
-    /// False where its requests have left neither a lock nor a write.
-    var mayHoldRows: Bool { epoch == nil || locksRows || pendingBytes > 0 }
-
-    mutating func note(_ done: MutateAnswer, of statement: UInt32) {
-      epoch = done.epoch
-      lastKept = max(lastKept, statement)
-      // Answers of one tablet may overtake each other, and the older one knows less. Where a part of a transaction has written,
-      // it takes part in the commit, even if it went back since.
-      pendingBytes = max(pendingBytes, done.pendingBytes)
-      locksRows = locksRows || done.locksRows
-      contenderCount = max(contenderCount, done.contenderCount)
-    }
-
-    mutating func touch(_ relation: TableID, writes: Bool) {
-      if relations.isEmpty { relations.reserveCapacity(Self.firstRoom) }
-      if case let known = relations[relation], known == nil || writes && known == false { relations[relation] = writes }
-    }
-  }
-
-  enum Phase {
-    case active
-    case ended
-  }
-
+  /// Each part keeps its own invariants. One lock covers all, so a statement changes them together.
   struct State {
-    var phase = Phase.active
-    var participants: [TabletID: Participant] = [:]
-    /// Of the last call that locks or writes.
-    var statement: UInt32 = 0
-    /// Those that are under way (`begin`): COPY writes several batches at a time.
-    var running: Set<UInt32> = []
-    /// For each running batch, by its statement: the last split of each tablet that the gateway knew at its first request there.
-    var splitsKnownToBatches: [UInt32: [TabletID: TabletID?]] = [:]
-    /// The time of the snapshot: of the statement in `READ COMMITTED`, otherwise of the transaction.
-    var snapshot: HybridTime?
-    /// The keys that the snapshot is right for; nil for all keys.
-    var snapshotScope: [KeyRange]?
-    /// Set where the snapshot also serves keys outside of its scope.
-    var snapshotProof: SnapshotProof?
-    /// The keys that the running `READ COMMITTED` statement can read; nil where they are not known.
-    var statementScope: (@Sendable () -> [KeyRange])?
-    var lastRead: HybridTime?
-    /// What a serializable transaction has read, to be validated when it commits.
-    var readSet: [TabletID: ReadSelections] = [:]
-    /// The partitions that those relations had when it first read them.
-    var readPartitions: [TableID: Set<StorageID>] = [:]
-    /// Why the running statements have to fail.
-    var interruption: SQLError?
+    private(set) var isActive = true
+    var participants = Participants()
+    var statements = StatementSequence()
+    var snapshot: SnapshotState
+    var reads = SerializableReads()
     var relations = RelationUses()
-    /// With a snapshot of its own: the tables that it has used, by schema and name.
-    var names: [[[UInt8]]: TableID] = [:]
-    /// Since when one of them is not the newest any more; monotonic nanoseconds.
-    var olderSince: UInt64?
+    var schema = OwnSchema()
     var lockTimeoutMilliseconds: UInt64
-    /// Whether it changes the catalog, whose tablet then decides.
-    var changesSchema = false
-    /// The last statement that has sent a change of the catalog, and the last one whose change may still be on its way there.
-    var lastChange: UInt32 = 0
-    var unsettledChange: UInt32 = 0
-    /// The catalog with its changes; nil, or of an older version, until somebody asks.
-    var view: CatalogSnapshot?
-    /// The last statement whose rows cannot be taken back (`load`).
-    var loaded: UInt32 = 0
+    /// The time of its last read, for checkers.
+    var lastRead: HybridTime?
+    /// Since when a table that it has written to has a newer version; monotonic nanoseconds.
+    var olderSince: UInt64?
     /// Whether indexes are following a part of a large statement (`EarlyChanges`).
     var handsChanges = false
     /// Tables for which it sorts rows, or has done so.
     var loading: Set<TableID> = []
-    /// Tables that it changes, and whose tablets know.
-    var fenced: Set<TableID> = []
-    /// Those of them of which its snapshot has all rows: it changed them before, or no other transaction has written to them since.
-    var fencedAtSnapshot: Set<TableID> = []
-    /// Those of them that another transaction has written to since its snapshot.
-    var outdated: Set<TableID> = []
-    /// What its statements wait for, as each leader said last.
-    var waits: [Wait] = []
-    /// When the oldest of the running statements began that look for their rows.
-    var searchingSince: HybridTime?
     /// Whether its locks hold without it (`keepLocks`), and whether they are gone all the same.
     var keepsLocks = false
     var hasLostLocks = false
-    /// The statements that were rolled back, ascending.
-    var undone: [ClosedRange<UInt32>] = []
-    /// Set while another node runs a statement of it.
-    var lending: Lending.Mark?
-  }
 
-  struct Wait {
-    var report: WaitReport
-    /// When the first report of it came, and the last; monotonic nanoseconds.
-    var since: UInt64
-    var reported: UInt64
+    mutating func end() { isActive = false }
+
+    /// A statement locks or writes rows of a relation in a tablet, or may do so.
+    mutating func note(using relation: TableID, writes: Bool, in tablet: TabletDescriptor, by statement: UInt32) {
+      participants.touch(relation, writes: writes, in: tablet)
+      relations.note(using: relation, writes: writes, by: statement)
+    }
   }
 
   package let id: TransactionID
@@ -153,7 +63,8 @@ package final class GatewayTransaction: Transaction {
     started = gateway.router.now
     firstCatalogVersion = options.isolation > .readCommitted && options.snapshot == nil ? gateway.catalog.version : 0
     if let imported = options.snapshot { gateway.clock.raise(to: imported) }
-    state = Mutex(State(snapshot: options.snapshot, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds))
+    state = Mutex(
+      State(snapshot: SnapshotState(at: options.snapshot), lockTimeoutMilliseconds: options.lockTimeoutMilliseconds))
   }
 
   var router: Router { gateway.router }
@@ -163,12 +74,10 @@ package final class GatewayTransaction: Transaction {
 
   package func setLockTimeout(milliseconds: UInt64) { state.withLock { $0.lockTimeoutMilliseconds = milliseconds } }
 
-  package func mark() -> SavepointMark { SavepointMark(sequence: state.withLock { $0.statement }) }
+  package func mark() -> SavepointMark { SavepointMark(sequence: state.withLock { $0.statements.last }) }
 
   func requireActive() throws(SQLError) {
-    guard state.withLock({ $0.phase }) == .active else {
-      throw SQLError(.internalError, "the transaction is over")
-    }
+    guard state.withLock({ $0.isActive }) else { throw SQLError(.internalError, "the transaction is over") }
     try borrowing?.requireNumbers(after: mark().sequence)
   }
 
@@ -210,43 +119,12 @@ package final class GatewayTransaction: Transaction {
   ) {
     guard options.isolation == .serializable, !options.isReadOnly else { return }
     let catalog = catalog
-    let (parts, isPartitioned) = (catalog.parts(of: relation), catalog.isPartitioned(relation))
-    state.withLock { state in
-      if isPartitioned, state.readPartitions[relation.id] == nil {
-        state.readPartitions[relation.id] = Set(relation.storages)
-      }
-      Self.add(shares, of: relation, in: parts.map { ($0.tablet.id, $0.range) }, to: &state.readSet)
-    }
-  }
-
-  /// - Parameter parts: the keys that each tablet has of the relation.
-  static func add(
-    _ shares: [(tablet: TabletDescriptor, selection: KeySelection)], of relation: TableDescriptor,
-    in parts: [(tablet: TabletID, range: KeyRange)], to readSet: inout [TabletID: ReadSelections]
-  ) {
-    for share in shares {
-      // Of a relation with partitions, a tablet may have several parts.
-      let part = parts.first { part in
-        part.tablet == share.tablet.id && share.selection.firstKey.map { part.range.contains($0) } ?? true
-      }
-      guard let part else { continue }
-      guard relation.hasPartitionStorages else {
-        readSet[share.tablet.id, default: ReadSelections()].add(share.selection, within: part.range)
-        continue
-      }
-      // Many reads count as one of a whole storage. Keys of other relations lie between the storages.
-      for (storage, selection) in share.selection.byStorage {
-        readSet[share.tablet.id, default: ReadSelections()]
-          .add(selection, within: storage.wholeRange.intersection(part.range))
-      }
-    }
+    state.withLock { $0.reads.add(shares, of: relation, in: catalog) }
   }
 
   /// The transaction's name and epoch for reads of a tablet in which it has something.
   func reference(in tablet: TabletID) -> TransactionReference? {
-    state.withLock { state in
-      state.participants[tablet]?.epoch.map { TransactionReference(id: id, epoch: $0) }
-    }
+    state.withLock { $0.participants.epoch(in: tablet) }.map { TransactionReference(id: id, epoch: $0) }
   }
 
   package func readNewest(
@@ -294,12 +172,12 @@ package final class GatewayTransaction: Transaction {
     if catalog.clusterVersion < ClusterVersion.rowVersions {
       (locking.tellsVersionsSince, locking.followsRows) = (nil, false)
     }
-    let answers = try await statement(
-      on: shares.map { share in
+    let answers = try await TabletStatement.run(
+      shares.map { share in
         var part = read
         part.selection = share.selection
         return (share.tablet, .lock(part, locking))
-      }, searches: true, isNewest: isNewest, table: table, deadline: deadline)
+      }, of: table, in: self, searches: true, isNewest: isNewest, deadline: deadline)
     if locking.keptKey != nil {
       state.withLock { $0.keepsLocks = true }
       // This node may have been cut off while the answer was on its way, and the lock given to another.
@@ -319,7 +197,7 @@ package final class GatewayTransaction: Transaction {
   }
 
   package func hasUndone(before mark: SavepointMark) -> Bool {
-    state.withLock { $0.undone.last { $0.lowerBound <= mark.sequence }?.contains(mark.sequence) ?? false }
+    state.withLock { $0.statements.isUndone(mark.sequence) }
   }
 
   package func mutateAlone(
@@ -329,8 +207,22 @@ package final class GatewayTransaction: Transaction {
     return try await request(mutation, early: early, deadline: deadline)
   }
 
+  package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+    var left = mutations[...]
+    while let next = left.first {
+      if LeaderCall.write(next, in: self) != nil {
+        left.removeFirst()
+      } else if left.count > 1, case let batch = try BatchWrite(startOf: left, in: self), batch.count > 1 {
+        try await batch.run(deadline: deadline)
+        left.removeFirst(batch.count)
+      } else {
+        _ = try await request(left.removeFirst(), early: nil, deadline: deadline)
+      }
+    }
+  }
+
   /// Sends each tablet its share of a mutation.
-  func request(_ given: TableMutation, early: EarlyChanges?, deadline: Deadline?) async throws(SQLError)
+  private func request(_ given: TableMutation, early: EarlyChanges?, deadline: Deadline?) async throws(SQLError)
     -> MutationResult
   {
     try requireActive()
@@ -338,7 +230,7 @@ package final class GatewayTransaction: Transaction {
     let table = try table(of: given)
     let mutation = gateway.sendable(given, of: table)
     guard !mutation.needsCatalog else { throw .catalogAtTablet }
-    state.withLock { $0.relations.note(writing: table, by: $0.statement + 1) }
+    state.withLock { $0.relations.note(writing: table, by: $0.statements.last + 1) }
     let shares = TabletShares(of: table, in: catalog)
     switch mutation.mutation {
     case .insert(let rows, _) where rows.count > Self.insertedRowsMax:
@@ -350,8 +242,8 @@ package final class GatewayTransaction: Transaction {
       return result
     case .insert(let rows, _):
       let cut = try InsertShares(rows, of: table, shares: shares)
-      let answers = try await statement(
-        on: cut.shares.map { ($0.tablet, .rows(mutation.part($0.positions))) }, searches: false, table: table,
+      let answers = try await TabletStatement.run(
+        cut.shares.map { ($0.tablet, .rows(mutation.part($0.positions))) }, of: table, in: self, searches: false,
         deadline: deadline)
       return cut.merged(answers)
     case .update(let selection, let filter, let assignments):
@@ -376,12 +268,12 @@ package final class GatewayTransaction: Transaction {
       (shares, searches) = (shares.map { ($0.tablet, $0.selection.asDocumentRanges) }, true)
     }
     if searches { note(reading: shares, of: table) }
-    let answers = try await statement(
-      on: shares.map { share in
+    let answers = try await TabletStatement.run(
+      shares.map { share in
         var part = mutation
         part.mutation = make(share.selection)
         return (share.tablet, .rows(part))
-      }, searches: searches || mutation.hasFoundKeys, table: table, early: early, deadline: deadline)
+      }, of: table, in: self, searches: searches || mutation.hasFoundKeys, early: early, deadline: deadline)
     return answers.count == 1 ? answers[0] : answers.reduce(into: .none) { $0.add($1) }
   }
 

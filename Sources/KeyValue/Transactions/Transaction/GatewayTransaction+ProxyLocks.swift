@@ -15,14 +15,12 @@ extension GatewayTransaction {
     let parts = locks.held.proxyParts(of: child, in: catalog)
     state.withLock { state in
       // A new version of the referring table may have other tablets, which lack the locks.
-      if locks.held.locking.strength == .update { state.relations.note(writing: child, by: state.statement + 1) }
+      if locks.held.locking.strength == .update { state.relations.note(writing: child, by: state.statements.last + 1) }
       // A change of the referenced table waits for the transaction, as if that had locked its rows.
-      state.relations.note(using: locks.referenced, writes: false, by: state.statement + 1)
-      for (tablet, _) in parts.prefix(1) {
-        state.participants[tablet.id, default: Participant(tablet: tablet)].touch(locks.referenced, writes: false)
-      }
+      state.relations.note(using: locks.referenced, writes: false, by: state.statements.last + 1)
+      if let first = parts.first { state.participants.touch(locks.referenced, writes: false, in: first.tablet) }
     }
-    _ = try await statement(on: parts, searches: false, isNewest: true, table: child, deadline: deadline)
+    _ = try await TabletStatement.run(parts, of: child, in: self, searches: false, isNewest: true, deadline: deadline)
     // No fence stops the read that follows. With an old catalog it could find a key in rows that a rewrite has left behind.
     try await gateway.requireCurrentCatalog(deadline: deadline)
     return !parts.isEmpty
@@ -31,7 +29,7 @@ extension GatewayTransaction {
 
 extension HeldKeys {
   /// One request for each tablet that has some of `proxyRanges`.
-  func proxyParts(of table: TableDescriptor, in catalog: CatalogSnapshot) -> [GatewayTransaction.Part] {
+  func proxyParts(of table: TableDescriptor, in catalog: CatalogSnapshot) -> [TabletStatement.Part] {
     let shares = TabletShares(of: table, in: catalog).shares(of: .ranges(proxyRanges))
     return Dictionary(grouping: shares, by: \.tablet.id).sorted { $0.key < $1.key }.map { _, shares in
       var part = self

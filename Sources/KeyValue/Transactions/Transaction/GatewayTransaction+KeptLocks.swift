@@ -12,7 +12,7 @@ import Values
 extension GatewayTransaction {
   package func keepLocks(deadline: Deadline?) async throws(SQLError) {
     state.withLock { $0.keepsLocks = true }
-    while try latestTime(of: try await sendPrepares(to: participants, anchor: .ofGateway, false, deadline: deadline))
+    while try await latestTime(of: prepare(participants, anchor: .ofGateway, isBinding: false, deadline: deadline))
       == nil
     {}
   }
@@ -21,7 +21,7 @@ extension GatewayTransaction {
 
   /// Asks until it knows whether the locks are still there.
   func reviseLocks() async {
-    while state.withLock({ $0.keepsLocks && $0.phase == .active }) {
+    while state.withLock({ $0.keepsLocks && $0.isActive }) {
       do throws(SQLError) { return try await keepLocks(deadline: nil) } catch
         where error.state == .serializationFailure
       {

@@ -66,12 +66,14 @@ struct RelationUses: Sendable {
   }
 
   /// A rollback has released a table that the transaction had changed. The rows that it wrote before are right under this version.
+  mutating func restore(version: UInt32, of table: TableID) {
+    change(table) { if $0.oldestVersion != nil { $0.oldestVersion = version } }
+  }
+
+  /// A rollback has brought an earlier state of a table back.
   /// - Parameter isOwn: says whether the transaction's changes gave the table a storage.
-  mutating func restore(_ table: TableDescriptor, as version: UInt32, isOwn: (StorageID) -> Bool) {
-    change(table.id) { use in
-      if use.oldestVersion != nil { use.oldestVersion = version }
-      if let known = use.storage, isOwn(known) { use.storage = table.storage }
-    }
+  mutating func restore(storageOf table: TableDescriptor, isOwn: (StorageID) -> Bool) {
+    change(table.id) { if let known = $0.storage, isOwn(known) { $0.storage = table.storage } }
   }
 
   mutating func forgetWrites(to relation: TableID) { uses[relation]?.oldestVersion = nil }

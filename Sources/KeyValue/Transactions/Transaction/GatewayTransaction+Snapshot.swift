@@ -16,56 +16,35 @@ extension GatewayTransaction {
 
   private func beginStatement(in scope: (@Sendable () -> [KeyRange])?) {
     guard options.isolation == .readCommitted else { return }
-    state.withLock { state in
-      state.snapshot = nil
-      state.snapshotScope = nil
-      state.snapshotProof = nil
-      state.statementScope = scope
-    }
+    state.withLock { $0.snapshot = SnapshotState(statementScope: scope) }
   }
 
   package func suspendStatement() -> @Sendable () -> Void {
     guard options.isolation == .readCommitted else { return {} }
-    // A tuple would wrap the function in further closures each time.
-    struct Suspended {
-      let time: HybridTime?
-      let scope: [KeyRange]?
-      let proof: SnapshotProof?
-      let statementScope: (@Sendable () -> [KeyRange])?
-    }
-    let saved = state.withLock {
-      Suspended(time: $0.snapshot, scope: $0.snapshotScope, proof: $0.snapshotProof, statementScope: $0.statementScope)
-    }
-    return {
-      self.state.withLock { state in
-        state.snapshot = saved.time
-        state.snapshotScope = saved.scope
-        state.snapshotProof = saved.proof
-        state.statementScope = saved.statementScope
-      }
-    }
+    let saved = state.withLock { $0.snapshot }
+    return { self.state.withLock { $0.snapshot = saved } }
   }
 
   package func holdSnapshot() -> (any AnyObject & Sendable)? {
-    guard !hasFixedSnapshot, let time = state.withLock({ $0.snapshot }) else { return nil }
+    guard !hasFixedSnapshot, let time = state.withLock({ $0.snapshot.time }) else { return nil }
     return gateway.history.register(HistoryRegistry.Scan(time: time, processID: options.processID, transaction: id))
   }
 
   package func takeSnapshot() async throws(SQLError) { _ = try await snapshot() }
 
   package func takeRegionalSnapshot(_ reach: @Sendable () -> SnapshotReach) async throws(SQLError) -> Bool {
-    guard options.readTime == nil, !isHomeRegionOnly, state.withLock({ $0.snapshot == nil && !$0.changesSchema }),
+    guard options.readTime == nil, !isHomeRegionOnly,
+      state.withLock({ $0.snapshot.time == nil && !$0.schema.isChanged }),
       let (reach, scope) = gateway.regionalSnapshots.scope(for: reach, of: self)
     else { return false }
     // Relations are looked up as of this time, so it must not be before the changes that this node's catalog has.
     let time = max(try await gateway.snapshotTime(of: scope), gateway.clock.now())
     return state.withLock { state in
-      guard state.snapshot == nil else { return false }
+      guard state.snapshot.time == nil else { return false }
       if case .beginning(let keys) = reach {
-        state.take(snapshot: time, of: scope)
-        state.snapshotProof = SnapshotProof(after: keys)
+        state.snapshot.take(time, of: scope, proof: SnapshotProof(after: keys))
       } else {
-        state.take(snapshot: time, of: nil)
+        state.snapshot.take(time, of: nil)
       }
       return true
     }
@@ -73,13 +52,13 @@ extension GatewayTransaction {
 
   /// Whether a read of a relation in a tablet needs a `SnapshotProof` first.
   func needsProof(for relation: TableDescriptor, in tablet: TabletID) -> Bool {
-    guard let scope = state.withLock({ $0.snapshotProof == nil ? nil : $0.snapshotScope }) else { return false }
+    guard let scope = state.withLock({ $0.snapshot.proof == nil ? nil : $0.snapshot.scope }) else { return false }
     return !KeySelection.ranges(catalog.ranges(of: relation, in: tablet)).isWithin(scope)
   }
 
   package func exportSnapshot() async throws(SQLError) -> HybridTime {
     let (time, scope) = try await snapshot()
-    if let scope, let proof = state.withLock({ $0.snapshotProof }) {
+    if let scope, let proof = state.withLock({ $0.snapshot.proof }) {
       let catalog = gateway.catalog
       let keys = catalog.tables.values.flatMap(catalog.placedRanges).map { KeySelection.ranges([$0.range]) }
       try await proof.cover(keys.filter { !$0.isWithin(scope) }, in: self)
@@ -97,10 +76,10 @@ extension GatewayTransaction {
   /// - Returns: nil where a `READ COMMITTED` statement looks at one tablet only, whose leader then chooses the time.
   func readTime(of selections: [KeySelection]) async throws(SQLError) -> HybridTime? {
     let isReadCommitted = options.isolation == .readCommitted && options.readTime == nil
-    if isReadCommitted, selections.count <= 1, state.withLock({ $0.snapshot == nil }) { return nil }
+    if isReadCommitted, selections.count <= 1, state.withLock({ $0.snapshot.time == nil }) { return nil }
     let (time, scope) = try await snapshot()
     guard let scope, !selections.allSatisfy({ $0.isWithin(scope) }) else { return time }
-    if let proof = state.withLock({ $0.snapshotProof }) {
+    if let proof = state.withLock({ $0.snapshot.proof }) {
       try await proof.cover(selections.filter { !$0.isWithin(scope) }, in: self)
       return time
     }
@@ -116,28 +95,26 @@ extension GatewayTransaction {
   /// The snapshot, taken now if there is none.
   /// - Returns: with it the keys that it is right for; nil for all keys.
   private func snapshot() async throws(SQLError) -> (time: HybridTime, scope: [KeyRange]?) {
-    let (known, knownScope, statementScope, fenced) = state.withLock {
-      ($0.snapshot, $0.snapshotScope, $0.statementScope, $0.fenced)
-    }
-    if let known { return (known, knownScope) }
+    let (known, fenced) = state.withLock { ($0.snapshot, $0.schema.fenced) }
+    if let time = known.time { return (time, known.scope) }
     var scope: [KeyRange]?
     let time: HybridTime
     if let fixed = options.readTime {
       time = fixed
-    } else if isHomeRegionOnly, statementScope == nil {
+    } else if isHomeRegionOnly, known.statementScope == nil {
       let home = homeKeys
       // Relations are looked up as of this time, so it must not be before the changes that this node's catalog has.
       (time, scope) = (max(try await gateway.snapshotTime(of: home), gateway.clock.now()), home)
-    } else if let statementScope {
+    } else if let statementScope = known.statementScope {
       let keys = isHomeRegionOnly ? statementScope().flatMap(homeKeys.intersection).merged : statementScope()
       (time, scope) = (try await gateway.snapshotTime(of: keys), keys)
     } else {
       time = try await gateway.snapshotTime()
     }
     return state.withLock { [scope] state in
-      if let known = state.snapshot { return (known, state.snapshotScope) }
-      state.take(snapshot: time, of: scope)
-      state.fencedAtSnapshot = fenced
+      if let known = state.snapshot.time { return (known, state.snapshot.scope) }
+      state.snapshot.take(time, of: scope)
+      state.schema.noteSnapshot(after: fenced)
       return (time, scope)
     }
   }
@@ -147,15 +124,4 @@ extension GatewayTransaction {
   }
 
   func hasRead(at time: HybridTime) { state.withLock { $0.lastRead = time } }
-}
-
-extension GatewayTransaction.State {
-  /// - Parameter scope: nil for all keys.
-  mutating func take(snapshot time: HybridTime, of scope: [KeyRange]?) {
-    precondition(snapshot == nil, "a snapshot moves to \(time) while it is in use")
-    precondition(snapshotScope == nil, "the scope of a snapshot has outlived it")
-    precondition(snapshotProof == nil, "the proof of a snapshot has outlived it")
-    snapshot = time
-    snapshotScope = scope
-  }
 }
