@@ -2,12 +2,13 @@ import Schema
 import Values
 
 extension Rights {
-  /// Only a superuser decides which statements the log gets.
+  /// Only a superuser decides which statements the log gets, and whether triggers and foreign keys hold.
   package func requireMaySet(_ setting: String) throws(SQLError) {
-    guard setting.lowercased() != DatabaseDescriptor.jobsSetting else {
+    let key = setting.lowercased()
+    guard key != DatabaseDescriptor.jobsSetting else {
       throw SQLError("55P02", "parameter \"\(setting)\" belongs to a database", hint: "Use ALTER DATABASE … SET.")
     }
-    guard !isSuperuser, setting.lowercased() == "log_min_duration_statement" else { return }
-    throw SQLError(.insufficientPrivilege, "permission denied to set parameter \"log_min_duration_statement\"")
+    guard !isSuperuser, key == "log_min_duration_statement" || key == "session_replication_role" else { return }
+    throw SQLError(.insufficientPrivilege, "permission denied to set parameter \"\(key)\"")
   }
 }

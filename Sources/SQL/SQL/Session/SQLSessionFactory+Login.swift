@@ -67,7 +67,9 @@ extension SQLSessionFactory {
     // One that was valid when it was stored, and is no longer, keeps no client out.
     for setting in stored { try? start(setting.name, setting.value) }
     for (name, value) in given {
-      try rights.requireMaySet(name)
+      // The node's own sessions choose the replication role for any login: a subscriber's is `replica`, and the others' `origin`.
+      let isNodes = name == "session_replication_role" && (value == "origin" || facts.isSubscriber)
+      if !isNodes { try rights.requireMaySet(name) }
       try start(name, value)
     }
     return settings

@@ -6,6 +6,8 @@ GRANT ALL ON SCHEMA feature_acting_roles TO ar_owner
 CREATE SCHEMA AUTHORIZATION ar_owner
 CREATE SCHEMA AUTHORIZATION ar_caller
 SET ROLE ar_owner
+SET session_replication_role = replica -- fails
+SELECT set_config('session_replication_role', 'replica', true) -- fails
 CREATE TABLE log (what text, who text)
 CREATE FUNCTION noted(what text) RETURNS int LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log VALUES (what, current_user); RETURN 1; END $$
 CREATE FUNCTION fires() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM noted(TG_NAME); RETURN NEW; END $$
