@@ -66,6 +66,7 @@ final class BackupWatch: Sendable {
 
   /// Restores some of the sampled times, once the cluster is whole again.
   func check(_ cluster: SimulatedCluster) throws {
+    cluster.endFaultsOfRuns()
     try cluster.patiently { try await self.backUp(at: $0, isFull: false) }
     let repository = Repository(access) { [destination] _, _ in destination }
     if let problem = try repository.verify().problems.first { throw cluster.failed(problem) }
@@ -204,6 +205,14 @@ extension SimulatedCluster {
       }
     }
     try run(on: members[0], work)
+  }
+
+  /// A standby's copy or a restore is one transaction of many sorted runs. In some seeds every fourth run kills its gateway, or fills
+  /// a disk, or those of all replicas. Each of these aborts the transaction. Like all faults, they have to end before progress is due.
+  func endFaultsOfRuns() {
+    for point in [CommitPoint.ingest.death.description, "a store has no room for a run"] {
+      world.faults.set(point, probability: 0)
+    }
   }
 }
 

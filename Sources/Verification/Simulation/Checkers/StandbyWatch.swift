@@ -144,21 +144,13 @@ final class StandbyWatch {
     var status = try execute(.status, on: cluster)
     for round in 0..<1_200 {
       if status.state == .following, isThere(status) { return shared.noteCopy() }
-      if round == 240 { endFaultsOfRuns() }
+      if round == 240 { source.endFaultsOfRuns() }
       source.world.advance(nanoseconds: 250_000_000)
       source.followChanges()
       try requireNoProblem()
       status = try execute(.status, on: cluster)
     }
     throw source.failed("the standby does not catch up: \(status)")
-  }
-
-  /// A copy is one transaction of many sorted runs. In some seeds every fourth run kills its gateway, or fills a disk, whose node then
-  /// gives up the lead of the catalog. Either aborts the copy. Like all faults, these have to end before progress is due.
-  private func endFaultsOfRuns() {
-    for point in [CommitPoint.ingest.death.description, "a store has no room for a run"] {
-      source.world.faults.set(point, probability: 0)
-    }
   }
 
   @discardableResult
@@ -185,7 +177,7 @@ final class StandbyWatch {
     source.world.run(
       until: { cluster.registry.core(of: node)?.readiness.isReady == true }, limitNanoseconds: 60_000_000_000)
     for attempt in 0..<30 {
-      if attempt == 10 { endFaultsOfRuns() }
+      if attempt == 10 { source.endFaultsOfRuns() }
       do { return try cluster.run(on: node, limitNanoseconds: 300_000_000_000, work) } catch let error as SQLError {
         if error.blamesData || error.isLackOfHistory { throw error }
         source.world.advance(nanoseconds: 1_000_000_000)
