@@ -237,13 +237,13 @@ let modules: [Target] = [
       "Mutants", "Operations", "Passwords", "PlacementRules", "Plan", "Runtime", "Schema", "SessionState", "Syntax",
       "SystemCatalog", "Values", "VectorIndex",
     ], settings: cold),
+  module("SQL/Routing", ["Plan", "Schema"]),
   module(
     "SQL/SQL",
     [
       "Binder", "CatalogChanges", "Definitions", "Encodings", "Executor", "Explain", "Expressions", "KeyValueLayer",
-      "Keys", "MVCC", "Mutants", "Operations", "Optimizer", "Plan", "Runtime", "Scheduling", "Schema", "SessionState",
-      "Syntax", "SystemCatalog",
-      "Traces", "Values",
+      "Keys", "MVCC", "Mutants", "Operations", "Optimizer", "Plan", "Routing", "Runtime", "Scheduling", "Schema",
+      "SessionState", "Syntax", "SystemCatalog", "Traces", "Values",
     ]),
 
   // Cluster: a node without its fronts, backups, and streams of changes.
@@ -413,6 +413,7 @@ let suites: [Target] = [
     "Cluster/BackupFilesTests",
     ["BackupFiles", "Keys", "MVCC", "Runtime", "S3Client", "Schema", "TestSupport", "Values"]),
   suite("SQL/SyntaxTests", ["CPGQuery", "Syntax", "Values"], exclude: ["Trees"]),
+  suite("SQL/RoutingTests", ["Plan", "Routing", "Schema"]),
   suite(
     "SQL/SQLTests",
     [

@@ -19,8 +19,7 @@ package final class HomeKey: Sendable {
   private static let rowsMax = 1_000.0
 
   /// Nil for a statement that changes many rows, or none.
-  package init?(_ given: StatementPlan) {
-    let plan = if case .explain(let explained) = given.body, explained.isAnalyze { explained.statement } else { given }
+  package init?(_ plan: StatementPlan) {
     guard plan.changesRows, let changed = plan.parts.lazy.compactMap(\.changedTable).first else { return nil }
     var all: [Hint] = []
     for body in plan.parts {

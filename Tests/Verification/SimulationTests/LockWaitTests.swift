@@ -32,6 +32,8 @@ struct LockWaitTests {
     let (older, younger) = (try OpenSession(on: 1, of: cluster), try OpenSession(on: 2, of: cluster))
     try older.run("CREATE TABLE u AS SELECT 0 v; INSERT INTO t VALUES (1, 0)")
     try older.run("BEGIN; UPDATE t SET v = 1")
+    // Each node's own clock tells the age of its transactions, and the clocks differ.
+    cluster.advance(seconds: 1)
     try younger.run("BEGIN; UPDATE u SET v = 2")
     let survivor = try older.start("UPDATE u SET v = 1; COMMIT")
     let began = cluster.world.nowNanoseconds
@@ -40,6 +42,21 @@ struct LockWaitTests {
     #expect(cluster.world.nowNanoseconds - began < 2_000_000_000, "SEED=\(seed)")
     try younger.run("ROLLBACK")
     _ = try survivor()
+  }
+
+  @Test("behind a migration end in its refusal if that revokes the privilege")
+  func revoked() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    let owner = try OpenSession(on: 1, of: cluster)
+    let user = try OpenSession(on: 1, of: cluster)
+    try owner.run("INSERT INTO t VALUES (1, 0); CREATE ROLE app; GRANT ALL ON t TO app")
+    try user.run("SET ROLE app")
+    try owner.run("BEGIN; ALTER TABLE t ADD COLUMN w int; REVOKE UPDATE ON t FROM app")
+    let update = try user.start("UPDATE t SET v = v + 1 WHERE k = 1")
+    cluster.advance(seconds: 1)
+    try owner.run("COMMIT")
+    let error = #expect(throws: SQLError.self) { try update() }
+    #expect(error?.state == .insufficientPrivilege)
   }
 
   @Test("keep no answers of other sessions in the retry table")

@@ -78,6 +78,24 @@ struct RouteTests {
     }
   }
 
+  @Test("are those that EXPLAIN shows", arguments: ["VERBOSE", "VERBOSE, ANALYZE"])
+  func explained(options: String) throws {
+    let leader = try cluster.leaderOfTable("tickets")
+    let follower = try OpenSession(on: leader % 3 + 1, of: cluster)
+    func route(of sql: String, in session: OpenSession) throws -> Substring? {
+      try session.run("EXPLAIN (\(options), FORMAT JSON) \(sql)").firstMatch(of: /"Route": "([^"]*)"/)?.1
+    }
+    let insert = "INSERT INTO replies (ticket) VALUES (1)"
+    try follower.run(insert)
+    #expect(try route(of: "SELECT n FROM plain WHERE id = 1", in: follower) == "leader")
+    #expect(try route(of: "UPDATE plain SET n = n + 1 WHERE id = 1", in: follower) == "leader")
+    #expect(try route(of: "SELECT n FROM plain WHERE id = 1 FOR UPDATE", in: follower) == "leader")
+    #expect(try route(of: insert, in: follower) == "home")
+    #expect(try route(of: insert, in: OpenSession(on: leader, of: cluster)) == "gateway (this node leads the rows)")
+    try follower.run("SELECT setseed(0.5)")
+    #expect(try route(of: insert, in: follower) == "gateway (the session has called setseed)")
+  }
+
   private func route(of sql: String, in level: String?, _ session: OpenSession) throws -> String {
     let recordsBefore = recordCount
     let homesBefore = homeCount

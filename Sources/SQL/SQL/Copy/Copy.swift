@@ -56,7 +56,7 @@ extension SQLSession {
       with: StatementPlan(
         body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false))
     if !slots.isEmpty { query.executor.beginning = writtenSoFar }
-    query.executor = try await filled(query, sink: sink)
+    query.executor = try await SlotValues.filled(query, in: self, sink: sink)
     try await optimize(query)
     guard case .select(let planned) = query.plan.body else { throw SQLError(.internalError, "COPY without a query") }
     var executor = query.executor
@@ -173,7 +173,7 @@ extension SQLSession {
     let isOwn =
       transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
       && !catalog.needsSession(target.table) && !settings.isReplica
-    transaction?.statementCount += 1
+    transaction?.noteStatement()
     executor.beginning = data.mark()
     let loader = try await CopyLoader(
       target, options, writing(executor, sink: sink), activity, loop: loop, queryLoop: queryLoop,

@@ -109,11 +109,7 @@ final class StandIn {
     session.statementTime = sent.statementTime
     session.settings.setCharacteristics(sent.characteristics)
     session.admission?.queryLoop.beginStatement()
-    // As the later statements of a block, those of its functions neither commit the transaction nor begin it anew.
-    session.transaction?.phase = .block
-    session.transaction?.statementCount = 1
-    session.transaction?.hasQueried = true
-    session.transaction?.data = data
+    session.transaction?.join(data)
     let execution = try await session.begin(try statement(of: sent.form, session), parameters: sent.parameters)
     let plan = execution.plan
     guard plan.writes, plan.userParameterCount + plan.slots.count == sent.parameters.count else {
@@ -137,12 +133,12 @@ final class StandIn {
     into report: inout StatementReport
   ) async throws(SQLError) {
     let planned = try await session.optimize(execution)
-    if !hasSnapshot { try await session.chooseSnapshot(for: execution, planned, in: data) }
+    if !hasSnapshot { try await SnapshotChoice.begin(execution, planned, in: data, of: session) }
     execution.executor.transaction = data
     execution.executor.beginning = data.mark()
     try await execution.executor.notePartitions(readBy: execution.plan)
     if case .explain(let plan) = execution.plan.body {
-      report.rows = try await session.explain(plan, execution, sink: sink)
+      report.rows = try await ExplainRun(plan, execution, sink: sink).lines(in: session)
       return
     }
     let outcome = try await session.execute(

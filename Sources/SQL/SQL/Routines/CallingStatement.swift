@@ -43,7 +43,13 @@ final class CallsOfStatement: SessionCalls {
 
   func value(of source: SlotSource, _ context: EvaluationContext) async throws(SQLError) -> Datum {
     guard let session else { throw RunningStatement.Reason.userRequest.error }
-    return try await session.value(of: source, context, from: caller, sink: sink)
+    return try await value(of: source, context, in: session)
+  }
+
+  private func value(of source: SlotSource, _ context: EvaluationContext, in session: isolated SQLSession)
+    async throws(SQLError) -> Datum
+  {
+    try await SlotValues(context, of: caller, on: session.queryLoop, sink: sink).value(of: source, in: session)
   }
 
   func rows(of call: RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows {

@@ -45,7 +45,7 @@ extension SQLSession {
     if frame.snapshot == .own { transaction?.data?.beginStatement() }
     // No statement of the function is the first or the last of its transaction.
     place = StatementPlace(isAlone: false, isLast: false)
-    entry.transaction?.state.statementCount += 1
+    entry.transaction?.state.noteStatement()
     routines.frames.append(frame)
     routines.triggerDepth += site.triggerDepth
     if site.around.isRestricted { entry.restricted = RestrictedOperation(in: self) }
@@ -73,9 +73,9 @@ extension SQLSession {
     routines.triggerDepth -= frame.site.triggerDepth
     (place, settings.function) = (entry.place, entry.function)
     entry.restricted?.end(in: self)
-    if let (state, count) = entry.transaction { state.statementCount = count }
+    if let (state, count) = entry.transaction { state.forgetStatements(after: count) }
     // What it did in the transaction must not go when a later statement begins anew.
-    if frame.site.isOfFormula, transaction?.data != nil { transaction?.statementCount += 1 }
+    if frame.site.isOfFormula, transaction?.data != nil { transaction?.noteStatement() }
     entry.resumeCaller?()
     // The function's own settings end with it.
     if settings.changeCount != entry.changeCount { publishedSettings.current = settings }

@@ -37,7 +37,7 @@ extension SQLSession {
       guard yieldsFields else { return [result] }
       return if case .record(let row) = result { row.values } else { Row(repeating: .null, count: width) }
     }
-    if transaction?.data != nil { transaction?.statementCount += 1 }
+    if transaction?.data != nil { transaction?.noteStatement() }
     guard let columns = execution.plan.columns else { return .command(tag: "CALL") }
     return .rows(rows.reader, columns: columns, function.traits.isProcedure ? .call : .select, count: nil)
   }
@@ -167,7 +167,7 @@ extension SQLSession {
       if chains { settings.setCharacteristics(characteristics) }
     }
     if commits { return try await commitTransaction() }
-    try await holdCursors()
+    try await portals.hold()
     await rollBackTransaction()
   }
 }

@@ -16,10 +16,7 @@ extension SQLSession {
   /// Runs a statement, with this idle session's role and database, in the transaction of another session of the same loop.
   package func run(_ sql: String, within other: any Transaction, sink: any ResultSink) async throws(SQLError) {
     beginImplicitTransaction()
-    transaction?.phase = .block
-    transaction?.data = dataPlane.adopting(other)
-    // The statement must not begin the transaction anew.
-    transaction?.statementCount = 1
+    transaction?.join(dataPlane.adopting(other))
     defer { transaction = nil }
     try await simpleQuery(sql, sink: sink)
   }

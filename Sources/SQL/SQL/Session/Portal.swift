@@ -36,7 +36,7 @@ final class Portal {
   var current: CurrentRow?
   /// Whether its rows come of several reads that must be of one snapshot.
   var readsInSteps = false
-  /// Whether its query has failed while `keepOpenRows` read it for another statement.
+  /// Whether its query has failed while `Portals.keepRows` read it for another statement.
   var hasFailedAhead = false
   /// `WITH HOLD`: it outlives its transaction, if that commits.
   var hold = Hold.none

@@ -37,7 +37,7 @@ extension SQLSession {
         portal.rows == nil, !portal.isDone
       else { return nil }
       if session.declinedStatement.take() === portal.statement { return nil }
-      return session.measured(session.beginRun(of: portal, isLast: syncFollows)) {
+      return MeteredCall(of: portal, isLast: syncFollows, in: session).answer(in: session) {
         if let begun = session.beginBlock(portal) { return begun }
         guard session.transaction == nil ? syncFollows : session.transaction?.phase == .block else { return nil }
         return session.isReady(portal.statement) ? session.answer(portal) : nil
@@ -51,11 +51,11 @@ extension SQLSession {
         session.settings.hasStandardStrings,
         session.transaction == nil || session.transaction?.phase == .block
       else { return nil }
-      session.portals[""] = nil
+      session.portals.close("")
       session.beginStatementTime()
-      guard let statements = try? session.statements(of: sql) else { return nil }
+      guard let statements = try? session.texts.statements(of: sql, in: session) else { return nil }
       if statements.count == 1, let portal = statements.first {
-        let result = session.measured(session.beginRun(of: portal, isLast: true)) {
+        let result = MeteredCall(of: portal, isLast: true, in: session).answer(in: session) {
           if let begun = session.beginBlock(portal) { return begun }
           guard session.isReady(portal.statement), (try? session.requireNotFailed(portal.statement)) != nil else {
             return nil
@@ -64,7 +64,7 @@ extension SQLSession {
           return session.answer(portal)
         }
         if let result {
-          if session.transaction == nil { session.dropPortals() }
+          if session.transaction == nil { session.portals.drop() }
           return result
         }
       }
@@ -77,7 +77,7 @@ extension SQLSession {
     onOwnLoop(with: ()) { session, _ in
       switch session.transaction?.phase {
       case nil:
-        session.dropPortals()
+        session.portals.drop()
         return true
       case .implicit: return session.endImplicitTransactionAtOnce()
       // A block goes on, and its portals with it.
@@ -95,9 +95,9 @@ extension SQLSession {
     assumeIsolated { session in
       // A row that cannot be converted would fail after its statement has run.
       guard !session.settings.clientEncoding.converts, let statement = session.prepared[name] else { return nil }
-      let sentText = statement.lifted == nil ? nil : session.liftedStatements.unnamed?.sql
-      let run = session.beginRun(of: statement, sentText, session.prepared[commentOf: name], isLast: true)
-      let result = session.measured(run) {
+      let sentText = statement.lifted == nil ? nil : session.texts.unnamedText
+      let call = MeteredCall(of: statement, sentText, session.prepared[commentOf: name], isLast: true, in: session)
+      let result = call.answer(in: session) {
         session.transaction == nil
           ? try? session.lookUp(statement, name, parameters, parameterFormats, resultFormats)
           : try? session.answerInBlock(statement, name, parameters, parameterFormats, resultFormats)
@@ -165,7 +165,7 @@ extension SQLSession {
     else { return nil }
     messageCame(portal.clientText)
     beginImplicitTransaction()
-    transaction?.phase = .block
+    transaction?.openBlock()
     portal.isDone = true
     return ImmediateResult(rows: [], columns: nil, settings: formatSettings, tag: tag)
   }
@@ -181,7 +181,7 @@ extension SQLSession {
       if let write = planned.writePlan { return try attempt(write, portal, context) }
       guard let query = planned.leaderQuery, let found = try rows(of: query, context) else { return nil }
       if transaction != nil {
-        transaction?.statementCount += 1
+        transaction?.noteStatement()
         // Another Execute of it has nothing left to yield.
         portal.rows = PortalRows(cursor: ListedRows([]), tagName: .select, count: nil, limits: nil)
       } else {
@@ -208,12 +208,12 @@ extension SQLSession {
       return nil
     }
     if let scan = plan.scan { count(scan) }
-    transaction.hasQueried = true
-    transaction.writes.begun += 1
+    transaction.noteQuery()
+    transaction.noteAttemptToWrite()
     if result.affectedCount == 0, let whole = portal.statement.plan {
       transaction.noteWrite(of: result.returned.count, by: whole)
     }
-    transaction.statementCount += 1
+    transaction.noteStatement()
     if plan.tag == .select {
       portal.rows = PortalRows(cursor: ListedRows([]), tagName: .select, count: nil, limits: nil)
     } else {
@@ -247,10 +247,10 @@ extension SQLSession {
       // The first query of a block begins the transaction, and above READ COMMITTED waits for a snapshot.
       guard settings.currentCharacteristics.level.isolation == .readCommitted else { return false }
       try beginData()
-      transaction?.hasQueried = true
+      transaction?.noteQuery()
     }
-    // Other portals may have rows that have to be kept first (`keepOpenRows`), and a snapshot may have to be waited for.
-    guard let data = transaction?.data, !portals.values.contains(where: { $0.rows != nil }),
+    // Other portals may have rows that have to be kept first (`Portals.keepRows`), and a snapshot may have to be waited for.
+    guard let data = transaction?.data, !portals.hasRows,
       data.options.isolation == .readCommitted || data.hasSnapshot
     else { return false }
     data.beginStatement()

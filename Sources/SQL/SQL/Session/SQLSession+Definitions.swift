@@ -10,6 +10,11 @@ import Syntax
 import Values
 
 extension SQLSession {
+  func backups() throws(SQLError) -> any BackupPlane {
+    guard let backups = limits.backups else { throw .unsupported("a backup or a branch without a cluster") }
+    return backups
+  }
+
   var hasNoSavepoint: Bool { transaction?.savepoints.isEmpty ?? true }
 
   /// What `default_tablespace` may be set to.
@@ -47,7 +52,7 @@ extension SQLSession {
     place.callerOfPart = place.callerOfPart ?? settings.function
     (place.isLast, place.isPart, settings.function.role) = (false, true, .superuser)
     defer { (place, settings.function) = outer }
-    _ = try await start(try await begin(CachedStatement(statement, text: sql), parameters: []), sink: sink)
+    _ = try await start(CachedStatement(statement, text: sql), sink: sink)
   }
 
   fileprivate func runLast(
@@ -63,7 +68,7 @@ extension SQLSession {
     defer { place.isLast = isLast }
     let restricted = stored == nil ? nil : RestrictedOperation(in: self)
     defer { restricted?.end(in: self) }
-    guard case .command(let tag) = try await start(try await begin(statement, parameters: parameters), sink: sink)
+    guard case .command(let tag) = try await start(statement, parameters: parameters, sink: sink)
     else {
       return nil
     }
@@ -120,7 +125,7 @@ private struct SessionOfDefinition: DefiningSession {
       try session.requireWritable(command)
       // It changes rows only together with the catalog.
       session.transaction?.noteWrite(of: 0)
-      if command != "LOCK TABLE" { session.transaction?.hasDefined = true }
+      if command != "LOCK TABLE" { session.transaction?.noteDefinition() }
     }
   }
 

@@ -29,7 +29,7 @@ extension SQLSession {
     if !name.isEmpty, prepared[name] != nil {
       throw SQLError(.duplicatePreparedStatement, "prepared statement \"\(name)\" already exists")
     }
-    if name.isEmpty, parameterTypes.isEmpty, try prepareLifted(sql) { return }
+    if name.isEmpty, parameterTypes.isEmpty, try texts.prepareLifted(sql, in: self) { return }
     var given: [SQLType] = []
     for oid in parameterTypes {
       if oid == 0 {
@@ -69,8 +69,7 @@ extension SQLSession {
   }
 
   private func soleCachedStatement(of sql: String) throws(SQLError) -> CachedStatement? {
-    let statements =
-      if let known = knownStatements(of: sql) { known } else { cache.add(try SQLParser.parse(sql), of: sql) }
+    let statements = try texts.cachedStatements(of: sql, in: self)
     guard statements.count <= 1 else {
       throw SQLError(.syntaxError, "cannot insert multiple commands into a prepared statement")
     }
@@ -113,7 +112,7 @@ extension SQLSession {
     _ resultFormats: [DataFormat], long: StatementPlan? = nil
   ) throws(SQLError) -> Portal {
     let declined = declinedBind.take()
-    let (statement, lifted) = try preparedStatement(name)
+    let (statement, lifted) = try texts.preparedStatement(name, in: self)
     try requireNotFailed(statement)
     if let declined, declined.portal.statement === statement, declined.parameters == parameters,
       portals[portal] === declined.portal
@@ -123,12 +122,10 @@ extension SQLSession {
     if !portal.isEmpty, portals[portal] != nil {
       throw SQLError(.duplicateCursor, "cursor \"\(portal)\" already exists")
     }
-    guard portals.count < limits.portalsMax || portals[portal] != nil else {
-      throw SQLError(.insufficientResources, "too many portals (\(limits.portalsMax))", hint: "Close some first.")
-    }
+    try portals.requireRoom(for: portal)
     if statement.isEmpty {
       let empty = Portal(statement: statement, parameters: [], columns: nil)
-      add(empty, as: portal)
+      portals.add(empty, as: portal, at: statementTime)
       return empty
     }
     let plan = if let long { long } else { try plan(of: statement) }
@@ -139,7 +136,7 @@ extension SQLSession {
     let columns = try columns(of: statement, plan)?.formatted(resultFormats)
     let made = Portal(statement: statement, parameters: values, columns: columns)
     (made.parameterMemory, made.sentText, made.comment) = (memory, lifted?.sql, prepared[commentOf: name])
-    add(made, as: portal)
+    portals.add(made, as: portal, at: statementTime)
     return made
   }
 
@@ -150,13 +147,6 @@ extension SQLSession {
     let memory = MemoryShare(of: limits.execution.memory)
     guard memory.holds(bytes) else { throw .tooMuchMemory("The statement with its parameters", memory) }
     return memory
-  }
-
-  func add(_ portal: Portal, as name: String) {
-    portal.number = nextPortalNumber
-    portal.began = statementTime
-    nextPortalNumber += 1
-    portals[name] = portal
   }
 
   /// What a statement yields; FETCH yields what its cursor does, and EXECUTE what its prepared statement does.
@@ -173,7 +163,7 @@ extension SQLSession {
   package func describe(statement name: String) async throws(SQLError) -> StatementDescription {
     do throws(SQLError) {
       if let statement = prepared[name] { try await requireCurrentCatalogInTask(for: statement) }
-      let (statement, lifted) = try preparedStatement(name)
+      let (statement, lifted) = try texts.preparedStatement(name, in: self)
       if statement.isEmpty { return StatementDescription(parameterTypes: [], columns: nil) }
       let plan = try await plan(ofAnyLength: statement)
       let columns = try columns(of: statement, plan)
@@ -219,8 +209,8 @@ extension SQLSession {
       func rows(_ outcome: ExecuteOutcome) -> Int {
         if case .complete(let tag) = outcome { CommandTag.count(in: tag) } else { maxRows }
       }
-      let started = beginRun(of: portal, isLast: syncFollows)
-      return try await measured(started, rows: rows) { session throws(SQLError) in
+      let call = MeteredCall(of: portal, isLast: syncFollows, in: self)
+      return try await call.run(in: self, rows: rows) { session throws(SQLError) in
         try await session.execute(maxRows: maxRows, sink: sink)
       }
     } catch {
@@ -257,9 +247,9 @@ extension SQLSession {
     if portal.sentText != nil,
       !mayUseLiftedPlans || !isCurrent(portal.statement)
     {
-      execution = try await replanned(execution, of: portal)
+      execution = try await SessionTexts.replanned(execution, of: portal, in: self)
     }
-    switch try await start(execution, sink: sink) {
+    switch try await StatementRun.start(execution, in: self, sink: sink) {
     case .command(let tag):
       portal.isDone = true
       return tag
@@ -276,7 +266,7 @@ extension SQLSession {
     prepared[name] = nil
     giveBackMemory()
   }
-  package func close(portal name: String) { portals[name] = nil }
+  package func close(portal name: String) { portals.close(name) }
 
   package func sync() async throws(SQLError) {
     nextTransactionTime = nil
@@ -290,7 +280,7 @@ extension SQLSession {
           try await session.commitImplicitTransaction()
         }
       }
-      dropPortals()
+      portals.drop()
     } catch {
       await fail(with: error)
       throw error

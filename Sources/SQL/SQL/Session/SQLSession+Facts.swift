@@ -35,7 +35,7 @@ extension SQLSession {
       }
     // The time at which the transaction began, by a clock that gives no time twice.
     case .transaction:
-      defer { transaction?.hasShownID = true }
+      defer { transaction?.noteShownID() }
       return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.transactionNumber)) } ?? .null
     case .assignedTransaction:
       return transaction?.hasID == true ? value(of: .transaction) : .null

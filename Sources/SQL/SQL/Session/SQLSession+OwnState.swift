@@ -4,7 +4,7 @@ import Values
 extension SQLSession {
   /// The rows of `pg_cursors`.
   func openCursors() -> Datum {
-    let cursors = portals.filter { $0.value !== runningPortal }.sorted { $0.value.number < $1.value.number }
+    let cursors = portals.all.filter { $0.portal !== runningPortal }
     return Self.list(
       cursors.map { name, portal in
         [

@@ -3,19 +3,13 @@ import Executor
 import Expressions
 import Keys
 import Plan
+import Routing
 import Runtime
 import Schema
 import SessionState
 import SystemCatalog
 import Traces
 import Values
-
-/// What a statement gives when it has begun.
-enum StatementResult {
-  case command(tag: String)
-  /// `count` where the tag's number is not that of the rows.
-  case rows(any Operator, columns: [ResultColumn]?, CommandTag, count: Int?)
-}
 
 /// What `formatSettings` gave last, and what that hangs on.
 final class KnownFormat {
@@ -87,6 +81,12 @@ extension SQLSession {
     return context
   }
 
+  /// Whether names mean what they mean for every other session with these settings.
+  var mayUseLiftedPlans: Bool {
+    transaction?.phase != .failed && transaction?.data?.seesOwnCatalog != true && readTime == nil
+      && dataPlane.catalogIsCurrent && settings.optimizes
+  }
+
   /// The statement's plan; made anew if its basis or the settings have changed.
   func plan(of statement: CachedStatement) throws(SQLError) -> StatementPlan {
     carryOver(statement)
@@ -94,7 +94,7 @@ extension SQLSession {
     return try statement.plan(
       in: bindingContext(), catalogVersion: catalog.version,
       viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: planGeneration, clock: clock
-    ) { given, context throws(SQLError) in try sharedPlan(of: statement, given: given, in: context) }
+    ) { given, context throws(SQLError) in try texts.sharedPlan(of: statement, given: given, in: context, self) }
   }
 
   /// Runs the work of one statement in a task that `cancel` and the statement's timeout can stop.
@@ -148,7 +148,7 @@ extension SQLSession {
     try requireNotFailed(statement)
     routines.doubtEnvironment()
     beginImplicitTransaction()
-    completeStatistics()
+    SessionStatistics.complete(in: self)
     try takeReadTime(of: statement)
     // Names mean what they meant then, so that a table can be read that was dropped since.
     if readTime != nil, case .select = statement.statement.syntax { try beginData() }
@@ -223,46 +223,11 @@ extension SQLSession {
     transaction?.data?.setLockTimeout(milliseconds: UInt64(settings.lockTimeoutMilliseconds))
   }
 
-  /// Carries a statement out up to its first rows.
-  func start(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
-    if let standIn, case .utility(let syntax) = execution.plan.body {
-      guard case .notify = syntax else { throw standIn.decline() }
-    }
-    if RegionalAttempt.suits(execution, in: self) {
-      return try await RegionalAttempt.run(execution, in: self, sink: sink)
-    }
-    passOnLockTimeout()
-    var hasSnapshot = false
-    if !execution.plan.slots.isEmpty, !execution.plan.explainsGenericPlan {
-      let (lends, reads) = (!routines.keepsSnapshot && execution.plan.beginsWithStableCalls, routines.sharedReadCount)
-      if lends {
-        try await keepOpenRows(from: execution.plan)
-        transaction?.data?.beginStatement()
-      }
-      execution.executor = try await filled(execution, hasSnapshot: lends, sink: sink)
-      hasSnapshot = lends && routines.sharedReadCount != reads
-    }
-    if case .utility(let syntax) = execution.plan.body {
-      if !syntax.isFreeOfSnapshots {
-        transaction?.hasQueried = true
-        if syntax.writes { try await keepOpenRows(writing: true, locking: syntax.changesSchema) }
-        // What changes the schema wants the newest rows.
-        if !syntax.changesSchema { try await dataTransaction(for: .none, writes: false)?.fixSnapshot() }
-      }
-      let result = try await runUtility(syntax, execution, sink: sink)
-      // What it did in the transaction must not go when a later statement begins anew.
-      if transaction?.data != nil { transaction?.statementCount += 1 }
-      return result
-    }
-    transaction?.hasQueried = true
-    if case .routine(let plan) = execution.plan.body, !plan.arguments.isRowOfValues { try await optimize(execution) }
-    if case .routine(let plan) = execution.plan.body {
-      let isAlone = isAlone
-      let result = try await run(plan, execution, sink: sink)
-      if isAlone, mayCommitByItself { try await commitStep() }
-      return result
-    }
-    return try await startRestarting(execution, hasSnapshot: hasSnapshot, sink: sink)
+  /// Plans a statement, and runs it up to its first rows.
+  func start(_ statement: CachedStatement, parameters: [Datum] = [], sink: any ResultSink) async throws(SQLError)
+    -> StatementResult
+  {
+    try await StatementRun.start(try await begin(statement, parameters: parameters), in: self, sink: sink)
   }
 
   /// Gives an execution the plan for its values.
@@ -274,65 +239,38 @@ extension SQLSession {
     return planned
   }
 
-  /// What has a plan, once.
-  func carryOut(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
-    if execution.plan.changesRows { return try await write(execution, sink: sink) }
-    if execution.plan.runsRoutines { attachValues(to: &execution.executor, sink: sink) }
-    switch execution.plan.body {
-    case .select(let plan):
-      let locking = plan.innermostLocking
-      if let locking { try requireWritable("SELECT \(locking.strength.clause)") }
-      let rows: any Operator
-      let locksAtFetch = execution.statement.reader == .cursor
-      if !locksAtFetch, case .done(let locked) = try await send(execution) {
-        transaction?.noteWrite(of: locked.returned.count)
-        rows = ListedRows(locked.returned)
-      } else if locking != nil {
-        transaction?.noteWrite(of: 0)
-        transaction?.watchLocks(of: &execution.executor)
-        let cursor = locksAtFetch ? try await LockingCursor(plan, execution.executor, on: queryLoop) : nil
-        rows = if let cursor { cursor } else { try await open(plan, of: execution) }
-      } else {
-        rows = try await open(plan, of: execution)
-      }
-      return .rows(rows, columns: execution.plan.columns, .select, count: nil)
-    case .explain(let plan):
-      let lines = try await explain(plan, execution, sink: sink)
-      return .rows(ListedRows(lines), columns: execution.plan.columns, .explain, count: nil)
-    case .insert, .change, .utility, .routine: throw SQLError(.internalError, "a statement that is no query")
-    }
+  var situation: SessionSituation {
+    var situation = SessionSituation()
+    situation.isolation = settings.currentCharacteristics.level.isolation
+    situation.readsPast = readTime != nil
+    situation.allowsStaleRows = settings.stalenessMilliseconds > 0
+    situation.isHomeRegionOnly = settings.isHomeRegionOnly
+    situation.hasLockTimeout = settings.lockTimeoutMilliseconds > 0
+    guard let transaction else { return situation }
+    situation.isInBlock = transaction.phase == .block
+    situation.endsTransaction = transaction.phase == .implicit && mayCommitByItself
+    situation.hasTransaction = transaction.data != nil
+    situation.hasEarlierStatement = transaction.statementCount > 0
+    return situation
   }
 
-  /// Whether the running statement is a whole transaction that reads the present. One call of a leader then needs no other.
-  var runsAlone: Bool {
-    transaction?.phase == .implicit && transaction?.statementCount == 0 && mayCommitByItself && readTime == nil
-      && settings.stalenessMilliseconds == 0 && !settings.isHomeRegionOnly
+  var runsAlone: Bool { situation.runsAlone }
+
+  /// For a scan that a leader has run. The executor counts those of the gateway.
+  func count(_ scan: Scan) { registry.scans.count(scan, by: facts.processID, in: catalog) }
+
+  /// For stored expressions that call functions.
+  func callingExecutor(_ context: EvaluationContext, from caller: CallingStatement, sink: any ResultSink) -> Executor {
+    var executor = executor(parameters: context.parameters)
+    executor.beginning = caller.beginning
+    attachValues(to: &executor, sink: sink)
+    return executor
   }
 
-  /// The rows of a query from its tablet's leader; nil where the gateway has to run it.
-  func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
-    let executor = execution.executor
-    guard let query = execution.planned?.leaderQuery, execution.statement.statement.readTime == nil,
-      let attempt = query.attempt(executor.evaluation, in: executor.catalog),
-      executor.seesAllWrites(to: query.program.relations),
-      let rows = try await query.run(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
-    else { return nil }
-    for scan in query.program.scans { count(scan) }
-    return rows
-  }
-
-  /// At the gateway a query begins on the session's loop, and goes on on a query thread if it turns out to be long.
-  private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any Operator {
-    if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListedRows(rows) }
-    if execution.planned?.isLookup == true { return try await execution.executor.open(plan) }
-    let mayStopEarly = execution.statement.reader != .client && plan.tree?.root.onlyReads == true
-    guard let planned = execution.planned, planned.beginsShort(execution.executor.evaluation) else {
-      return QueryDriver(plan, execution.executor, on: queryLoop, mayStopEarly: mayStopEarly).rows
-    }
-    let driver = QueryDriver(plan, execution.executor, on: queryLoop, beginningOn: loop, mayStopEarly: mayStopEarly)
-    let rows = try await driver.rows.started()
-    if driver.isOnThread { planned.wasLong() }
-    return rows
+  /// Gives an executor what it needs to call functions.
+  func attachValues(to executor: inout Executor, sink: any ResultSink) {
+    executor.calls = CallsOfStatement(
+      CallingStatement(of: executor, in: catalog), in: self, routines.lockedVersions, codeRoles, sink: sink)
   }
 
   /// The value of an expression that reads no row.
@@ -351,7 +289,7 @@ extension SQLSession {
     guard let current = transaction, current.phase == .implicit, current.data == nil, !current.hasQueried else {
       throw .unsupported("AS OF SYSTEM TIME for one statement of a transaction", hint: "Use BEGIN AS OF SYSTEM TIME.")
     }
-    transaction?.readTime = readTime
+    current.read(asOf: readTime)
   }
 
   /// Tells the client, unless its settings ask for silence.

@@ -16,7 +16,7 @@ extension SQLSession {
     if routines.frames.isEmpty { data.beginStatement() }
     let time = try await data.exportSnapshot()
     // The transaction must not begin anew, with another snapshot.
-    transaction?.statementCount += 1
+    transaction?.noteStatement()
     return "\(time.microseconds).\(time.logical)"
   }
 
@@ -37,7 +37,6 @@ extension SQLSession {
     if time.microseconds > now, await !loop.sleep(nanoseconds: (time.microseconds - now) * 1_000) {
       throw RunningStatement.Reason.userRequest.error
     }
-    transaction?.readTime = text
-    transaction?.importedSnapshot = time
+    transaction?.read(asOf: text, imported: time)
   }
 }

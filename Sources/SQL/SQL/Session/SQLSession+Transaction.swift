@@ -3,12 +3,13 @@ import Keys
 import Mutants
 import Operations
 import Plan
+import Routing
 import Schema
 import SessionState
 import Syntax
 import Values
 
-// Beginning and ending transactions; the messages are those of PostgreSQL's `xact.c`.
+// Beginning and ending transactions.
 
 extension SQLSession {
   // MARK: - Life
@@ -29,7 +30,7 @@ extension SQLSession {
     guard let ending = transaction else { return }
     do throws(SQLError) {
       try await runDeferredAtCommit()
-      try await holdCursors()
+      try await portals.hold()
       if commitGuard != nil, !ending.channels.isEmpty { try beginData() }
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
@@ -43,7 +44,7 @@ extension SQLSession {
         try await commit(data)
       } catch {
         // Where it may have committed, there is nothing left to roll back.
-        if error.state == .statementCompletionUnknown { transaction?.data = nil }
+        if error.state == .statementCompletionUnknown { transaction?.takeData() }
         await rollBackTransaction()
         throw error
       }
@@ -51,18 +52,18 @@ extension SQLSession {
     haveCommitted(ending, began: began)
     await publish(ending.channels, in: ending.notificationTurn)
     await advisoryLocks.transactionEnded()
-    if let statistics = ending.statistics { await publish(statistics) }
+    if let statistics = ending.statistics { await SessionStatistics.publish(statistics, in: self) }
   }
 
   private func haveCommitted(_ ending: SessionTransaction, began: UInt64? = nil) {
     countCommit(of: ending, began: began)
     transaction = nil
     activity.releaseTables()
-    dropPortals()
+    portals.drop()
     settings.endTransaction()
     giveBackMemory()
     counts.commits += 1
-    if !ending.rowsChanged.isEmpty { count(ending.rowsChanged) }
+    if !ending.rowsChanged.isEmpty { SessionStatistics.count(ending.rowsChanged, in: self) }
   }
 
   /// Ends an implicit transaction that has nothing left to commit, as after a statement that was a transaction of its own.
@@ -70,7 +71,7 @@ extension SQLSession {
   func endImplicitTransactionAtOnce() -> Bool {
     guard let ending = transaction, ending.phase == .implicit, ending.data == nil, ending.droppedAtCommit.isEmpty,
       ending.channels.isEmpty, ending.statistics == nil, !advisoryLocks.hasThoseOfTransaction,
-      !portals.values.contains(where: { $0.hold == .wanted })
+      !portals.contains(where: { $0.hold == .wanted })
     else { return false }
     haveCommitted(ending)
     return true
@@ -81,7 +82,7 @@ extension SQLSession {
     transaction = nil
     activity.releaseTables()
     counts.rollbacks += 1
-    dropPortals()
+    portals.drop()
     settings.restore(ending.settingsBefore)
     giveBackMemory()
     await ending.data?.rollback()
@@ -93,29 +94,45 @@ extension SQLSession {
     if transaction?.phase == .implicit { try await commitTransaction() }
   }
 
+  /// An error goes to the client: it is counted, and fails the transaction.
+  func fail(with error: SQLError) async {
+    declinedBind = nil
+    meter.count(error)
+    if error.state == .deadlockDetected { counts.deadlocks += 1 }
+    trace?.failed(error.state)
+    await fail()
+    trace?.follow(transaction)
+  }
+
+  /// Counts the commit of a transaction that has written.
+  /// - Parameter began: nil where its only statement committed by itself; then the whole statement counts.
+  private func countCommit(of ending: SessionTransaction, began: UInt64?) {
+    guard began == nil ? ending.phase == .implicit && !ending.rowsChanged.isEmpty : ending.mayHaveWritten else {
+      return
+    }
+    meter.countCommit(nanoseconds: clock.monotonicNanoseconds() &- (began ?? ending.startNanoseconds))
+  }
+
   /// Something failed: an implicit transaction is rolled back, a block waits for its end.
   func fail() async {
     switch transaction?.phase {
     case nil, .failed: break
     case .implicit: await rollBackTransaction()
     case .block:
-      transaction?.phase = .failed
+      transaction?.fail()
       if let savepoint = transaction?.savepoints.last {
-        settings.restore(savepoint.settings)
-        portals = portals.filter { $0.value.number < savepoint.portalNumber || $0.value.hold == .held }
+        settings.restore(savepoint.session.settings)
+        portals.drop(from: savepoint.session.portalNumber)
         // What came since is undone in any case: nobody need wait for its locks. Where this fails, ROLLBACK TO will say so.
-        transaction?.keepID()
         try? await rollBackData(to: savepoint)
-        activity.releaseTables(keeping: savepoint.tableLockCount)
-        await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
+        await releaseLocks(after: savepoint.session)
         return
       }
       // Nothing of it can be kept: others need not wait for its locks until the client says so.
-      dropPortals()
+      portals.drop()
       if let before = transaction?.settingsBefore { settings.restore(before) }
       if let chained = transaction?.chained { settings.setCharacteristics(chained) }
-      let data = transaction?.data
-      transaction?.data = nil
+      let data = transaction?.takeData()
       activity.releaseTables()
       await data?.rollback()
       await advisoryLocks.transactionEnded()
@@ -160,19 +177,12 @@ extension SQLSession {
   func dataTransaction(
     for access: StatementPlan.RowAccess, writes: Bool, query: SelectPlan? = nil
   ) throws(SQLError) -> (any Transaction)? {
-    if let data = transaction?.data, data.changesSchema { return data }
-    let isolation = settings.currentCharacteristics.level.isolation
-    // The first query of a block fixes the snapshot, also one that reads no table.
-    if access == .none, transaction?.phase != .block || isolation == .readCommitted { return nil }
-    if let data = transaction?.data { return data }
-    let isSingle = access < .search || (access == .search && isolation == .readCommitted)
+    let situation = situation
+    let joins = Routing.joinsTransaction(access, in: situation)
+    if let data = transaction?.data { return joins || data.changesSchema ? data : nil }
+    guard joins else { return nil }
     let staleTime = staleTime(writes: writes, query: query)
-    if transaction?.phase == .implicit, mayCommitByItself, isSingle, readTime == nil, staleTime == nil,
-      !settings.isHomeRegionOnly,
-      settings.lockTimeoutMilliseconds == 0 || !writes
-    {
-      return nil
-    }
+    if staleTime == nil, Routing.standsForTransaction(access, writes: writes, in: situation) { return nil }
     return try beginData(staleTime: staleTime)
   }
 
@@ -188,23 +198,24 @@ extension SQLSession {
       options.isReadOnly = true
     }
     let data = dataPlane.begin(options)
-    transaction?.data = data
-    transaction?.isStale = staleTime != nil
-    transaction?.statementCount = 0
-    if let savepoints = transaction?.savepoints, !savepoints.isEmpty {
-      let beginning = data.mark()
-      for index in savepoints.indices where savepoints[index].mark == nil {
-        transaction?.savepoints[index].mark = beginning
-      }
-    }
+    transaction?.begin(data, isStale: staleTime != nil)
     return data
+  }
+
+  /// Commits what the running statement has done, as no other belongs to its transaction.
+  func commitStep() async throws(SQLError) {
+    try await runDeferredAtCommit()
+    guard let data = transaction?.takeData() else { return }
+    do throws(SQLError) { try await commit(data) } catch {
+      if error.state != .statementCompletionUnknown { await data.rollback() }
+      throw error
+    }
   }
 
   /// Commits what there is so far, for a statement that goes on behind it.
   func commitAndGoOn() async throws(SQLError) -> any Transaction {
     try await runDeferred(.all)
-    let data = transaction?.data
-    transaction?.data = nil
+    let data = transaction?.takeData()
     transaction?.deferred = nil
     activity.releaseTables()
     do throws(SQLError) {
@@ -219,7 +230,7 @@ extension SQLSession {
   private func transactionOptions() throws(SQLError) -> TransactionOptions {
     let characteristics = settings.currentCharacteristics
     // One that a savepoint made read-only may write again when that is gone.
-    let staysReadOnly = settings.isReadOnly && transaction?.savepoints.allSatisfy(\.settings.isReadOnly) ?? true
+    let staysReadOnly = settings.isReadOnly && transaction?.savepoints.allSatisfy(\.session.settings.isReadOnly) ?? true
     var options = TransactionOptions(
       isolation: characteristics.level.isolation, isReadOnly: staysReadOnly,
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
@@ -238,123 +249,50 @@ extension SQLSession {
   var readTime: String? { transaction?.readTime ?? settings.readTime }
 
   func requireWritable(_ command: @autoclosure () -> String) throws(SQLError) {
-    transaction?.writes.begun += 1
+    transaction?.noteAttemptToWrite()
     guard settings.isReadOnly || readTime != nil && transaction?.importedSnapshot == nil else { return }
     throw SQLError(SQLState(code: "25006"), "cannot execute \(command()) in a read-only transaction")
   }
 
-  // MARK: - Commands
-
-  func runTransaction(
-    _ command: TransactionSyntax, asOf readTime: String?, sink: any ResultSink
-  ) async throws(SQLError) -> String {
-    switch command {
-    case .begin(let tag, let options):
-      if transaction?.phase == .block {
-        try await warn(.activeTransaction, "there is already a transaction in progress", sink)
-      }
-      for option in options { try setCharacteristic(option.name, to: option.settingValue) }
-      if let readTime { try setReadTime(readTime) }
-      transaction?.phase = .block
-      return tag
-    case .commit(let chain):
-      try await requireBlock(toChain: chain, "COMMIT", sink)
-      if transaction?.phase == .failed {
-        await rollBack(chain: chain)
-        return "ROLLBACK"
-      }
-      let characteristics = settings.currentCharacteristics
-      try await commitTransaction()
-      if chain { beginChained(characteristics) }
-      return "COMMIT"
-    case .rollback(let chain):
-      try await requireBlock(toChain: chain, "ROLLBACK", sink)
-      await rollBack(chain: chain)
-      return "ROLLBACK"
-    case .savepoint(let name):
-      try requireBlock("SAVEPOINT")
-      _ = try makeSavepoint(name)
-      return "SAVEPOINT"
-    case .release(let name):
-      try requireBlock("RELEASE SAVEPOINT")
-      release(savepoint: try savepoint(named: name))
-      return "RELEASE"
-    case .rollbackTo(let name):
-      try requireBlock("ROLLBACK TO SAVEPOINT")
-      let index = try savepoint(named: name)
-      try await rollBack(toSavepoint: index)
-      return "ROLLBACK"
-    case .twoPhase(let command):
-      if command == "PREPARE TRANSACTION" {
-        // It ends its block whatever its outcome is, and drivers send no ROLLBACK behind it.
-        let hasFailed = transaction?.phase == .failed
-        await rollBackTransaction()
-        if hasFailed { return "ROLLBACK" }
-      }
-      throw .unsupported(command, hint: "Use COMMIT; a transaction's rows may be on any number of nodes.")
-    }
-  }
-
-  private func rollBack(chain: Bool) async {
-    // Of a failed block these are what the settings went back to, as in PostgreSQL.
-    let characteristics = settings.currentCharacteristics
-    await rollBackTransaction()
-    if chain { beginChained(characteristics) }
-  }
-
-  private func beginChained(_ characteristics: TransactionCharacteristics) {
-    beginImplicitTransaction()
-    transaction?.phase = .block
-    transaction?.chained = characteristics
-    settings.setCharacteristics(characteristics)
-  }
+  // MARK: - Savepoints
 
   /// - Returns: its place among the savepoints.
   func makeSavepoint(_ name: String) throws(SQLError) -> Int {
     try requireRoom(for: "The savepoint", SessionTransaction.bytesPerSavepoint)
     // The data plane's transaction begins with a query: until then its level can still be chosen.
     if !Rule.levelIsChosenLate.holds { _ = try beginData() }
-    let savepoint = SessionTransaction.Savepoint(
-      name: name, mark: transaction?.data?.mark(), locksTaken: advisoryLocks.takenCount,
-      tableLockCount: activity.tableLockCount, settings: settings,
-      portalNumber: nextPortalNumber, channels: transaction?.channels ?? ChannelChanges(),
-      droppedAtCommit: transaction?.droppedAtCommit ?? [], savepointBytes: transaction?.savepointBytes ?? 0,
-      deferred: transaction?.deferred?.events.mark ?? DeferredEvents.Mark(), statistics: transaction?.statistics)
-    transaction?.savepoints.append(savepoint)
-    transaction?.savepointBytes += SessionTransaction.bytesPerSavepoint
-    return (transaction?.savepoints.count ?? 1) - 1
+    let mark = SessionTransaction.SessionMark(
+      locksTaken: advisoryLocks.takenCount, tableLockCount: activity.tableLockCount, settings: settings,
+      portalNumber: portals.nextNumber)
+    return transaction?.addSavepoint(name, at: mark) ?? 0
   }
 
   func release(savepoint index: Int) {
-    transaction?.savepointBytes = transaction?.savepoints[index].savepointBytes ?? 0
+    guard let transaction else { return }
     // READ ONLY, the one characteristic that can change behind a savepoint, ends with it.
-    if let before = transaction?.savepoints[index].settings {
-      settings.setCharacteristics(before.currentCharacteristics)
-    }
-    transaction?.savepoints.removeSubrange(index...)
+    settings.setCharacteristics(transaction.savepoints[index].session.settings.currentCharacteristics)
+    transaction.release(savepoint: index)
     giveBackMemory()
   }
 
   func rollBack(toSavepoint index: Int) async throws(SQLError) {
     guard let transaction else { return }
     let savepoint = transaction.savepoints[index]
-    transaction.keepID()
     try await rollBackData(to: savepoint)
-    activity.releaseTables(keeping: savepoint.tableLockCount)
-    await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
-    transaction.savepoints.removeSubrange((index + 1)...)
-    transaction.savepointBytes = savepoint.savepointBytes + SessionTransaction.bytesPerSavepoint
-    self.transaction?.phase = .block
-    self.transaction?.channels = savepoint.channels
-    transaction.statistics = savepoint.statistics
-    self.transaction?.deferred?.events.rollBack(to: savepoint.deferred)
-    self.transaction?.droppedAtCommit = savepoint.droppedAtCommit
-    settings.restore(savepoint.settings)
+    await releaseLocks(after: savepoint.session)
+    transaction.rollBack(toSavepoint: index)
+    settings.restore(savepoint.session.settings)
     giveBackMemory()
-    portals = portals.filter { $0.value.number < savepoint.portalNumber || $0.value.hold == .held }
+    portals.drop(from: savepoint.session.portalNumber)
+  }
+
+  private func releaseLocks(after mark: SessionTransaction.SessionMark) async {
+    activity.releaseTables(keeping: mark.tableLockCount)
+    await advisoryLocks.transactionEnded(after: mark.locksTaken)
   }
 
   private func rollBackData(to savepoint: SessionTransaction.Savepoint) async throws(SQLError) {
+    transaction?.keepID()
     guard var mark = savepoint.mark, let data = transaction?.data else { return }
     mark.releasesTables = true
     let before = catalog
@@ -363,25 +301,7 @@ extension SQLSession {
     routines.lockedVersions.forgetThose(notIn: catalog)
   }
 
-  private func savepoint(named name: String) throws(SQLError) -> Int {
-    guard let index = transaction?.savepoints.lastIndex(where: { $0.name == name }) else {
-      throw SQLError(SQLState(code: "3B001"), "savepoint \"\(name)\" does not exist")
-    }
-    return index
-  }
-
-  private func requireBlock(_ command: String) throws(SQLError) {
-    guard transaction?.phase == .implicit else { return }
-    throw SQLError(.noActiveTransaction, "\(command) can only be used in transaction blocks")
-  }
-
-  private func requireBlock(toChain chain: Bool, _ command: String, _ sink: any ResultSink) async throws(SQLError) {
-    guard transaction?.phase == .implicit else { return }
-    if chain {
-      throw SQLError(.noActiveTransaction, "\(command) AND CHAIN can only be used in transaction blocks")
-    }
-    try await warn(.noActiveTransaction, "there is no transaction in progress", sink)
-  }
+  // MARK: - What a statement may do
 
   func warn(_ state: SQLState, _ message: String, _ sink: any ResultSink) async throws(SQLError) {
     try await notice(SQLError(state, message), .warning, sink)

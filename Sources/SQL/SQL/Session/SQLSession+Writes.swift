@@ -11,40 +11,6 @@ import Values
 
 /// Statements that change rows.
 extension SQLSession {
-  func write(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
-    let plan = execution.plan
-    try requireWritable(plan.body.command)
-    let (count, rows): (Int, any Operator)
-    var countInWith = 0
-    switch execution.planned?.writePlan == nil ? .declined(nil) : try await send(execution) {
-    case .done(let result): (count, rows) = (result.affectedCount, ListedRows(result.returned))
-    case .declined(let declined):
-      if let report = try await HomeCall.run(execution, of: self, sink: sink) {
-        (count, countInWith, rows) = (report.affectedCount, report.countInWith, ListedRows(report.rows))
-        break
-      }
-      var executor = execution.executor
-      // A load gives its table a new version, which the other parts of a statement would not know, nor one that calls this one.
-      if plan.changes.isEmpty,
-        routines.frames.allSatisfy({ $0.function.name.isEmpty || $0.function.traits.isProcedure })
-      {
-        executor.loadPermission = loadPermission
-      }
-      let outcome = try await execute(
-        plan, consume executor, declined: declined, isCheap: execution.planned?.isCheap ?? false,
-        within: execution.planned,
-        sink: sink)
-      (count, countInWith, rows) = (outcome.affectedCount, outcome.countInWith, outcome.reader)
-    }
-    transaction?.noteWrite(of: count, inWith: countInWith, by: plan)
-    let compiled = CompiledWrites.of(plan)
-    guard let table = compiled.table else { return .rows(rows, columns: plan.columns, .select, count: nil) }
-    guard let tag = compiled.tag else { return .command(tag: "MERGE \(count)") }
-    transaction?.rowsChanged[table, default: RowChanges()].add(count, by: tag)
-    guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
-    return .rows(rows, columns: columns, tag, count: count)
-  }
-
   /// - Parameters:
   ///   - isCheap: whether it stays on the session's loop.
   ///   - planned: knows the keys that it reads.
@@ -71,7 +37,9 @@ extension SQLSession {
     let triggers = TriggerCalls(from: CallingStatement(of: executor, in: catalog), in: self, sink: sink)
     let statement = WritingStatement(
       SessionOfWrites(session: self, triggers: triggers, scope: scope), deferred: deferredEvents(sink: sink),
-      firesTriggers: !place.isPart, moves: portals.values.compactMap(\.current?.moves), for: executor)
+      firesTriggers: !place.isPart,
+      moves: portals.contains { $0.current != nil } ? portals.all.compactMap(\.portal.current?.moves) : [],
+      for: executor)
     statement.skipsStatementTriggers =
       facts.isSubscriber && routines.frames.isEmpty && runningPortal?.statement.isOfParse == true
     executor.writing = statement
@@ -89,6 +57,14 @@ extension SQLSession {
     try await data.fixSnapshot()
     data.beginStatement(reading: scope)
     return data
+  }
+
+  /// For the statement that is about to write.
+  var loadPermission: LoadPermission {
+    let isAlone = transaction?.phase == .implicit && transaction?.statementCount == 0 && mayCommitByItself
+    // A subscriber's copy only notes its progress before it commits. The changes of its stream are prepared statements.
+    let isTableCopy = facts.isSubscriber && routines.frames.isEmpty && runningPortal?.statement.isOfParse != true
+    return LoadPermission(standsAlone: isAlone || isTableCopy, loop: loop, activity: activity)
   }
 
   // MARK: Deferred constraints
@@ -125,12 +101,6 @@ extension SQLSession {
   // A statement with a `WritePlan` becomes one request without waiting. The session then attempts it within the client's message,
   // or sends it and waits.
 
-  enum Sent {
-    case done(MutationResult)
-    /// Nil where the statement was not sent.
-    case declined(DeclinedWrite?)
-  }
-
   func step(of plan: WritePlan, _ evaluation: EvaluationContext) -> Result<WritePlan.Step, SQLError> {
     Result { () throws(SQLError) in
       try plan.step(evaluation) { sequence, count in
@@ -138,25 +108,6 @@ extension SQLSession {
         if let last = values?.last, Rule.defaultsSetLastValue.holds { sequenceValues.took(last, of: sequence) }
         return values
       }
-    }
-  }
-
-  /// Carries out an execution by its statement's `WritePlan`.
-  func send(_ execution: Execution) async throws(SQLError) -> Sent {
-    guard let plan = execution.planned?.writePlan, execution.statement.statement.readTime == nil,
-      plan.fits(execution.executor.transaction)
-    else { return .declined(nil) }
-    let begun = runningPortal?.begunWrite.take().flatMap { $0.plan === plan ? $0.step : nil }
-    switch try (begun ?? step(of: plan, execution.executor.evaluation)).get() {
-    case .waits: return .declined(nil)
-    case .fails(let rows): return .declined(DeclinedWrite(rows: rows))
-    case .nothing: return .done(.none)
-    case .send(let write):
-      guard let result = try await execution.executor.runAtLeader(write, on: plan.table) else {
-        return .declined(DeclinedWrite(write))
-      }
-      if let scan = plan.scan { count(scan) }
-      return .done(result)
     }
   }
 }

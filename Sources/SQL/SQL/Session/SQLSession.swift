@@ -37,7 +37,7 @@ package actor SQLSession: Session {
   }
   let publishedSettings = PublishedSettings()
   var prepared = PreparedStatements()
-  var portals: TextMap<Portal> = [:]
+  let portals: Portals
   /// What `roundAtOnce` has tried in vain. The Execute that follows does not try it again.
   var declinedStatement: CachedStatement?
   /// The portal of that attempt, for the Bind that follows.
@@ -46,7 +46,6 @@ package actor SQLSession: Session {
   var declinedQuery: (sql: String, statements: [Portal])?
   /// See `requireRoom`.
   let keptMemory: MemoryShare
-  var nextPortalNumber: UInt64 = 1
   /// Nil between transactions.
   var transaction: SessionTransaction?
   /// Where the running statement stands.
@@ -70,8 +69,7 @@ package actor SQLSession: Session {
   let meter: StatementMeter
   /// Nil on a node that records no spans.
   let trace: SessionTrace?
-  var cache: StatementCache
-  var liftedStatements: LiftedStatements
+  let texts: SessionTexts
   let sharedPlans: SharedPlans
   /// What the running statement's task works on; the task cannot be given it, as it belongs to this actor.
   var current: Work?
@@ -82,8 +80,7 @@ package actor SQLSession: Session {
   var sharedWithExecutors: Executor.Session?
   var counts = SessionCounts(sessions: 1, open: 1)
   let spills = SpillMeter()
-  /// For the functions that tell sizes, as one statement sees them.
-  var knownSizes: (statementTime: Int64, sizes: [TableID: UInt64])?
+  let sizes = RelationSizes()
   /// What currval and lastval answer.
   let sequenceValues = SequenceValues()
   /// Set by `setseed`.
@@ -138,8 +135,8 @@ package actor SQLSession: Session {
     self.loop = loop
     self.admission = admission
     if let admission { queryLoop = admission.queryLoop } else { queryLoop = loop }
-    cache = StatementCache(countMax: limits.cachedTextsMax)
-    liftedStatements = LiftedStatements(countMax: limits.cachedTextsMax)
+    portals = Portals(countMax: limits.portalsMax)
+    texts = SessionTexts(countMax: limits.cachedTextsMax)
     self.sharedPlans = sharedPlans
     reported = ReportedSettings(settings)
     self.registry = registry
@@ -161,11 +158,10 @@ package actor SQLSession: Session {
   package func terminate(_ ending: SessionEnding) async {
     abandon()
     registry.remove(facts.processID, ending)
-    portals.removeAll()
+    portals.closeAll()
     prepared.removeAll()
-    cache.removeAll()
+    texts.removeAll()
     if usesSlots { await limits.replication?.end(activity.status) }
-    liftedStatements.shapes.removeAll()
     await rollBackTransaction()
     trace?.follow(nil)
     giveBackMemory()
@@ -177,7 +173,7 @@ package actor SQLSession: Session {
 
   package func simpleQuery(_ sent: String, sink: any ResultSink) async throws(SQLError) {
     let sql = standardText(sent)
-    portals[""] = nil
+    portals.close("")
     messageCame(sql)
     defer { nextTransactionTime = nil }
     do throws(SQLError) {
@@ -188,7 +184,7 @@ package actor SQLSession: Session {
         } else if let script = try await scriptIfLong(sql) {
           statements(of: script, long: sql)
         } else {
-          try self.statements(of: sql)
+          try texts.statements(of: sql, in: self)
         }
       if statements.isEmpty {
         try await sink.emptyQuery()
@@ -200,7 +196,8 @@ package actor SQLSession: Session {
         place = StatementPlace(isAlone: statements.count == 1, isLast: index == statements.count - 1)
         current = .portal(portal)
         defer { current = nil }
-        _ = try await measured(beginRun(of: portal, isLast: place.isLast), rows: CommandTag.count(in:)) {
+        _ = try await MeteredCall(of: portal, isLast: place.isLast, in: self).run(in: self, rows: CommandTag.count(in:))
+        {
           session throws(SQLError) in
           try await session.runSimple(sink: sink)
         }
@@ -240,7 +237,7 @@ package actor SQLSession: Session {
     guard let portal = runningPortal else { throw SQLError(.internalError, "no statement to run") }
     let statement = portal.statement
     try await requireCurrentCatalog(for: statement)
-    let result = try await start(try await begin(statement, parameters: portal.parameters), sink: sink)
+    let result = try await start(statement, parameters: portal.parameters, sink: sink)
     let tag: String
     switch result {
     case .command(let done): tag = done

@@ -31,24 +31,29 @@ final class SessionTransaction {
   }
 
   struct Savepoint {
-    var name: String
+    let name: String
+    let session: SessionMark
     /// Nil while the transaction has asked nothing of the data plane; then it is the beginning of `data`.
-    var mark: SavepointMark?
+    fileprivate(set) var mark: SavepointMark?
+    fileprivate let channels: ChannelChanges
+    fileprivate let droppedAtCommit: [TableID]
+    /// Of the transaction, before this one.
+    fileprivate let savepointBytes: Int
+    fileprivate let deferred: DeferredEvents.Mark
+    fileprivate let statistics: OwnStatistics?
+  }
+
+  /// What a savepoint restores outside of the transaction.
+  struct SessionMark {
     /// Of `AdvisoryLocks`.
     var locksTaken: Int
     var tableLockCount: Int
     var settings: Settings
     /// Portals from this number on were made behind it.
     var portalNumber: UInt64
-    var channels: ChannelChanges
-    var droppedAtCommit: [TableID]
-    /// Of the transaction, before this one.
-    var savepointBytes: Int
-    var deferred: DeferredEvents.Mark
-    var statistics: OwnStatistics?
   }
 
-  var phase = Phase.implicit
+  private(set) var phase = Phase.implicit
   /// What `now()` is: microseconds since 2000-01-01 UTC.
   let startTime: Int64
   /// By the monotonic clock, for `transaction_timeout`.
@@ -56,37 +61,39 @@ final class SessionTransaction {
   /// What a rollback brings back.
   let settingsBefore: Settings
   /// What `AND CHAIN` began it with. A failure goes back to these, not to the session's defaults.
-  var chained: TransactionCharacteristics?
+  private(set) var chained: TransactionCharacteristics?
   /// Begun with the first statement that needs it.
-  var data: (any Transaction)?
+  private(set) var data: (any Transaction)?
   /// `AS OF SYSTEM TIME`, as it was written.
-  var readTime: String?
+  private(set) var readTime: String?
   /// The same time, where it is that of another transaction's snapshot. It may be later than this one's start.
-  var importedSnapshot: HybridTime?
+  private(set) var importedSnapshot: HybridTime?
   /// Whether `data` reads as of a time that `apus.read_staleness` has chosen.
-  var isStale = false
+  private(set) var isStale = false
   /// A table is newer than that time.
-  var wantsNewest = false
+  private(set) var wantsNewest = false
   /// Whether it is too late to choose an isolation level.
-  var hasQueried = false
-  /// Statements of `data` that succeeded.
-  var statementCount = 0
+  private(set) var hasQueried = false
+  /// Statements of `data` that succeeded. Until there is one, `data` may begin anew.
+  private(set) var statementCount = 0
+  /// The innermost last.
+  private(set) var savepoints: [Savepoint] = []
+  /// What savepoints take, with the settings that they keep.
+  private(set) var savepointBytes = 0
+  static let bytesPerSavepoint = 1_000
+  /// Its attempts to write, and how many of them have found no row to change.
+  private var writes = (begun: 0, idle: 0)
+  private var rowLockFlag: RowLockFlag?
+  /// Whether a statement has asked for its id, or it had one at a rollback to a savepoint.
+  private var hasShownID = false
+  /// Whether it has begun a definition, which may have found nothing to do.
+  private var hasDefined = false
+
+  // What its statements leave for its commit.
+
   /// Temporary tables that it made `ON COMMIT DROP`.
   var droppedAtCommit: [TableID] = []
-  /// Its attempts to write, and how many of them have found no row to change.
-  var writes = (begun: 0, idle: 0)
-  private var rowLockFlag: RowLockFlag?
-  var mayHaveWritten: Bool { writes.begun > 0 }
-  /// Whether a statement has asked for its id, or it had one at a rollback to a savepoint.
-  var hasShownID = false
-  /// Whether it has begun a definition, which may have found nothing to do.
-  var hasDefined = false
   var lockedNames = LockedNames()
-  /// The innermost last.
-  var savepoints: [Savepoint] = []
-  /// What savepoints take, with the settings that they keep.
-  var savepointBytes = 0
-  static let bytesPerSavepoint = 1_000
   var channels = ChannelChanges()
   /// Set from its commit on, if it has messages.
   var notificationTurn: (any NotificationTurn)?
@@ -101,6 +108,108 @@ final class SessionTransaction {
     self.startNanoseconds = startNanoseconds
     self.settingsBefore = settingsBefore
   }
+
+  // MARK: Phases
+
+  /// `BEGIN`, also within a block.
+  /// - Parameter characteristics: those that `AND CHAIN` passes on.
+  func openBlock(chaining characteristics: TransactionCharacteristics? = nil) {
+    precondition(phase != .failed, "BEGIN has revived a failed block")
+    phase = .block
+    chained = characteristics ?? chained
+  }
+
+  func fail() {
+    precondition(phase == .block, "a transaction that is \(phase) waits for its ROLLBACK")
+    phase = .failed
+  }
+
+  /// Goes on with the transaction of another session. As the later statements of a block, its own neither commit that nor begin it anew.
+  func join(_ other: any Transaction) {
+    openBlock()
+    begin(other, isStale: false)
+    noteQuery()
+    noteStatement()
+  }
+
+  // MARK: The data plane's transaction
+
+  func begin(_ new: any Transaction, isStale: Bool) {
+    precondition(data == nil, "a session would forget the transaction \(String(describing: data?.id))")
+    data = new
+    self.isStale = isStale
+    statementCount = 0
+    for index in savepoints.indices where savepoints[index].mark == nil { savepoints[index].mark = new.mark() }
+  }
+
+  /// The caller ends it, or knows that it has ended.
+  @discardableResult
+  func takeData() -> (any Transaction)? { data.take() }
+
+  /// The caller rolls `data` back, and runs its only statement again.
+  func beginAnew() {
+    precondition(statementCount == 0 && savepoints.isEmpty, "a restart would undo an earlier statement")
+    data = nil
+    wantsNewest = isStale
+  }
+
+  func read(asOf text: String, imported time: HybridTime? = nil) {
+    precondition(data == nil && !hasQueried, "a transaction gets its time after its first query")
+    readTime = text
+    importedSnapshot = time
+  }
+
+  // MARK: Statements
+
+  func noteQuery() { hasQueried = true }
+
+  func noteStatement() { statementCount += 1 }
+
+  /// The later ones were undone, or were part of a statement that has yet to succeed.
+  func forgetStatements(after count: Int) { statementCount = count }
+
+  func noteAttemptToWrite() { writes.begun += 1 }
+
+  func noteDefinition() { hasDefined = true }
+
+  func noteShownID() { hasShownID = true }
+
+  var mayHaveWritten: Bool { writes.begun > 0 }
+
+  // MARK: Savepoints
+
+  /// - Returns: its place among the savepoints.
+  func addSavepoint(_ name: String, at session: SessionMark) -> Int {
+    savepoints.append(
+      Savepoint(
+        name: name, session: session, mark: data?.mark(), channels: channels, droppedAtCommit: droppedAtCommit,
+        savepointBytes: savepointBytes, deferred: deferred?.events.mark ?? DeferredEvents.Mark(), statistics: statistics
+      ))
+    savepointBytes += Self.bytesPerSavepoint
+    return savepoints.count - 1
+  }
+
+  /// A setting has a new value of this size. A savepoint keeps the one that was there before.
+  func noteSetting(bytes: Int) { if !savepoints.isEmpty { savepointBytes += bytes } }
+
+  func release(savepoint index: Int) {
+    savepointBytes = savepoints[index].savepointBytes
+    savepoints.removeSubrange(index...)
+  }
+
+  /// Comes after the rollback of `data`. The savepoint stays.
+  func rollBack(toSavepoint index: Int) {
+    let savepoint = savepoints[index]
+    savepoints.removeSubrange((index + 1)...)
+    savepointBytes = savepoint.savepointBytes + Self.bytesPerSavepoint
+    if phase == .failed { phase = .block }
+    channels = savepoint.channels
+    statistics = savepoint.statistics
+    droppedAtCommit = savepoint.droppedAtCommit
+    deferred?.events.rollBack(to: savepoint.deferred)
+  }
+
+  // MARK: Its id
 
   /// Whether PostgreSQL would have given it an id.
   var hasID: Bool {

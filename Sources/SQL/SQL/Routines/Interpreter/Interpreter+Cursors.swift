@@ -30,10 +30,10 @@ extension Interpreter {
     }
     let (statement, parameters) = try await only(query, operands, session)
     let name = given ?? unusedPortalName(session)
-    try await session.open(
+    try await CursorCommands.open(
       DeclareCursorSyntax(name: name, query: statement.statement.syntax, isScrolled: isScrolled),
       parameters: parameters,
-      like: statement, given: statement.given, sink: frame.sink)
+      like: statement, given: statement.given, in: session, sink: frame.sink)
     frame.values[variable] = .text(name)
     return name
   }
@@ -60,7 +60,7 @@ extension Interpreter {
       in: session.transaction?.data
     )
     let name = unusedPortalName(session)
-    session.add(portal, as: name)
+    session.portals.add(portal, as: name, at: session.statementTime)
     begin(loop, over: name, batchCount: 100, session)
   }
 
@@ -122,8 +122,8 @@ extension Interpreter {
         case .relative: .relative(number)
         }
     }
-    switch try await session.fetch(FetchSyntax(cursor: name, motion: motion, isMove: targets.isEmpty), sink: frame.sink)
-    {
+    let fetch = FetchSyntax(cursor: name, motion: motion, isMove: targets.isEmpty)
+    switch try await CursorCommands.fetch(fetch, in: session, sink: frame.sink) {
     case .command(let tag): frame.rowCount = CommandTag.count(in: tag)
     case .rows(let cursor, let columns, _, _):
       let row = try await cursor.nextRows()?.first
@@ -153,8 +153,8 @@ extension Interpreter {
     let all = try await prepare(query, operands, session)
     guard all.count == 1 else { throw SQLError("42P11", "cannot open multi-query plan as cursor") }
     guard case .execute(let name, let arguments) = all[0].statement.statement.syntax else { return all[0] }
-    let bound = try await session.bindPrepared(
-      name: name, arguments, try await session.begin(all[0].statement, parameters: all[0].parameters), sink: frame.sink)
+    let execution = try await session.begin(all[0].statement, parameters: all[0].parameters)
+    let bound = try await PreparedCommands(execution, sink: frame.sink).bind(name, arguments, in: session)
     return (bound.statement, bound.values)
   }
 
@@ -188,6 +188,6 @@ extension SQLSession {
   func close(_ loop: RowLoop) {
     guard let (name, portal, _) = loop.portal else { return }
     routines.loopPortals.removeLast()
-    if portals[name] === portal { portals[name] = nil }
+    if portals[name] === portal { portals.close(name) }
   }
 }

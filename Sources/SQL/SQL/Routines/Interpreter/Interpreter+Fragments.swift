@@ -120,7 +120,7 @@ extension Interpreter {
           hint: "Read the present, or write the function as one query in SQL.")
       }
       session.routines.allowsTransactionEnd = mayEndTransaction
-      return try await session.start(execution, sink: frame.sink)
+      return try await StatementRun.start(execution, in: session, sink: frame.sink)
     } catch {
       throw frame.routine.function.traits.language == .sql ? error : error.leaving(statement: statement.text)
     }

@@ -33,7 +33,8 @@ struct Interpreter {
       } else {
         let context = session.routineEnvironment().context.with(parameters: frame.values)
         let caller = session.formulaAsStatement(of: frame)
-        frame.finishCall(with: try await session.value(of: call.source, context, from: caller, sink: frame.sink))
+        let values = SlotValues(context, of: caller, on: session.queryLoop, sink: frame.sink)
+        frame.finishCall(with: try await values.value(of: call.source, in: session))
       }
     case .rows: if case .rows(let loop)? = frame.scopes.last { try await fetchRows(of: loop, session) }
     case .results: try await frame.keepResults()
@@ -66,7 +67,7 @@ struct Interpreter {
       _ = try await open(cursor, query, operands, isScrolled: isScrolled, session)
     case .fetch(let cursor, let motion, let targets):
       try await fetch(cursor, motion, count: operands.first?.datum, into: targets, session)
-    case .close(let cursor): session.portals[try openName(of: cursor, session)] = nil
+    case .close(let cursor): session.portals.close(try openName(of: cursor, session))
     case .raise(let raise): try await self.raise(raise, operands, session)
     case .failAssertion:
       let message = operands.isEmpty ? nil : try messageText(of: operands[0], session)

@@ -119,11 +119,7 @@ extension RoutineMachine {
           }
           failure = session.shown(failure)
           do throws(SQLError) {
-            if let savepoint {
-              let phase = session.transaction?.phase ?? .implicit
-              try await session.rollBack(toSavepoint: savepoint)
-              session.transaction?.phase = phase
-            }
+            if let savepoint { try await session.rollBack(toSavepoint: savepoint) }
             return frame.handle(failure, at: handler.start, in: protection.errorVariable)
           } catch { failure = error }
         }

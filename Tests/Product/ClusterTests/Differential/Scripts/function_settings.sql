@@ -49,3 +49,4 @@ SELECT (TABLE t), (TABLE own), (TABLE later), pg_temp.twice(1), cardinality(curr
 DROP TABLE pg_temp.t, own, later
 DROP FUNCTION pg_temp.twice(int)
 DROP SCHEMA fs_one, fs_two CASCADE
+SELECT set_config(NULL, 'x', false) -- fails

@@ -64,3 +64,20 @@ ALTER TABLE people ALTER mail TYPE citext
 INSERT INTO logins VALUES ('A')
 DROP TABLE people, logins, visits
 DROP EXTENSION citext
+-- Each rollback brings back the rows of its savepoint.
+CREATE TABLE nested (id int PRIMARY KEY, v int)
+INSERT INTO nested VALUES (1, 1), (2, 2)
+BEGIN
+UPDATE nested SET v = v + 1 WHERE id = 1
+SAVEPOINT a
+ALTER TABLE nested ALTER v TYPE bigint USING v * 10
+SAVEPOINT b
+TRUNCATE nested
+INSERT INTO nested VALUES (1, 7)
+ROLLBACK TO b
+SELECT * FROM nested
+ROLLBACK TO a
+UPDATE nested SET v = v + 1 WHERE id = 1
+SET CONSTRAINTS nested_pkey IMMEDIATE
+COMMIT
+SELECT * FROM nested

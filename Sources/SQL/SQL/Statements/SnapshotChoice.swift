@@ -6,9 +6,28 @@ import Schema
 import SessionState
 import Values
 
-/// Tells where a snapshot of one region gives a client no error that PostgreSQL rules out.
+/// Chooses the snapshot of a statement. It takes that of one region where this gives a client no error that PostgreSQL rules out.
 enum SnapshotChoice {
-  /// Takes one there, for a transaction above `READ COMMITTED`, or for a statement that shares its snapshot with functions.
+  /// Begins a statement of the data plane's transaction, and tells that which keys the snapshot has to be right for.
+  static func begin(
+    _ execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
+  ) async throws(SQLError) {
+    if session.routines.keepsSnapshot {
+      session.routines.sharedReadCount &+= 1
+    } else if planned.callsStableFunctionForRows {
+      // No plan tells which tables the function will read.
+      data.beginStatement()
+    } else {
+      data.beginStatement { [catalog = session.catalog, context = execution.executor.evaluation] in
+        planned.keys(in: catalog, context)
+      }
+      return
+    }
+    if session.routines.isInRegionalAttempt { try await tryRegion(for: execution, planned, in: data, of: session) }
+    try await data.takeSnapshot()
+  }
+
+  /// Takes a snapshot of this region, for a transaction above `READ COMMITTED`, or for a statement that shares its snapshot with functions.
   static func tryRegion(
     for execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
   ) async throws(SQLError) {

@@ -1,32 +1,30 @@
 import Executor
-import Mutants
 import Plan
 import Syntax
 import Values
 
-// Cursors: portals that SQL makes and reads. They end with their transaction unless they are held.
-
-extension SQLSession {
-  func declare(_ cursor: DeclareCursorSyntax, _ execution: Execution, sink: any ResultSink) async throws(SQLError) {
-    guard cursor.isHeld || transaction?.phase == .block || !place.isAlone else {
+/// Cursors: portals that SQL makes and reads.
+enum CursorCommands {
+  static func declare(
+    _ cursor: DeclareCursorSyntax, _ execution: Execution, in session: isolated SQLSession, sink: any ResultSink
+  ) async throws(SQLError) {
+    guard cursor.isHeld || session.transaction?.phase == .block || !session.place.isAlone else {
       throw SQLError(.noActiveTransaction, "DECLARE CURSOR can only be used in transaction blocks")
     }
     try await open(
       cursor, parameters: execution.executor.evaluation.parameters, like: execution.statement,
-      given: execution.plan.parameterTypes, sink: sink)
+      given: execution.plan.parameterTypes, in: session, sink: sink)
   }
 
   /// - Parameter outer: the statement that has the cursor's query.
-  func open(
+  static func open(
     _ cursor: DeclareCursorSyntax, parameters: [Datum], like outer: CachedStatement, given: [SQLType],
-    sink: any ResultSink
+    in session: isolated SQLSession, sink: any ResultSink
   ) async throws(SQLError) {
-    guard portals[cursor.name] == nil else {
+    guard session.portals[cursor.name] == nil else {
       throw SQLError(.duplicateCursor, "cursor \"\(cursor.name)\" already exists")
     }
-    guard portals.count < limits.portalsMax else {
-      throw SQLError(.insufficientResources, "too many portals (\(limits.portalsMax))", hint: "Close some first.")
-    }
+    try session.portals.requireRoom(for: cursor.name)
     let history = try cursor.history()
     func statement(_ query: StatementSyntax) -> CachedStatement {
       let parsed = ParsedScript.Statement(
@@ -36,53 +34,40 @@ extension SQLSession {
       if !cursor.isHeld { statement.reader = .cursor }
       return statement
     }
-    let (begun, current) = try await beginQuery(of: cursor, statement, parameters: parameters)
-    try ForeignScan.refuseAddresses(among: begun.plan.columns ?? [], ofCursor: cursor.name, settings)
+    let (begun, current) = try await session.beginQuery(of: cursor, statement, parameters: parameters)
+    try ForeignScan.refuseAddresses(among: begun.plan.columns ?? [], ofCursor: cursor.name, session.settings)
     guard begun.plan.changes.isEmpty else {
       throw SQLError(.featureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH")
     }
-    guard begun.plan.columns != nil, case .rows(let rows, let columns, _, _) = try await start(begun, sink: sink) else {
+    guard begun.plan.columns != nil,
+      case .rows(let rows, let columns, _, _) = try await StatementRun.start(begun, in: session, sink: sink)
+    else {
       throw SQLError("42P11", "cannot open a statement without rows as cursor")
     }
     let portal = Portal(
       statement: begun.statement, parameters: parameters,
       columns: columns.map { Array($0.dropLast(current?.count ?? 0)) })
-    (portal.current, portal.isBinary) = (current, cursor.isBinary)
+    portal.current = current
+    portal.isBinary = cursor.isBinary
     portal.readsInSteps = begun.statement.readsInSteps
     let portalRows = PortalRows(
-      cursor: rows, tagName: .select, count: nil, limits: begun.executor.limits, in: transaction?.data)
+      cursor: rows, tagName: .select, count: nil, limits: begun.executor.limits, in: session.transaction?.data)
     portal.rows = portalRows
     portal.scrolled = ScrolledRows(
       portalRows, history: history)
     if cursor.isHeld { portal.hold = .wanted }
-    add(portal, as: cursor.name)
+    session.portals.add(portal, as: cursor.name, at: session.statementTime)
   }
 
-  /// Before a commit: cursors that outlive it get all of their rows.
-  func holdCursors() async throws(SQLError) {
-    for portal in portals.values where portal.hold == .wanted {
-      try await portal.rows?.keepAll()
-      portal.hold = .held
-    }
-  }
-
-  /// The portals of a transaction end with it.
-  func dropPortals() {
-    if portals.isEmpty { return }
-    if portals.values.contains(where: { $0.hold == .held }) {
-      portals = portals.filter { $0.value.hold == .held }
-    } else {
-      portals.removeAll(keepingCapacity: true)
-    }
-  }
-
-  func fetch(_ fetch: FetchSyntax, sink: any ResultSink) async throws(SQLError) -> StatementResult {
-    guard let portal = portals[fetch.cursor], portal !== runningPortal else {
+  static func fetch(_ fetch: FetchSyntax, in session: isolated SQLSession, sink: any ResultSink) async throws(SQLError)
+    -> StatementResult
+  {
+    guard let portal = session.portals[fetch.cursor], portal !== session.runningPortal else {
       throw SQLError(.invalidCursorName, "cursor \"\(fetch.cursor)\" does not exist")
     }
     // A client has bound it, and not executed it yet.
     if portal.rows == nil, portal.columns != nil, !portal.isDone, !portal.isStarted {
-      _ = try await start(portal, sink: sink)
+      _ = try await session.start(portal, sink: sink)
     }
     guard let rows = portal.rows else {
       throw SQLError(.objectNotInPrerequisiteState, "portal \"\(fetch.cursor)\" cannot be run")
@@ -106,45 +91,6 @@ extension SQLSession {
     var moved = 0
     while let batch = try await cursor.nextRows() { moved += batch.count }
     return .command(tag: "MOVE \(moved)")
-  }
-}
-
-extension SQLSession {
-  /// A cursor yields the rows as they were when it was opened. The tablets do not know what a transaction had written by
-  /// then, so before a statement that writes, the rows that open cursors have left are fetched and kept here.
-  ///
-  /// So are those of a cursor that looks up rows by an index, where the statement is to see a newer snapshot: the transaction holds
-  /// the history of its latest snapshot only.
-  func keepOpenRows(from plan: StatementPlan) async throws(SQLError) {
-    if case .select = plan.body {
-      try await keepOpenRows(writing: false)
-    } else {
-      try await keepOpenRows(writing: plan.writes)
-    }
-  }
-
-  var hasOpenRows: Bool { transaction?.data != nil && portals.values.contains { $0.rows != nil } }
-
-  /// - Parameter locking: whether a `LockingCursor` locks its rows now, as their table may change. Otherwise it only finds them.
-  func keepOpenRows(writing: Bool, locking: Bool = false) async throws(SQLError) {
-    guard let data = transaction?.data, hasOpenRows, Rule.cursorsAreSnapshots.holds else { return }
-    for portal in portals.values.sorted(by: { $0.number < $1.number }) {
-      // The running statement may be that of a function which the portal is calling.
-      guard let rows = portal.rows, !rows.isFetching else { continue }
-      let losesSnapshot = (portal.readsInSteps || rows.locksAtFetch) && data.options.isolation == .readCommitted
-      guard writing || losesSnapshot else { continue }
-      if writing { try await rows.restoreLocks() }
-      do throws(SQLError) {
-        if rows.locksAtFetch, !locking {
-          try await rows.keepCandidates()
-        } else {
-          try await rows.keepAll(defersErrors: portal.statement.plan?.runsRoutines == false)
-        }
-      } catch {
-        portal.hasFailedAhead = true
-        throw error
-      }
-    }
   }
 }
 

@@ -1,14 +1,19 @@
 import Keys
+import Operations
+import Runtime
 import Schema
 import SessionState
 import Values
 
 /// Small tablets that lie next to each other are made one, by hand.
-extension SQLSession {
+struct TabletMerges {
+  let dataPlane: any DataPlane
+  let loop: any Loop
+  let deadline: Deadline?
+
   /// Merges a tablet with the next one, or the last one with the one before it.
   /// - Returns: the number of the tablet that has taken their place.
   func mergeTablet(_ number: Int64) async throws(SQLError) -> Datum {
-    try requireNoBlock("apus_merge_tablet")
     let catalog = dataPlane.catalog
     guard let tablet = catalog.tablets[TabletID(UInt64(bitPattern: number))], catalog.isCurrent(tablet) else {
       throw SQLError(
@@ -28,7 +33,6 @@ extension SQLSession {
   /// Merges the tablets of a table, two neighbours at a time, until there is one, or the others are too large.
   /// - Returns: how many are left.
   func mergeTablets(of table: TableID) async throws(SQLError) -> Datum {
-    try requireNoBlock("apus_merge_tablets")
     func tablets() throws(SQLError) -> [TabletDescriptor] {
       let catalog = dataPlane.catalog
       guard let table = catalog.tables[table], table.isTable else {
@@ -61,7 +65,7 @@ extension SQLSession {
         .objectNotInPrerequisiteState, "tablet \(large.tablet.id.rawValue) is too large to be merged",
         detail: "It has \(large.sizeBytes >> 20) MiB, and may have \(Self.mergedBytesMax >> 20).")
     }
-    _ = try await dataPlane.change(.mergeTablets(.plan(first.id, second.id)), deadline: statementDeadline())
+    _ = try await dataPlane.change(.mergeTablets(.plan(first.id, second.id)), deadline: deadline)
     while dataPlane.catalog.tablets[first.id]?.successor != nil {
       guard await loop.sleep(nanoseconds: 10_000_000) else { throw RunningStatement.Reason.userRequest.error }
     }

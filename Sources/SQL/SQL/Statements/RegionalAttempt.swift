@@ -45,14 +45,14 @@ enum RegionalAttempt {
     -> StatementResult
   {
     // Other portals must not compute their rows within the attempt.
-    try await session.keepOpenRows(from: execution.plan)
+    try await session.portals.keepRows(from: execution.plan, in: session.transaction?.data)
     let mark = session.transaction?.data?.mark() ?? SavepointMark(sequence: 0)
     let statementCount = session.transaction?.statementCount ?? 0
     let effects = StatementEffects(in: session, runsRoutines: false)
     session.routines.regionalAttempt = .begun
     defer { session.routines.regionalAttempt = nil }
     do throws(SQLError) {
-      let result = try await session.start(execution.anew(with: execution.plan), sink: sink)
+      let result = try await StatementRun.start(execution.anew(with: execution.plan), in: session, sink: sink)
       guard session.routines.regionalAttempt == .hasSnapshot, case .select = execution.plan.body else { return result }
       if let whole = try await completed(result) { return whole }
       execution.statement.needsAllRegions = true
@@ -62,13 +62,13 @@ enum RegionalAttempt {
     if let data = session.transaction?.data, data.options.isolation == .readCommitted {
       try await data.rollback(to: mark)
     } else {
-      await session.transaction?.data.take()?.rollback()
+      await session.transaction?.takeData()?.rollback()
     }
-    session.transaction?.statementCount = statementCount
+    session.transaction?.forgetStatements(after: statementCount)
     effects.undo(in: session)
     session.registry.countRestart()
     session.routines.regionalAttempt = .failed
-    return try await session.start(execution, sink: sink)
+    return try await StatementRun.start(execution, in: session, sink: sink)
   }
 
   /// The result with all its rows; nil where they are too many.

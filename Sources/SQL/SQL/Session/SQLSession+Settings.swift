@@ -1,10 +1,46 @@
+import Plan
 import SessionState
 import Syntax
 import Values
 
-// What SET TRANSACTION may still change, by the check hooks of PostgreSQL's `variable.c`.
+// Changes of settings. What SET TRANSACTION may still change follows the check hooks of PostgreSQL's `variable.c`.
 
 extension SQLSession {
+  /// Changes a setting, and tells the client of it if it is one that clients are told of.
+  @discardableResult
+  func change(
+    _ name: String, to value: String?, isLocal: Bool, in function: FunctionContext = FunctionContext(),
+    sink: any ResultSink
+  ) async throws(SQLError) -> String {
+    let key = name.lowercased()
+    if let own = TransactionCharacteristics.Name(rawValue: key) {
+      try setCharacteristic(key, to: value ?? settings.defaultCharacteristics.shown(own))
+      return settings.currentCharacteristics.shown(own)
+    }
+    if key == "role" || key == "session_authorization" {
+      try changeRole(key, to: value, isLocal: isLocal, in: function)
+      try await report(sink)
+      return try settings.value(key)
+    }
+    try rights(in: function).requireMaySet(key)
+    if key == "apus.read_time", let value, !value.isEmpty {
+      _ = try SystemTime.parse(value, now: transaction?.startTime ?? statementTime, settings: settings.format)
+    }
+    if key == "default_tablespace", let value { try checkDefaultTablespace(value) }
+    let size = key.utf8.count + (value?.utf8.count ?? 0)
+    try requireRoom(for: "The setting", size)
+    let stored = try settings.set(name, to: value, isLocal: isLocal)
+    publishedSettings.current = settings
+    transaction?.noteSetting(bytes: size)
+    try await report(sink)
+    return stored
+  }
+
+  /// Tells the client of reported settings that changed.
+  func report(_ sink: any ResultSink) async throws(SQLError) {
+    for changed in changedSettings() { try await sink.parameterStatus(name: changed.name, value: changed.value) }
+  }
+
   /// `SET TRANSACTION`, or a change of the setting behind it.
   func setCharacteristic(_ name: String, to value: String) throws(SQLError) {
     guard let name = TransactionCharacteristics.Name(rawValue: name) else {
@@ -24,7 +60,7 @@ extension SQLSession {
       if hasQueried { throw Self.tooLate("SET TRANSACTION ISOLATION LEVEL must be called before any query") }
       if isNested { throw Self.tooLate("SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction") }
     case .readOnly where old.isReadOnly && !new.isReadOnly:
-      let isParentReadOnly = transaction?.savepoints.last?.settings.isReadOnly ?? false
+      let isParentReadOnly = transaction?.savepoints.last?.session.settings.isReadOnly ?? false
       if isNested, isParentReadOnly {
         throw Self.tooLate("cannot set transaction read-write mode inside a read-only transaction")
       }
@@ -45,8 +81,7 @@ extension SQLSession {
       throw Self.tooLate("AS OF SYSTEM TIME must be given before any query")
     }
     _ = try SystemTime.parse(text, now: transaction?.startTime ?? statementTime, settings: settings.format)
-    transaction?.readTime = text
-    transaction?.importedSnapshot = nil
+    transaction?.read(asOf: text)
   }
 }
 

@@ -3,6 +3,7 @@ import Expressions
 import Keys
 import Optimizer
 import Plan
+import Routing
 import Schema
 import Synchronization
 import Values
@@ -15,6 +16,8 @@ final class PlannedStatement: Sendable {
   /// Whether the session's loop may carry the plan out.
   let isCheap: Bool
   let callsStableFunctionForRows: Bool
+  /// For `EXPLAIN`, that of the statement which it explains.
+  let shape: StatementShape
   let writePlan: WritePlan?
   let homeKey: HomeKey?
   let leaderQuery: LeaderQuery?
@@ -34,14 +37,22 @@ final class PlannedStatement: Sendable {
     planningNanoseconds = nanoseconds
     isCheap = plan.isCheap(in: context.catalog)
     callsStableFunctionForRows = plan.callsStableFunctionForRows
-    writePlan = context.optimizes ? WritePlan.of(plan, isCheap: isCheap, in: context.catalog) : nil
-    // A home makes its own plan, which a snapshot of one region would not cover.
-    homeKey = context.optimizes && writePlan == nil && near == nil && nearLookups.isEmpty ? HomeKey(plan) : nil
-    guard case .select(let query) = plan.body, let tree = query.tree, let place else {
-      leaderQuery = nil
-      return
+    let explained: StatementPlan? = if case .explain(let inner) = plan.body { inner.statement } else { nil }
+    var write: WritePlan?
+    if context.optimizes, plan.slots.isEmpty {
+      write = WritePlan.of(
+        explained ?? plan, isCheap: explained?.isCheap(in: context.catalog) ?? isCheap, in: context.catalog)
     }
-    leaderQuery = LeaderQuery(tree, place, in: context.catalog)
+    writePlan = explained == nil ? write : nil
+    // A home makes its own plan, which a snapshot of one region would not cover.
+    homeKey = context.optimizes && write == nil && near == nil && nearLookups.isEmpty ? HomeKey(explained ?? plan) : nil
+    if case .select(let query) = plan.body, let tree = query.tree, let place {
+      leaderQuery = LeaderQuery(tree, place, in: context.catalog)
+    } else {
+      leaderQuery = nil
+    }
+    shape = StatementShape(
+      fitsLeaderQuery: leaderQuery != nil, fitsLeaderWrite: write != nil, looksInRegion: near != nil)
   }
 
   /// The keys that an execution can read (`ReadScope`).

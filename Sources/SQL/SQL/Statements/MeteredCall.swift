@@ -1,0 +1,170 @@
+import Keys
+import Operations
+import Scheduling
+import Schema
+import SessionState
+import Syntax
+import SystemCatalog
+import Traces
+import Values
+
+/// A statement that took at least `log_min_duration_statement`.
+package struct SlowStatement: Sendable {
+  package var text: String
+  package var key: StatementTotals.Key
+  /// The name of the login.
+  package var user: String
+  package var nanoseconds: UInt64
+  package var rows: Int
+  package var processID: Int32
+  package var applicationName: String
+  /// Nil if it succeeded.
+  package var state: SQLState?
+  /// Nil unless it was traced.
+  package var trace: TraceContext.TraceID?
+}
+
+/// One call of a client's statement. It counts the call for the metrics and `pg_stat_statements`, traces it, and logs it if it is slow.
+struct MeteredCall {
+  private let statement: CachedStatement
+  /// What the client has sent, where the statement stands for many texts.
+  private let sentText: String?
+  private let comment: TraceComment?
+  private let role: RoleID
+  private let beganNanoseconds: UInt64
+  /// False for a further Execute of a portal.
+  private let isNewCall: Bool
+  private var span: TraceSpan?
+  /// Nil for most calls: counting costs a short statement some per cent of its time.
+  private var roundTrips: RoundTripMeter?
+
+  /// A prepared statement counts its round trips at its first call, and at one in so many.
+  private static let sampledCalls = 16
+
+  /// - Parameter isLast: whether no other statement can follow in its implicit transaction.
+  init(
+    of statement: CachedStatement, _ sentText: String?, _ comment: TraceComment?, isLast: Bool, isNewCall: Bool = true,
+    in session: isolated SQLSession
+  ) {
+    self.statement = statement
+    self.sentText = sentText
+    self.comment = comment
+    self.isNewCall = isNewCall
+    role = session.settings.role
+    beganNanoseconds = session.clock.monotonicNanoseconds()
+    if let trace = session.trace {
+      let parent = session.settings.traceParent
+      let given = comment?.context(at: beganNanoseconds, setting: parent) ?? parent
+      span = trace.begin(statement, under: given, in: session.transaction, isLast: isLast)
+    }
+    guard isNewCall, statement.callCount % Self.sampledCalls == 0 else { return }
+    // EXPLAIN ANALYZE has a meter of its own.
+    if case .explain = statement.statement.syntax {} else { roundTrips = RoundTripMeter() }
+  }
+
+  init(of portal: Portal, isLast: Bool, in session: isolated SQLSession) {
+    self.init(
+      of: portal.statement, portal.sentText, portal.comment, isLast: isLast, isNewCall: portal.rows == nil, in: session)
+  }
+
+  /// Runs a statement that may have to wait, and counts it.
+  /// - Parameter rows: how many it has returned or changed.
+  func run<Outcome: Sendable>(
+    in session: isolated SQLSession, rows: (Outcome) -> Int,
+    _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> Outcome
+  ) async throws(SQLError) -> Outcome {
+    do throws(SQLError) {
+      let outcome = try await session.pass(for: statement.kind).whileCurrent { () throws(SQLError) -> Outcome in
+        guard let meter = roundTrips else { return try await session.run(in: span, work) }
+        return try await meter.counting { () throws(SQLError) in try await session.run(in: span, work) }
+      }
+      end(in: session, rows: rows(outcome))
+      return outcome
+    } catch {
+      end(in: session, rows: 0, failure: error.state)
+      throw error
+    }
+  }
+
+  /// Answers a statement without waiting, and counts it. Where `answer` declines, the general path counts it.
+  func answer(in session: isolated SQLSession, _ answer: () -> ImmediateResult?) -> ImmediateResult? {
+    func counted() -> ImmediateResult? {
+      if let meter = roundTrips {
+        RoundTripMeter.$current.withValue(meter, operation: answer)
+      } else {
+        answer()
+      }
+    }
+    let result = if let span { span.asCurrent(counted) } else { counted() }
+    guard let result else { return nil }
+    end(in: session, rows: CommandTag.count(in: result.tag))
+    return result
+  }
+
+  /// As in PostgreSQL, `pg_stat_statements` omits failed statements, PREPARE and DEALLOCATE, and counts EXECUTE for the
+  /// prepared statement.
+  private func end(in session: isolated SQLSession, rows: Int, failure: SQLState? = nil) {
+    let nanoseconds = session.clock.monotonicNanoseconds() &- beganNanoseconds
+    session.counts.activeNanoseconds &+= nanoseconds
+    var counted = statement
+    var hasRow = failure == nil
+    if counted.kind == .other {
+      switch counted.statement.syntax {
+      case .execute(let name, _): counted = session.prepared[name] ?? counted
+      case .prepare, .deallocate: hasRow = false
+      default: break
+      }
+    }
+    session.trace?.ran(counted, rows: rows, failure: failure, in: session.transaction)
+    let normalized = counted.normalized
+    let key = StatementTotals.Key(id: normalized.id, role: role, database: session.facts.database)
+    if hasRow {
+      if isNewCall { statement.callCount &+= 1 }
+      session.meter.count(
+        counted.kind, key, text: normalized.text, nanoseconds: nanoseconds, rows: rows,
+        roundTrips: roundTrips?.count, isNewCall: isNewCall)
+    } else if isNewCall {
+      session.meter.count(counted.kind, nanoseconds: nanoseconds)
+    }
+    let threshold = session.settings.logMinDurationMilliseconds
+    guard threshold >= 0, nanoseconds / 1_000_000 >= threshold else { return }
+    session.limits.logSlowStatement?(
+      SlowStatement(
+        text: loggedText(in: session.dataPlane.catalog), key: key, user: session.facts.user, nanoseconds: nanoseconds,
+        rows: rows,
+        processID: session.facts.processID, applicationName: session.settings.applicationName, state: failure,
+        trace: span?.context.trace))
+  }
+
+  /// Constants are values of rows. Once there are tablespaces, a rule may forbid storing them on this node.
+  private func loggedText(in catalog: CatalogSnapshot) -> String {
+    let text = sentText.flatMap { try? SQLParser.parse($0).statements.first?.text } ?? statement.statement.text
+    guard catalog.tablespaces.isEmpty, text.utf8.count <= NormalizedStatement.textBytesMax else {
+      return statement.normalized.text
+    }
+    return SQLParser.redacted(text) + (comment?.removedText ?? "")
+  }
+}
+
+extension RoundTripMeter {
+  func counting<Value: Sendable>(_ work: () async throws(SQLError) -> Value) async throws(SQLError) -> Value {
+    try await Self.$current.withValue(self) { () -> Result<Value, SQLError> in
+      do throws(SQLError) { return .success(try await work()) } catch { return .failure(error) }
+    }.get()
+  }
+}
+
+extension StatementKind {
+  init(_ syntax: StatementSyntax) {
+    self =
+      switch syntax {
+      case .select: .select
+      case .insert: .insert
+      case .update: .update
+      case .delete: .delete
+      case .copy: .copy
+      case .transaction: .transaction
+      default: syntax.changesSchema ? .schema : .other
+      }
+  }
+}
