@@ -94,6 +94,12 @@ final class Relation {
     /// Whether it only tests left rows, or adds a value to them.
     var isOfSubquery: Bool { type.partnersWanted != nil || type.value != nil }
 
+    /// Of a left join whose rows without a partner nobody asks for.
+    mutating func makeInner() {
+      type = .inner
+      conditions += premise.take()?.conjuncts ?? []
+    }
+
     /// Of a subquery: whether some left row may make it raise an error.
     func mayFail(over right: Relation, in catalog: CatalogSnapshot) -> Bool {
       if !right.isHarmless || right.mayFail(for: parameters) || expressions.contains(where: \.mayFail) { return true }

@@ -70,7 +70,8 @@ extension TreeBuilder {
       testKnown(&block)
       if callsMayGuard, block.query.subqueries[number].isOrderedCall {
         block.relation = GuardingSubqueries(planning).apply(
-          toTestOfVolatileCall: block.relation, isLimited: block.query.limit != nil || depth > 1)
+          toTestOfVolatileCall: block.relation.withInnerJoinsForStrictCall,
+          isLimited: block.query.limit != nil || depth > 1)
       }
     }
   }

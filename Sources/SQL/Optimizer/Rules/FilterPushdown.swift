@@ -126,10 +126,7 @@ struct FilterPushdown: RewriteRule {
       let turned = Relation(.join(join), relation.inputs.reversed())
       return push(conditions, into: turned, everywhere: everywhere)
     }
-    if case .left = join.type, rejectsNulls(of: rightIDs) {
-      join.type = .inner
-      join.conditions += join.premise.take()?.conjuncts ?? []
-    }
+    if case .left = join.type, rejectsNulls(of: rightIDs) { join.makeInner() }
     if case .left = join.type,
       let place = conditions.firstIndex(where: { join.lacksPartner(where: $0, relation.inputs[1]) })
     {

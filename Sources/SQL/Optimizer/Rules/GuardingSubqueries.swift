@@ -19,7 +19,7 @@ struct GuardingSubqueries {
   }
 
   func apply(to root: Relation) -> Relation {
-    let relation = root.over(root.inputs.map { apply(to: $0) })
+    let relation = root.over(root.inputs.map { apply(to: $0) }).withInnerJoinsForStrictCall
     guard case .filter(let conditions) = relation.operation, let added = addedValue(of: relation.input),
       !relation.isVolatile
     else { return relation }

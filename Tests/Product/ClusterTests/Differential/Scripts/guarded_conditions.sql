@@ -66,6 +66,16 @@ SELECT q.id FROM queued q LEFT JOIN probes p ON p.id = raw::int WHERE counts_num
 SELECT q.id FROM queued q JOIN probes p ON p.id = raw::int WHERE is_number(raw) AND p.id = 1
 SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = raw::int AND counts_number(raw) WHERE p.id = 1
 SELECT q.id FROM queued q, LATERAL (SELECT FROM probes WHERE id = raw::int LIMIT 1) p WHERE is_number(raw)
+-- The test of a strict function makes a left join an inner one, and then guards it.
+CREATE FUNCTION surely_number(t text) RETURNS boolean IMMUTABLE STRICT COST 1 LANGUAGE plpgsql AS $$BEGIN RETURN t ~ '^[0-9]+$'; END$$
+CREATE FUNCTION lately_number(t text) RETURNS boolean VOLATILE STRICT COST 1 LANGUAGE plpgsql AS $$BEGIN RETURN t ~ '^[0-9]+$'; END$$
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = raw::int WHERE surely_number(raw)
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = q.id AND raw::int > 5 WHERE surely_number(raw)
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = raw::int WHERE lately_number(raw)
+SELECT p.id, o.id FROM probes p LEFT JOIN queued q ON p.id = raw::int LEFT JOIN probes o ON o.id = p.id + 195 WHERE surely_number(raw)
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = q.id WHERE p.id < 7 AND surely_number(raw) IS NOT TRUE
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = q.id WHERE p.id < 7 AND surely_number(coalesce(raw, '1'))
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = q.id WHERE p.id < 7 AND (surely_number(raw) OR p.id = 6)
 SELECT q.id FROM queued q JOIN queued o ON q.raw::int = o.raw::int WHERE counts_number(q.raw) AND counts_number(o.raw)
 -- A call that guards nothing sees only the rows that the join finds, and the limit wants.
 SELECT setval('calls', 1)
