@@ -70,8 +70,15 @@ extension SQLSession {
       do throws(SQLError) {
         for var relation in relations {
           _ = binder.context.replacePartition(&relation)
+          switch try binder.context.relation(relation) {
           // Nothing is kept of system views.
-          if case .view = try binder.context.relation(relation) { continue }
+          case .view: continue
+          case .query(let view, _) where view.partition == nil:
+            let reason = "cannot \(command.lowercased()) non-tables or special system tables"
+            try await warn("01000", "skipping \"\(view.name)\" --- \(reason)", sink)
+            continue
+          case .query, .table: break
+          }
           let table = try binder.table(relation, orMaterializedView: true)
           for name in relation.columnAliases { _ = try table.requirePosition(of: name) }
           tables.append(table)

@@ -10,6 +10,10 @@ SELECT 1 OPERATOR(public.+) 2 -- fails
 SELECT * FROM elsewhere.feature_clauses.t -- fails
 SELECT (t).*.a FROM t -- fails
 VACUUM (nonsense) t -- fails
+CREATE VIEW seen AS SELECT * FROM t
+ANALYZE seen
+VACUUM seen, t
+DROP VIEW seen
 SELECT * FROM (SELECT 1 INTO f) s -- fails
 SELECT 1 AS a INTO united UNION SELECT 2
 TABLE united
