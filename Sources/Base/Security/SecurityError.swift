@@ -3,6 +3,8 @@ import CLibSSL
 /// A certificate, key, token or rule that cannot be used. The text is for the operator, never for a stranger.
 package struct SecurityError: Error, Equatable, CustomStringConvertible {
   package var description: String
+  /// Whether a certificate was refused because none of the trusted authorities has issued it.
+  package var isOfOtherAuthority = false
 
   package init(_ description: String) { self.description = description }
 

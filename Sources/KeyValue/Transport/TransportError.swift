@@ -42,6 +42,8 @@ package enum TransportError: Error, Hashable, Sendable, CustomStringConvertible 
 package struct RemoteFailure: Error, Hashable, Sendable {
   /// The code for an answer that is longer than a frame may be.
   package static let tooLong = UInt16.max
+  /// The code for data that fails its checksum.
+  package static let damaged = UInt16.max - 1
 
   package var code: UInt16
   package var message: String

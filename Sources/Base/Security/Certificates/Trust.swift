@@ -54,16 +54,11 @@ package final class Trust: @unchecked Sendable {
       X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN,
       X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT,
     ]
+    let isStranger = strangers.contains(code)
     let reason =
-      strangers.contains(code)
-      ? SecurityError.otherAuthority : String(cString: X509_verify_cert_error_string(Int(code)))
-    throw SecurityError("the certificate of \"\(leaf.commonName ?? "")\" is not valid: \(reason)")
+      isStranger ? "another authority has issued it" : String(cString: X509_verify_cert_error_string(Int(code)))
+    var error = SecurityError("the certificate of \"\(leaf.commonName ?? "")\" is not valid: \(reason)")
+    error.isOfOtherAuthority = isStranger
+    throw error
   }
-}
-
-extension SecurityError {
-  fileprivate static let otherAuthority = "another authority has issued it"
-
-  /// Whether a certificate was refused because none of the trusted authorities has issued it.
-  package var isOfOtherAuthority: Bool { description.hasSuffix(Self.otherAuthority) }
 }

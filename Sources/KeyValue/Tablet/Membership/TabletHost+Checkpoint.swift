@@ -126,11 +126,24 @@ extension TabletHost {
     }
     checkpoints[key]?.lastRead = environment.runtime.clock.monotonicNanoseconds()
     let (engine, count) = (environment.engine, environment.settings.chunkBytes)
-    let chunk = try await work(on: flusher) {
-      try engine.readFile(request.file, at: outgoing.directory, offset: Int(request.offset), count: count)
+    do {
+      let chunk = try await work(on: flusher) {
+        try engine.readFile(request.file, at: outgoing.directory, offset: Int(request.offset), count: count)
+      }
+      await pace(chunk.count)
+      return chunk
+    } catch {
+      throw Self.markingDamage(error)
     }
-    await pace(chunk.count)
-    return chunk
+  }
+
+  /// Gives damage its code, by which the sender of a checkpoint knows that it has to look at its own store.
+  private static func markingDamage(_ error: any Error) -> any Error {
+    switch error {
+    case StorageError.corrupt, TransportError.remote(RemoteFailure.damaged, _):
+      RemoteFailure(code: RemoteFailure.damaged, message: "\(error)")
+    default: error
+    }
   }
 
   // MARK: At the follower
@@ -143,6 +156,8 @@ extension TabletHost {
       return .installed
     } catch let error as TransportError where error.isOfConnection {
       return .interrupted
+    } catch {
+      throw Self.markingDamage(error)
     }
   }
 

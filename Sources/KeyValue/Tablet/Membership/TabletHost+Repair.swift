@@ -62,10 +62,7 @@ extension TabletHost {
   /// Looks whether the sender's own store is why a checkpoint has failed. The next one would then fail alike.
   /// - Parameter wasFetched: whether the follower has asked for any piece.
   func examineStore(of tablet: TabletID, after failure: any Error, wasFetched: Bool) async {
-    var isRejected = false
-    if wasFetched, case TransportError.remote(_, let message) = failure {
-      isRejected = message.contains(StorageError.corrupt("").description)
-    }
+    let isRejected = if case TransportError.remote(RemoteFailure.damaged, _) = failure { wasFetched } else { false }
     guard isRejected || StoreDamage.isShown(by: failure), let replica = replicas[tablet], let store = replica.store
     else { return }
     do {
