@@ -39,7 +39,9 @@ struct Selectivity {
   private static let listedMax = 64
 
   func fraction(of conditions: [Expression]) -> Double {
-    if conditions.count == 1, Bound(conditions[0]) == nil { return min(1, max(part(conditions[0]), 1e-9)) }
+    if conditions.count == 1 {
+      return min(1, max(Bound(conditions[0]).map { part(within: [$0]) } ?? part(conditions[0]), 1e-9))
+    }
     // Conditions on one column, as the two ends of a range, depend on one another.
     var fraction = 1.0
     var byColumn: [Int: [Expression]] = [:]
@@ -226,7 +228,7 @@ struct Selectivity {
   }
 
   private func part(within bounds: [Bound]) -> Double {
-    let hasBothEnds = Set(bounds.map(\.comparison.isLowerBound)).count == 2
+    let hasBothEnds = bounds.dropFirst().contains { $0.comparison.isLowerBound != bounds[0].comparison.isLowerBound }
     let guess = hasBothEnds ? Self.equality : Self.inequality
     guard let column = statistics(of: bounds[0].operand),
       bounds.allSatisfy({ $0.operand.plainColumn != nil })
