@@ -58,16 +58,16 @@ struct DataRowWriter {
     case (.int8(let value), .text) where type.kind != .money: out.writeDecimalValue(value)
     case (.int2(let value), .text): out.writeDecimalValue(Int64(value))
     case (.oid(let value), .text) where !type.kind.isObjectName: out.writeDecimalValue(Int64(value))
-    case (.int4(let value), .binary): out.writeMultipleIntegers(4 as Int32, value)
-    case (.int8(let value), .binary): out.writeMultipleIntegers(8 as Int32, value)
-    case (.int2(let value), .binary): out.writeMultipleIntegers(2 as Int32, value)
+    case (.int4(let value), .binary): out.writeFixedValue(value)
+    case (.int8(let value), .binary): out.writeFixedValue(value)
+    case (.int2(let value), .binary): out.writeFixedValue(value)
     case (.oid(let value), .binary) where type.kind.enumeration == nil:
-      out.writeMultipleIntegers(4 as Int32, value)
+      out.writeFixedValue(value)
     case (.text(var value), _), (.json(var value), _):
       value.withUTF8 { out.writeValue(UnsafeRawBufferPointer($0)) }
     case (.bool(let value), .text):
-      out.writeMultipleIntegers(1 as Int32, value ? UInt8(ascii: "t") : UInt8(ascii: "f"))
-    case (.bool(let value), .binary): out.writeMultipleIntegers(1 as Int32, value ? 1 as UInt8 : 0)
+      out.writeFixedValue(value ? UInt8(ascii: "t") : UInt8(ascii: "f"))
+    case (.bool(let value), .binary): out.writeFixedValue(value ? 1 as UInt8 : 0)
     case (_, .text):
       scratch.removeAll(keepingCapacity: true)
       var claim = MemoryClaim()
@@ -96,6 +96,17 @@ extension ByteBuffer {
       room.storeBytes(of: Int32(truncatingIfNeeded: bytes.count).bigEndian, as: Int32.self)
       UnsafeMutableRawBufferPointer(rebasing: room[4...]).copyMemory(from: bytes)
       return 4 + bytes.count
+    }
+  }
+
+  /// Writes a length and the number in network order.
+  @inline(__always)
+  fileprivate mutating func writeFixedValue<Number: FixedWidthInteger & BitwiseCopyable>(_ value: Number) {
+    let size = MemoryLayout<Number>.size
+    writeWithUnsafeMutableBytes(minimumWritableBytes: 4 + size) { room in
+      room.storeBytes(of: Int32(size).bigEndian, as: Int32.self)
+      room.storeBytes(of: value.bigEndian, toByteOffset: 4, as: Number.self)
+      return 4 + size
     }
   }
 
