@@ -43,15 +43,8 @@ extension ClientConnection {
         tls = services.gatekeeper?.accept(.sql)
       case .cancel(let key): cancel(key)
       case .close: close()
-      case .request(let request): guard answerAtOnce(request) else { return false }
-      case .sync:
-        guard let session, session.syncAtOnce() else { return false }
-        machine.finished(.sync, effects: &effects)
-      case .ready:
-        guard let readiness = session?.readyAtOnce() else { return false }
-        report(readiness)
       case .query(let sql): guard answerAtOnce(query: sql) else { return false }
-      case .authenticate: return false
+      case .authenticate, .request, .sync, .ready: return false
       case .copyBytes, .copyEnd, .copyFail: break  // only while a statement pulls them: see `copyData`
       }
       nextEffect += 1
@@ -130,30 +123,6 @@ extension ClientConnection {
 
   /// Has the session answer if it need not wait for anything.
   /// - Returns: whether it did. If not, nothing has happened yet; errors come that way, too.
-  private func answerAtOnce(_ request: ExtendedRequest) -> Bool {
-    guard let session else { return false }
-    switch request {
-    case .bind(let bind):
-      guard
-        session.bindAtOnce(
-          portal: bind.portal, statement: bind.statement, parameters: bind.parameters,
-          parameterFormats: bind.parameterFormats, resultFormats: bind.resultFormats)
-      else { return false }
-      machine.finished(.bind, effects: &effects)
-    case .describe(.portal(let name)):
-      guard let columns = session.describeAtOnce(portal: name) else { return false }
-      machine.finished(.describePortal(columns), effects: &effects)
-    case .execute(let portal, let maxRows):
-      guard hasRoomForResults,
-        let result = session.executeAtOnce(portal: portal, maxRows: maxRows, syncFollows: decoder.isSyncNext),
-        write(result)
-      else { return false }
-      machine.finished(.execute(.complete(tag: result.tag)), effects: &effects)
-    case .parse, .describe(.statement), .close: return false
-    }
-    return true
-  }
-
   private func answerAtOnce(query sql: String) -> Bool {
     guard hasRoomForResults, let result = session?.queryAtOnce(sql) else { return false }
     let start = out.writerIndex
@@ -162,34 +131,46 @@ extension ClientConnection {
       out.moveWriterIndex(to: start)
       return false
     }
-    send(.commandComplete(tag: result.tag))
-    machine.finished(.query, effects: &effects)
+    complete(result)
     return true
+  }
+
+  private func complete(_ result: ImmediateResult) {
+    send(.commandComplete(tag: result.tag))
+    machine.answered(isReady: result.readiness != nil)
+    if let readiness = result.readiness { report(readiness) }
   }
 
   /// Where the client does not keep up with its results, a statement waits.
   private var hasRoomForResults: Bool { out.readableBytes < services.settings.flushBytes && socket.isWritable }
 
-  /// Answers Bind, Describe, Execute and Sync of a brief statement in one step. The machine is ready before and after such a round.
-  /// - Returns: false, with nothing done, for anything else.
+  /// Answers a Bind without waiting. For a brief statement it also answers the Describe, Execute and Sync behind it.
+  /// - Returns: false where the machine has to get the Bind.
   func answerRound(of bind: BindRequest) -> Bool {
-    guard case .ready = machine.phase, bind.portal.isEmpty, hasRoomForResults,
-      let rest = decoder.restOfRound,
-      let (result, readiness) = session?.roundAtOnce(
-        statement: bind.statement, parameters: bind.parameters, parameterFormats: bind.parameterFormats,
-        resultFormats: bind.resultFormats)
+    guard machine.isBetweenStatements, bind.portal.isEmpty, hasRoomForResults, let rest = decoder.restOfRound,
+      let session
     else { return false }
-    let start = out.writerIndex
-    send(.bindComplete)
-    if rest.describes { send(result.columns.map { .rowDescription($0) } ?? .noData) }
-    guard write(result) else {
-      out.moveWriterIndex(to: start)
-      return false
+    let round = Round(
+      statement: bind.statement, parameters: bind.parameters, parameterFormats: bind.parameterFormats,
+      resultFormats: bind.resultFormats, syncFollows: rest.syncs)
+    switch session.roundAtOnce(round) {
+    case .unbound: return false
+    case .bound:
+      send(.bindComplete)
+      machine.answered(isReady: false)
+    case .answered(let result):
+      let start = out.writerIndex
+      send(.bindComplete)
+      if rest.describes { send(result.columns.map { .rowDescription($0) } ?? .noData) }
+      guard write(result) else {
+        out.moveWriterIndex(to: start)
+        return false
+      }
+      decoder.skip(rest)
+      counters.messagesReceived &+= rest.messageCount
+      turn.isAdmitted = false
+      complete(result)
     }
-    send(.commandComplete(tag: result.tag))
-    decoder.skip(rest)
-    counters.messagesReceived &+= rest.describes ? 3 : 2
-    report(readiness)
     return true
   }
 

@@ -35,7 +35,7 @@ package actor ClientConnection {
   var nextEffect = 0
   /// Whether that one was tried at once, and has to wait.
   var mustWait = false
-  private var turn = StatementTurn()
+  var turn = StatementTurn()
 
   // Input
   private var inputWaiter: CheckedContinuation<Void, Never>?
@@ -119,7 +119,6 @@ package actor ClientConnection {
         }
       }
       if case .request(.bind(let bind)) = message, answerRound(of: bind) {
-        turn.isAdmitted = false
         if decoder.bufferedBytes == 0 { return true }
       } else {
         machine.received(message, effects: &effects)

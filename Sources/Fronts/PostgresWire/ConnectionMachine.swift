@@ -268,6 +268,16 @@ extension ConnectionMachine {
 // MARK: - The session's answers
 
 extension ConnectionMachine {
+  /// Whether the shell may answer a Bind, and the messages behind it, without the machine.
+  var isBetweenStatements: Bool { phase == .ready || phase == .extended }
+
+  /// The shell has answered such messages, or a simple query, by itself.
+  /// - Parameter isReady: whether it has sent ReadyForQuery.
+  mutating func answered(isReady: Bool) {
+    precondition(isBetweenStatements || phase == .simpleQuery && isReady, "an answer in the phase \(phase)")
+    phase = isReady ? .ready : .extended
+  }
+
   package mutating func finished(_ completion: Completion, effects: inout [Effect]) {
     guard phase != .closed else { return }
     switch completion {

@@ -36,19 +36,29 @@ package struct FrontendDecoder: Sendable {
       && buffer.getInteger(at: buffer.readerIndex + 1, as: UInt32.self) == 4
   }
 
-  /// What drivers send behind a Bind of the unnamed portal: perhaps Describe, then Execute for all rows, then Sync.
+  /// What drivers send behind a Bind of the unnamed portal: perhaps Describe, then Execute for all rows, and mostly Sync.
   struct RestOfRound {
     var describes: Bool
+    var syncs = true
+
+    var messageCount: Int { (describes ? 2 : 1) + (syncs ? 1 : 0) }
+
     fileprivate var bytes: StaticString {
-      describes
-        ? "D\0\0\0\u{6}P\0E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}" : "E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}"
+      switch (describes, syncs) {
+      case (true, true): "D\0\0\0\u{6}P\0E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}"
+      case (true, false): "D\0\0\0\u{6}P\0E\0\0\0\u{9}\0\0\0\0\0"
+      case (false, true): "E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}"
+      case (false, false): "E\0\0\0\u{9}\0\0\0\0\0"
+      }
     }
   }
 
-  /// Nil unless exactly these messages come next, and have all arrived.
+  /// Nil unless these messages come next, and have arrived up to Execute.
   var restOfRound: RestOfRound? {
     buffer.withUnsafeReadableBytes { next in
-      let rest = RestOfRound(describes: next.first == MessageKind.describe.rawValue)
+      var rest = RestOfRound(describes: next.first == MessageKind.describe.rawValue)
+      if rest.bytes.withUTF8Buffer({ next.starts(with: $0) }) { return rest }
+      rest.syncs = false
       return rest.bytes.withUTF8Buffer { next.starts(with: $0) } ? rest : nil
     }
   }

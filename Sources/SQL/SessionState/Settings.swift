@@ -11,7 +11,7 @@ import Values
 ///
 /// Each statement copies it, so the parts that hold references lie behind one. What every transaction changes lies outside of that.
 package struct Settings: Sendable {
-  private var box = Box(Parts())
+  private var box: Box
   /// Of all names and values.
   package var bytes: Int { values.bytes }
   /// Those of the current transaction; nil between transactions, when they are what the next one begins with.
@@ -19,7 +19,9 @@ package struct Settings: Sendable {
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
   package var format: FormatSettings { box.parts.format }
   package var clientEncoding: ClientEncoding { box.parts.clientEncoding }
-  package var searchPath: SearchPath { box.parts.searchPath }
+  /// `search_path`, with `$user` and `pg_temp`.
+  package var writtenPath: [String] { box.parts.writtenPath }
+  package var searchPath: SearchPath { SearchPath(writtenPath, user: box.parts.roles.current.name) }
   package private(set) var statementTimeoutMilliseconds = 0
   package var applicationName: String { box.parts.applicationName }
   package private(set) var workMemoryBytes = 65_536 << 10
@@ -87,8 +89,12 @@ package struct Settings: Sendable {
 
   /// - Parameter connectionsMax: of the node.
   package init(user: String, role: RoleID = .superuser, isSuperuser: Bool = true, connectionsMax: Int) {
-    for definition in SettingCatalog.own { initial[definition.name.lowercased()] = definition.initial }
-    initial.merge(Self.sessionValues(of: ChosenRole(role, name: user, isSuperuser: isSuperuser))) { _, new in new }
+    let roles = SessionRoles(session: ChosenRole(role, name: user, isSuperuser: isSuperuser))
+    box = Box(Parts(roles: roles, lastingRoles: roles))
+    for definition in SettingCatalog.own {
+      let key = definition.name.lowercased()
+      initial[key] = roles.shown(key) ?? definition.initial
+    }
     initial["max_connections"] = String(connectionsMax)
     values = SettingValues(initial)
     settle()
@@ -108,8 +114,10 @@ package struct Settings: Sendable {
   private func shown(_ key: String) -> String? {
     if isOnStandby, key == "in_hot_standby" || key == "transaction_read_only" { return "on" }
     if let name = TransactionCharacteristics.Name(rawValue: key) { return currentCharacteristics.shown(name) }
-    return values[key] ?? SettingCatalog.byName[key]?.initial
+    return box.parts.roles.shown(key) ?? values[key] ?? SettingCatalog.byName[key]?.initial
   }
+
+  private var valuesWithRoles: [String: String] { values.all.merging(box.parts.roles.values) { _, new in new } }
 
   /// What RESET sets. A name of the client's own stays known, with an empty value.
   private func resetValue(_ key: String) -> String { initial[key] ?? SettingCatalog.byName[key]?.initial ?? "" }
@@ -119,7 +127,9 @@ package struct Settings: Sendable {
 
   /// Equal for two sessions whose settings give the same plans.
   package var planningValues: [String] {
-    let own = values.all.filter { $0.key != "application_name" && !$0.key.contains(".") || $0.key.hasPrefix("apus.") }
+    let own = valuesWithRoles.filter {
+      $0.key != "application_name" && !$0.key.contains(".") || $0.key.hasPrefix("apus.")
+    }
     return own.filter { !Self.isOfTrace($0.key) }.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
   }
 
@@ -129,14 +139,14 @@ package struct Settings: Sendable {
 
   /// The places in `reported` that may change while `builtInChangeCount` stays, with their values.
   package var reportedOfRoles: [(place: Int, value: String)] {
-    Self.placesOfRoles.map { ($0, values[Self.reportedNames[$0].key] ?? "") }
+    Self.placesOfRoles.map { ($0, box.parts.roles.shown($1) ?? current($1)) }
   }
 
   private static let reportedNames = SettingCatalog.own.filter(\.isReported).map {
     (name: $0.name, key: $0.name.lowercased())
   }
-  private static let placesOfRoles = reportedNames.indices.filter {
-    roleKeys.contains(reportedNames[$0].key) || reportedNames[$0].key == pathKey
+  private static let placesOfRoles = reportedNames.map(\.key).enumerated().filter {
+    ["session_authorization", "is_superuser", pathKey].contains($1)
   }
 
   /// Every setting, in order of name.
@@ -202,17 +212,11 @@ package struct Settings: Sendable {
       stored = resetValue(key)
     }
     try requireRoom(for: stored, as: key)
-    store([key: stored], isLocal: isLocal)
+    if !isLocal { clauses.keep([key]) }
+    if !clauses.restores(key) { beforeLocal[key] = isLocal ? beforeLocal[key] ?? shown(key) ?? "" : nil }
+    values[key] = stored
+    settle(Change(of: key))
     return stored
-  }
-
-  private mutating func store(_ new: [String: String], isLocal: Bool) {
-    if !isLocal { clauses.keep(new.keys) }
-    for (key, value) in new {
-      if !clauses.restores(key) { beforeLocal[key] = isLocal ? beforeLocal[key] ?? shown(key) ?? "" : nil }
-      values[key] = value
-    }
-    settle(changed: new.keys)
   }
 
   /// Takes the `SET` clauses of a function. The caller has to `endCall` also where this throws.
@@ -229,15 +233,19 @@ package struct Settings: Sendable {
   /// Transactions take no notice.
   private mutating func take(_ new: [String: String]) {
     if new.isEmpty { return }
-    for (key, value) in new { values[key] = value }
-    settle(changed: new.keys)
+    var change: Change = []
+    for (key, value) in new {
+      values[key] = value
+      change.formUnion(Change(of: key))
+    }
+    settle(change)
   }
 
   /// The roles stay, as in PostgreSQL.
   package mutating func resetAll() {
-    replaceValues(by: initial.merging(values.all.filter { Self.roleKeys.contains($0.key) }) { _, kept in kept })
+    replaceValues(by: initial)
     clauses.keep(values.all.keys)
-    beforeLocal = beforeLocal.filter { Self.roleKeys.contains($0.key) }
+    beforeLocal = [:]
     settle()
   }
 
@@ -245,57 +253,49 @@ package struct Settings: Sendable {
 
   /// What `unusualValues` compares with.
   package static let usual = Settings(user: "", connectionsMax: 0)
+  private static let allUsualValues = usual.valuesWithRoles
 
   /// In order of name.
   package var unusualValues: [(name: String, value: String)] {
-    let usual = Self.usual.values
-    return values.all.compactMap { usual[$0.key] == $0.value ? nil : ($0.key, $0.value) }.sorted { $0.0 < $1.0 }
+    let usual = Self.allUsualValues
+    return valuesWithRoles.compactMap { usual[$0.key] == $0.value ? nil : ($0.key, $0.value) }.sorted { $0.0 < $1.0 }
   }
 
-  /// Takes `unusualValues` of another session, which has checked them.
+  /// Takes values of another session, which has checked them.
   package mutating func adopt(_ new: [String: String], inPlaceOf old: [String: String]) {
-    for key in old.keys { values[key] = Self.usual.values[key] }
-    for (key, value) in new { values[key] = value }
-    settle(changed: old.merging(new) { _, value in value }.keys)
+    var change: Change = []
+    for key in old.merging(new, uniquingKeysWith: { _, value in value }).keys {
+      values[key] = new[key] ?? Self.usual.values[key]
+      change.formUnion(Change(of: key))
+    }
+    settle(change)
+  }
+
+  /// `usual` with `unusualValues` of another session, among which its roles are.
+  package init(unusual: [String: String]) {
+    self = Self.usual
+    let roleValues = box.parts.roles.values
+    adopt(unusual.filter { roleValues[$0.key] == nil }, inPlaceOf: [:])
+    changeRoles(isLocal: false) { $0.adopt(unusual) }
   }
 
   // MARK: - Roles
 
-  package struct ChosenRole: Sendable {
-    var id: RoleID
-    var name: String
-    var isSuperuser: Bool
-
-    package init(_ id: RoleID, name: String, isSuperuser: Bool) {
-      self.id = id
-      self.name = name
-      self.isSuperuser = isSuperuser
-    }
-  }
-
-  /// The ids are kept among the values, so that transactions treat them alike. No client can set names like these.
-  private static let roleKeys = ["session_authorization", "session role id", "role", "role id", "is_superuser"]
-
-  private static func sessionValues(of role: ChosenRole) -> [String: String] {
-    [
-      "session_authorization": role.name, "session role id": String(role.id.rawValue), "role": "none", "role id": "",
-      "is_superuser": role.isSuperuser ? "on" : "off",
-    ]
-  }
-
   /// `SET SESSION AUTHORIZATION`. The caller has checked the privilege.
   package mutating func authorize(_ role: ChosenRole, isLocal: Bool) {
-    store(Self.sessionValues(of: role), isLocal: isLocal)
+    changeRoles(isLocal: isLocal) { $0 = SessionRoles(session: role) }
   }
 
   /// `SET ROLE`. The caller has checked the privilege.
   /// - Parameter isNone: whether it is the session's own role, chosen by `NONE`.
   package mutating func choose(_ role: ChosenRole, isNone: Bool, isLocal: Bool) {
-    store(
-      [
-        "role": isNone ? "none" : role.name, "role id": isNone ? "" : String(role.id.rawValue),
-        "is_superuser": role.isSuperuser ? "on" : "off",
-      ], isLocal: isLocal)
+    changeRoles(isLocal: isLocal) { $0.choose(role, isNone: isNone) }
+  }
+
+  private mutating func changeRoles(isLocal: Bool, _ change: (inout SessionRoles) -> Void) {
+    change(&parts.roles)
+    if !isLocal { change(&parts.lastingRoles) }
+    settle(.roles)
   }
 
   /// Has the session begin with a role, to which `RESET ROLE` goes back.
@@ -321,6 +321,10 @@ package struct Settings: Sendable {
   package mutating func endTransaction() {
     characteristics = nil
     if !beforeLocal.isEmpty { take(exchange(&beforeLocal, with: [:])) }
+    if box.parts.roles != box.parts.lastingRoles {
+      parts.roles = box.parts.lastingRoles
+      settle(.roles)
+    }
   }
 
   /// What was set since then is undone.
@@ -328,6 +332,11 @@ package struct Settings: Sendable {
     characteristics = earlier.characteristics
     if box === earlier.box { return }
     clauses.restore(earlier.clauses)
+    parts.lastingRoles = earlier.box.parts.lastingRoles
+    if box.parts.roles != earlier.box.parts.roles {
+      parts.roles = earlier.box.parts.roles
+      settle(.roles)
+    }
     if values == earlier.values, beforeLocal == earlier.beforeLocal { return }
     replaceValues(by: earlier.values.all)
     beforeLocal = earlier.beforeLocal
@@ -344,32 +353,50 @@ package struct Settings: Sendable {
 
   // MARK: - What execution reads
 
+  /// What has to be read anew after a change. Nothing depends on a setting of the client's own.
+  private struct Change: OptionSet {
+    let rawValue: UInt8
+    static let roles = Change(rawValue: 1)
+    static let path = Change(rawValue: 2)
+    static let trace = Change(rawValue: 4)
+    /// Any other built-in setting.
+    static let builtIn = Change(rawValue: 8)
+    static let all: Change = [.roles, .path, .trace, .builtIn]
+
+    init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    init(of key: String) {
+      self = isOfTrace(key) ? .trace : key == pathKey ? .path : SettingCatalog.byName[key] == nil ? [] : .builtIn
+    }
+  }
+
   /// Brings what execution reads up to date. An application may set a role and settings of its own in every transaction, so these
   /// cost no look at the others.
-  /// - Parameter changed: nil for all.
-  private mutating func settle(changed: [String: String].Keys? = nil) {
+  private mutating func settle(_ change: Change = .all) {
     changeCount += 1
-    if changed?.contains(where: {
-      !Self.isOfTrace($0) && $0 != Self.pathKey && !Self.roleKeys.contains($0) && SettingCatalog.byName[$0] != nil
-    }) ?? true {
+    if change.contains(.builtIn) {
       builtInChangeCount += 1
       readValues()
+      parts.rules.take(
+        BindingRules(
+          flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews], format: format, planning: planning))
     }
-    if changed?.contains(where: Self.isOfTrace) ?? true {
+    if change.contains(.trace) {
       var context = TraceContext(traceparent: current(Self.traceKey).utf8)
       context?.state = TraceState(current(Self.traceStateKey).utf8) ?? TraceState()
       parts.traceParent = context
     }
-    sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
-    chosenRole = UInt32(current("role id")).map { RoleID($0) }
-    let written =
-      changed?.contains(Self.pathKey) ?? true
-      ? (SQLText.names(in: current(Self.pathKey), separator: ",") ?? []).filter { !$0.isEmpty } : searchPath.written
-    parts.searchPath = SearchPath(written, user: current(chosenRole == nil ? "session_authorization" : "role"))
+    if change.isSubset(of: .trace) { return }
+    if change.contains(.path) {
+      parts.writtenPath = (SQLText.names(in: current(Self.pathKey), separator: ",") ?? []).filter { !$0.isEmpty }
+    }
+    let roles = box.parts.roles
+    sessionRole = roles.session.id
+    chosenRole = roles.chosen?.id
     parts.bindings.take(
       Binding(
-        roles: [sessionRole, chosenRole], flags: [isReplica, appliesRowSecurity, optimizes, forbidsViews],
-        searchPath: searchPath, format: format, planning: planning))
+        sessionRole: sessionRole, chosenRole: chosenRole, user: roles.current.name, path: writtenPath,
+        rules: box.parts.rules.number))
   }
 
   package static func isOfTrace(_ key: String) -> Bool { key == traceKey || key == traceStateKey }
@@ -435,6 +462,9 @@ package struct Settings: Sendable {
   // MARK: - Storage
 
   private struct Parts {
+    var roles: SessionRoles
+    /// The roles after the transaction: without what `SET LOCAL` has chosen.
+    var lastingRoles: SessionRoles
     var initial: [String: String] = [:]
     /// Those of `PostgresSettings` are here only once they were set.
     var values = SettingValues([:])
@@ -443,11 +473,12 @@ package struct Settings: Sendable {
     var clauses = SettingClauses()
     var format = FormatSettings.standard
     var clientEncoding = ClientEncoding.utf8
-    var searchPath: SearchPath = ["public"]
+    var writtenPath: [String] = []
     var applicationName = ""
     var readTime: String?
     var traceParent: TraceContext?
     var planning = PlanSettings()
+    var rules = RecentValues<BindingRules>()
     var bindings = RecentValues<Binding>()
   }
 
@@ -483,9 +514,17 @@ package struct Settings: Sendable {
   }
 
   private struct Binding: Equatable {
-    var roles: [RoleID?]
+    var sessionRole: RoleID
+    var chosenRole: RoleID?
+    var user: String
+    var path: [String]
+    /// The number of its `BindingRules`.
+    var rules: Int
+  }
+
+  /// What binding depends on, but for the roles and the search path.
+  private struct BindingRules: Equatable {
     var flags: [Bool]
-    var searchPath: SearchPath
     var format: FormatSettings
     var planning: PlanSettings
   }

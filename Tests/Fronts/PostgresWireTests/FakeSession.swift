@@ -145,41 +145,29 @@ actor FakeSession: Session {
 
   // MARK: At once
 
-  nonisolated func bindAtOnce(
-    portal: String, statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
-    resultFormats: [DataFormat]
-  ) -> Bool {
-    guard answersAtOnce else { return false }
+  nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult? { nil }
+
+  /// Of the statements it answers only `rows`.
+  nonisolated func roundAtOnce(_ round: Round) -> RoundOutcome {
+    guard answersAtOnce else { return .unbound }
     return assumeIsolated { fake in
       let bound: Void? = try? fake.bind(
-        portal: portal, statement: statement, parameters: parameters, parameterFormats: parameterFormats,
-        resultFormats: resultFormats)
-      return bound != nil
-    }
-  }
-
-  nonisolated func describeAtOnce(portal: String) -> [ResultColumn]?? {
-    guard answersAtOnce else { return nil }
-    return assumeIsolated { fake in
-      fake.portals[portal].map { fake.columns(of: $0.sql, formats: $0.formats) }
-    }
-  }
-
-  /// Of the statements only `rows`.
-  nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult? {
-    guard answersAtOnce, maxRows == 0 else { return nil }
-    return assumeIsolated { fake in
-      guard let found = fake.portals[portal], found.next == 0, found.sql.hasPrefix("rows "),
-        let count = Int(found.sql.dropFirst(5)), let columns = fake.columns(of: found.sql, formats: found.formats)
-      else { return nil }
-      fake.portals[portal]?.next = count
-      return ImmediateResult(
+        portal: "", statement: round.statement, parameters: round.parameters, parameterFormats: round.parameterFormats,
+        resultFormats: round.resultFormats)
+      guard bound != nil, let found = fake.portals[""] else { return .unbound }
+      guard found.sql.hasPrefix("rows "), let count = Int(found.sql.dropFirst(5)),
+        let columns = fake.columns(of: found.sql, formats: found.formats)
+      else { return .bound }
+      fake.portals[""]?.next = count
+      let result = ImmediateResult(
         rows: (0..<count).map(Self.row), columns: columns, settings: .standard, tag: "SELECT \(count)")
+      if round.syncFollows {
+        try? fake.sync()
+        result.readiness = fake.ready()
+      }
+      return .answered(result)
     }
   }
-
-  nonisolated func syncAtOnce() -> Bool { answersAtOnce && assumeIsolated { (try? $0.sync()) != nil } }
-  nonisolated func readyAtOnce() -> SessionReadiness? { answersAtOnce ? assumeIsolated { $0.ready() } : nil }
 
   private static func row(_ number: Int) -> Row {
     [.int4(Int32(number)), number % 3 == 2 ? .null : .text("row \(number)")]

@@ -110,21 +110,43 @@ import Values
     #expect(await test.session.ready().status == .inBlock)
   }
 
+  @Test("A query waits for its transaction's Sync, and keeps its portal meanwhile")
+  func withoutSync() async throws {
+    let test = try await TestSession()
+    let query = Query(sql: "SELECT $1::int", parameters: ["7"])
+    try await test.session.parse(name: "q", sql: query.sql, parameterTypes: [])
+    guard case .bound = await outcome(of: query, syncFollows: false, test) else {
+      Issue.record("the round has not ended behind its Bind")
+      return
+    }
+    let sink = TranscriptSink()
+    _ = try await test.session.execute(portal: "", maxRows: 0, sink: sink)
+    #expect(sink.text.contains("7"))
+  }
+
+  private func outcome(of query: Query, syncFollows: Bool, _ test: TestSession) async -> RoundOutcome {
+    let round = Round(
+      statement: "q", parameters: query.values, parameterFormats: [], resultFormats: [], syncFollows: syncFollows)
+    return await withCheckedContinuation { continuation in
+      test.loop.execute { [session = test.session] in continuation.resume(returning: session.roundAtOnce(round)) }
+    }
+  }
+
   /// Bind, Execute and Sync within one turn of the session's loop.
   private func immediateResult(of query: Query, _ test: TestSession) async -> ImmediateResult? {
-    let session = test.session
-    return await withCheckedContinuation { continuation in
-      test.loop.execute {
-        let isBound = session.bindAtOnce(
-          portal: "", statement: "q", parameters: query.values, parameterFormats: [], resultFormats: [])
-        #expect(isBound)
-        let result = session.executeAtOnce(portal: "", maxRows: 0, syncFollows: true)
-        // A block keeps its portals.
-        if result != nil {
-          #expect(session.syncAtOnce() && (session.describeAtOnce(portal: "") == nil) == query.before.isEmpty)
-        }
-        continuation.resume(returning: result)
+    switch await outcome(of: query, syncFollows: true, test) {
+    case .unbound:
+      Issue.record("the Bind has to wait")
+      return nil
+    case .bound: return nil
+    case .answered(let result):
+      // Only a block keeps its portals.
+      if query.before.isEmpty {
+        await #expect(throws: SQLError.self) { _ = try await test.session.describe(portal: "") }
+      } else {
+        await #expect(throws: Never.self) { _ = try await test.session.describe(portal: "") }
       }
+      return result
     }
   }
 }

@@ -55,8 +55,6 @@ struct SessionProfile {
       processID: Int32(truncatingIfNeeded: try reader.readSigned()) << ProcessID.connectionBits)
     facts.loginRole = RoleID(try reader.readNarrow())
     facts.nodeStart = try reader.readVarint()
-    var settings = Settings.usual
-    settings.adopt(try values(decoding: try reader.readBytes()), inPlaceOf: [:])
-    return (facts, settings)
+    return (facts, Settings(unusual: try values(decoding: try reader.readBytes())))
   }
 }

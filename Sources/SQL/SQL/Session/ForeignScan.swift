@@ -9,7 +9,7 @@ enum ForeignScan {
   static func refuseAddresses(among columns: [ResultColumn], ofCursor name: String, _ settings: Settings)
     throws(SQLError)
   {
-    guard columns.contains(where: { $0.surrogate == .address }), settings.searchPath.written == ["pg_catalog"],
+    guard columns.contains(where: { $0.surrogate == .address }), settings.writtenPath == ["pg_catalog"],
       name.first == "c", UInt32(name.dropFirst()) != nil
     else { return }
     throw SQLError(

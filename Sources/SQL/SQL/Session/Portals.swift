@@ -56,9 +56,10 @@ final class Portals {
 
   // MARK: Transactions
 
+  var wantToBeHeld: Bool { contains { $0.hold == .wanted } }
+
   /// Before a commit: cursors that outlive it get all of their rows.
   func hold() async throws(SQLError) {
-    guard contains(where: { $0.hold == .wanted }) else { return }
     for (_, portal) in all where portal.hold == .wanted {
       try await portal.rows?.keepAll()
       portal.hold = .held

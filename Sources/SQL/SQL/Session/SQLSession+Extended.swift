@@ -98,7 +98,7 @@ extension SQLSession {
         try await requireCurrentCatalogInTask(for: statement)
         long = try await planIfLong(statement)
       }
-      try makePortal(portal, of: name, parameters, parameterFormats, resultFormats, long: long)
+      try makePortal(portal, of: prepared[name], named: name, parameters, parameterFormats, resultFormats, long: long)
     } catch {
       await fail(with: error)
       throw prepared[commentOf: name]?.located(error) ?? error
@@ -108,17 +108,12 @@ extension SQLSession {
   /// - Parameter long: what `planIfLong` has just returned.
   @discardableResult
   func makePortal(
-    _ portal: String, of name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
+    _ portal: String, of found: CachedStatement?, named name: String, _ parameters: [ArraySlice<UInt8>?],
+    _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat], long: StatementPlan? = nil
   ) throws(SQLError) -> Portal {
-    let declined = declinedBind.take()
-    let (statement, lifted) = try texts.preparedStatement(name, in: self)
+    let (statement, lifted) = try texts.preparedStatement(found, named: name, in: self)
     try requireNotFailed(statement)
-    if let declined, declined.portal.statement === statement, declined.parameters == parameters,
-      portals[portal] === declined.portal
-    {
-      return declined.portal
-    }
     if !portal.isEmpty, portals[portal] != nil {
       throw SQLError(.duplicateCursor, "cursor \"\(portal)\" already exists")
     }
@@ -163,7 +158,7 @@ extension SQLSession {
   package func describe(statement name: String) async throws(SQLError) -> StatementDescription {
     do throws(SQLError) {
       if let statement = prepared[name] { try await requireCurrentCatalogInTask(for: statement) }
-      let (statement, lifted) = try texts.preparedStatement(name, in: self)
+      let (statement, lifted) = try texts.preparedStatement(prepared[name], named: name, in: self)
       if statement.isEmpty { return StatementDescription(parameterTypes: [], columns: nil) }
       let plan = try await plan(ofAnyLength: statement)
       let columns = try columns(of: statement, plan)
@@ -274,7 +269,7 @@ extension SQLSession {
     guard transaction?.phase ?? .implicit == .implicit else { return }
     do throws(SQLError) {
       if transaction?.data == nil {
-        try await commitImplicitTransaction()
+        try await commitTransaction()
       } else {
         try await run(in: trace?.spanOfTransaction) { session throws(SQLError) in
           try await session.commitImplicitTransaction()

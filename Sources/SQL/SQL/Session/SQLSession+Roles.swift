@@ -35,9 +35,13 @@ extension SQLSession {
       return settings.authorize(facts.chosen(role, in: catalog), isLocal: isLocal)
     }
     let member = facts.rights(of: settings.sessionRole, in: catalog)
-    // RESET cannot fail: a role that the session began with may be gone.
-    let initial = (try? named(settings.initialRoleName)).flatMap { member.isMember(of: $0) ? $0 : nil }
-    let role: RoleID? = if let name { name == "none" ? nil : try named(name) } else { initial }
+    let role: RoleID?
+    if let name {
+      role = name == "none" ? nil : try named(name)
+    } else {
+      // RESET cannot fail: a role that the session began with may be gone.
+      role = (try? named(settings.initialRoleName)).flatMap { member.isMember(of: $0) ? $0 : nil }
+    }
     if let role, !member.isMember(of: role) { throw .denied("permission denied to set role \"\(name ?? "")\"") }
     settings.choose(facts.chosen(role ?? settings.sessionRole, in: catalog), isNone: role == nil, isLocal: isLocal)
   }
@@ -108,8 +112,8 @@ extension SQLSession {
 }
 
 extension SessionFacts {
-  func chosen(_ role: RoleID, in catalog: CatalogSnapshot) -> Settings.ChosenRole {
-    Settings.ChosenRole(
+  func chosen(_ role: RoleID, in catalog: CatalogSnapshot) -> ChosenRole {
+    ChosenRole(
       role, name: shownName(of: role, in: catalog), isSuperuser: rights(of: role, in: catalog).isSuperuser)
   }
 }

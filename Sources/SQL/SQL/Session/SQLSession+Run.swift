@@ -11,20 +11,6 @@ import SystemCatalog
 import Traces
 import Values
 
-/// What `formatSettings` gave last, and what that hangs on.
-final class KnownFormat {
-  let catalog: CatalogSnapshot
-  let changeCount: Int
-  let temporarySchema: String?
-  let format: FormatSettings
-
-  init(catalog: CatalogSnapshot, changeCount: Int, temporarySchema: String?, format: FormatSettings) {
-    (self.catalog, self.changeCount, self.temporarySchema, self.format) = (
-      catalog, changeCount, temporarySchema, format
-    )
-  }
-}
-
 extension SQLSession {
   /// Microseconds since 2000-01-01 UTC.
   func now() -> Int64 { Int64(clamping: clock.wallMicroseconds()) &- SystemTime.epochMicroseconds }
@@ -34,35 +20,19 @@ extension SQLSession {
 
   /// How values are written and read, with the names of catalog objects as the session sees them now.
   var formatSettings: FormatSettings {
-    let catalog = catalog
-    if let known = knownFormat, known.catalog === catalog, known.changeCount == settings.changeCount,
-      known.temporarySchema == temporarySchema
-    {
-      return known.format
+    knownNames.format(in: catalog, changeCount: settings.changeCount, temporarySchema: temporarySchema) {
+      var format = settings.format
+      format.names = ObjectNames(SessionNames(names, settings: settings))
+      return format
     }
-    var format = settings.format
-    format.names = ObjectNames(SessionNames(names, settings: settings))
-    knownFormat = KnownFormat(
-      catalog: catalog, changeCount: settings.changeCount, temporarySchema: temporarySchema, format: format)
-    return format
   }
 
   /// The names of catalog objects as the session sees them now.
   var names: CatalogNames {
-    let (catalog, searchPath, roles) = (catalog, searchPath, (roleOfExpressions, settings.sessionRole))
-    if let known = catalogNames, known.catalog === catalog, known.searchPath == searchPath, known.roles == roles,
-      known.isForDump == settings.isOfDump
-    {
-      return known
-    }
-    let names = CatalogNames(
-      catalog: catalog, searchPath: searchPath, facts: facts, roles: roles, isForDump: settings.isOfDump
-    ) {
-      [dataPlane, facts] in
-      ServerCatalog.databases(dataPlane, facts)
-    }
-    catalogNames = names
-    return names
+    let viewer = KnownNames.Viewer(
+      role: roleOfExpressions, sessionRole: settings.sessionRole, path: settings.writtenPath,
+      temporarySchema: temporarySchema, isForDump: settings.isOfDump)
+    return knownNames.names(in: catalog, for: viewer)
   }
 
   func bindingContext() -> BindingContext {

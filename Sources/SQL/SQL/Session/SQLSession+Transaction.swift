@@ -29,8 +29,8 @@ extension SQLSession {
   func commitTransaction() async throws(SQLError) {
     guard let ending = transaction else { return }
     do throws(SQLError) {
-      try await runDeferredAtCommit()
-      try await portals.hold()
+      if ending.deferred != nil { try await runDeferredAtCommit() }
+      if portals.wantToBeHeld { try await portals.hold() }
       if commitGuard != nil, !ending.channels.isEmpty { try beginData() }
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
@@ -49,13 +49,6 @@ extension SQLSession {
         throw error
       }
     }
-    haveCommitted(ending, began: began)
-    await publish(ending.channels, in: ending.notificationTurn)
-    await advisoryLocks.transactionEnded()
-    if let statistics = ending.statistics { await SessionStatistics.publish(statistics, in: self) }
-  }
-
-  private func haveCommitted(_ ending: SessionTransaction, began: UInt64? = nil) {
     countCommit(of: ending, began: began)
     transaction = nil
     activity.releaseTables()
@@ -64,17 +57,11 @@ extension SQLSession {
     giveBackMemory()
     counts.commits += 1
     if !ending.rowsChanged.isEmpty { SessionStatistics.count(ending.rowsChanged, in: self) }
-  }
-
-  /// Ends an implicit transaction that has nothing left to commit, as after a statement that was a transaction of its own.
-  /// - Returns: whether it was one.
-  func endImplicitTransactionAtOnce() -> Bool {
-    guard let ending = transaction, ending.phase == .implicit, ending.data == nil, ending.droppedAtCommit.isEmpty,
-      ending.channels.isEmpty, ending.statistics == nil, !advisoryLocks.hasThoseOfTransaction,
-      !portals.contains(where: { $0.hold == .wanted })
-    else { return false }
-    haveCommitted(ending)
-    return true
+    if !ending.channels.isEmpty || ending.notificationTurn != nil {
+      await publish(ending.channels, in: ending.notificationTurn)
+    }
+    if advisoryLocks.hasThoseOfTransaction { await advisoryLocks.transactionEnded() }
+    if let statistics = ending.statistics { await SessionStatistics.publish(statistics, in: self) }
   }
 
   func rollBackTransaction() async {
@@ -96,7 +83,6 @@ extension SQLSession {
 
   /// An error goes to the client: it is counted, and fails the transaction.
   func fail(with error: SQLError) async {
-    declinedBind = nil
     meter.count(error)
     if error.state == .deadlockDetected { counts.deadlocks += 1 }
     trace?.failed(error.state)

@@ -38,11 +38,7 @@ package actor SQLSession: Session {
   let publishedSettings = PublishedSettings()
   var prepared = PreparedStatements()
   let portals: Portals
-  /// What `roundAtOnce` has tried in vain. The Execute that follows does not try it again.
-  var declinedStatement: CachedStatement?
-  /// The portal of that attempt, for the Bind that follows.
-  var declinedBind: (portal: Portal, parameters: [ArraySlice<UInt8>?])?
-  /// The same of `queryAtOnce`, for `simpleQuery`.
+  /// What `queryAtOnce` has parsed and could not answer, for `simpleQuery`.
   var declinedQuery: (sql: String, statements: [Portal])?
   /// See `requireRoom`.
   let keptMemory: MemoryShare
@@ -73,9 +69,7 @@ package actor SQLSession: Session {
   let sharedPlans: SharedPlans
   /// What the running statement's task works on; the task cannot be given it, as it belongs to this actor.
   var current: Work?
-  /// Made anew when the catalog or the search path is another.
-  var catalogNames: CatalogNames?
-  var knownFormat: KnownFormat?
+  let knownNames: KnownNames
   /// Made anew when the settings are others.
   var sharedWithExecutors: Executor.Session?
   var counts = SessionCounts(sessions: 1, open: 1)
@@ -130,6 +124,7 @@ package actor SQLSession: Session {
     settings.isOnStandby = dataPlane.catalog.isStandby
     self.settings = settings
     self.facts = facts
+    knownNames = KnownNames(facts, dataPlane)
     routines.author = facts.author
     standIn = facts.gatewayNeed.map(StandIn.init)
     self.loop = loop

@@ -50,26 +50,44 @@ package protocol Session: AnyObject, Sendable {
   /// The client is gone: everything it holds is let go.
   func terminate(_ ending: SessionEnding) async
 
-  // What needs no waiting, asked on the session's loop. Each does what its namesake does, or says no (false, nil) and has
-  // done nothing: then its namesake is asked. Errors are left to that, too.
+  // What needs no waiting, asked on the session's loop. Where the session declines, the caller takes the way that waits. Errors
+  // come that way, too.
 
   nonisolated func admitAtOnce() -> Bool
-  nonisolated func bindAtOnce(
-    portal: String, statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
-    resultFormats: [DataFormat]
-  ) -> Bool
-  nonisolated func describeAtOnce(portal: String) -> [ResultColumn]??
-  /// What the statement yields, if all of it is there.
-  nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult?
-  /// A simple query of one statement.
+  /// A simple query of one statement. After nil, nothing has happened.
   nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult?
-  nonisolated func syncAtOnce() -> Bool
-  nonisolated func readyAtOnce() -> SessionReadiness?
-  /// Bind, Execute and Sync of the unnamed portal: of a read by key between two transactions, or of a brief statement in a block.
-  /// After nil the messages have to follow one by one.
-  nonisolated func roundAtOnce(
-    statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat]
-  ) -> (result: ImmediateResult, readiness: SessionReadiness)?
+  nonisolated func roundAtOnce(_ round: Round) -> RoundOutcome
+}
+
+/// Bind of the unnamed portal, and Execute for all of its rows.
+package struct Round: Sendable {
+  package var statement: String
+  package var parameters: [ArraySlice<UInt8>?]
+  package var parameterFormats: [DataFormat]
+  package var resultFormats: [DataFormat]
+  /// As for `Session.execute`.
+  package var syncFollows: Bool
+
+  package init(
+    statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat],
+    syncFollows: Bool
+  ) {
+    self.statement = statement
+    self.parameters = parameters
+    self.parameterFormats = parameterFormats
+    self.resultFormats = resultFormats
+    self.syncFollows = syncFollows
+  }
+}
+
+/// How far a round has come without waiting.
+package enum RoundOutcome: Sendable {
+  /// Nothing has happened.
+  case unbound
+  /// The portal is there, and has yet to run.
+  case bound
+  /// A Sync that follows has nothing left to do.
+  case answered(ImmediateResult)
 }
 
 /// How a client's message names the statement that waits for admission.
@@ -85,30 +103,18 @@ extension Session {
   package func admit(_ subject: QueuedStatement) async throws(SQLError) {}
 }
 
-/// A session that always takes its time.
-extension Session {
-  package nonisolated func bindAtOnce(
-    portal: String, statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
-    resultFormats: [DataFormat]
-  ) -> Bool { false }
-  package nonisolated func describeAtOnce(portal: String) -> [ResultColumn]?? { nil }
-  package nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult? { nil }
-  package nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult? { nil }
-  package nonisolated func syncAtOnce() -> Bool { false }
-  package nonisolated func readyAtOnce() -> SessionReadiness? { nil }
-  package nonisolated func roundAtOnce(
-    statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat]
-  ) -> (result: ImmediateResult, readiness: SessionReadiness)? { nil }
-}
-
 /// All that a statement yields.
-package struct ImmediateResult: Sendable {
-  package var rows: [Row]
+package final class ImmediateResult: @unchecked Sendable {
+  // `@unchecked`: the session sets `readiness` before it hands the result over.
+  package let rows: [Row]
   /// Nil where the statement is none that yields rows.
-  package var columns: [ResultColumn]?
-  package var settings: FormatSettings
+  package let columns: [ResultColumn]?
+  package let settings: FormatSettings
   /// The command tag, as `SELECT 1`.
-  package var tag: String
+  package let tag: String
+  /// Set where the statement ends a simple query, or Sync follows it.
+  package var readiness: SessionReadiness?
+
   package init(rows: [Row], columns: [ResultColumn]?, settings: FormatSettings, tag: String) {
     self.rows = rows
     self.columns = columns

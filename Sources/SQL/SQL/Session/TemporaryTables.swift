@@ -14,9 +14,7 @@ import Values
 /// no node has named for ten seconds is dropped, so a node that dies leaves no such tables behind.
 extension SQLSession {
   /// Where names are looked up.
-  var searchPath: SearchPath {
-    facts.searchPath(settings.searchPath.written, of: roleOfExpressions, temporarySchema: temporarySchema, in: catalog)
-  }
+  var searchPath: SearchPath { names.searchPath }
 
   /// Gives the name of a new object the session's own schema, where the name or the search path asks for that.
   func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError) {

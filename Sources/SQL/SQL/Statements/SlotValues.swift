@@ -226,8 +226,9 @@ struct SlotValues {
       }
       let new = try await text(value)
       let isLocal = try await flag(isLocal)
-      defer { session.settings.endCall() }
-      try session.settings.beginCall(with: clause(for: name).map { [$0] } ?? [])
+      let clause = clause(for: name)
+      defer { if clause != nil { session.settings.endCall() } }
+      if let clause { try session.settings.beginCall(with: [clause]) }
       return .text(try await session.change(name, to: new, isLocal: isLocal, in: function, sink: sink))
     case .currentSetting(let name, let missingIsNull):
       guard let name = try await text(name) else { return .null }
