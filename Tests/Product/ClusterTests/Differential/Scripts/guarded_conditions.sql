@@ -72,6 +72,8 @@ CREATE FUNCTION lately_number(t text) RETURNS boolean VOLATILE STRICT COST 1 LAN
 SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = raw::int WHERE surely_number(raw)
 SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = q.id AND raw::int > 5 WHERE surely_number(raw)
 SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = raw::int WHERE lately_number(raw)
+CREATE FUNCTION is_probe(n int) RETURNS boolean STABLE STRICT LANGUAGE sql AS 'SELECT count(*) > 0 FROM probes WHERE id = n AND id IN (2, 3)'
+SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = raw::int WHERE is_probe(q.id)
 SELECT p.id, o.id FROM probes p LEFT JOIN queued q ON p.id = raw::int LEFT JOIN probes o ON o.id = p.id + 195 WHERE surely_number(raw)
 SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = q.id WHERE p.id < 7 AND surely_number(raw) IS NOT TRUE
 SELECT p.id, q.id FROM probes p LEFT JOIN queued q ON p.id = q.id WHERE p.id < 7 AND surely_number(coalesce(raw, '1'))
