@@ -17,6 +17,19 @@ import Values
     }
   }
 
+  @Test("RESET SESSION AUTHORIZATION goes back to the role that the session began with")
+  func initialRole() async throws {
+    let first = try await TestSession()
+    _ = await first.transcript("CREATE ROLE limited; CREATE ROLE other")
+    let factory = SQLSessionFactory(
+      dataPlane: first.plane, clock: TestClock(), random: SeededSource(1), limits: SessionLimits())
+    let session = try await factory.makeSession(
+      user: "tester", database: "apus", settings: [("role", "limited")], processID: 43, loop: first.loop)
+    let second = TestSession(plane: first.plane, loop: first.loop, session: session)
+    _ = await second.transcript("SET SESSION AUTHORIZATION other; RESET SESSION AUTHORIZATION")
+    #expect(await second.transcript("SELECT session_user || ' as ' || current_user").contains("tester as limited"))
+  }
+
   @Test("A password is kept as a verifier, and shows in no audit record and no error")
   func password() async throws {
     final class Records: Sendable { let all = Mutex<[String]>([]) }

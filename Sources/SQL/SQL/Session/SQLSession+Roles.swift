@@ -32,7 +32,9 @@ extension SQLSession {
       guard role == facts.loginRole || facts.rights(of: facts.loginRole, in: catalog).isSuperuser else {
         throw .denied("permission denied to set session authorization \"\(name ?? "")\"")
       }
-      return settings.authorize(facts.chosen(role, in: catalog), isLocal: isLocal)
+      settings.authorize(facts.chosen(role, in: catalog), isLocal: isLocal)
+      // RESET also brings back the role that the session began with.
+      if name != nil { return }
     }
     let member = facts.rights(of: settings.sessionRole, in: catalog)
     let role: RoleID?
