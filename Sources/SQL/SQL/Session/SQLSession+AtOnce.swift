@@ -127,10 +127,12 @@ extension SQLSession {
       transaction.noteWrite(of: result.returned.count, by: whole)
     }
     transaction.noteStatement()
-    if plan.tag == .select {
-      portal.rows = PortalRows(cursor: ListedRows([]), tagName: .select, count: nil, limits: nil)
-    } else {
+    if portal.columns == nil {
       portal.isDone = true
+    } else {
+      portal.rows = PortalRows(cursor: ListedRows([]), tagName: plan.tag, count: nil, limits: nil)
+    }
+    if plan.tag != .select {
       transaction.rowsChanged[plan.table.id, default: RowChanges()].add(result.affectedCount, by: plan.tag)
     }
     return ImmediateResult(

@@ -1,0 +1,29 @@
+import Node
+import SQL
+import SessionState
+import Simulation
+import Tablet
+import Testing
+import Values
+
+@Suite("Bind and Execute at a tablet's leader")
+struct RoundTests {
+  @Test("A second Execute of a write with RETURNING changes no row")
+  func secondExecute() throws {
+    let cluster = try SimulatedCluster.withTable(seed: 3) { $0 = TabletSettings() }.0
+    cluster.world.faults.set("carry out a statement in steps", probability: 0)
+    try OpenSession(on: 1, of: cluster).run("CREATE TABLE n (id int PRIMARY KEY, n int); INSERT INTO n VALUES (1, 0)")
+    let tags = try cluster.run(on: try cluster.leaderOfTable("n")) { core in
+      let session = try await core.openSession(timeout: "0")
+      try await session.parse(name: "q", sql: "UPDATE n SET n = n + 1 WHERE id = 1 RETURNING n", parameterTypes: [])
+      _ = try await session.run("BEGIN; UPDATE n SET n = 1 WHERE id = 1")
+      let round = Round(statement: "q", parameters: [], parameterFormats: [], resultFormats: [], syncFollows: false)
+      guard case .answered(let first) = session.roundAtOnce(round),
+        case .complete(let second) = try await session.execute(
+          portal: "", maxRows: 0, syncFollows: true, sink: RowSink())
+      else { return [String]() }
+      return [first.tag, second]
+    }
+    #expect(tags == ["UPDATE 1", "UPDATE 0"])
+  }
+}
