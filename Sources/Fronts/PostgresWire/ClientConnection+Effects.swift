@@ -147,7 +147,7 @@ extension ClientConnection {
   /// Answers a Bind without waiting. For a brief statement it also answers the Describe, Execute and Sync behind it.
   /// - Returns: false where the machine has to get the Bind.
   func answerRound(of bind: BindRequest) -> Bool {
-    guard machine.isBetweenStatements, bind.portal.isEmpty, hasRoomForResults, let rest = decoder.restOfRound,
+    guard machine.phase.isBetweenStatements, bind.portal.isEmpty, hasRoomForResults, let rest = decoder.restOfRound,
       let session
     else { return false }
     let round = Round(

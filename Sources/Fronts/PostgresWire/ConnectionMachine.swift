@@ -28,6 +28,9 @@ package struct ConnectionMachine: Sendable {
     /// A stream of changes, within a simple query. It becomes `copyOut` when the client ends its half.
     case copyBoth
     case closed
+
+    /// Whether the client's next message may begin a statement.
+    var isBetweenStatements: Bool { self == .ready || self == .extended }
   }
 
   package enum Cycle: Hashable, Sendable {
@@ -268,13 +271,10 @@ extension ConnectionMachine {
 // MARK: - The session's answers
 
 extension ConnectionMachine {
-  /// Whether the shell may answer a Bind, and the messages behind it, without the machine.
-  var isBetweenStatements: Bool { phase == .ready || phase == .extended }
-
-  /// The shell has answered such messages, or a simple query, by itself.
+  /// The shell has answered a simple query, or a Bind and some messages behind it, by itself.
   /// - Parameter isReady: whether it has sent ReadyForQuery.
   mutating func answered(isReady: Bool) {
-    precondition(isBetweenStatements || phase == .simpleQuery && isReady, "an answer in the phase \(phase)")
+    precondition(phase.isBetweenStatements || phase == .simpleQuery && isReady, "an answer in the phase \(phase)")
     phase = isReady ? .ready : .extended
   }
 

@@ -9,11 +9,7 @@ struct StatementTurn {
 
   /// Nil for a message that goes on without admission.
   func subject(of message: FrontendMessage, in phase: ConnectionMachine.Phase) -> QueuedStatement? {
-    if isAdmitted { return nil }
-    switch phase {
-    case .ready, .extended: break
-    default: return nil
-    }
+    guard !isAdmitted, phase.isBetweenStatements else { return nil }
     switch message {
     case .query(let sql), .request(.parse(_, let sql, _)): return .text(sql)
     case .request(.bind(let bind)): return .prepared(name: bind.statement)

@@ -94,7 +94,7 @@ final class Relation {
     /// Whether it only tests left rows, or adds a value to them.
     var isOfSubquery: Bool { type.partnersWanted != nil || type.value != nil }
 
-    /// Of a left join whose rows without a partner nobody asks for.
+    /// Turns a left join into an inner one. A condition above it must drop the rows that have no partner.
     mutating func makeInner() {
       type = .inner
       conditions += premise.take()?.conjuncts ?? []

@@ -56,7 +56,7 @@ extension SQLSession {
   }
 
   /// Whether the statement has a plan that may run at once, and the session may use it now.
-  func isReady(_ statement: CachedStatement) -> Bool {
+  private func isReady(_ statement: CachedStatement) -> Bool {
     guard statement.plan?.mayRunAtOnce == true, statement.statement.readTime == nil, readsThePresent,
       !settings.isHomeRegionOnly, settings.optimizes, transaction?.lockedNames.isEmpty != false
     else { return false }
