@@ -27,6 +27,10 @@ extension SQLError {
     case needsAddresses = 16
     /// The query would be right if it was grouped: a subquery has an aggregate of its rows.
     case needsGroups = 17
+    /// No backup has the data of the time that a restore asks for.
+    case uncoveredTime = 18
+    /// A cluster lacks the versions since a failover, which a rewind needs.
+    case lacksHistory = 19
   }
 
   package func with(_ cause: Cause?) -> SQLError {

@@ -25,7 +25,8 @@ package struct RestorePoint: Sendable {
       }
       throw SQLError(
         .invalidParameterValue, "no backup covers \(time.utc)",
-        hint: "Nearest: \(nearest.joined(separator: " and ")). apus backup list shows all times.")
+        hint: "Nearest: \(nearest.joined(separator: " and ")). apus backup list shows all times."
+      ).with(.uncoveredTime)
     }
     time = wanted.flatMap { $0.microseconds == chosen.name.time.microseconds ? nil : $0 } ?? chosen.name.time
     manifests = [chosen] + (try chains.chain(of: chosen.name).dropFirst().map(repository.manifest))

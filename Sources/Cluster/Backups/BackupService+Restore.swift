@@ -44,7 +44,8 @@ extension BackupService {
           "no backup covers \(point.time.utc) for \"\(image.catalog.relation(of: range.lower)?.name ?? "")\"",
           detail:
             "Before the next backup it was dropped or emptied and its rows were gone, or its database was renamed.",
-          hint: newest.name.since.map { "Nearest: \($0.utc)." })
+          hint: newest.name.since.map { "Nearest: \($0.utc)." }
+        ).with(.uncoveredTime)
       }
       let files = parts.map { point.files(for: $0.ranges) }
       let total = files.flatMap(\.parts).reduce(0) { $0 + $1.file.contentBytes }

@@ -94,8 +94,9 @@ struct Divergence: Sendable {
 
 extension SQLError {
   static func historyIsGone(_ detail: String) -> SQLError {
-    .refusal(
+    SQLError.refusal(
       "this cluster lacks its history since the failover", detail: detail,
-      hint: "Dump the data that you need. Then give --replace alone: this cluster copies the source again.")
+      hint: "Dump the data that you need. Then give --replace alone: this cluster copies the source again."
+    ).with(.lacksHistory)
   }
 }

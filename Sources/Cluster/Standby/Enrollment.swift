@@ -119,7 +119,8 @@ struct Enrollment {
     }
     throw SQLError.refusal(
       "the source lacks its history since the failover", detail: detail,
-      hint: "Add --replace: this cluster reports its lost writes, and copies the source again.")
+      hint: "Add --replace: this cluster reports its lost writes, and copies the source again."
+    ).with(.lacksHistory)
   }
 
   // MARK: The position

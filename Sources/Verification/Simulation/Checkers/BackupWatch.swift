@@ -79,7 +79,7 @@ final class BackupWatch: Sendable {
           }
           core.runtime.faults.probe("a restore is compared")
         } catch {
-          guard error.message.hasPrefix("no backup covers") else { throw error }
+          guard error.cause == .uncoveredTime else { throw error }
           core.runtime.faults.probe("no backup covers a sampled time")
         }
       }

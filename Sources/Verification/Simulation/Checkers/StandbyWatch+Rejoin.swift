@@ -22,7 +22,7 @@ extension StandbyWatch {
       let lines = try report(fork)
       if let common { try check(lines, leadFrom: common, to: try sample(of: source)) }
       try executeWithCrash(.rewind(given, to: fork))
-    } catch let error as SQLError where error.isLackOfHistory && (!hasHistory || mayLackHistory) {
+    } catch let error as SQLError where error.cause == .lacksHistory && (!hasHistory || mayLackHistory) {
       return source.world.faults.probe("an old primary without history is refused")
     }
     try diverge(standby)

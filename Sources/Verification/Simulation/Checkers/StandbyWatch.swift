@@ -179,7 +179,7 @@ final class StandbyWatch {
     for attempt in 0..<30 {
       if attempt == 10 { source.endFaultsOfRuns() }
       do { return try cluster.run(on: node, limitNanoseconds: 300_000_000_000, work) } catch let error as SQLError {
-        if error.blamesData || error.isLackOfHistory { throw error }
+        if error.blamesData || error.cause == .lacksHistory { throw error }
         source.world.advance(nanoseconds: 1_000_000_000)
       }
     }
@@ -307,8 +307,6 @@ extension SourceSettings {
 }
 
 extension SQLError {
-  var isLackOfHistory: Bool { message.hasSuffix("lacks its history since the failover") }
-
   /// Faults may end a window or a command, but never with such an error.
   fileprivate var blamesData: Bool {
     [.dataCorrupted, .internalError, .ioError].contains(state) || message.contains(TimelineRecorder.causeOfGap)
