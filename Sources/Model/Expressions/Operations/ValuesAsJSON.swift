@@ -112,7 +112,7 @@ package func jsonPlainText(_ value: Datum, _ type: SQLType, _ context: Evaluatio
     var parts = text.split(separator: " ").map(String.init)
     guard type.kind != .date, parts.count > 1 else { return text }
     // `2024-01-02T03:04:05`, the zone with its minutes, then the era.
-    if case .timestampTZ = value, parts[1].dropLast(2).last.map("+-".contains) == true { parts[1] += ":00" }
+    if case .timestampTZ = value, !parts[1].drop(while: { !"+-".contains($0) }).contains(":") { parts[1] += ":00" }
     return parts[0] + "T" + parts.dropFirst().joined(separator: " ")
   default:
     return TextFormat.text(value, as: type.kind == .unknown ? value.naturalType : type, settings: context.settings)

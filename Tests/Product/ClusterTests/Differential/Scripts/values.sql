@@ -9,6 +9,8 @@ SELECT now() AT TIME ZONE 'America' -- fails
 SELECT date_trunc('day', timestamptz '2012-06-01 22:00+00', 'MSK'), timetz '12:00+00' AT TIME ZONE 'IST'
 SET TIME ZONE -1.5
 SELECT current_setting('TimeZone'), to_char(timestamptz '2020-01-01 12:00', 'TZ OF TZH:TZM')
+SET TIME ZONE -100
+SELECT to_json(timestamptz '2020-01-01 12:00+00')
 SET TIME ZONE 'America/New_York'
 SELECT timestamptz '2021-02-14 02:30' + interval '1 month 1 day', timestamptz(date '2021-03-14', time '02:30')
 SELECT to_json(timestamptz '0044-03-15 12:00 BC'), to_json(timestamp '0044-03-15 12:00 BC'), to_json(timestamptz '2020-01-01')
