@@ -98,14 +98,13 @@ extension [UInt8] {
   }
 
   /// Appends a number below `10^width` with leading zeros.
+  @inline(__always)
   mutating func appendPadded(_ value: Int, width: Int) {
-    var rest = UInt(truncatingIfNeeded: value)
-    append(contentsOf: repeatElement(0, count: width))
-    withUnsafeMutableBufferPointer { bytes in
-      for index in (bytes.count - width..<bytes.count).reversed() {
-        bytes[index] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10)
-        rest /= 10
-      }
+    var unit: UInt = 1
+    for _ in 1..<width { unit &*= 10 }
+    for _ in 0..<width {
+      append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: UInt(truncatingIfNeeded: value) / unit % 10))
+      unit /= 10
     }
   }
 }

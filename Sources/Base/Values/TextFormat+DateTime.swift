@@ -7,6 +7,14 @@ extension TextFormat {
       return
     }
     let (year, month, day) = DateTime.civil(days: Int(value))
+    writeDate(year, month, day, settings: settings, into: &bytes)
+    if year <= 0 { bytes.append(contentsOf: " BC".utf8) }
+  }
+
+  /// Without its era.
+  private static func writeDate(
+    _ year: Int, _ month: Int, _ day: Int, settings: FormatSettings, into bytes: inout [UInt8]
+  ) {
     let shown = year > 0 ? year : 1 - year
     let (first, second) = settings.fieldOrder == .dayMonthYear ? (day, month) : (month, day)
     switch settings.dateStyle {
@@ -30,7 +38,6 @@ extension TextFormat {
       bytes.append(UInt8(ascii: "."))
       writeYear(shown, into: &bytes)
     }
-    if year <= 0 { bytes.append(contentsOf: " BC".utf8) }
   }
 
   private static func writeYear(_ year: Int, into bytes: inout [UInt8]) {
@@ -85,15 +92,14 @@ extension TextFormat {
     _ value: Int64, zone: (offset: Int, abbreviation: String?)?, settings: FormatSettings, into bytes: inout [UInt8]
   ) {
     let fields = DateTimeFields(timestamp: value)
-    let days = Int32(truncatingIfNeeded: DateTime.floorDivide(value, DateTime.microsecondsPerDay))
     let isBC = fields.year <= 0
     switch settings.dateStyle {
     case .iso, .sql, .german:
-      writeDate(days, settings: settings, into: &bytes)
-      if isBC { bytes.removeLast(3) }
+      writeDate(fields.year, fields.month, fields.day, settings: settings, into: &bytes)
       bytes.append(UInt8(ascii: " "))
       writeTime(fields, into: &bytes)
     case .postgres:
+      let days = DateTime.floorDivide(value, DateTime.microsecondsPerDay)
       bytes.append(contentsOf: DateTime.dayNames[DateTime.dayOfWeek(days: Int(days))].utf8.prefix(3))
       bytes.append(UInt8(ascii: " "))
       let month = DateTime.monthNames[fields.month - 1].utf8.prefix(3)

@@ -4,6 +4,30 @@
 
   @inlinable init(text: String) { self.text = text }
   @inlinable static func == (a: Self, b: Self) -> Bool { a.text == b.text }
+
+  /// Differs between processes, so that a client cannot choose names that collide.
+  private static let secret = UInt64(truncatingIfNeeded: Hasher().finalize()) | 1
+
+  /// What sets and dictionaries call. It takes one multiplication for eight bytes, where a `String` takes SipHash.
+  @usableFromInline func _rawHashValue(seed: Int) -> Int {
+    let secret = Self.secret
+    var hash = secret ^ UInt64(truncatingIfNeeded: seed)
+    func mix(_ word: UInt64) {
+      let product = (hash ^ word).multipliedFullWidth(by: secret)
+      hash = product.high ^ product.low
+    }
+    var text = text
+    text.withUTF8 { bytes in
+      var word: UInt64 = 0
+      for place in 0..<bytes.count {
+        word = word << 8 | UInt64(bytes[place])
+        if place % 8 == 7 { mix(exchange(&word, with: 0)) }
+      }
+      mix(word)
+      mix(UInt64(bytes.count))
+    }
+    return Int(truncatingIfNeeded: hash)
+  }
 }
 
 /// A dictionary by users' names, which are compared by their bytes. It is public so that other modules specialize it.
