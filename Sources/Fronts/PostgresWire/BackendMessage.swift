@@ -156,29 +156,7 @@ extension BackendMessage {
   }
 }
 
-/// Room for some integers in network order. Each write to a `ByteBuffer` checks its storage anew.
-private struct Fields {
-  let room: UnsafeMutableRawBufferPointer
-  var count = 0
-
-  @inline(__always)
-  mutating func add<Value: FixedWidthInteger & BitwiseCopyable>(_ value: Value) {
-    precondition(count + MemoryLayout<Value>.size <= room.count, "a message has more fields than room")
-    room.storeBytes(of: value.bigEndian, toByteOffset: count, as: Value.self)
-    count += MemoryLayout<Value>.size
-  }
-}
-
 extension ByteBuffer {
-  @inline(__always)
-  fileprivate mutating func writeFields(byteCount: Int, _ body: (inout Fields) -> Void) {
-    writeWithUnsafeMutableBytes(minimumWritableBytes: byteCount) { room in
-      var fields = Fields(room: room)
-      body(&fields)
-      return fields.count
-    }
-  }
-
   /// Writes type byte, length, and the body that `body` writes.
   @inline(__always)
   mutating func writeMessage(_ kind: Unicode.Scalar, _ body: (inout ByteBuffer) -> Void) {
@@ -203,12 +181,10 @@ extension ByteBuffer {
     if !encoding.converts, !string.hasNUL {
       var string = string
       return string.withUTF8 { bytes in
-        writeWithUnsafeMutableBytes(minimumWritableBytes: bytes.count + 1) { room in
-          room.copyMemory(from: UnsafeRawBufferPointer(bytes))
-          room[bytes.count] = 0
-          return bytes.count + 1
+        writeFields(byteCount: bytes.count + 1) { fields in
+          fields.add(UnsafeRawBufferPointer(bytes))
+          fields.add(0 as UInt8)
         }
-        return
       }
     }
     let start = writerIndex

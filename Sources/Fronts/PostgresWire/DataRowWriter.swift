@@ -10,6 +10,8 @@ struct DataRowWriter {
   private var scratch: [UInt8] = []
   /// Kind, length and number of columns.
   private static let headerBytes = 7
+  /// What a number takes at most, with its length.
+  private static let plainBytesMax = 24
 
   /// Appends one row.
   /// - Throws: 54000 for a row that no message can hold, 22P05 for text that the client's encoding lacks, 53200 for a text
@@ -21,20 +23,18 @@ struct DataRowWriter {
       throw SQLError(.internalError, "a row has \(row.count) values for \(columns.count) columns")
     }
     let start = out.writerIndex
-    out.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.headerBytes) { room in
-      room[0] = UInt8(ascii: "D")
-      room.storeBytes(of: count.bigEndian, toByteOffset: 5, as: UInt16.self)
-      return Self.headerBytes
+    out.writeFields(byteCount: Self.headerBytes) { fields in
+      fields.add(UInt8(ascii: "D"))
+      fields.add(0 as Int32)
+      fields.add(count)
     }
     do throws(SQLError) {
-      for index in 0..<row.count {
-        if encoding.converts, !row[index].isNull {
-          scratch = try encoding.bytes(
-            of: row[index], as: columns[index].type, columns[index].format, settings: settings)
-          writeScratch(into: &out)
-        } else {
-          try write(row[index], as: columns[index].type, columns[index].format, settings: settings, into: &out)
-        }
+      var place = 0
+      while place < row.count {
+        if !encoding.converts { place = Self.writePlainValues(of: row, from: place, columns, into: &out) }
+        guard place < row.count else { break }
+        try write(row[place], as: columns[place].type, columns[place].format, settings: settings, into: &out)
+        place += 1
       }
     } catch {
       out.moveWriterIndex(to: start)
@@ -47,27 +47,52 @@ struct DataRowWriter {
     out.withVeryUnsafeMutableBytes { $0.storeBytes(of: length.bigEndian, toByteOffset: start + 1, as: Int32.self) }
   }
 
-  /// Appends one value with its length in front.
+  /// Appends integers, booleans, NULLs and texts, as far as the buffer has room.
+  /// - Returns: the place of the first value that it has not written.
+  private static func writePlainValues(
+    of row: Row, from first: Int, _ columns: [ResultColumn], into out: inout ByteBuffer
+  ) -> Int {
+    var place = first
+    out.writeFields(byteCount: plainBytesMax) { fields in
+      let values = row.span
+      let columns = columns.span
+      while place < values.count, fields.bytesLeft >= plainBytesMax,
+        add(values[place], as: columns[place].type.kind, isText: columns[place].format == .text, to: &fields)
+      {
+        place += 1
+      }
+    }
+    return place
+  }
+
+  /// - Returns: false for a value of another type, and for a text that has no room.
   @inline(__always)
+  private static func add(_ datum: Datum, as type: TypeKind, isText: Bool, to fields: inout Fields) -> Bool {
+    switch datum {
+    case .null: fields.add(-1 as Int32)
+    case .int2(let value): if isText { fields.addValue(decimal: Int64(value)) } else { fields.addValue(value) }
+    case .int4(let value): if isText { fields.addValue(decimal: Int64(value)) } else { fields.addValue(value) }
+    case .int8(let value) where type != .money:
+      if isText { fields.addValue(decimal: value) } else { fields.addValue(value) }
+    case .bool(let value): fields.addValue(isText ? UInt8(ascii: value ? "t" : "f") : value ? 1 : 0)
+    case .text(var value) where 4 + value.utf8.count <= fields.bytesLeft:
+      value.withUTF8 { fields.addValue(bytes: UnsafeRawBufferPointer($0)) }
+    default: return false
+    }
+    return true
+  }
+
+  /// Appends any value with its length in front.
   private mutating func write(
     _ datum: Datum, as type: SQLType, _ format: DataFormat, settings: FormatSettings, into out: inout ByteBuffer
   ) throws(SQLError) {
     switch (datum, format) {
     case (.null, _): out.writeInteger(-1 as Int32)
-    case (.int4(let value), .text): out.writeDecimalValue(Int64(value))
-    case (.int8(let value), .text) where type.kind != .money: out.writeDecimalValue(value)
-    case (.int2(let value), .text): out.writeDecimalValue(Int64(value))
-    case (.oid(let value), .text) where !type.kind.isObjectName: out.writeDecimalValue(Int64(value))
-    case (.int4(let value), .binary): out.writeFixedValue(value)
-    case (.int8(let value), .binary): out.writeFixedValue(value)
-    case (.int2(let value), .binary): out.writeFixedValue(value)
-    case (.oid(let value), .binary) where type.kind.enumeration == nil:
-      out.writeFixedValue(value)
+    case _ where encoding.converts:
+      scratch = try encoding.bytes(of: datum, as: type, format, settings: settings)
+      writeScratch(into: &out)
     case (.text(var value), _), (.json(var value), _):
       value.withUTF8 { out.writeValue(UnsafeRawBufferPointer($0)) }
-    case (.bool(let value), .text):
-      out.writeFixedValue(value ? UInt8(ascii: "t") : UInt8(ascii: "f"))
-    case (.bool(let value), .binary): out.writeFixedValue(value ? 1 as UInt8 : 0)
     case (_, .text):
       scratch.removeAll(keepingCapacity: true)
       var claim = MemoryClaim()
@@ -92,54 +117,6 @@ struct DataRowWriter {
 extension ByteBuffer {
   /// Writes a length and the bytes.
   fileprivate mutating func writeValue(_ bytes: UnsafeRawBufferPointer) {
-    writeWithUnsafeMutableBytes(minimumWritableBytes: 4 + bytes.count) { room in
-      room.storeBytes(of: Int32(truncatingIfNeeded: bytes.count).bigEndian, as: Int32.self)
-      UnsafeMutableRawBufferPointer(rebasing: room[4...]).copyMemory(from: bytes)
-      return 4 + bytes.count
-    }
-  }
-
-  /// Writes a length and the number in network order.
-  @inline(__always)
-  fileprivate mutating func writeFixedValue<Number: FixedWidthInteger & BitwiseCopyable>(_ value: Number) {
-    let size = MemoryLayout<Number>.size
-    writeWithUnsafeMutableBytes(minimumWritableBytes: 4 + size) { room in
-      room.storeBytes(of: Int32(size).bigEndian, as: Int32.self)
-      room.storeBytes(of: value.bigEndian, toByteOffset: 4, as: Number.self)
-      return 4 + size
-    }
-  }
-
-  /// Writes a length and the number in decimal digits.
-  @inline(__always)
-  mutating func writeDecimalValue(_ value: Int64) {
-    let magnitude = value.magnitude
-    let isNegative = value < 0
-    let digits = magnitude.decimalDigitCount
-    let count = digits + (isNegative ? 1 : 0)
-    writeWithUnsafeMutableBytes(minimumWritableBytes: 4 + count) { room in
-      room.storeBytes(of: Int32(count).bigEndian, as: Int32.self)
-      room[4] = UInt8(ascii: "-")
-      var rest = magnitude
-      for index in (4 + count - digits..<4 + count).reversed() {
-        room[index] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10)
-        rest /= 10
-      }
-      return 4 + count
-    }
-  }
-}
-
-extension UInt64 {
-  /// 1 for 0.
-  fileprivate var decimalDigitCount: Int {
-    var (count, limit) = (1, 10 as UInt64)
-    while self >= limit {
-      count += 1
-      let (next, overflow) = limit.multipliedReportingOverflow(by: 10)
-      if overflow { break }
-      limit = next
-    }
-    return count
+    writeFields(byteCount: 4 + bytes.count) { $0.addValue(bytes: bytes) }
   }
 }
