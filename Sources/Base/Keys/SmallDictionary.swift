@@ -1,0 +1,106 @@
+/// A dictionary that mostly has a few entries, such as the relations of one transaction. It searches these in a list, which costs a
+/// fraction of a hash table. Its entries have no order.
+///
+/// It is public only so that other modules can specialize it.
+public struct SmallDictionary<Key: Hashable, Value> {
+  public typealias Element = (key: Key, value: Value)
+
+  /// One of the two is empty.
+  @usableFromInline var few: [Element] = []
+  @usableFromInline var many: [Key: Value] = [:]
+
+  @inlinable static var fewMax: Int { 8 }
+
+  @inlinable public init() {}
+
+  @inlinable public var count: Int { few.count + many.count }
+  @inlinable public var isEmpty: Bool { few.isEmpty && many.isEmpty }
+
+  @inlinable public subscript(key: Key) -> Value? {
+    get { many.isEmpty ? place(of: key).map { few[$0].value } : many[key] }
+    set {
+      if let newValue { updateValue(newValue, forKey: key) } else { removeValue(forKey: key) }
+    }
+    _modify {
+      var value = removeValue(forKey: key)
+      defer { if let value { add(value, for: key) } }
+      yield &value
+    }
+  }
+
+  @inlinable public subscript(key: Key, default missing: @autoclosure () -> Value) -> Value {
+    get { self[key] ?? missing() }
+    _modify {
+      var place = place(of: key)
+      if place == nil, many.isEmpty {
+        add(missing(), for: key)
+        place = few.indices.last
+      }
+      if let place { yield &few[place].value } else { yield &many[key, default: missing()] }
+    }
+  }
+
+  /// - Returns: the value that the key had.
+  @discardableResult @inlinable
+  public mutating func updateValue(_ value: Value, forKey key: Key) -> Value? {
+    guard many.isEmpty else { return many.updateValue(value, forKey: key) }
+    if let place = place(of: key) { return exchange(&few[place].value, with: value) }
+    add(value, for: key)
+    return nil
+  }
+
+  @discardableResult @inlinable
+  public mutating func removeValue(forKey key: Key) -> Value? {
+    guard many.isEmpty else { return many.removeValue(forKey: key) }
+    guard let place = place(of: key) else { return nil }
+    few.swapAt(place, few.count - 1)
+    return few.removeLast().value
+  }
+
+  @inlinable public mutating func removeAll(where isRemoved: (Element) -> Bool) {
+    if many.isEmpty { few.removeAll(where: isRemoved) } else { many = many.filter { !isRemoved($0) } }
+  }
+
+  @inlinable func place(of key: Key) -> Int? {
+    let entries = few.span
+    for place in entries.indices where entries[place].key == key { return place }
+    return nil
+  }
+
+  /// - Precondition: the key has no value.
+  @inlinable mutating func add(_ value: Value, for key: Key) {
+    if few.count == Self.fewMax {
+      many.reserveCapacity(2 * Self.fewMax)
+      for entry in exchange(&few, with: []) { many[entry.key] = entry.value }
+    }
+    guard many.isEmpty else { return many[key] = value }
+    if few.capacity == 0 { few.reserveCapacity(Self.fewMax) }
+    few.append((key, value))
+  }
+}
+
+extension SmallDictionary: Sequence {
+  public struct Iterator: IteratorProtocol {
+    @usableFromInline var few: IndexingIterator<[(key: Key, value: Value)]>
+    @usableFromInline var many: Dictionary<Key, Value>.Iterator?
+
+    @inlinable init(_ dictionary: SmallDictionary) {
+      few = dictionary.few.makeIterator()
+      many = dictionary.many.isEmpty ? nil : dictionary.many.makeIterator()
+    }
+
+    @inlinable public mutating func next() -> (key: Key, value: Value)? { few.next() ?? many?.next() }
+  }
+
+  @inlinable public func makeIterator() -> Iterator { Iterator(self) }
+
+  @inlinable public var underestimatedCount: Int { count }
+}
+
+extension SmallDictionary: ExpressibleByDictionaryLiteral {
+  @inlinable public init(dictionaryLiteral entries: (Key, Value)...) {
+    for (key, value) in entries { self[key] = value }
+  }
+}
+
+extension SmallDictionary: Sendable where Key: Sendable, Value: Sendable {}
