@@ -63,15 +63,15 @@ package enum KeyEncoder {
   private static func appendBody(of datum: Datum, type: SQLType, into key: inout [UInt8]) throws(SQLError) {
     switch (type.representation, datum) {
     case (.boolean, .bool(let value)): key.append(value ? 1 : 0)
-    case (.int2, .int2(let value)): appendBigEndian(UInt16(bitPattern: value) ^ 0x8000, into: &key)
+    case (.int2, .int2(let value)): key.append(bigEndian: UInt16(bitPattern: value) ^ 0x8000)
     case (.int4, .int4(let value)), (.date, .date(let value)):
-      appendBigEndian(UInt32(bitPattern: value) ^ 0x8000_0000, into: &key)
+      key.append(bigEndian: UInt32(bitPattern: value) ^ 0x8000_0000)
     case (.int8, .int8(let value)), (.time, .time(let value)), (.timestamp, .timestamp(let value)),
       (.timestampTZ, .timestampTZ(let value)):
-      appendBigEndian(UInt64(bitPattern: value) ^ (1 << 63), into: &key)
-    case (.oid, .oid(let value)): appendBigEndian(value, into: &key)
-    case (.float4, .float4(let value)): appendBigEndian(OrderedFloat.bits(of: value), into: &key)
-    case (.float8, .float8(let value)): appendBigEndian(OrderedFloat.bits(of: value), into: &key)
+      key.append(bigEndian: UInt64(bitPattern: value) ^ (1 << 63))
+    case (.oid, .oid(let value)): key.append(bigEndian: value)
+    case (.float4, .float4(let value)): key.append(bigEndian: OrderedFloat.bits(of: value))
+    case (.float8, .float8(let value)): key.append(bigEndian: OrderedFloat.bits(of: value))
     case (.numeric, .numeric(let value)): OrderedNumeric.append(value, into: &key)
     case (.text, .text(let value)):
       if let order = type.kind.order {
@@ -90,8 +90,8 @@ package enum KeyEncoder {
       appendEscaped(FloatVector.withoutNegativeZeros(value, as: type.kind), into: &key)
     case (.bytes, .bytes(let value)): appendEscaped(value, into: &key)
     case (.uuid, .uuid(let value)):
-      appendBigEndian(value.high, into: &key)
-      appendBigEndian(value.low, into: &key)
+      key.append(bigEndian: value.high)
+      key.append(bigEndian: value.low)
     case (.interval, .interval(let value)): OrderedInterval.append(value, into: &key)
     case (.jsonb, .jsonb(let value)): try OrderedJSON.append(value, into: &key)
     case (.array, .array(let value)): try append(value, of: type, into: &key)
@@ -113,14 +113,10 @@ package enum KeyEncoder {
     for datum in array.elements { try append(datum, type: element, descending: false, into: &key) }
     key.append(KeyTag.endOfArray)
     key.append(UInt8(array.dimensions.count))
-    for dimension in array.dimensions { appendBigEndian(UInt32(dimension.count), into: &key) }
+    for dimension in array.dimensions { key.append(bigEndian: UInt32(dimension.count)) }
     for dimension in array.dimensions {
-      appendBigEndian(UInt32(bitPattern: dimension.lowerBound) ^ 0x8000_0000, into: &key)
+      key.append(bigEndian: UInt32(bitPattern: dimension.lowerBound) ^ 0x8000_0000)
     }
-  }
-
-  static func appendBigEndian<T: FixedWidthInteger & UnsignedInteger>(_ value: T, into key: inout [UInt8]) {
-    withUnsafeBytes(of: value.bigEndian) { key.append(contentsOf: $0) }
   }
 
   /// The bytes with each 0x00 as 0x00 0xFF, then 0x00 0x00: the end sorts before any continuation.

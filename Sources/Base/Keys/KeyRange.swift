@@ -39,6 +39,9 @@ package struct KeyRange: Hashable, Sendable {
     return successor
   }
 
+  /// `==`, which compares arrays byte by byte.
+  package static func isEqual(_ a: [UInt8], _ b: [UInt8]) -> Bool { a.count == b.count && memcmp(a, b, a.count) == 0 }
+
   /// Byte order, a prefix before what it begins.
   package static func isLess(_ a: [UInt8], _ b: [UInt8]) -> Bool {
     let order = memcmp(a, b, min(a.count, b.count))

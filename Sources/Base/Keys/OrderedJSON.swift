@@ -36,7 +36,7 @@ enum OrderedJSON {
     case .array, .object:
       guard depth <= JSONValue.depthMax else { throw .jsonTooDeep(JSONValue.depthMax) }
       key.append(value.kind == .array ? Rank.array : Rank.object)
-      KeyEncoder.appendBigEndian(UInt32(value.count), into: &key)
+      key.append(bigEndian: UInt32(value.count))
       var names = value.names
       for part in value.values {
         if let name = names.next() { KeyEncoder.appendEscaped(name.utf8, into: &key) }

@@ -45,8 +45,8 @@ enum OrderedNumeric {
     if value.isZero { return key.append(Class.zero) }
     key.append(value.isNegative ? Class.negative : Class.positive)
     let start = key.count
-    KeyEncoder.appendBigEndian(UInt16(value.weight + weightBias), into: &key)
-    for digit in value.baseDigits { KeyEncoder.appendBigEndian(digit + digitBias, into: &key) }
+    key.append(bigEndian: UInt16(value.weight + weightBias))
+    for digit in value.baseDigits { key.append(bigEndian: digit + digitBias) }
     key.append(0)
     if value.isNegative {
       for index in start..<key.count { key[index] = ~key[index] }
@@ -104,8 +104,8 @@ enum OrderedInterval {
   static func append(_ value: Interval, into key: inout [UInt8]) {
     let span = (Int128(value.months) * 30 + Int128(value.days)) * day + Int128(value.microseconds)
     let ordered = UInt128(span + bias)
-    KeyEncoder.appendBigEndian(UInt32(truncatingIfNeeded: ordered >> 64), into: &key)
-    KeyEncoder.appendBigEndian(UInt64(truncatingIfNeeded: ordered), into: &key)
+    key.append(bigEndian: UInt32(truncatingIfNeeded: ordered >> 64))
+    key.append(bigEndian: UInt64(truncatingIfNeeded: ordered))
   }
 
   /// An interval of the same span: as many months as fit, then days.

@@ -2,7 +2,7 @@
 ///
 /// Long-lived state is an actor whose `unownedExecutor` is a loop; tasks run with the loop as their executor
 /// preference, so that actor and task meet without a switch of threads.
-package protocol Loop: SerialExecutor, TaskExecutor {
+@usableFromInline package protocol Loop: SerialExecutor, TaskExecutor {
   /// Runs `body` on this loop, after everything that is queued already.
   func execute(_ body: @escaping @Sendable () -> Void)
   /// Runs `body` on this loop once, no earlier than `nanoseconds` from now.
@@ -11,6 +11,9 @@ package protocol Loop: SerialExecutor, TaskExecutor {
   /// How long work that comes once in a period waits for its next time, in nanoseconds. A real loop has all such work come at
   /// the same instants (`Beat`).
   func delay(every period: UInt64) -> UInt64
+  /// Runs `body` on the loop's thread, outside of a turn. A real loop then runs the jobs that it has queued, without a round through its sockets.
+  func beginTurn(with body: () -> Void)
+
   /// Whether the caller runs on this loop.
   var isCurrent: Bool { get }
   /// How many jobs wait behind the running one. Ask on the loop only. Only event loops count them; other loops say 0.
@@ -20,10 +23,11 @@ package protocol Loop: SerialExecutor, TaskExecutor {
 extension Loop {
   package func delay(every period: UInt64) -> UInt64 { period }
   package var queuedJobCount: Int { 0 }
+  package func beginTurn(with body: () -> Void) { body() }
 }
 
 /// A timer that has not fired yet.
-package protocol ScheduledWork: Sendable {
+@usableFromInline package protocol ScheduledWork: Sendable {
   /// The body will not run any more, unless it already started.
   func cancel()
 }

@@ -5,9 +5,9 @@ import Runtime
 ///
 /// The loop reads from all of them, then serves all, then writes to all. The code of one such step fits the processor's caches
 /// and branch predictor; that of all three does not, and runs much slower when it is taken client by client.
-actor ArrivalBatch {
+actor ArrivalBatch: LoopActor {
   nonisolated let unownedExecutor: UnownedSerialExecutor
-  private let loop: any Loop
+  nonisolated let loop: any Loop
   private var arrivals: [(connection: ClientConnection, bytes: ByteBuffer)] = []
   private var lastSender: ObjectIdentifier?
 
@@ -20,7 +20,7 @@ actor ArrivalBatch {
     if arrivals.isEmpty {
       // A client that sends twice in a row is probably alone.
       if lastSender == ObjectIdentifier(connection) {
-        return connection.onOwnLoop(with: bytes) { $0.receivedAlone($1) }
+        return loop.beginTurn { connection.onOwnLoop(with: bytes) { $0.receivedAlone($1) } }
       }
       loop.execute { self.assumeIsolated { $0.serve() } }
     }

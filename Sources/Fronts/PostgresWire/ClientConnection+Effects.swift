@@ -155,8 +155,13 @@ extension ClientConnection {
       resultFormats: bind.resultFormats, syncFollows: rest.syncs)
     switch session.roundAtOnce(round) {
     case .unbound: return false
-    case .bound:
+    case .bound(let columns):
       send(.bindComplete)
+      if rest.describes {
+        send(columns.map { .rowDescription($0) } ?? .noData)
+        decoder.skipDescribe()
+        counters.messagesReceived &+= 1
+      }
       machine.answered(isReady: false)
     case .answered(let result):
       let start = out.writerIndex

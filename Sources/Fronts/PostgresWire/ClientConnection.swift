@@ -13,9 +13,9 @@ import Values
 /// Lives on one loop together with its socket and its session, so that nothing here waits for another thread. Messages are
 /// taken from the decoder one after the other; each steps the machine, whose effects are carried out. What needs no waiting
 /// is answered as it arrives, within the socket's event (`serveAtOnce`). For everything else there is a task (`run`).
-package actor ClientConnection {
+package actor ClientConnection: LoopActor {
   package nonisolated let unownedExecutor: UnownedSerialExecutor
-  nonisolated let loop: any Loop
+  package nonisolated let loop: any Loop
   let services: WireServices
   let socket: any ClientSocket
   /// What the client is to hear in answer to its startup packet, where there is no room for it.
@@ -38,7 +38,7 @@ package actor ClientConnection {
   var turn = StatementTurn()
 
   // Input
-  private var inputWaiter: CheckedContinuation<Void, Never>?
+  private var inputWaiter: UnsafeContinuation<Void, Never>?
   /// Whether the task waits for the next message between two others, not for one that belongs to a COPY.
   private var isBetweenMessages = false
   private var isReading = true
@@ -385,7 +385,7 @@ extension ClientConnection {
     if isOver || mustEnd { return }
     publish()
     setReading(true)
-    await withCheckedContinuation { inputWaiter = $0 }
+    await withUnsafeContinuation { inputWaiter = $0 }
   }
 
   /// Adds what this connection counted to the server's totals, and gives back what it no longer holds.

@@ -63,6 +63,9 @@ package struct FrontendDecoder: Sendable {
     }
   }
 
+  /// Skips the first message of a rest that `describes`.
+  mutating func skipDescribe() { buffer.moveReaderIndex(forwardBy: 7) }
+
   mutating func skip(_ rest: RestOfRound) {
     buffer.moveReaderIndex(forwardBy: rest.bytes.utf8CodeUnitCount)
     releaseIfEmpty()

@@ -70,16 +70,15 @@ package struct KeyValueTransaction: Sendable {
   /// - Parameter mark: where the command began.
   package func lock(
     _ keys: [[UInt8]], in relation: TableDescriptor, _ given: RowLocking, seeing sight: Sight, since mark: SavepointMark
-  ) async throws(SQLError) -> [[UInt8]: LockedRow] {
+  ) async throws(SQLError) -> SmallDictionary<[UInt8], LockedRow> {
     if keys.isEmpty { return [:] }
     var locking = given
     locking.tellsVersionsSince = mark
     var answers = try await lock(read(.points(keys.sortedOnce), of: relation), locking, sight)
-    var found: [[UInt8]: LockedRow] = [:]
-    found.reserveCapacity(answers.count)
+    var found = SmallDictionary<[UInt8], LockedRow>()
     while let answer = answers.popLast() {
       let locked = LockedRow(answer, of: relation)
-      found[try relation.documentKey(for: locked.row)] = locked
+      found[keys.count == 1 ? keys[0] : try relation.documentKey(for: locked.row)] = locked
     }
     return found
   }
@@ -87,7 +86,7 @@ package struct KeyValueTransaction: Sendable {
   /// Keeps other transactions from deleting the rows that are at these keys now.
   /// - Returns: the keys that have a row.
   package func pin(_ keys: [[UInt8]], in relation: TableDescriptor, _ policy: LockWaitPolicy = .wait)
-    async throws(SQLError) -> Set<[UInt8]>
+    async throws(SQLError) -> SmallSet<[UInt8]>
   {
     if keys.isEmpty { return [] }
     let selection = KeySelection.points(keys.sortedOnce)
@@ -103,13 +102,13 @@ package struct KeyValueTransaction: Sendable {
         returning: key)
       rows = try await base.mutateAlone(rewrite, deadline: deadline).returned
     }
-    return rows.count == keys.count ? Set(keys) : try Self.keys(of: rows, in: relation)
+    return rows.count == keys.count ? SmallSet(keys) : try Self.keys(of: rows, in: relation)
   }
 
   /// The same for keys of a global table, which it reads without a lock at their leader.
   /// - Returns: nil where the caller has to `pin` the keys.
   package func pin(_ keys: [[UInt8]], in relation: TableDescriptor, by locks: ProxyLocks) async throws(SQLError)
-    -> Set<[UInt8]>?
+    -> SmallSet<[UInt8]>?
   {
     guard try await take(locks) else { return nil }
     let read = read(.points(keys.sortedOnce), of: relation, columns: relation.keyPositions)
@@ -178,8 +177,8 @@ package struct KeyValueTransaction: Sendable {
   }
 
   /// - Parameter rows: the values of the primary key.
-  private static func keys(of rows: [Row], in relation: TableDescriptor) throws(SQLError) -> Set<[UInt8]> {
-    var found: Set<[UInt8]> = []
+  private static func keys(of rows: [Row], in relation: TableDescriptor) throws(SQLError) -> SmallSet<[UInt8]> {
+    var found: SmallSet<[UInt8]> = []
     for row in rows { found.insert(try relation.documentKey(keyValues: row)) }
     return found
   }

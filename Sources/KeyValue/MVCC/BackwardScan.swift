@@ -78,7 +78,7 @@ package struct BackwardScan: ~Copyable {
   private mutating func stepOver(_ key: [UInt8], columns: [Int], into row: inout Row) throws(StorageError) -> Bool? {
     var isSeen = false
     var steps = 0
-    while versions.document == key {
+    while versions.isOn(key) {
       if steps == Self.stepsBeforeLookup { return nil }
       steps += 1
       versionCount += 1
@@ -128,6 +128,8 @@ private final class Place {
     }
   }
 
+  func isOn(_ key: [UInt8]) -> Bool { document.map { KeyRange.isEqual($0, key) } ?? false }
+
   func copyValue(to bytes: inout [UInt8]) { Self.copyValue(under: cursor, to: &bytes) }
 
   private static func copyValue(under cursor: borrowing Cursor, to bytes: inout [UInt8]) {
@@ -141,7 +143,7 @@ private final class Place {
 
   /// Goes before all versions of a document, if it stands on one of them.
   func leave(_ key: [UInt8]) throws(StorageError) {
-    if document == key { try jump(before: key) }
+    if isOn(key) { try jump(before: key) }
   }
 
   func jump(before key: [UInt8]) throws(StorageError) {

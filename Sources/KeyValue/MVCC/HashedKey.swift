@@ -17,5 +17,9 @@ package struct HashedKey: NumberHashed, Sendable {
     self.bytes = bytes
   }
 
+  package static func == (a: Self, b: Self) -> Bool {
+    a.hashedNumber == b.hashedNumber && KeyRange.isEqual(a.bytes, b.bytes)
+  }
+
   package func hash(into hasher: inout Hasher) { hasher.combine(hashedNumber) }
 }

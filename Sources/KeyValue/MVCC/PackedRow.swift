@@ -10,7 +10,7 @@ import Coding
 /// before a column was added or dropped is read without its descriptor. The module's page has an example in bytes.
 enum PackedRow {
   /// The low half of the first byte.
-  static var version: UInt8 { Format.row.version }
+  static let version = Format.row.version
   static let versionMask: UInt8 = 0x0f
   /// Set if the ids are listed; otherwise they are 1, 2, … in order.
   static let idsListed: UInt8 = 0x10
@@ -64,6 +64,7 @@ struct PackedRowLayout {
   }
 
   /// Where the column stands among the row's columns; nil if the row does not have it.
+  @inline(__always)
   func index(ofColumn id: UInt16) -> Int? {
     if isDense { return id > 0 && Int(id) <= columnCount ? Int(id) - 1 : nil }
     var (low, high) = (0, listedIDs.count)
@@ -74,28 +75,38 @@ struct PackedRowLayout {
     return low < listedIDs.count && listedIDs[low] == id ? low : nil
   }
 
+  @inline(__always)
   func isNull(_ index: Int, in bytes: Span<UInt8>) -> Bool {
-    bytes[bitmapStart + index / 8] & (1 << UInt8(index % 8)) != 0
+    bytes[bitmapStart &+ index >> 3] & (1 &<< UInt8(truncatingIfNeeded: index & 7)) != 0
   }
 
   /// Where the value of the column at `index` lies.
+  @inline(__always)
   func range(of index: Int, in bytes: Span<UInt8>) throws(CodingError) -> Range<Int> {
-    let start = index == 0 ? 0 : end(index - 1, in: bytes)
+    let start = index == 0 ? 0 : end(index &- 1, in: bytes)
     let end = end(index, in: bytes)
-    guard start <= end, end <= byteCount - valuesStart else { throw .malformed(what: "end of a value") }
-    return valuesStart + start..<valuesStart + end
+    guard start <= end, end <= byteCount &- valuesStart else { throw .malformed(what: "end of a value") }
+    return valuesStart &+ start..<valuesStart &+ end
   }
 
   @inline(__always)
   private func end(_ index: Int, in bytes: Span<UInt8>) -> Int {
-    if endWidth == 1 { return Int(bytes[endsStart + index]) }
+    endWidth == 1 ? Int(bytes[endsStart &+ index]) : wideEnd(index, in: bytes)
+  }
+
+  private func wideEnd(_ index: Int, in bytes: Span<UInt8>) -> Int {
     let start = endsStart + index * endWidth
     var value = 0
     for offset in 0..<endWidth { value |= Int(bytes[start + offset]) << (8 * offset) }
     return value
   }
 
+  @inline(__always)
   private static func readVarint(_ bytes: Span<UInt8>, at position: inout Int) throws(CodingError) -> UInt64 {
+    if position < bytes.count, case let byte = bytes[position], byte < 0x80 {
+      position &+= 1
+      return UInt64(byte)
+    }
     var value: UInt64 = 0
     for shift in stride(from: UInt64(0), through: 28, by: 7) {
       guard position < bytes.count else { throw .truncated }

@@ -13,6 +13,9 @@ package final class RowCodec: Sendable {
   let ids: [UInt16]
   /// What a row has in each column that it was written without.
   let missingValues: [Datum]
+  /// `ids` and `types` side by side, for the loop that unpacks a row.
+  private let fields: [(id: UInt16, type: SQLType)]
+  private let allPositions: [Int]
   private let header: [UInt8]
   /// The storages that partitions have of their own, in key order, and the codec for the rows of each.
   private let storages: [StorageID]
@@ -34,6 +37,8 @@ package final class RowCodec: Sendable {
     self.partitions = partitions
     storages = partitions.isEmpty ? [] : table.partitionStorages.ids
     ids = columns.map(\.id)
+    fields = zip(columns, types).map { ($0.id, $1) }
+    allPositions = Array(types.indices)
     missingValues = columns.map { $0.missingValue ?? .null }
     let order = columns.indices.filter { columns[$0].id != 0 }.sorted { columns[$0].id < columns[$1].id }
     storedOrder = order
@@ -88,11 +93,12 @@ package final class RowCodec: Sendable {
     let bitmapStart = endsStart - (storedOrder.count + 7) / 8
     // Nil while all fit a byte.
     var longEnds: [Int]?
+    let values = row.span
     for (index, position) in storedOrder.enumerated() {
-      if row[position].isNull {
+      if values[position].isNull {
         writer.bytes[bitmapStart + index / 8] |= 1 << UInt8(index % 8)
       } else {
-        try ValueCodec.append(row[position], type: types[position], to: &writer)
+        try ValueCodec.append(values[position], type: types[position], to: &writer)
       }
       let end = writer.count - valuesStart
       if end <= 0xff {
@@ -129,13 +135,16 @@ package final class RowCodec: Sendable {
   // MARK: - Unpacking
 
   private static func likelyByteCount(of row: Row) -> Int {
-    row.reduce(16) { count, value in
-      switch value {
-      case .text(let text): count + text.utf8.count
-      case .bytes(let bytes): count + bytes.count
-      default: count + 8
+    let values = row.span
+    var count = 16
+    for place in values.indices {
+      switch values[place] {
+      case .text(let text): count += text.utf8.count
+      case .bytes(let bytes): count += bytes.count
+      default: count += 8
       }
     }
+    return count
   }
 
   /// The whole row. That of a partition takes the codec of its storage (`codec(of:)`).
@@ -154,22 +163,20 @@ package final class RowCodec: Sendable {
     precondition(row.count == types.count, "a row buffer of \(row.count) values for \(types.count) columns")
     if let columns, columns.isEmpty { return }
     let layout = try PackedRowLayout(bytes)
-    if let columns {
-      for position in columns {
-        row[position] = try decode(position, of: bytes, layout: layout)
+    let positions = columns ?? allPositions
+    let fields = fields
+    var values = row.mutableSpan
+    for position in positions {
+      guard let index = layout.index(ofColumn: fields[position].id) else {
+        values[position] = missingValues[position]
+        continue
       }
-    } else {
-      for position in types.indices {
-        row[position] = try decode(position, of: bytes, layout: layout)
+      if layout.isNull(index, in: bytes) {
+        values[position] = .null
+      } else {
+        values[position] = try ValueCodec.read(
+          bytes, in: layout.range(of: index, in: bytes), type: fields[position].type)
       }
     }
-  }
-
-  private func decode(
-    _ position: Int, of bytes: Span<UInt8>, layout: borrowing PackedRowLayout
-  ) throws(CodingError) -> Datum {
-    guard let index = layout.index(ofColumn: ids[position]) else { return missingValues[position] }
-    if layout.isNull(index, in: bytes) { return .null }
-    return try ValueCodec.read(bytes, in: layout.range(of: index, in: bytes), type: types[position])
   }
 }

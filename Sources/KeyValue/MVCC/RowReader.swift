@@ -3,8 +3,9 @@ import Keys
 import Storage
 import Values
 
-/// Reads rows of one table as of a time, out of their versions in a store.
-package struct RowReader: Sendable {
+/// Reads rows of one table as of a time, out of their versions in a store. A class, since a copy would cost more than a read from
+/// the row cache.
+package final class RowReader: Sendable {
   package let store: any Store
   package let codec: RowCodec
   /// Versions that only readers before this time could tell apart may be gone from the store.

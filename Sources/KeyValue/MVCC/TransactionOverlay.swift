@@ -21,7 +21,7 @@ package struct TransactionOverlay: Sendable {
   private static let entryBytes = 160
 
   /// By document: the number of the entry that wrote it last.
-  private var latest: [HashedKey: Int] = [:]
+  private var latest: SmallDictionary<HashedKey, Int> = [:]
   /// So many of the last entries are not in `latest` yet. Each is its document's only one. A large statement writes in key order
   /// and does not look back, so most of its entries leave without ever being hashed.
   private var unhashedCount = 0
@@ -29,7 +29,7 @@ package struct TransactionOverlay: Sendable {
   private var entries: Deque<Entry> = []
   private var firstNumber = 0
   /// By relation: all keys that were written since it was empty are between these two, and its entries are before the number `end`.
-  private var bounds: [UInt64: (first: [UInt8], last: [UInt8], end: Int)] = [:]
+  private var bounds = SmallDictionary<UInt64, (first: [UInt8], last: [UInt8], end: Int)>()
   /// How many of the first entries are on their way to the store.
   private var leavingCount = 0
   /// The statement of the last one that has left and counts.
@@ -73,7 +73,7 @@ package struct TransactionOverlay: Sendable {
     if writes.isEmpty { return }
     sorted = nil
     if entries.isEmpty {
-      bounds = Dictionary(minimumCapacity: 3)
+      bounds = [:]
       entries.reserveCapacity(8)
     }
     let areNew = widenBounds(to: writes)
@@ -172,10 +172,9 @@ package struct TransactionOverlay: Sendable {
     for (index, entry) in entries[..<leavingCount].enumerated() {
       memoryEstimate -= entry.write.byteCount + Self.entryBytes
       if index < hashedCount {
-        guard let place = latest.index(forKey: HashedKey(entry.write.documentKey)),
-          latest.values[place] == firstNumber + index
-        else { continue }
-        latest.remove(at: place)
+        let key = HashedKey(entry.write.documentKey)
+        guard latest[key] == firstNumber + index else { continue }
+        latest[key] = nil
       }
       byteCount -= entry.write.byteCount
     }
@@ -183,7 +182,7 @@ package struct TransactionOverlay: Sendable {
     entries.removeFirst(leavingCount)
     firstNumber += leavingCount
     unhashedCount = min(unhashedCount, entries.count)
-    bounds = bounds.filter { $0.value.end > firstNumber }
+    bounds.removeAll { [firstNumber] in $0.value.end <= firstNumber }
     leavingCount = 0
   }
 
@@ -235,7 +234,7 @@ package struct TransactionOverlay: Sendable {
   /// All documents in key order.
   package mutating func writes() -> [DocumentWrite] {
     if let sorted { return sorted }
-    let made = inOrder(Array(latest.values) + unhashedNumbers)
+    let made = inOrder(latest.map(\.value) + unhashedNumbers)
     sorted = made
     return made
   }
@@ -273,11 +272,13 @@ package struct TransactionOverlay: Sendable {
     runs.append(keys)
   }
 
-  private func inOrder(_ numbers: [Int]) -> [DocumentWrite] {
+  private func inOrder(_ numbers: consuming [Int]) -> [DocumentWrite] {
     // The rows of a load mostly came in key order, and the sort is quick then.
-    numbers.sorted().sorted {
+    numbers.sort()
+    numbers.sort { [entries, firstNumber] in
       KeyRange.isLess(entries[$0 - firstNumber].write.documentKey, entries[$1 - firstNumber].write.documentKey)
-    }.map { entries[$0 - firstNumber].write }
+    }
+    return numbers.map { entries[$0 - firstNumber].write }
   }
 
   /// Takes over the order that a copy has, if nothing has changed since it was made.
@@ -313,7 +314,7 @@ package struct TransactionOverlay: Sendable {
 /// and is stored elsewhere.
 package struct OverlayView: Sendable {
   /// As the overlay has them; empty in one for scans.
-  fileprivate var latest: [HashedKey: Int] = [:]
+  fileprivate var latest: SmallDictionary<HashedKey, Int> = [:]
   fileprivate var entries: Deque<TransactionOverlay.Entry> = []
   fileprivate var firstNumber = 0
   /// Later entries do not count.
@@ -334,7 +335,7 @@ package struct OverlayView: Sendable {
   package init(spilled: SpilledWrites?) { self.spilled = spilled }
 
   fileprivate init(
-    latest: [HashedKey: Int] = [:], entries: Deque<TransactionOverlay.Entry> = [], firstNumber: Int = 0,
+    latest: SmallDictionary<HashedKey, Int> = [:], entries: Deque<TransactionOverlay.Entry> = [], firstNumber: Int = 0,
     sorted: [DocumentWrite] = [], spilled: SpilledWrites?
   ) {
     self.latest = latest

@@ -70,7 +70,17 @@ enum ValueCodec {
   }
 
   /// Reads the value that lies at `range`, which the caller knows to be inside of `bytes`.
+  @inline(__always)
   static func read(_ bytes: Span<UInt8>, in range: Range<Int>, type: SQLType) throws(CodingError) -> Datum {
+    switch type.representation {
+    case .int4: .int4(try readInteger(bytes, in: range))
+    case .int8: .int8(try readInteger(bytes, in: range))
+    default: try readAny(bytes, in: range, type: type)
+    }
+  }
+
+  @inline(never)
+  private static func readAny(_ bytes: Span<UInt8>, in range: Range<Int>, type: SQLType) throws(CodingError) -> Datum {
     switch type.representation {
     case .boolean:
       switch try readFixed(bytes, in: range, as: UInt8.self) {
@@ -156,6 +166,7 @@ enum ValueCodec {
     return scale <= Numeric.smallScaleMax && coefficient != .min ? (coefficient, scale) : nil
   }
 
+  @inline(__always)
   private static func readInteger<T: FixedWidthInteger>(
     _ bytes: Span<UInt8>, in range: Range<Int>
   ) throws(CodingError) -> T {

@@ -64,4 +64,7 @@ public struct WhenClause: Sendable {
 public struct FunctionID: Hashable, Sendable {
   public let rawValue: UInt32
   @inlinable public init(_ rawValue: UInt32) { self.rawValue = rawValue }
+
+  /// What sets and dictionaries call, in the place of SipHash. The tables of built-in functions are fixed.
+  @inlinable public func _rawHashValue(seed: Int) -> Int { (Int(rawValue) &* 0x9e37_79b9) >> 16 }
 }

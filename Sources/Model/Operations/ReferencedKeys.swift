@@ -9,53 +9,77 @@ import Values
 /// Whoever finds a key locks its row or entry in share mode for keys, so that it stays until the referring row is
 /// committed: both go away only together with the key.
 package struct ReferencedKeys {
-  private let key: ForeignKey
-  private let table: TableDescriptor
-  package let referenced: TableDescriptor
-  /// The referenced table itself, or the index's relation.
-  package let target: TableDescriptor
-  private let sources: [Source]
-  private let catalog: CatalogSnapshot
+  /// What follows from the definitions of the two tables.
+  package final class Layout: Sendable {
+    fileprivate let key: ForeignKey
+    fileprivate let table: TableDescriptor
+    fileprivate let referenced: TableDescriptor
+    fileprivate let target: TableDescriptor
+    fileprivate let sources: [Source]
+
+    package init(of key: ForeignKey, on table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
+      guard let referenced = catalog.tables[key.referencedTable],
+        let target = catalog.tables[key.referencedIndex ?? key.referencedTable]
+      else { throw SQLError(.undefinedTable, "the table that constraint \"\(key.name)\" refers to was dropped") }
+      self.key = key
+      self.table = table
+      self.referenced = referenced
+      self.target = target
+      var positions = target.keyPositions.map { Optional($0) }
+      if let relation = key.referencedIndex {
+        guard let index = referenced.index(relation: relation) else {
+          throw SQLError(.undefinedObject, "the index that constraint \"\(key.name)\" needs was dropped")
+        }
+        positions = index.keys.map(\.column) + [nil]
+      }
+      sources = positions.map { position in
+        if let position, position == referenced.partitionPosition,
+          case .generated(let number, _)? = referenced.columns[position].defaultValue
+        {
+          return .partition(
+            key.referencedPartition.map { .constant(.int2($0.number), Partitioning.columnType) } ?? number)
+        }
+        let place = position.flatMap { key.referencedColumns.firstIndex(of: $0) }
+        return place.map { Source.column(key.columns[$0]) } ?? .nothing
+      }
+    }
+
+    /// Whether a catalog has the same referenced table and index.
+    package func holds(in catalog: CatalogSnapshot) -> Bool {
+      catalog.tables[referenced.id]?.isUnchangedCopy(of: referenced) == true
+        && (target.id == referenced.id || catalog.tables[target.id]?.isUnchangedCopy(of: target) == true)
+    }
+  }
 
   /// What each key column of the target has.
-  private enum Source {
+  fileprivate enum Source {
     case column(Int)
     /// The number of the partition: it follows from the others, as all partitioning columns are in a unique key.
     case partition(Expression)
     /// The tie of an index.
     case nothing
   }
+
+  private let layout: Layout
+  private let catalog: CatalogSnapshot
   /// Document keys of the target, and the first row that refers to each, in the order in which they came.
   private var wanted: [(key: [UInt8], row: Row)] = []
   private var known: Set<[UInt8]> = []
 
   package init(of key: ForeignKey, on table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
-    guard let referenced = catalog.tables[key.referencedTable],
-      let target = catalog.tables[key.referencedIndex ?? key.referencedTable]
-    else { throw SQLError(.undefinedTable, "the table that constraint \"\(key.name)\" refers to was dropped") }
-    self.key = key
-    self.table = table
-    self.referenced = referenced
-    self.target = target
-    self.catalog = catalog
-    var positions = target.keyPositions.map { Optional($0) }
-    if let relation = key.referencedIndex {
-      guard let index = referenced.index(relation: relation) else {
-        throw SQLError(.undefinedObject, "the index that constraint \"\(key.name)\" needs was dropped")
-      }
-      positions = index.keys.map(\.column) + [nil]
-    }
-    sources = positions.map { position in
-      if let position, position == referenced.partitionPosition,
-        case .generated(let number, _)? = referenced.columns[position].defaultValue
-      {
-        return .partition(
-          key.referencedPartition.map { .constant(.int2($0.number), Partitioning.columnType) } ?? number)
-      }
-      let place = position.flatMap { key.referencedColumns.firstIndex(of: $0) }
-      return place.map { Source.column(key.columns[$0]) } ?? .nothing
-    }
+    self.init(try Layout(of: key, on: table, in: catalog), in: catalog)
   }
+
+  package init(_ layout: Layout, in catalog: CatalogSnapshot) {
+    self.layout = layout
+    self.catalog = catalog
+  }
+
+  private var key: ForeignKey { _read { yield layout.key } }
+  private var table: TableDescriptor { layout.table }
+  package var referenced: TableDescriptor { layout.referenced }
+  /// The referenced table itself, or the index's relation.
+  package var target: TableDescriptor { layout.target }
 
   /// Notes what a row refers to; nothing, where a column is NULL.
   /// - Throws: 23503 where `MATCH FULL` does not allow the row.
@@ -76,8 +100,8 @@ package struct ReferencedKeys {
       return nil
     }
     var values: [Datum] = []
-    values.reserveCapacity(sources.count)
-    for (source, column) in zip(sources, target.primaryKey.columns) {
+    values.reserveCapacity(layout.sources.count)
+    for (source, column) in zip(layout.sources, target.primaryKey.columns) {
       let value: Datum? =
         switch source {
         case .nothing: .bytes([])

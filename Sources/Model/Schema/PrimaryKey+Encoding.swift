@@ -9,40 +9,6 @@ extension PrimaryKey {
 
   /// Bytes of a document key before its first column.
   package var headerSize: Int { hashColumnCount > 0 ? Self.storageIDSize + Self.hashSize : Self.storageIDSize }
-
-  /// Appends the leading key columns' values, with the hash before them if the table is hash-sharded: a document key
-  /// without its storage id, or the beginning of one. Split points of `NewTable` are made with this, too.
-  ///
-  /// - Parameter values: of the first `values.count` key columns; in a hash-sharded table of all hash columns at least.
-  /// - Throws: what `KeyEncoder.append` throws; `internal_error` for too few or too many values.
-  package func append(_ values: [Datum], columns: [ColumnDescriptor], to key: inout [UInt8]) throws(SQLError) {
-    try append(count: values.count, columns: columns, to: &key) { values[$0] }
-  }
-
-  @inline(__always)
-  func append(count: Int, columns: [ColumnDescriptor], to key: inout [UInt8], value: (Int) -> Datum) throws(SQLError) {
-    guard count >= hashColumnCount, count <= self.columns.count else {
-      throw SQLError(.internalError, "\(count) values do not make a prefix of this key")
-    }
-    let hashOffset = key.count
-    if hashColumnCount > 0 { key.append(contentsOf: [0, 0]) }
-    for index in 0..<count {
-      try Self.append(value(index), as: self.columns[index], of: columns, to: &key)
-      if index + 1 == hashColumnCount {
-        let hash = KeyHash.hash16(of: key[(hashOffset + Self.hashSize)...])
-        key[hashOffset] = UInt8(hash >> 8)
-        key[hashOffset + 1] = UInt8(hash & 0xff)
-      }
-    }
-  }
-
-  @inline(__always)
-  static func append(
-    _ value: Datum, as part: KeyColumn, of columns: [ColumnDescriptor], to key: inout [UInt8]
-  ) throws(SQLError) {
-    let stored = ProvisionalKey.stored(value, of: columns[part.column])
-    try KeyEncoder.append(stored.value, type: stored.type, descending: part.descending, into: &key)
-  }
 }
 
 extension StorageID {
@@ -61,15 +27,11 @@ extension StorageID {
   /// As one number, in the order of the keys.
   package var number: UInt64 { UInt64(table) << 32 | UInt64(index) }
 
-  func appendPrefix(to key: inout [UInt8]) { Self.append(number, to: &key) }
-
-  private static func append(_ value: UInt64, to bytes: inout [UInt8]) {
-    withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
-  }
+  func appendPrefix(to key: inout [UInt8]) { key.append(bigEndian: number) }
 
   private static func bigEndian(_ value: UInt64) -> [UInt8] {
     var bytes: [UInt8] = []
-    append(value, to: &bytes)
+    bytes.append(bigEndian: value)
     return bytes
   }
 }
@@ -84,7 +46,7 @@ package enum TabletBounds {
   }
 
   /// One tablet more than there are splits.
-  /// - Parameter splits: encoded keys without the storage id, as `PrimaryKey.append` makes them.
+  /// - Parameter splits: encoded keys without the storage id, as `TableDescriptor.appendKey` makes them.
   /// - Throws: `invalid_table_definition` (42P16) if they are not sorted, or one is empty or there twice.
   package static func range(_ storage: StorageID, splits: [[UInt8]]) throws(SQLError) -> [KeyRange] {
     for (index, split) in splits.enumerated() {

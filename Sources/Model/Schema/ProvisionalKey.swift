@@ -8,11 +8,9 @@ import Values
 package enum ProvisionalKey {
   private static let signBit: UInt64 = 1 << 63
 
-  /// The value and type whose key bytes stand for a value of a key column.
-  static func stored(_ value: Datum, of column: borrowing ColumnDescriptor) -> (value: Datum, type: SQLType) {
-    guard case .uuid(let id) = value, id.high == 4 || id.high == 8, case .rowID? = column.defaultValue else {
-      return (value, column.type)
-    }
+  /// The value and type whose key bytes stand for a row id; nil for an ordinary row id.
+  static func stored(_ value: Datum) -> (value: Datum, type: SQLType)? {
+    guard case .uuid(let id) = value, id.high == 4 || id.high == 8 else { return nil }
     let number = Int64(bitPattern: id.low ^ signBit)
     return id.high == 4 ? (.int4(Int32(truncatingIfNeeded: number)), .int4) : (.int8(number), .int8)
   }

@@ -28,14 +28,14 @@ extension TableDescriptor {
     guard row.count == columns.count else {
       throw SQLError(.internalError, "a row of \(row.count) values does not fit table \"\(name)\"")
     }
-    let parts = primaryKey.columns
+    let parts = keyForm.parts
     if hasPartitionStorages { return try keyPrefix(parts.map { row[$0.column] }) }
     return try keyPrefix(count: parts.count) { row[parts[$0].column] }
   }
 
   /// The document key of values for all key columns, in key order.
   package func documentKey(keyValues: [Datum]) throws(SQLError) -> [UInt8] {
-    guard keyValues.count == primaryKey.columns.count else {
+    guard keyValues.count == keyForm.parts.count else {
       throw SQLError(.internalError, "\(keyValues.count) values are not a key of table \"\(name)\"")
     }
     return try keyPrefix(keyValues)
@@ -43,13 +43,24 @@ extension TableDescriptor {
 
   /// The same for values at some positions of a row, into memory that the caller uses again.
   package func setDocumentKey(_ key: inout [UInt8], from row: Row, at positions: [Int]) throws(SQLError) {
-    guard !hasPartitionStorages, positions.count == primaryKey.columns.count, !key.isEmpty else {
+    let form = keyForm
+    guard !hasPartitionStorages, positions.count == form.parts.count, !key.isEmpty else {
       return key = try documentKey(keyValues: positions.map { row[$0] })
     }
     key.removeAll(keepingCapacity: true)
     storage.appendPrefix(to: &key)
-    try primaryKey.append(count: positions.count, columns: columns, to: &key) { row[positions[$0]] }
+    try form.append(count: positions.count, to: &key) { row[positions[$0]] }
   }
+
+  /// Appends a document key without its storage id, or the beginning of one.
+  /// - Parameter values: of leading key columns; in a hash-sharded table of all hash columns at least.
+  /// - Throws: what `KeyEncoder.append` throws; `internal_error` for too few or too many values.
+  package func appendKey(_ values: [Datum], to key: inout [UInt8]) throws(SQLError) {
+    try keyForm.append(count: values.count, to: &key) { values[$0] }
+  }
+
+  /// - Parameter place: among the key columns.
+  package func typeOfKeyColumn(_ place: Int) -> SQLType { keyForm.parts[place].type }
 
   /// What just those document keys begin with whose leading columns equal `values`.
   ///
@@ -61,14 +72,14 @@ extension TableDescriptor {
 
   @inline(__always)
   private func keyPrefix(count: Int, value: (Int) -> Datum) throws(SQLError) -> [UInt8] {
-    var size = primaryKey.headerSize
+    var size = PrimaryKey.storageIDSize + PrimaryKey.hashSize
     for index in 0..<count {
       if case .text(let text) = value(index) { size += text.utf8.count + 3 } else { size += 12 }
     }
     var key: [UInt8] = []
     key.reserveCapacity(size)
     storage.appendPrefix(to: &key)
-    if count > 0 { try primaryKey.append(count: count, columns: columns, to: &key, value: value) }
+    if count > 0 { try keyForm.append(count: count, to: &key, value: value) }
     return key
   }
 

@@ -22,12 +22,6 @@ package struct TableDescriptor: Sendable {
   package var indexedTable: TableID?
   private var details: Details
 
-  /// Whether both are unchanged copies of one descriptor. Equal ones of different origins are not.
-  package func isCopy(of other: TableDescriptor) -> Bool {
-    details === other.details && id == other.id && version == other.version && storage == other.storage
-      && isFrozen == other.isFrozen && skipsForeignKeys == other.skipsForeignKeys
-  }
-
   package var schema: String {
     get { details.schema }
     _modify {
@@ -57,6 +51,7 @@ package struct TableDescriptor: Sendable {
       yield &details.primaryKey
     }
   }
+  var keyForm: KeyForm { details.keyForm }
   package var checks: [CheckConstraint] {
     get { details.checks }
     _modify {
@@ -224,8 +219,13 @@ package struct TableDescriptor: Sendable {
   private final class Details: @unchecked Sendable {
     var schema: String
     var name: String
-    var columns: [ColumnDescriptor]
-    var primaryKey: PrimaryKey
+    var columns: [ColumnDescriptor] {
+      didSet { keyForm = KeyForm(primaryKey, of: columns) }
+    }
+    var primaryKey: PrimaryKey {
+      didSet { keyForm = KeyForm(primaryKey, of: columns) }
+    }
+    private(set) var keyForm: KeyForm
     var checks: [CheckConstraint] = []
     var sequences: [SequenceDescriptor] = []
     var indexes: [IndexDescriptor] = []
@@ -249,6 +249,7 @@ package struct TableDescriptor: Sendable {
       self.name = name
       self.columns = columns
       self.primaryKey = primaryKey
+      keyForm = KeyForm(primaryKey, of: columns)
     }
 
     func copy() -> Details {

@@ -82,7 +82,7 @@ extension Definer {
     var keys: [[UInt8]] = []
     for values in sample.even().rows {
       var key = table.storage.keyPrefix
-      try table.primaryKey.append(values, columns: table.columns, to: &key)
+      try table.appendKey(values, to: &key)
       keys.append(key)
     }
     return keys.sorted(by: KeyRange.isLess)

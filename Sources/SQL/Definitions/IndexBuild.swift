@@ -326,8 +326,7 @@ struct IndexBuild {
           if entries.isEmpty { continue }
           let entry = entries[keys.count % entries.count]
           var key = relation.storage.keyPrefix
-          try relation.primaryKey.append(
-            Array(entry.prefix(maker.index.isInverted ? 1 : new.keys.count)), columns: relation.columns, to: &key)
+          try relation.appendKey(Array(entry.prefix(maker.index.isInverted ? 1 : new.keys.count)), to: &key)
           keys.append(key)
         }
       }

@@ -50,13 +50,12 @@ struct ShardingBuilder {
           .invalidTableDefinition, "a split point has 1 to \(key.columns.count) values",
           at: row.first?.location ?? offset)
       }
-      var values: [Datum] = []
-      for (value, column) in zip(row, key.columns) {
-        let bound = try binder.bindAssignment(value, to: columns[column.column])
-        values.append(try bound.evaluate(row: [], evaluation))
-      }
       var split: [UInt8] = []
-      try key.append(values, columns: columns, to: &split)
+      for (value, part) in zip(row, key.columns) {
+        let column = columns[part.column]
+        let datum = try binder.bindAssignment(value, to: column).evaluate(row: [], evaluation)
+        try KeyEncoder.append(datum, type: column.type, descending: part.descending, into: &split)
+      }
       if let last = splits.last, !KeyRange.isLess(last, split) {
         throw SQLError(
           .invalidTableDefinition, "split points must be in key order and all different",

@@ -24,7 +24,6 @@ extension KeyPlan {
       }
       return ranges.isEmpty ? nil : .ranges(ranges.merged)
     }
-    let keyColumns = table.primaryKey.columns
 
     // One value for each column is the common case, and needs no product.
     if isPoints || rowBounds.isEmpty && !skipsNulls, !hasNull, candidates.allSatisfy(\.isOneValue) {
@@ -32,7 +31,7 @@ extension KeyPlan {
       key.reserveCapacity(candidates.count)
       for (index, candidate) in candidates.enumerated() {
         guard case .values(let values) = candidate,
-          let value = try Self.value(of: values[0], for: table.columns[keyColumns[index].column].type, context)
+          let value = try Self.value(of: values[0], for: table.typeOfKeyColumn(index), context)
         else { return nil }
         key.append(value)
       }
@@ -45,7 +44,7 @@ extension KeyPlan {
     var prefixes: [[Datum]] = [[]]
     var spanCount = 1
     for (index, candidate) in candidates.enumerated() {
-      let type = table.columns[keyColumns[index].column].type
+      let type = table.typeOfKeyColumn(index)
       var values: [Datum] = []
       switch candidate {
       case .values(let alternatives):

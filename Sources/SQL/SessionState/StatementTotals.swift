@@ -4,7 +4,7 @@ import Schema
 
 /// One row of `pg_stat_statements`: the runs of one normalized statement by one role in one database.
 package struct StatementTotals: Hashable, Sendable {
-  package struct Key: Hashable, Sendable {
+  package struct Key: NumberHashed, Sendable {
     package var id: Int64
     package var role: RoleID
     package var database: String
@@ -14,6 +14,8 @@ package struct StatementTotals: Hashable, Sendable {
       self.role = role
       self.database = database
     }
+
+    package var hashedNumber: UInt64 { UInt64(bitPattern: id) }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(id) }
 

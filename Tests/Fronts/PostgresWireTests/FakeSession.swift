@@ -157,7 +157,7 @@ actor FakeSession: Session {
       guard bound != nil, let found = fake.portals[""] else { return .unbound }
       guard found.sql.hasPrefix("rows "), let count = Int(found.sql.dropFirst(5)),
         let columns = fake.columns(of: found.sql, formats: found.formats)
-      else { return .bound }
+      else { return .bound(columns: fake.columns(of: found.sql, formats: found.formats)) }
       fake.portals[""]?.next = count
       let result = ImmediateResult(
         rows: (0..<count).map(Self.row), columns: columns, settings: .standard, tag: "SELECT \(count)")

@@ -252,7 +252,13 @@ struct LockTableTests {
       let last = asked[owner]?.last?.statement ?? 0
       if random.oneIn(4), last > 0 {
         let mark = UInt32(random.below(UInt64(last) + 1))
+        let announced = Set(table.keys(of: owner, takenAfter: mark))
+        let before = table
         #expect(table.release(owner, takenAfter: mark) == [], "\(seed): nobody waits")
+        let changed = (0..<UInt8(6)).map { [$0] }.filter {
+          table.strength(of: owner, on: $0) != before.strength(of: owner, on: $0)
+        }
+        #expect(announced == Set(changed), "\(seed)")
         asked[owner]?.removeAll { $0.statement > mark }
       } else {
         let keys = (0..<UInt8(6)).filter { _ in random.oneIn(3) }.map { [$0] }

@@ -189,7 +189,7 @@ final class ReplicaGroup {
   /// The same without waiting: the value, or "declined".
   func increaseAtOnce(_ key: Int64, in transaction: Transaction, at replica: Int = 0) throws -> String {
     let increase = Self.rows(try Self.increase(key))
-    let answer = replicas[replica].call(.rows(increase), keysFrom: nil, for: nextContext(of: transaction))
+    let answer = HeldTablet(replicas[replica], for: nextContext(of: transaction))?.write(increase, keysFrom: nil)
     guard let answer else { return "declined" }
     let token = ask { answers[$0] = .write(.done(answer)) }
     transaction.statements.append(token)

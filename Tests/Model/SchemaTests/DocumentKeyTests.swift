@@ -35,6 +35,19 @@ import Values
     return order > 0 || order == 0 && bound.isInclusive
   }
 
+  @Test("Keys follow a change of the key or of a key column, and a copy keeps its own")
+  func keysFollowChanges() throws {
+    let narrow = Make.table([.int4], hashed: 0, descending: [false])
+    var changed = narrow
+    changed.columns[0].type = .int8
+    let wide = Make.table([.int8], hashed: 0, descending: [false])
+    #expect(try changed.keyPrefix([.int8(7)]) == wide.keyPrefix([.int8(7)]))
+    changed.primaryKey.columns[0].descending = true
+    let descending = Make.table([.int8], hashed: 0, descending: [true])
+    #expect(try changed.keyPrefix([.int8(7)]) == descending.keyPrefix([.int8(7)]))
+    #expect(try narrow.keyValues(of: narrow.keyPrefix([.int4(7)])).map(\.isNull) == [false])
+  }
+
   @Test("A range holds just the keys of the rows that its bounds describe", arguments: Seed.sample(4))
   func rangesAreExact(seed: Seed) throws {
     var random = seed
@@ -136,7 +149,7 @@ import Values
     let table = Make.table([.int4, .text], descending: [true, false])
     let splits = try [200, 100].map { value in
       var split: [UInt8] = []
-      try table.primaryKey.append([.int4(Int32(value))], columns: table.columns, to: &split)
+      try table.appendKey([.int4(Int32(value))], to: &split)
       return split
     }
     let bounds = try TabletBounds.range(table.storage, splits: splits)

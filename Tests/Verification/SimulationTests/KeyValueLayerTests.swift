@@ -166,7 +166,7 @@ struct KeyValueLayerTests {
       delete.delete([keys[1]], from: table)
       try await filler.write(insert)
       try await filler.commit()
-      #expect(try await holder.pin([keys[1], keys[2]], in: table) == [keys[1]])
+      #expect(try await Array(holder.pin([keys[1], keys[2]], in: table)) == [keys[1]])
 
       writer.base.setLockTimeout(milliseconds: 100)
       let locked = try await writer.lock(

@@ -70,6 +70,13 @@ package final class NIOLoop: Loop, @unchecked Sendable {
     add(.body(body))
   }
 
+  package func beginTurn(with body: () -> Void) {
+    if isTurnScheduled { return body() }
+    isTurnScheduled = true
+    body()
+    if queue.isEmpty, turnEnds.isEmpty { isTurnScheduled = false } else { turn() }
+  }
+
   package func checkIsolated() {
     precondition(eventLoop.inEventLoop, "not on the loop that this code is confined to")
   }

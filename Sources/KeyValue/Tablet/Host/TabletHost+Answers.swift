@@ -10,7 +10,7 @@ extension TabletHost {
     if let span { turns.spans.add(span, as: token) }
     let answer =
       if let known = turns.answerAtOnce(to: token, begin) { known } else {
-        await withCheckedContinuation { waiting[token] = $0 }
+        await withUnsafeContinuation { waiting[token] = $0 }
       }
     if span != nil { turns.spans.remove(token, answer: answer) }
     return answer

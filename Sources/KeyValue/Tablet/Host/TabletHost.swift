@@ -12,7 +12,7 @@ import WriteAheadLog
 
 /// The tablets of one loop. Everything they do happens here, on that loop, turn by turn: what arrived during a turn is
 /// stepped, then one append goes to the log and one frame to each node.
-package actor TabletHost {
+package actor TabletHost: LoopActor {
   nonisolated package let loop: any Loop
   nonisolated package var counters: TabletCounters.Values { environment.counters.values }
   nonisolated package var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
@@ -31,7 +31,7 @@ package actor TabletHost {
   var early: [TabletID: [TurnOutput.Envelope]] = [:]
   let turns: TurnQueue
   /// The tasks that wait for answers of replicas.
-  var waiting: [RequestToken: CheckedContinuation<ReplicaAnswer, Never>] = [:]
+  var waiting: [RequestToken: UnsafeContinuation<ReplicaAnswer, Never>] = [:]
   var lastToken = RequestToken(0)
   /// Flushes and checkpoints, one after the other.
   let flusher: any BlockingWorker

@@ -10,7 +10,7 @@ import Values
 ///
 /// The call locks or writes a few keys that are free, and unchanged since the transaction's snapshot. It has no id, and the leader keeps
 /// no answer for it. Wherever a request would wait or fail, the call returns nil and has done nothing.
-struct HeldTablet {
+package struct HeldTablet {
   private let leader: TabletLeader
   private let store: any Store
   private let context: TransactionContext
@@ -18,7 +18,7 @@ struct HeldTablet {
   private let known: OpenTransaction?
 
   /// Nil where the replica cannot serve the transaction now.
-  init?(_ replica: TabletReplica, for context: TransactionContext) {
+  package init?(_ replica: TabletReplica, for context: TransactionContext) {
     precondition(context.oldestRunning == context.statement, "a call of \(context.id) overlaps with a request")
     guard replica.refusal(Void.self) == nil, let leader = replica.leader, let store = replica.store,
       replica.id != .catalog, !replica.refusesWrites, !leader.mustWaitForHeir(context)
@@ -41,7 +41,7 @@ struct HeldTablet {
 
   /// Locks and returns the rows of a read.
   /// - Parameter source: yields the primary keys that take the place of the read's selection.
-  func lock(_ read: TableRead, _ locking: RowLocking, keysFrom source: TableRead?) -> MutateAnswer? {
+  package func lock(_ read: TableRead, _ locking: RowLocking, keysFrom source: TableRead?) -> MutateAnswer? {
     guard locking.keptKey == nil, locking.probe == nil, locking.order.isEmpty, read.isCheap,
       let target = target(read.table, read.schemaVersion),
       var keys = keys(of: read, or: source, in: target),
@@ -68,7 +68,7 @@ struct HeldTablet {
   }
 
   /// - Parameter source: yields the primary keys that take the place of the mutation's selection.
-  func write(_ mutation: TableMutation, keysFrom source: TableRead?) -> MutateAnswer? {
+  package func write(_ mutation: TableMutation, keysFrom source: TableRead?) -> MutateAnswer? {
     guard let target = target(mutation.table, mutation.schemaVersion), target.isCheap(mutation),
       let scope = try? target.lockScope(of: mutation)
     else { return nil }
@@ -91,9 +91,8 @@ struct HeldTablet {
     let strength = mutation.lockStrength
     // The row of an entry was compared with the snapshot. A build may have written the entry itself later.
     guard areFree(keys, strength, isRead: false), mutation.isBlind && isIndex || areUnchanged(keys, target),
-      var made = try? target.evaluate(
-        areFound ? mutation.restricted(to: keys) : mutation, reading: store,
-        overlay: mutation.isBlind ? nil : leader.overlay(over: keys, of: known), firstKey: keys.first)
+      var made = areFound
+        ? evaluate(mutation.restricted(to: keys), at: keys, in: target) : evaluate(mutation, at: keys, in: target)
     else { return nil }
     var locked = keys
     if made.writes.count < keys.count {
@@ -116,6 +115,11 @@ struct HeldTablet {
 
   private func target(_ relation: TableID, _ version: UInt32) -> WriteTarget? {
     if case .success(let target) = leader.target(of: relation, version: version, in: context) { target } else { nil }
+  }
+
+  private func evaluate(_ mutation: TableMutation, at keys: [[UInt8]], in target: WriteTarget) -> EvaluatedMutation? {
+    let overlay = mutation.isBlind ? nil : leader.overlay(over: keys, of: known)
+    return try? target.evaluate(mutation, reading: store, overlay: overlay, firstKey: keys.first)
   }
 
   /// The keys that a read names, or those of the rows that a brief search finds.

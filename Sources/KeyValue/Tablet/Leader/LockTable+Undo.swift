@@ -41,6 +41,14 @@ extension LockTable {
     return release(owner, takenAfter: statement) { _ in true }
   }
 
+  /// The keys whose locks `release(_:takenAfter:)` would give back or weaken. A key may be there twice.
+  package func keys(of owner: Owner, takenAfter statement: UInt32) -> [[UInt8]] {
+    let steps = taken[owner] ?? []
+    let first = steps.lastIndex { $0.statement <= statement }.map { $0 + 1 } ?? 0
+    return steps[first...].flatMap { $0.locks.map(\.key) }
+      + ranges(of: owner).filter { $0.statement ?? 0 > statement }.flatMap(\.keys)
+  }
+
   /// Gives back those of the keys that the owner holds by this statement alone, its last one.
   package mutating func release(
     _ owner: Owner, _ keys: Set<[UInt8]>, takenBy statement: UInt32
@@ -64,7 +72,8 @@ extension LockTable {
       let left = last.locks.filter { !isMeant($0.key) }
       if !left.isEmpty { kept.append(Taken(statement: last.statement, locks: left)) }
     }
-    taken[owner] = all + kept.reversed()
+    all += kept.reversed()
+    taken[owner] = all
     var granted: [RequestNumber] = []
     freed.sort(by: KeyRange.isLess)
     for key in freed { serve(key, granted: &granted) }

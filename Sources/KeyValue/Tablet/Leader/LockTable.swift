@@ -78,9 +78,9 @@ package struct LockTable: Sendable {
   var locks: [HashedKey: Lock] = [:]
   var requests: [RequestNumber: Request] = [:]
   /// By owner: the keys that it holds, and the requests of it that wait.
-  var held: [Owner: Set<HashedKey>] = [:]
+  var held: SmallDictionary<Owner, SmallSet<HashedKey>> = [:]
   /// By owner, in the order of the statements: the way back.
-  var taken: [Owner: [Taken]] = [:]
+  var taken: SmallDictionary<Owner, [Taken]> = [:]
   var waiting: [Owner: [RequestNumber]] = [:]
   /// The keys of all requests that wait, and how many want each.
   var wished: [[UInt8]: Int] = [:]
@@ -93,13 +93,14 @@ package struct LockTable: Sendable {
 
   package var isEmpty: Bool { locks.isEmpty && ranges.isEmpty }
   /// Keys that somebody holds.
+  @inline(__always)
   package var lockedCount: Int { rangeKeyCounts.isEmpty ? locks.count : rangeKeyCounts.values.reduce(locks.count, +) }
   /// About how many bytes the locks take once all are single ones: each key is in three tables.
   package var memoryEstimate: Int { lockedCount * 300 }
   package func heldCount(of owner: Owner) -> Int { (held[owner]?.count ?? 0) + (rangeKeyCounts[owner] ?? 0) }
   /// The keys that the owner holds.
   package func keys(of owner: Owner) -> Set<HashedKey> {
-    ranges(of: owner).reduce(into: held[owner] ?? []) { $0.formUnion($1.keys.map { HashedKey($0) }) }
+    ranges(of: owner).reduce(into: Set(held[owner] ?? [])) { $0.formUnion($1.keys.map { HashedKey($0) }) }
   }
 
   /// The keys in a range that are held, or that a waiting request will ask for.

@@ -33,7 +33,7 @@ final class OpenTransaction {
   var state: State
   var overlay = TransactionOverlay()
   /// How it has ended rows of each relation. Nil where another leader has run a part of it.
-  private var ends: [StorageID: Set<RowFate>]? = [:]
+  private var ends: SmallDictionary<StorageID, SmallSet<RowFate>>? = [:]
   /// Grows when a statement writes, or is taken back.
   var changeCount = 0
   /// Keys that a statement locked and did not write. A later one may have.
@@ -66,7 +66,7 @@ final class OpenTransaction {
   /// The gateway has its answers of all requests before.
   var floor: UInt64 = 0
   /// What it has written, by where the relations' rows lie.
-  private(set) var written: [StorageID: WrittenRelation] = [:]
+  private(set) var written: SmallDictionary<StorageID, WrittenRelation> = [:]
   /// The tablets that splits gave parts of it to, ascending. This tablet is the first of them if it got its part that way.
   var splits: [TabletID] = []
 
@@ -128,9 +128,7 @@ final class OpenTransaction {
   /// Takes back what statements after `statement` wrote. None up to `last` will write any more.
   func rollBack(to statement: UInt32, through last: UInt32) {
     overlay.rollBack(to: statement)
-    if written.values.contains(where: { $0.since > statement }) {
-      written = written.filter { $0.value.since <= statement }
-    }
+    written.removeAll { $0.value.since > statement }
     if spilledThrough > statement {
       dropped.drop(after: statement, through: last)
       spilledThrough = statement
@@ -147,6 +145,7 @@ final class OpenTransaction {
   func note(locked keys: [[UInt8]], written documents: [DocumentWrite]) {
     // Nearly always all of them.
     if keys.count == documents.count { return }
+    if documents.isEmpty { return onlyLocked.add(keys) }
     let written = Set(documents.map { HashedKey($0.documentKey) })
     onlyLocked.add(keys.filter { !written.contains(HashedKey($0)) })
   }
@@ -155,9 +154,7 @@ final class OpenTransaction {
   func note(locked keys: [[UInt8]]) { onlyLocked.add(keys) }
 
   /// Some locks were given back.
-  func forgetLocks(notIn locks: LockTable) {
-    onlyLocked = onlyLocked.filter { locks.strength(of: owner, on: $0) != nil }
-  }
+  func forgetLocks(on keys: [[UInt8]]) { onlyLocked.remove(keys) }
 
   /// The locks that protect rows which the transaction did not write, in key order.
   func locksToStage(_ locks: LockTable) -> [StagedLock] {

@@ -212,8 +212,9 @@ extension TabletLeader {
     guard !transaction.hasSpilled, locks.hasTaken(transaction.owner, after: statement),
       Rule.savepointsReleaseLocks.holds
     else { return }
+    let keys = transaction.locksRows ? locks.keys(of: transaction.owner, takenAfter: statement) : []
     let granted = locks.release(transaction.owner, takenAfter: statement)
-    transaction.forgetLocks(notIn: locks)
+    transaction.forgetLocks(on: keys.filter { locks.strength(of: transaction.owner, on: $0) == nil })
     probe("a transaction that goes back gives locks back")
     run(granted)
   }

@@ -86,14 +86,13 @@ extension TabletHost {
 
   func sample(_ request: ReadRequest) {
     noteUse(of: CollectionOfOne(request.tablet), by: request.transaction?.id.start ?? request.time)
-    sampleKeys(of: request)
+    sample(request.read.selection, in: request.tablet, for: request.transaction?.id)
   }
 
-  func sampleKeys(of request: ReadRequest) {
+  func sample(_ selection: KeySelection, in tablet: TabletID, for transaction: TransactionID?) {
     guard load.meter.overloadedWindows > 0 else { return }
-    let transaction = request.transaction?.id
-    load.samples[request.tablet, default: KeySample()].add(transaction, isFirst: transaction == nil, tick: ticks) {
-      KeyRange.sampled(request.read.selection)
+    load.samples[tablet, default: KeySample()].add(transaction, isFirst: transaction == nil, tick: ticks) {
+      KeyRange.sampled(selection)
     }
   }
 

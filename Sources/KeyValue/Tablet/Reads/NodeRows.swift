@@ -30,35 +30,37 @@ final class NodeRows: LeaderRows {
     }
 
     let store: Store
-    /// Its latest read.
-    var request: ReadRequest
+    let id: TabletID
+    let transaction: TransactionReference?
+    /// The keys of its latest read.
+    var selection = KeySelection.points([])
     var hasTime = false
     /// Whether its time comes from a read lease.
     var isLeased = false
 
-    init(_ store: Store, _ request: ReadRequest) { (self.store, self.request) = (store, request) }
+    init(_ id: TabletID, _ store: Store, for transaction: TransactionReference?) {
+      self.id = id
+      self.store = store
+      self.transaction = transaction
+    }
   }
 
   /// What a tablet has of a relation.
   private final class Part {
     let table: TableID
     let tablet: Tablet
-    let known: RetiredRelation
+    let relation: TableDescriptor
     /// Without the keys of dropped partitions, where rows may be left.
     let bounds: [KeyRange]
     /// Set once a read by key has shown that no other one can meet an obstacle.
-    var points: PointReader?
+    var points: RowReader?
 
-    init(_ known: RetiredRelation, in tablet: Tablet, bounds: [KeyRange]) {
-      (table, self.known, self.tablet, self.bounds) = (known.relation.id, known, tablet, bounds)
+    init(_ relation: TableDescriptor, in tablet: Tablet, bounds: [KeyRange]) {
+      table = relation.id
+      self.relation = relation
+      self.tablet = tablet
+      self.bounds = bounds
     }
-  }
-
-  /// A reader behind a reference: each read by key would copy it.
-  private final class PointReader {
-    let reader: RowReader
-
-    init(_ reader: RowReader) { self.reader = reader }
   }
 
   private let request: LeaderRequest
@@ -106,11 +108,13 @@ final class NodeRows: LeaderRows {
   }
 
   /// On all loops.
-  var tabletsRead: some Sequence<TabletID> { tablets.lazy.map(\.request.tablet) }
+  var tabletsRead: some Sequence<TabletID> { tablets.lazy.map(\.id) }
 
-  /// With one read of each.
-  var replicasRead: [(TabletReplica, ReadRequest)] {
-    tablets.compactMap { if case .replica(let replica) = $0.store { (replica, $0.request) } else { nil } }
+  /// Names each replica that the query has read on the calling loop, with the keys of one read.
+  func forEachReplica(_ body: (TabletReplica, KeySelection, TransactionID?) -> Void) {
+    for tablet in tablets {
+      if case .replica(let replica) = tablet.store { body(replica, tablet.selection, tablet.transaction?.id) }
+    }
   }
 
   /// Asked when the query is over: no compaction may have dropped what it should have met.
@@ -120,17 +124,17 @@ final class NodeRows: LeaderRows {
     case .replica(let replica): if replica.store.map({ time < $0.historyCutoff }) ?? true { throw .snapshotTooOld }
     case .offer(var view, let host):
       view.time = time
-      guard host.isIntact(view) else { throw wait(for: tablet.request.read.selection, in: tablet.request.tablet) }
+      guard host.isIntact(view) else { throw wait(for: tablet.selection, in: tablet.id) }
     }
   }
 
   // MARK: Reads
 
   func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
-    let points = try pointReader(for: key, in: relation)
+    let reader = try pointReader(for: key, in: relation)
     if request.listsKeys { visited.add(key, of: relation.table) }
     do throws(MVCCError) {
-      guard try points.reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
+      guard try reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
     } catch { throw Self.failure(error) }
     answer.rowsRead += 1
     return true
@@ -178,13 +182,13 @@ final class NodeRows: LeaderRows {
     if case .statement(let error) = error { error } else { stopped }
   }
 
-  private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> PointReader {
+  private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> RowReader {
     for part in parts where part.table == use.table {
       if let reader = part.points, part.bounds.contains(key) { return reader }
     }
     guard let id = request.reach == nil ? request.read.tablet : catalog.map.tablet(of: key) else { throw Self.stopped }
     let part = try part(of: use, in: id)
-    let reader = PointReader(try reader(of: .points([key]), in: part))
+    let reader = try reader(of: .points([key]), in: part)
     let isFree =
       switch part.tablet.store {
       case .replica(let replica): replica.ledger.staged.isEmpty && !part.tablet.isLeased
@@ -214,18 +218,18 @@ final class NodeRows: LeaderRows {
   private func reader(of selection: KeySelection, in part: Part) throws(SQLError) -> RowReader {
     guard selection.isWithin(part.bounds), !faults.perturb("stop a query at its node") else { throw Self.stopped }
     let tablet = part.tablet
-    (tablet.request.read.table, tablet.request.read.selection) = (part.table, selection)
+    tablet.selection = selection
     switch tablet.store {
     case .replica(let replica):
       try admit(selection, in: replica, of: tablet)
-      guard let held = replica.held(part.known.relation),
-        case .success(let reader) = TabletHost.reader(for: tablet.request, of: part.known, held, at: time, by: replica)
+      guard let held = replica.held(part.relation),
+        case .success(let reader) = replica.reader(of: selection, by: held.codec, at: time, for: tablet.transaction)
       else { throw refuse(.moved) }
       return reader
     case .offer(let view, _):
       guard view.offer.has(selection),
-        let (reader, _) = view.reader(of: part.table, version: part.known.relation.version)
-      else { throw wait(for: selection, in: tablet.request.tablet) }
+        let (reader, _) = view.reader(of: part.table, version: part.relation.version)
+      else { throw wait(for: selection, in: tablet.id) }
       if !tablet.hasTime { try narrow(to: view.offer.appliedTime, view.time, of: tablet) }
       return reader
     }
@@ -235,7 +239,7 @@ final class NodeRows: LeaderRows {
 
   /// - Throws: where a read of these keys has to wait.
   private func admit(_ selection: KeySelection, in replica: TabletReplica, of tablet: Tablet) throws(SQLError) {
-    let own = tablet.request.transaction?.id
+    let own = tablet.transaction?.id
     guard tablet.hasTime else {
       if own == nil, let leased = replica.leasedTime(request.time, of: selection) {
         tablet.isLeased = true
@@ -256,7 +260,7 @@ final class NodeRows: LeaderRows {
 
   /// Takes in a tablet whose rows are the same at all times of a span.
   private func narrow(to written: HybridTime, _ safe: HybridTime, of tablet: Tablet) throws(SQLError) {
-    let (time, lagging) = safe < answer.time ?? .max ? (safe, tablet.request.tablet) : (time, earliest)
+    let (time, lagging) = safe < answer.time ?? .max ? (safe, tablet.id) : (time, earliest)
     let last = request.time == nil ? max(lastWrite, written) : .zero
     // The time stays that of the rows which were read so far.
     if time < last, Rule.queriesAtNodeHaveOneTime.holds {
@@ -269,7 +273,7 @@ final class NodeRows: LeaderRows {
   // MARK: Tablets
 
   private func part(of use: RelationUse, in id: TabletID) throws(SQLError) -> Part {
-    for part in parts where part.table == use.table && part.tablet.request.tablet == id { return part }
+    for part in parts where part.table == use.table && part.tablet.id == id { return part }
     let tablet = try tablet(id)
     guard let known = catalog.readableRelation(use.table, version: use.version), known.until == .max else {
       throw refuse(.moved)
@@ -289,13 +293,13 @@ final class NodeRows: LeaderRows {
     if use.partitionsKnownFrom != nil {
       bounds = bounds.subtracting(catalog.rangesOfDroppedPartitions(in: known.relation))
     }
-    let part = Part(known, in: tablet, bounds: bounds)
+    let part = Part(known.relation, in: tablet, bounds: bounds)
     parts.append(part)
     return part
   }
 
   private func tablet(_ id: TabletID) throws(SQLError) -> Tablet {
-    for tablet in tablets where tablet.request.tablet == id { return tablet }
+    for tablet in tablets where tablet.id == id { return tablet }
     if id != request.read.tablet, let reach = request.reach, !reach.transactions.isEmpty,
       reach.catalogVersion != catalog.version
     {
@@ -316,10 +320,7 @@ final class NodeRows: LeaderRows {
       }
       store = .offer(view, of: host)
     }
-    let read = TableRead(counting: .points([]), of: TableID(0), version: 0)
-    let tablet = Tablet(
-      store,
-      ReadRequest(tablet: id, read: read, time: nil, resume: nil, maxRows: 0, maxBytes: 0, transaction: transaction))
+    let tablet = Tablet(id, store, for: transaction)
     tablets.append(tablet)
     return tablet
   }

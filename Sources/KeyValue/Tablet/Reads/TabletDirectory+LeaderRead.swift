@@ -60,9 +60,9 @@ extension TabletHost {
     let rows = NodeRows(request, in: directory, replicas: replicas, from: origin)
     let outcome = rows.run()
     if case .done = outcome.answer {
-      for (replica, part) in rows.replicasRead {
+      rows.forEachReplica { replica, selection, transaction in
         replica.origins.count(origin ?? environment.node)
-        sampleKeys(of: part)
+        sample(selection, in: replica.id, for: transaction)
       }
       noteUse(of: rows.tabletsRead, by: request.transaction?.id.start ?? request.time)
     }

@@ -91,21 +91,9 @@ extension TabletHost {
     // Planned before the relation was dropped or emptied, and begun after: it would not see what happened with that. A read
     // that has begun goes on as it is.
     if request.resume == nil, time >= known.until { return .failure(Refusal(replica.mismatch(request.read.table))) }
-    if replica.hasGivenAway(request.read.selection) { return .failure(Refusal(replica.answerToGivenAway())) }
-    guard let store = replica.store else { return .failure(Refusal(.notReady)) }
-    var overlay: OverlayView?
-    if let transaction = request.transaction {
-      guard let leader = replica.leader else { return .failure(Refusal(.notReady)) }
-      overlay = leader.overlay(
-        of: transaction, scanning: request.read.selection, through: request.read.ownWritesThrough)
-      if overlay == nil { return .failure(Refusal(.failed(.transactionLost))) }
-    }
-    let own = request.transaction?.id
-    guard let committed = replica.committedIntents(in: request.read.selection, at: time, except: own) else {
-      return .failure(Refusal(.notReady))
-    }
-    if !committed.isEmpty { overlay = (overlay ?? OverlayView()).over(committed: committed) }
-    return .success(RowReader(store: store, codec: held.codec, historyCutoff: replica.historyCutoff, overlay: overlay))
+    return replica.reader(
+      of: request.read.selection, by: held.codec, at: time, for: request.transaction,
+      through: request.read.ownWritesThrough)
   }
 
   /// Serves a read if that needs no waiting and is soon over; nil if not, or if there is anything to say but rows: then `read`
@@ -193,5 +181,27 @@ struct ReadSlice: Sendable {
     } catch {
       return .failure(error)
     }
+  }
+}
+
+extension TabletReplica {
+  /// - Parameter mark: the reader sees what the transaction has written up to there; nil for all.
+  func reader(
+    of selection: KeySelection, by codec: RowCodec, at time: HybridTime, for transaction: TransactionReference?,
+    through mark: SavepointMark? = nil
+  ) -> Result<RowReader, TabletHost.Refusal> {
+    if hasGivenAway(selection) { return .failure(.init(answerToGivenAway())) }
+    guard let store else { return .failure(.init(.notReady)) }
+    var overlay: OverlayView?
+    if let transaction {
+      guard let leader else { return .failure(.init(.notReady)) }
+      overlay = leader.overlay(of: transaction, scanning: selection, through: mark)
+      if overlay == nil { return .failure(.init(.failed(.transactionLost))) }
+    }
+    guard let committed = committedIntents(in: selection, at: time, except: transaction?.id) else {
+      return .failure(.init(.notReady))
+    }
+    if !committed.isEmpty { overlay = (overlay ?? OverlayView()).over(committed: committed) }
+    return .success(RowReader(store: store, codec: codec, historyCutoff: historyCutoff, overlay: overlay))
   }
 }

@@ -76,7 +76,7 @@ extension TabletReplica {
 
   /// Whether no fence has come that forbids what a transaction has written.
   func passesFences(_ transaction: OpenTransaction) -> Bool {
-    transaction.written.values.allSatisfy { isCurrent($0.relation, $0.oldestVersion) }
+    transaction.written.allSatisfy { isCurrent($0.value.relation, $0.value.oldestVersion) }
   }
 
   /// Nil where the store cannot be read.

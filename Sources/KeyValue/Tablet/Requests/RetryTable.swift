@@ -12,7 +12,7 @@ package struct RetryTable: Sendable {
   private struct Client {
     var floor: UInt64
     /// By sequence: the encoded result.
-    var results: [UInt64: [UInt8]]
+    var results: SmallDictionary<UInt64, [UInt8]>
     /// The hybrid time of the client's last write here, to forget clients that never come back.
     var lastTime: HybridTime
   }
@@ -47,7 +47,7 @@ package struct RetryTable: Sendable {
     var client = clients.removeValue(forKey: id.client) ?? Client(floor: 0, results: [:], lastTime: time)
     if floor > client.floor {
       client.floor = floor
-      client.results = client.results.filter { $0.key >= floor }
+      client.results.removeAll { $0.key < floor }
     }
     client.results[id.sequence] = result
     client.lastTime = time
@@ -102,7 +102,7 @@ package struct RetryTable: Sendable {
       let id: UInt64 = try reader.readFixed()
       let floor = try reader.readVarint()
       let lastTime = HybridTime(rawValue: try reader.readFixed())
-      var results: [UInt64: [UInt8]] = [:]
+      var results = SmallDictionary<UInt64, [UInt8]>()
       for _ in 0..<(try reader.readCount(minimumSize: 2)) {
         let sequence = try reader.readVarint()
         results[sequence] = try reader.readBytes()

@@ -42,17 +42,23 @@ extension TabletHost {
     return answer.map { _ in locked }
   }
 
-  /// Locks or writes a few rows for a transaction that runs on this loop (`HeldTablet`).
+  /// Locks or writes a few rows for a transaction that runs on this loop.
+  /// - Parameter request: the same as a request. Only an overloaded loop asks for it, to find its busy keys.
   /// - Returns: nil, with nothing done, where that would wait or fail. Then `mutate` does it, or says what is wrong.
-  package func call(
-    _ payload: MutateRequest.Payload, keysFrom source: TableRead?, in tablet: TabletID, for context: TransactionContext
+  package nonisolated func call(
+    _ tablet: TabletID, about table: TableID, for context: TransactionContext,
+    as request: () -> MutateRequest.Payload, _ work: (HeldTablet) -> MutateAnswer?
   ) -> MutateAnswer? {
-    guard let replica = replicas[tablet], replica.leader != nil else { return nil }
-    let span = beginSpan("write", in: tablet, table: payload.table?.id)
-    guard let answer = replica.call(payload, keysFrom: source, for: context) else { return nil }
+    guard let replica = onOwnLoop(with: tablet, { $0.replicas[$1] }), replica.leader != nil else { return nil }
+    let span = beginSpan("write", in: tablet, table: table)
+    guard let held = HeldTablet(replica, for: context), let answer = work(held) else { return nil }
     span?.end()
     replica.origins.count(context.id.gateway)
-    sample(payload, in: tablet, context)
+    if onOwnLoop(with: (), { host, _ in host.load.meter.overloadedWindows > 0 }) {
+      onOwnLoop(with: (request(), tablet, context)) { $0.sample($1.0, in: $1.1, $1.2) }
+    } else {
+      onOwnLoop(with: (tablet, context.id.start)) { $0.noteUse(of: CollectionOfOne($1.0), by: $1.1) }
+    }
     return answer
   }
 
@@ -119,19 +125,6 @@ extension TabletHost {
       all.contenderCount = contenderCount
     }
     return .done(all)
-  }
-}
-
-extension TabletReplica {
-  /// As `TabletHost.call`.
-  package func call(_ payload: MutateRequest.Payload, keysFrom source: TableRead?, for context: TransactionContext)
-    -> MutateAnswer?
-  {
-    switch payload {
-    case .rows(let mutation): HeldTablet(self, for: context)?.write(mutation, keysFrom: source)
-    case .lock(let read, let locking): HeldTablet(self, for: context)?.lock(read, locking, keysFrom: source)
-    case .hold, .documents, .entries, .run: nil
-    }
   }
 }
 

@@ -38,7 +38,7 @@ struct Footprint: Sendable {
       Part(
         stake: Loan.Stake($0), splits: $0.splits, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
         contenderCount: $0.contenderCount,
-        relations: $0.relations)
+        relations: Dictionary(uniqueKeysWithValues: $0.relations.map { ($0, $1) }))
     }
     written = Dictionary(uniqueKeysWithValues: state.relations.writtenVersions.map { ($0.relation, $0.version) })
     storages = state.relations.storages

@@ -38,7 +38,7 @@ struct Commit {
     do throws(SQLError) {
       try transaction.requireActive()
       // Its tables may have been emptied since, and a leader that is cut off from the catalog, too, would not know.
-      if transaction.state.withLock({ $0.relations.hasWritten }) {
+      if !gateway.catalogIsCurrent, transaction.state.withLock({ $0.relations.hasWritten }) {
         try await gateway.requireCurrentCatalog(deadline: deadline)
       }
     } catch {

@@ -26,13 +26,19 @@ struct LeaderCall {
         at: { source?.selection.firstKey ?? given.firstKey(in: $0) }), !given.needsCatalog,
       (try? transaction.table(of: given)) != nil
     else { return nil }
-    var mutation = given
-    mutation.recordsSteps = transaction.gateway.catalog.recordsSteps(of: call.relation)
+    let recordsSteps = transaction.gateway.catalog.recordsSteps(of: call.relation)
     let selection = given.selection
     var searches = given.hasFoundKeys
     if case .ranges? = selection { searches = true }
-    guard let result = call.run(.rows(mutation), over: selection, keysFrom: source, writes: true, searches: searches)
-    else { return nil }
+    let result = call.run(over: selection, keysFrom: source, writes: true, searches: searches) {
+      .rows(given)
+    } work: { tablet in
+      if given.recordsSteps == recordsSteps { return tablet.write(given, keysFrom: source) }
+      var mutation = given
+      mutation.recordsSteps = recordsSteps
+      return tablet.write(mutation, keysFrom: source)
+    }
+    guard let result else { return nil }
     if source == nil, case .ranges(let ranges)? = selection { call.note(reading: .ranges(ranges), of: call.relation) }
     return result
   }
@@ -55,8 +61,11 @@ struct LeaderCall {
       // `LockedReferences` has more to lock.
       return nil
     }
-    let result = call.run(
-      .lock(read, locking), over: read.selection, keysFrom: source, writes: false, searches: true, isNewest: isNewest)
+    let result = call.run(over: read.selection, keysFrom: source, writes: false, searches: true, isNewest: isNewest) {
+      .lock(read, locking)
+    } work: {
+      $0.lock(read, locking, keysFrom: source)
+    }
     if result != nil, !locking.onlyLooks(at: read.selection, isNewest: isNewest) {
       call.note(reading: read.selection, of: call.relation)
     }
@@ -89,8 +98,8 @@ struct LeaderCall {
   ///   - selection: nil for an insert, which looks at the newest versions of its keys.
   ///   - searches: whether the rows are those of the snapshot, also at `READ COMMITTED`.
   private func run(
-    _ payload: MutateRequest.Payload, over selection: KeySelection?, keysFrom source: TableRead?, writes: Bool,
-    searches: Bool, isNewest: Bool = false
+    over selection: KeySelection?, keysFrom source: TableRead?, writes: Bool, searches: Bool, isNewest: Bool = false,
+    request: () -> MutateRequest.Payload, work: (HeldTablet) -> MutateAnswer?
   ) -> MutationResult? {
     // Keys of other relations may lie between those of its partitions.
     if case .ranges? = selection, catalog.isPartitioned(relation) { return nil }
@@ -116,8 +125,7 @@ struct LeaderCall {
         context.readTime = state.snapshot.time
       }
       guard let descriptor = catalog.tablets[tablet],
-        let answer = host.onOwnLoop(
-          with: (payload, source, tablet, context), { $0.call($1.0, keysFrom: $1.1, in: $1.2, for: $1.3) })
+        let answer = host.call(tablet, about: relation.id, for: context, as: request, work)
       else { return nil }
       state.note(answer, to: context, in: descriptor, using: relation, writes: writes)
       return answer.result

@@ -76,9 +76,9 @@ extension TableDescriptor {
     var key: [UInt8] = []
     key.reserveCapacity(PrimaryKey.storageIDSize + values.count * 12)
     own.appendPrefix(to: &key)
-    for (value, part) in zip(values, primaryKey.columns) {
+    for (value, part) in zip(values, keyForm.parts) {
       guard columns[part.column].isPartitionNumber else {
-        try PrimaryKey.append(value, as: part, of: columns, to: &key)
+        try part.append(value, to: &key)
         continue
       }
       // An entry has the number again, in the key of its row. No entry has two different ones.
@@ -90,7 +90,7 @@ extension TableDescriptor {
   /// The keys that begin with a partition's number, in the relation's own storage.
   func sharedRange(ofPartition number: Int16) -> KeyRange? {
     var key = storage.keyPrefix
-    guard (try? primaryKey.append([.int2(number)], columns: columns, to: &key)) != nil else { return nil }
+    guard (try? appendKey([.int2(number)], to: &key)) != nil else { return nil }
     return KeyRange(prefix: key)
   }
 }

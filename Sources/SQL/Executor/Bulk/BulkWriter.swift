@@ -31,7 +31,6 @@ package final class BulkWriter: @unchecked Sendable {
   /// For the values that errors quote.
   package let format: FormatSettings
   private let primaryKey: PrimaryKey
-  private let columns: [ColumnDescriptor]
   /// Whether partitions have storages of their own. The key of each record then begins with the partition's number.
   private let isByPartition: Bool
   private let limits: ExecutionLimits
@@ -53,7 +52,7 @@ package final class BulkWriter: @unchecked Sendable {
   package init(for relation: TableDescriptor, in catalog: CatalogSnapshot, limits: ExecutionLimits, loop: any Loop) {
     (codec, clusterVersion) = (RowCodec(table: relation), catalog.clusterVersion)
     format = catalog.labeling()
-    (primaryKey, columns) = (relation.primaryKey, relation.columns)
+    primaryKey = relation.primaryKey
     isByPartition = relation.hasPartitionStorages
     self.limits = limits
     self.loop = loop
@@ -72,7 +71,7 @@ package final class BulkWriter: @unchecked Sendable {
       key += [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
       key += try codec.table.documentKey(keyValues: keyValues).dropFirst(PrimaryKey.storageIDSize)
     } else {
-      try primaryKey.append(keyValues, columns: columns, to: &key)
+      try codec.table.appendKey(keyValues, to: &key)
     }
     sorter.add(key: key[...], row: packed, ordinal: ordinal)
   }

@@ -54,6 +54,6 @@ package struct SnapshotRows {
     let keys = try ReferencedKeys(of: key, on: table, in: catalog)
     let references = References(of: rows, by: keys)
     let found = try await KeyValueTransaction(transaction, deadline: deadline).present(references.keys, in: keys.target)
-    return references.missing(from: Set(found)).map { $0.error ?? keys.missing(for: rows[$0.index]) }
+    return references.missing(from: SmallSet(found)).map { $0.error ?? keys.missing(for: rows[$0.index]) }
   }
 }

@@ -126,10 +126,10 @@ final class NestedLoopOperator: Operator {
           continue
         }
         if startedCount == width { width = min(4 * width, Self.widthMax) }
-        turns.removeAll(keepingCapacity: true)
-        firstTurn = 0
         startedCount = 1
-        turns.append(try turn(of: row))
+        let first = try turn(of: row)
+        if turns.count == 1 { turns[0] = first } else { turns = [first] }
+        firstTurn = 0
       }
       if try advance(&turns[firstTurn]) {
         if Projection.mayReuse(turns[firstTurn].row, for: loop.output.count) { spare = turns[firstTurn].row }
@@ -177,8 +177,9 @@ final class NestedLoopOperator: Operator {
     guard try loop.premise?.isTrue(row, context) ?? true else { return Turn(row: row) }
     var values = exchange(&parameterValues, with: [])
     defer { parameterValues = values }
-    values.removeAll(keepingCapacity: true)
-    for parameter in loop.parameters { values.append(try parameter.evaluate(row, context)) }
+    try values.assign(count: loop.parameters.count) { place throws(SQLError) in
+      try loop.parameters[place].evaluate(row, context)
+    }
     if let partners = known[values] { return Turn(row: row, partners: partners) }
     var parameters = context.parameters
     for (number, value) in zip(loop.numbers, values) {
@@ -267,8 +268,10 @@ final class NestedLoopOperator: Operator {
 
   private func append(_ row: Row, _ partner: Row) throws(SQLError) {
     var pair = exchange(&spare, with: [])
-    if pair.isEmpty { pair.reserveCapacity(loop.output.count) } else { pair.removeAll(keepingCapacity: true) }
-    for place in loop.output { pair.append(place < row.count ? row[place] : partner[place - row.count]) }
+    let width = row.count
+    pair.assign(count: loop.output.count) { [output = loop.output] in
+      output[$0] < width ? row[output[$0]] : partner[output[$0] - width]
+    }
     madeBytes += try run.charge(for: pair)
     made.append(pair)
   }

@@ -50,7 +50,7 @@ final class Projection: Sendable {
       return try output(of: row, context)
     }
     for place in positions.indices { row.swapAt(place, positions[place]) }
-    row.removeLast(row.count - positions.count)
+    while row.count > positions.count { row.removeLast() }
     return row
   }
 

@@ -16,10 +16,17 @@ final class LeaderScan: Operator {
     let toRow: Projection?
     /// Set for an inverted index.
     let terms: RareTerms?
+    /// The relation's number of columns.
+    let width: Int
 
     init(_ relation: TableDescriptor, _ keys: KeyPlan, _ use: RelationUse, toRow: Projection?, terms: RareTerms? = nil)
     {
-      (self.relation, self.keys, self.use, self.toRow, self.terms) = (relation, keys, use, toRow, terms)
+      self.relation = relation
+      self.keys = keys
+      self.use = use
+      self.toRow = toRow
+      self.terms = terms
+      width = relation.columns.count
     }
   }
 
@@ -33,6 +40,9 @@ final class LeaderScan: Operator {
     /// Where the entries of an inverted index may prove a part of the filter: the projection without that part.
     fileprivate let proven: (proof: TermProof, projection: Projection)?
     fileprivate let grouping: GroupOperator.Compiled?
+    fileprivate let width: Int
+    /// Whether it gathers the keys of all rows from index entries before it reads one.
+    fileprivate let isGathered: Bool
     fileprivate let isBackward: Bool
     fileprivate let gate: CompiledExpression?
     fileprivate let node: PlanNode
@@ -77,6 +87,8 @@ final class LeaderScan: Operator {
       } else {
         proven = nil
       }
+      width = relation.columns.count
+      isGathered = searches.count > 1 || searches[0].terms != nil
       gate = scan.gate
       isBackward = scan.direction == .backward
       self.node = node
@@ -99,8 +111,6 @@ final class LeaderScan: Operator {
   private var key: [UInt8] = []
   /// In this step.
   private var rowsRead = 0
-  /// Whether `selection` has keys of rows that were gathered from entries.
-  private var isGathered = false
 
   /// So many steps over stored keys cost as much as one row.
   private static let stepsPerRow = 4
@@ -111,27 +121,30 @@ final class LeaderScan: Operator {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
     (self.scan, self.run, self.tablet, self.context) = (scan, run, tablet, context)
     projection = scan.projection
-    groups = scan.grouping?.empty
-    remaining = groups == nil ? demand.bound ?? .max : .max
-    batchRows = groups == nil ? max(1, min(remaining, demand.expected ?? .max)) : .max
+    if let grouping = scan.grouping {
+      groups = grouping.empty
+      remaining = .max
+      batchRows = .max
+    } else {
+      remaining = demand.bound ?? .max
+      batchRows = max(1, min(remaining, demand.expected ?? .max))
+    }
     guard try scan.gate?.isTrue([], context) ?? true else { return }
     let search = scan.searches[0]
-    if search.toRow != nil { row = Row(repeating: .null, count: scan.relation.columns.count) }
-    isGathered = scan.searches.count > 1 || search.terms != nil
-    selection = isGathered ? try gatheredKeys() : try search.keys.selection(in: search.relation, context)
+    if search.toRow != nil { row = Row(repeating: .null, count: scan.width) }
+    selection = scan.isGathered ? try gatheredKeys() : try search.keys.selection(in: search.relation, context)
   }
 
   func next() throws(SQLError) -> Step {
     while rows.isEmpty, remaining > 0, let keys = selection { try step(through: keys) }
-    if var all = groups {
+    if scan.grouping != nil, var all = groups.take() {
       rows = try all.takeResults()
-      groups = nil
     }
     return rows.isEmpty ? .end : .rows(exchange(&rows, with: []))
   }
 
   private func step(through keys: KeySelection) throws(SQLError) {
-    selection = try visit(keys, of: isGathered ? nil : scan.searches[0], take)
+    selection = try visit(keys, of: scan.isGathered ? nil : scan.searches[0], take)
     if projection.computes { try run.charge(rows.reduce(0) { $0 + $1.sizeEstimate } >> 10) }
     batchRows = min(remaining, batchRows < 1 << 20 ? batchRows * 4 : .max)
     run.counters?.count(rowsRead: rowsRead, in: scan.node)
@@ -207,8 +220,7 @@ final class LeaderScan: Operator {
     let use = search?.use ?? scan.use
     var found = exchange(&run.storedRow, with: [])
     defer { run.storedRow = found }
-    found.removeAll(keepingCapacity: true)
-    found += repeatElement(.null, count: search?.relation.columns.count ?? scan.relation.columns.count)
+    found.assign(count: search?.width ?? scan.width) { _ in .null }
     switch selection {
     case .points(let keys):
       for number in keys.indices {

@@ -23,7 +23,7 @@ final class ConflictResolver {
   /// Whether computing a row may run another part of the statement.
   private let hasParts: Bool
   /// Of the rows that were looked up last, those that the transaction has written since the statement began.
-  private var ownKeys: Set<[UInt8]> = []
+  private var ownKeys: SmallSet<[UInt8]> = []
 
   /// Of an attempt to store many rows at once. Only the first one writes anything.
   private enum Outcome { case stored, wouldWait, needsOrder }
@@ -215,8 +215,8 @@ final class ConflictResolver {
       let isNewer = sight == .snapshot && store.keyValues.base.catalog.incomplete.contains(next.relation.id)
       let found = try await store.keyValues.lock(
         next.keys, in: next.relation, next.locking, seeing: isNewer ? .newest : sight, since: writer.beginning)
-      ownKeys = Set(found.lazy.filter { $0.value.version == .own }.map(\.key))
-      try conflicts.take(found.mapValues(\.row))
+      ownKeys = SmallSet(found.lazy.filter { $0.value.version == .own }.map(\.key))
+      try conflicts.take(found)
     }
     return conflicts
   }

@@ -1,3 +1,4 @@
+import KeyValueLayer
 import Keys
 import Mutants
 import Operations
@@ -29,9 +30,9 @@ struct Conflicts {
   /// The keys of the table that are still to be looked up, behind the indexes.
   private var documents: [[UInt8]] = []
   /// The key of the row that has each key of the arbiter.
-  private var owners: [[UInt8]: [UInt8]] = [:]
+  private var owners = SmallDictionary<[UInt8], [UInt8]>()
   /// For `DO UPDATE`: the rows that may be changed.
-  private var rows: [[UInt8]: Row] = [:]
+  private var rows = SmallDictionary<[UInt8], LockedRow>()
 
   /// It locks nothing, but waits for a transaction that is taking a key away.
   static let waiting = RowLocking(strength: .keyShare, policy: .waitOnly)
@@ -66,13 +67,13 @@ struct Conflicts {
   }
 
   /// - Parameter found: the rows of `nextLookUp`.
-  mutating func take(_ found: [[UInt8]: Row]) throws(SQLError) {
+  mutating func take(_ found: SmallDictionary<[UInt8], LockedRow>) throws(SQLError) {
     if let lookUp = indexLookUps.popFirst() {
-      for key in lookUp.keys { if let entry = found[key] { try note(entry, of: lookUp.index) } }
+      for key in lookUp.keys { if let entry = found[key]?.row { try note(entry, of: lookUp.index) } }
       return
     }
     for document in documents {
-      guard let row = found[document] else { continue }
+      guard let row = found[document]?.row else { continue }
       // A row may have got other keys before it was locked.
       for key in readsRows ? try arbiter.keys(of: row) : [document] { owners[key] = document }
     }
@@ -102,7 +103,7 @@ struct Conflicts {
     }
     if !Rule.skippedRowsTakeNoKeys.holds { for key in own { owners[key] = owner } }
     guard arbiter.updates else { return .ignored }
-    guard let stored = rows[owner] else { throw .secondUpdate }
+    guard let stored = rows[owner]?.row else { throw .secondUpdate }
     return .row(key: owner, stored)
   }
 

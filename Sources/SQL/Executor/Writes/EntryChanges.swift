@@ -32,7 +32,7 @@ package struct EntryChanges {
     let new = try change.new.flatMap { row throws(SQLError) in
       try maker.entry(for: row, isProvisional: index.deferral.isDeferrable)
     }
-    if let old, let new, old.elementsEqual(new, by: { $0.isIdentical(to: $1) }) { return }
+    if let old, let new, old.isIdentical(to: new) { return }
     if let old { removed.append(try relation.documentKey(for: old)) }
     if let old, index.state == .writeOnly {
       unfilled.append(old)

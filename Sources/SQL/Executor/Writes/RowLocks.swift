@@ -1,4 +1,5 @@
 import KeyValueLayer
+import Keys
 import Schema
 import SessionState
 import Values
@@ -10,7 +11,7 @@ final class RowLocks {
   private let counters: ExecutionCounters?
   private let aheadMax: Int
   /// Rows that are locked and not asked for yet; nil where the key has none.
-  private var locked: [[UInt8]: (strength: RowLockStrength, row: LockedRow?)] = [:]
+  private var locked = SmallDictionary<[UInt8], (strength: RowLockStrength, row: LockedRow?)>()
   private var lockedAt = 0
   private var aheadCount: Int
 
@@ -48,7 +49,9 @@ final class RowLocks {
     return rows[key]
   }
 
-  private func lock(_ keys: [[UInt8]], _ strength: RowLockStrength) async throws(SQLError) -> [[UInt8]: LockedRow] {
+  private func lock(_ keys: [[UInt8]], _ strength: RowLockStrength) async throws(SQLError) -> SmallDictionary<
+    [UInt8], LockedRow
+  > {
     counters?.countWrite()
     let locking = RowLocking(strength: strength, policy: .wait, followsRows: true)
     return try await store.keyValues.lock(keys, in: store.table, locking, seeing: .snapshot, since: writer.beginning)

@@ -59,7 +59,8 @@ final class RowSteps: Sendable {
   static func of(_ kind: Kind, on table: TableDescriptor, in catalog: CatalogSnapshot) -> RowSteps {
     // A statement that names a partition has a descriptor of its own.
     let known =
-      catalog.tables[table.id]?.isCopy(of: table) == true ? catalog.derived.value(for: table.id) { Known() } : nil
+      catalog.tables[table.id]?.isUnchangedCopy(of: table) == true
+      ? catalog.derived.value(for: table.id) { Known() } : nil
     if let found = known?.all.withLock({ $0.first { $0.kind == kind } }) { return found }
     let made = RowSteps(kind, on: table, in: catalog)
     known?.all.withLock { all in
@@ -112,7 +113,7 @@ final class RowSteps: Sendable {
       || table.triggers.contains { !$0.isForEachRow && $0.operations.contains(operation) }
     hasTransitionTables = fired.contains(where: \.hasTransitionTable)
     conditionsCallFunctions = fired.contains { !$0.functionsOfCondition.isEmpty }
-    checksKeys = reactions.contains { if case .referring = $0.kind { true } else { false } }
+    checksKeys = reactions.contains { $0.referring != nil }
     strength = operation == .update && !namesKey ? .noKeyUpdate : .update
   }
 }

@@ -405,13 +405,13 @@ final class RowWriter {
   private func checkAhead(_ entries: ArraySlice<Entry>) -> CheckAhead? {
     guard executor.settings.optimizes, let store, let operation = entries.first?.operation, operation.steps.checksKeys
     else { return nil }
-    return CheckAhead(entries.map(\.change), of: operation, store) { place, key, checks in
+    return CheckAhead(entries.map(\.change), of: operation, store) { place, referenced, checks in
       // The early lock of a deferred key shows: a transaction that deletes the key waits, and then fails in this one's place.
       if statement.deferred.defers(operation.reactions[place]) {
         return statement.deferred.isCrowded(with: writtenCount)
       }
       return (standsAlone || comesNext(place, of: operation)) && !checks.mindsWaits
-        && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
+        && (referenced != table.id || operations.allSatisfy { $0.kind == .insert })
     }
   }
 
@@ -421,10 +421,6 @@ final class RowWriter {
       && !operation.steps.conditionsCallFunctions
       && !operation.reactions[..<place].contains(where: \.isTrigger)
   }
-}
-
-extension Row {
-  func isIdentical(to other: Row) -> Bool { elementsEqual(other) { $0.isIdentical(to: $1) } }
 }
 
 extension SQLError {

@@ -84,7 +84,7 @@ final class TableWrites: Sendable {
     let known = catalog.derived.value(for: table.id) {
       catalog.tables[table.id].flatMap { try? TableWrites($0, in: catalog) }
     }
-    if let known, known.table.isCopy(of: table) { return known }
+    if let known, known.table.isUnchangedCopy(of: table) { return known }
     return try TableWrites(table, in: catalog)
   }
 

@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Operations
 import Plan
 import Runtime
@@ -89,9 +90,9 @@ final class WrittenRows {
 /// The keys that one command has changed in a table. A command changes a row once.
 final class ChangedKeys {
   /// Where the rows were that it has updated or deleted.
-  private var former: Set<[UInt8]> = []
+  private var former: SmallSet<[UInt8]> = []
   /// Where the rows are that it has inserted or updated.
-  private var present: Set<[UInt8]> = []
+  private var present: SmallSet<[UInt8]> = []
   /// What it has made of the rows that another transaction had changed first.
   private(set) var followed: [[UInt8]: Row] = [:]
   private var byteCount = 0
@@ -108,11 +109,11 @@ final class ChangedKeys {
   func hasWritten(_ key: [UInt8]) -> Bool { present.contains(key) }
 
   func note(former key: [UInt8]) throws(SQLError) {
-    if former.insert(key).inserted { try count(key) }
+    if former.insert(key) { try count(key) }
   }
 
   func note(present key: [UInt8]) throws(SQLError) {
-    if present.insert(key).inserted { try count(key) }
+    if present.insert(key) { try count(key) }
   }
 
   func note(followed row: Row, at key: [UInt8]) throws(SQLError) {

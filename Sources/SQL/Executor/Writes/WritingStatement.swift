@@ -43,7 +43,7 @@ package final class WritingStatement: @unchecked Sendable {
   /// Whether it has several parts that read or write.
   private(set) var hasParts = false
   private var parts: [ObjectIdentifier: WrittenRows] = [:]
-  private var changedKeys: [TableID: ChangedKeys] = [:]
+  private var changedKeys = SmallDictionary<TableID, ChangedKeys>()
   private var namedTwice: Set<TableID> = []
   private let limits: ExecutionLimits
   /// A statement of one row ends without a turn for others, which would wait for its locks.
@@ -132,9 +132,17 @@ package struct WriteOutcome: Sendable {
 
 extension Executor {
   /// Runs a statement that changes rows.
-  /// - Parameter declined: set where the session has sent the statement to a leader in vain.
-  package func execute(_ plan: StatementPlan, declined: DeclinedWrite? = nil) async throws(SQLError) -> WriteOutcome {
-    try await writingStatement.execute(plan, declined: declined, self)
+  /// - Parameters:
+  ///   - declined: set where the session has sent the statement to a leader in vain.
+  ///   - thread: nil for a cheap statement, which stays on the caller's loop.
+  package func execute(_ plan: StatementPlan, declined: DeclinedWrite? = nil, on thread: (any Loop)?)
+    async throws(SQLError)
+    -> WriteOutcome
+  {
+    guard let thread else { return try await writingStatement.execute(plan, declined: declined, self) }
+    return try await thread.compute { () throws(SQLError) in
+      try await writingStatement.execute(plan, declined: declined, self)
+    }
   }
 
   /// Runs the AFTER events that the statement has queued, or leaves them to the transaction.

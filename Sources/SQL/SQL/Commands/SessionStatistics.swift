@@ -75,7 +75,7 @@ enum SessionStatistics {
   }
 
   /// A transaction has committed: counts what it changed, and sees to it that tables of which many rows have changed are analyzed.
-  static func count(_ rowsChanged: [TableID: RowChanges], in session: isolated SQLSession) {
+  static func count(_ rowsChanged: SmallDictionary<TableID, RowChanges>, in session: isolated SQLSession) {
     let catalog = session.dataPlane.catalog
     for (table, changes) in rowsChanged {
       session.counts.rows += changes

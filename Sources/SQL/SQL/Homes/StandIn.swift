@@ -64,7 +64,7 @@ final class StandIn {
     report.notices = notices
     report.messages = transaction.channels.messages
     report.sequenceValues = session.sequenceValues.removeAll()
-    report.rowsChanged = transaction.rowsChanged
+    for (table, changes) in transaction.rowsChanged { report.rowsChanged[table] = changes }
     report.scans = session.registry.scans.removeAll(by: session.facts.processID)
     report.hasID = transaction.hasID
     let bytes = report.encoded(clusterVersion: data.catalog.clusterVersion)
@@ -141,8 +141,8 @@ final class StandIn {
       report.rows = try await ExplainRun(plan, execution, sink: sink).lines(in: session)
       return
     }
-    let outcome = try await session.execute(
-      execution.plan, execution.executor, isCheap: planned.isCheap, within: planned, sink: sink)
+    let outcome = try await session.writing(execution.executor, within: planned, sink: sink)
+      .execute(execution.plan, on: planned.isCheap ? nil : session.queryLoop)
     report.affectedCount = outcome.affectedCount
     report.countInWith = outcome.countInWith
     guard execution.plan.columns != nil else { return }

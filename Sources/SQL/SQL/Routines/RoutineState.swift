@@ -1,4 +1,5 @@
 import Binder
+import Keys
 import Schema
 import SessionState
 import Values
@@ -9,7 +10,7 @@ final class RoutineState {
   private var catalogNumber = 0
   private var compiled: [CompiledRoutine.Key: CompiledRoutine] = [:]
   private var former: [CompiledRoutine.Key: FormerStatements] = [:]
-  private var triggers: [TriggerCalls.Kind: PreparedTrigger] = [:]
+  private var triggers = SmallDictionary<TriggerCalls.Kind, PreparedTrigger>()
   /// The one that was made last.
   var environment: RoutineEnvironment?
   /// The functions that are running and have needed the session, the innermost last.
@@ -88,7 +89,7 @@ final class RoutineState {
   func trigger(_ kind: TriggerCalls.Kind, on table: TableDescriptor, _ prepare: () throws(SQLError) -> PreparedTrigger)
     throws(SQLError) -> PreparedTrigger
   {
-    if let known = triggers[kind], known.table.isCopy(of: table) { return known }
+    if let known = triggers[kind], known.table.isUnchangedCopy(of: table) { return known }
     let made = try prepare()
     if triggers.count < Self.countMax { triggers[kind] = made }
     return made

@@ -39,7 +39,7 @@ final class TriggerCalls: @unchecked Sendable {
   private let caller: CallingStatement
   private let sink: any ResultSink
   private var calls = RepeatedCalls()
-  private var known: [Kind: TriggerFunction] = [:]
+  private var known = SmallDictionary<Kind, TriggerFunction>()
   /// The call that the session is to finish, or has finished.
   private var running: (function: TriggerFunction, frame: RoutineFrame)?
 

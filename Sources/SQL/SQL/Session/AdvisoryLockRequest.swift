@@ -173,7 +173,7 @@ struct AdvisoryLockRequest {
     // One tablet for each space, and none that it shares with other tables: a lock may be held for days, and no tablet is cut in
     // two while a transaction holds a lock in it.
     var secondSpace: [UInt8] = []
-    try key.append([.int2(2)], columns: columns, to: &secondSpace)
+    try KeyEncoder.append(.int2(2), type: .int2, descending: false, into: &secondSpace)
     _ = try await dataPlane.change(
       .createTable(
         NewTable(

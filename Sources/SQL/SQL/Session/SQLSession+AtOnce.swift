@@ -15,7 +15,8 @@ extension SQLSession {
         let portal = try? session.makePortal(
           "", of: statement, named: round.statement, round.parameters, round.parameterFormats, round.resultFormats)
       else { return .unbound }
-      return session.answer(portal, isLast: round.syncFollows).map(RoundOutcome.answered) ?? .bound
+      return session.answer(portal, isLast: round.syncFollows).map(RoundOutcome.answered)
+        ?? .bound(columns: portal.columns)
     }
   }
 

@@ -1,3 +1,4 @@
+import Executor
 import Expressions
 import Keys
 import Plan
@@ -237,8 +238,9 @@ extension SQLSession {
   /// - Returns: the command tag of a statement that yields no rows.
   func start(_ portal: Portal, sink: any ResultSink) async throws(SQLError) -> String? {
     portal.isStarted = true
-    try await requireCurrentCatalog(for: portal.statement)
-    var execution = try await begin(portal.statement, parameters: portal.parameters)
+    if !dataPlane.catalogIsCurrent { try await requireCurrentCatalog(for: portal.statement) }
+    let long = portal.statement.isLong ? try await planIfLong(portal.statement) : nil
+    var execution = try begin(portal.statement, as: long, parameters: portal.parameters)
     if portal.sentText != nil,
       !mayUseLiftedPlans || !isCurrent(portal.statement)
     {
@@ -249,8 +251,10 @@ extension SQLSession {
       portal.isDone = true
       return tag
     case .rows(let cursor, let columns, let tagName, let count):
+      // Rows that are all there need no snapshot.
+      let reader = cursor is ListedRows ? nil : transaction?.data
       portal.rows = PortalRows(
-        cursor: cursor, tagName: tagName, count: count, limits: execution.executor.limits, in: transaction?.data)
+        cursor: cursor, tagName: tagName, count: count, limits: execution.executor.limits, in: reader)
       portal.readsInSteps = execution.statement.readsInSteps
       if portal.columns == nil { portal.columns = columns }
       return nil

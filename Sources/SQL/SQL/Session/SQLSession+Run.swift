@@ -69,38 +69,11 @@ extension SQLSession {
 
   /// Runs the work of one statement in a task that `cancel` and the statement's timeout can stop.
   /// - Parameter span: the parent of the spans that the work begins.
-  func run<T: Sendable>(
-    isTimed: Bool = true, in span: TraceSpan? = nil,
-    _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> T
-  ) async throws(SQLError) -> T {
-    let number = running.begin()
-    if isTimed { startStatementTimer(for: number) }
-    // It begins here and now: a statement that need not wait has ended before this call could wait for it.
-    let task = Task.immediate(executorPreference: loop) { () -> Result<T, SQLError> in
-      do throws(SQLError) {
-        guard let span else { return .success(try await work(self)) }
-        return .success(try await span.whileCurrent { () throws(SQLError) in try await work(self) })
-      } catch {
-        return .failure(self.shown(error))
-      }
-    }
-    running.started(number) { task.cancel() }
-    var transactionTimer: (any ScheduledWork)?
-    if isTimed, let left = transactionNanosecondsLeft {
-      let running = self.running
-      transactionTimer = loop.schedule(after: left) { running.cancel(.transactionTimeout, number: number) }
-    }
-    let result = await task.value
-    statementTimer.take()?.work.cancel()
-    transactionTimer?.cancel()
-    let reason = running.end(number)
-    switch result {
-    case .success(let value): return value
-    case .failure(let error):
-      // Whatever a stopped statement says of its end, the client hears why it was stopped, unless it may have written.
-      if let reason, error.state == .queryCanceled { throw reason.error }
-      throw error
-    }
+  func run<T: Sendable>(isTimed: Bool = true, in span: TraceSpan? = nil, _ work: @escaping StatementTask<T>.Work)
+    async throws(SQLError) -> T
+  {
+    let started = StatementTask(isTimed: isTimed, in: span, of: self, work)
+    return try started.end(with: await started.task.value, in: self)
   }
 
   func startStatementTimer(for number: UInt64) {
@@ -114,7 +87,11 @@ extension SQLSession {
   /// Plans a statement and fixes what one execution sees.
   /// It waits only for a long statement, which a thread for queries binds.
   func begin(_ statement: CachedStatement, parameters: [Datum]) async throws(SQLError) -> Execution {
-    let long = statement.isLong ? try await planIfLong(statement) : nil
+    try begin(statement, as: try await planIfLong(statement), parameters: parameters)
+  }
+
+  /// - Parameter long: what `planIfLong` has just returned, which is nil for a short statement.
+  func begin(_ statement: CachedStatement, as long: StatementPlan?, parameters: [Datum]) throws(SQLError) -> Execution {
     try requireNotFailed(statement)
     routines.doubtEnvironment()
     beginImplicitTransaction()
@@ -197,16 +174,14 @@ extension SQLSession {
   func start(_ statement: CachedStatement, parameters: [Datum] = [], sink: any ResultSink) async throws(SQLError)
     -> StatementResult
   {
-    try await StatementRun.start(try await begin(statement, parameters: parameters), in: self, sink: sink)
+    let long = statement.isLong ? try await planIfLong(statement) : nil
+    return try await StatementRun.start(try begin(statement, as: long, parameters: parameters), in: self, sink: sink)
   }
 
   /// Gives an execution the plan for its values.
   @discardableResult
   func optimize(_ execution: Execution) async throws(SQLError) -> PlannedStatement {
-    let planned = try await planned(execution.plan, of: execution.statement, execution.executor.evaluation)
-    execution.plan = planned.plan
-    execution.planned = planned
-    return planned
+    execution.follow(try await planned(execution.plan, of: execution.statement, execution.executor.evaluation))
   }
 
   var situation: SessionSituation {

@@ -29,7 +29,7 @@ extension SQLSession {
   func commitTransaction() async throws(SQLError) {
     guard let ending = transaction else { return }
     do throws(SQLError) {
-      if ending.deferred != nil { try await runDeferredAtCommit() }
+      if ending.hasDeferredEvents { try await runDeferredAtCommit() }
       if portals.wantToBeHeld { try await portals.hold() }
       if commitGuard != nil, !ending.channels.isEmpty { try beginData() }
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
@@ -190,7 +190,7 @@ extension SQLSession {
 
   /// Commits what the running statement has done, as no other belongs to its transaction.
   func commitStep() async throws(SQLError) {
-    try await runDeferredAtCommit()
+    if transaction?.hasDeferredEvents == true { try await runDeferredAtCommit() }
     guard let data = transaction?.takeData() else { return }
     do throws(SQLError) { try await commit(data) } catch {
       if error.state != .statementCompletionUnknown { await data.rollback() }

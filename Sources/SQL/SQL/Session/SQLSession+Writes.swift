@@ -11,20 +11,12 @@ import Values
 
 /// Statements that change rows.
 extension SQLSession {
-  /// - Parameters:
-  ///   - isCheap: whether it stays on the session's loop.
-  ///   - planned: knows the keys that it reads.
-  func execute(
-    _ plan: StatementPlan, _ given: consuming Executor, declined: DeclinedWrite? = nil, isCheap: Bool,
-    within planned: PlannedStatement?, sink: any ResultSink
-  )
-    async throws(SQLError) -> WriteOutcome
-  {
+  /// The executor of an INSERT, UPDATE, DELETE or MERGE.
+  /// - Parameter planned: knows the keys that it reads.
+  func writing(_ given: consuming Executor, within planned: PlannedStatement?, sink: any ResultSink) -> Executor {
     transaction?.watchLocks(of: &given)
     let evaluation = given.evaluation
-    let executor = writing(given, sink: sink) { [catalog] in planned?.keys(in: catalog, evaluation) ?? [.everything] }
-    if isCheap { return try await executor.execute(plan, declined: declined) }
-    return try await queryLoop.compute { () throws(SQLError) in try await executor.execute(plan, declined: declined) }
+    return writing(given, sink: sink) { [catalog] in planned?.keys(in: catalog, evaluation) ?? [.everything] }
   }
 
   /// The executor of a new statement that changes rows.
@@ -54,7 +46,7 @@ extension SQLSession {
     if data.options.isolation > .readCommitted, runsAlone, !place.isPart, routines.regionalAttempt == nil {
       _ = try await data.takeRegionalSnapshot { .beginning(scope()) }
     }
-    try await data.fixSnapshot()
+    if data.options.isolation > .readCommitted { try await data.fixSnapshot() }
     data.beginStatement(reading: scope)
     return data
   }
@@ -77,7 +69,6 @@ extension SQLSession {
 
   /// As in PostgreSQL, `statement_timeout` stops them only at the `COMMIT` of a procedure. It starts anew for the commit itself.
   func runDeferredAtCommit() async throws(SQLError) {
-    guard transaction?.deferred?.events.isEmpty == false else { return }
     guard routines.frames.isEmpty else { return try await runDeferred(.all) }
     let timer = statementTimer.take()
     timer?.work.cancel()

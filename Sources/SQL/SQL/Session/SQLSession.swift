@@ -15,7 +15,7 @@ import Values
 ///
 /// An actor on its connection's loop, so a statement moves between wire, session and data plane without a switch of
 /// threads. Each statement runs in a task of its own: cancelling that task is how a statement is stopped.
-package actor SQLSession: Session {
+package actor SQLSession: Session, LoopActor {
   let dataPlane: any DataPlane
   /// The same plane; nil in the cluster's own database.
   let databasePlane: DatabasePlane?
@@ -23,7 +23,7 @@ package actor SQLSession: Session {
   let random: any RandomSource
   let limits: SessionLimits
   let facts: SessionFacts
-  nonisolated let loop: any Loop
+  package nonisolated let loop: any Loop
   /// Where its queries compute that are more than a few rows by their keys.
   let queryLoop: any Loop
   /// Nil without a cluster.
@@ -231,7 +231,7 @@ package actor SQLSession: Session {
   private func runSimple(sink: any ResultSink) async throws(SQLError) -> String {
     guard let portal = runningPortal else { throw SQLError(.internalError, "no statement to run") }
     let statement = portal.statement
-    try await requireCurrentCatalog(for: statement)
+    if !dataPlane.catalogIsCurrent { try await requireCurrentCatalog(for: statement) }
     let result = try await start(statement, parameters: portal.parameters, sink: sink)
     let tag: String
     switch result {

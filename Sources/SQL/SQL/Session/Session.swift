@@ -84,8 +84,8 @@ package struct Round: Sendable {
 package enum RoundOutcome: Sendable {
   /// Nothing has happened.
   case unbound
-  /// The portal is there, and has yet to run.
-  case bound
+  /// The portal is there, and has yet to run. Its columns are nil where it yields no rows.
+  case bound(columns: [ResultColumn]?)
   /// A Sync that follows has nothing left to do.
   case answered(ImmediateResult)
 }

@@ -84,18 +84,3 @@ extension SQLSession {
     throw failure
   }
 }
-
-extension AdmissionPass {
-  /// Has the requests that the work sends to other nodes queue there by this pass.
-  func whileCurrent<Value: Sendable>(
-    isolation: isolated (any Actor)? = #isolation, _ work: () async throws(SQLError) -> Value
-  ) async throws(SQLError) -> Value {
-    // Tasks that the statement has started may outlive it.
-    defer { endRefusals() }
-    return try await Self.$current.withValue(self) { () async -> Result<Value, SQLError> in
-      // The capture keeps the closure on the caller's actor.
-      _ = isolation
-      do throws(SQLError) { return .success(try await work()) } catch { return .failure(error) }
-    }.get()
-  }
-}

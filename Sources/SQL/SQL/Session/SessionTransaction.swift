@@ -100,7 +100,7 @@ final class SessionTransaction {
   /// Made by the first statement that may defer an event, with the sink for the notices of their triggers.
   var deferred: (events: DeferredEvents, sink: any ResultSink)?
   /// Rows that it has written or deleted, for the tables' statistics.
-  var rowsChanged: [TableID: RowChanges] = [:]
+  var rowsChanged: SmallDictionary<TableID, RowChanges> = [:]
   var statistics: OwnStatistics?
 
   init(startTime: Int64, startNanoseconds: UInt64, settingsBefore: Settings) {
@@ -174,6 +174,7 @@ final class SessionTransaction {
 
   func noteShownID() { hasShownID = true }
 
+  var hasDeferredEvents: Bool { deferred?.events.isEmpty == false }
   var mayHaveWritten: Bool { writes.begun > 0 }
 
   // MARK: Savepoints

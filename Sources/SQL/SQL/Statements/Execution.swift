@@ -7,12 +7,19 @@ final class Execution {
   let statement: CachedStatement
   var executor: Executor
   /// Set once the optimizer has run. `plan` is its plan then.
-  var planned: PlannedStatement?
+  private(set) var planned: PlannedStatement?
 
   init(plan: StatementPlan, statement: CachedStatement, executor: Executor) {
     self.plan = plan
     self.statement = statement
     self.executor = executor
+  }
+
+  @discardableResult
+  func follow(_ planned: PlannedStatement) -> PlannedStatement {
+    plan = planned.plan
+    self.planned = planned
+    return planned
   }
 
   /// Another run with the same values, which is not optimized yet.

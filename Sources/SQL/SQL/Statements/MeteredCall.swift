@@ -73,11 +73,16 @@ struct MeteredCall {
     in session: isolated SQLSession, rows: (Outcome) -> Int,
     _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> Outcome
   ) async throws(SQLError) -> Outcome {
+    let pass = session.pass(for: statement.kind)
+    // Tasks that the statement has started may outlive it.
+    defer { pass.endRefusals() }
+    // The requests that the statement sends to other nodes queue there by this pass.
+    let started = AdmissionPass.$current.withValue(pass) {
+      guard let meter = roundTrips else { return StatementTask(in: span, of: session, work) }
+      return RoundTripMeter.$current.withValue(meter) { StatementTask(in: span, of: session, work) }
+    }
     do throws(SQLError) {
-      let outcome = try await session.pass(for: statement.kind).whileCurrent { () throws(SQLError) -> Outcome in
-        guard let meter = roundTrips else { return try await session.run(in: span, work) }
-        return try await meter.counting { () throws(SQLError) in try await session.run(in: span, work) }
-      }
+      let outcome = try started.end(with: await started.task.value, in: session)
       end(in: session, rows: rows(outcome))
       return outcome
     } catch {

@@ -12,17 +12,27 @@ enum SnapshotChoice {
   static func begin(
     _ execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
   ) async throws(SQLError) {
-    if session.routines.keepsSnapshot {
-      session.routines.sharedReadCount &+= 1
-    } else if planned.callsStableFunctionForRows {
-      // No plan tells which tables the function will read.
-      data.beginStatement()
-    } else {
-      data.beginStatement { [catalog = session.catalog, context = execution.executor.evaluation] in
-        planned.keys(in: catalog, context)
-      }
-      return
+    if beginScoped(execution, planned, in: data, of: session) { return }
+    try await beginShared(execution, planned, in: data, of: session)
+  }
+
+  /// For a statement whose plan tells which keys it reads. Its first read takes the snapshot.
+  /// - Returns: false for one that shares its snapshot with functions.
+  static func beginScoped(
+    _ execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
+  ) -> Bool {
+    if session.routines.keepsSnapshot || planned.callsStableFunctionForRows { return false }
+    data.beginStatement { [catalog = session.catalog, context = execution.executor.evaluation] in
+      planned.keys(in: catalog, context)
     }
+    return true
+  }
+
+  static func beginShared(
+    _ execution: Execution, _ planned: PlannedStatement, in data: any Transaction, of session: isolated SQLSession
+  ) async throws(SQLError) {
+    // No plan tells which tables a function will read.
+    if session.routines.keepsSnapshot { session.routines.sharedReadCount &+= 1 } else { data.beginStatement() }
     if session.routines.isInRegionalAttempt { try await tryRegion(for: execution, planned, in: data, of: session) }
     try await data.takeSnapshot()
   }

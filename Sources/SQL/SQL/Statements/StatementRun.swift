@@ -50,8 +50,9 @@ struct StatementRun {
     }
     session.transaction?.noteQuery()
     if case .routine = execution.plan.body { return try await runCall(execution, in: session, sink: sink) }
-    var run = StatementRun(
-      execution: execution, planned: try await session.optimize(execution), sink: sink, hasSnapshot: hasSnapshot)
+    let quick = session.quickPlan(execution.plan, of: execution.statement, execution.executor.evaluation)
+    let planned = if let quick { execution.follow(quick) } else { try await session.optimize(execution) }
+    var run = StatementRun(execution: execution, planned: planned, sink: sink, hasSnapshot: hasSnapshot)
     return try await run.attempts(session)
   }
 
@@ -114,8 +115,9 @@ struct StatementRun {
         try await data.fixSnapshot()
       }
       let mark = data?.mark()
-      if let data, !hasSnapshot {
-        try await SnapshotChoice.begin(execution, planned.near ?? planned, in: data, of: session)
+      let likely = planned.near ?? planned
+      if let data, !hasSnapshot, !SnapshotChoice.beginScoped(execution, likely, in: data, of: session) {
+        try await SnapshotChoice.beginShared(execution, likely, in: data, of: session)
       }
       execution.executor.transaction = data
       if execution.plan.writes { execution.executor.beginning = mark }
@@ -161,8 +163,7 @@ struct StatementRun {
         !session.settings.isHomeRegionOnly || !near.nearLookups.contains(where: \.mayFindHiddenRows)
       }
     if mayLookUp, try await near.findsNearRows(for: execution.executor) {
-      execution.plan = near.plan
-      execution.planned = near
+      execution.follow(near)
     } else if !hasSnapshot {
       try await SnapshotChoice.begin(execution, planned, in: data, of: session)
     }
@@ -199,9 +200,9 @@ struct StatementRun {
         {
           executor.loadPermission = session.loadPermission
         }
-        let outcome = try await session.execute(
-          plan, consume executor, declined: declined, isCheap: execution.planned?.isCheap ?? false,
-          within: execution.planned, sink: sink)
+        let thread = execution.planned?.isCheap == true ? nil : session.queryLoop
+        let outcome = try await session.writing(consume executor, within: execution.planned, sink: sink)
+          .execute(plan, declined: declined, on: thread)
         return result(of: outcome.affectedCount, inWith: outcome.countInWith, outcome.reader, session)
       }
     }

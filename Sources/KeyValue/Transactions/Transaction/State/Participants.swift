@@ -16,12 +16,9 @@ struct Participant {
   /// How many others wanted the rows of one of its statements.
   fileprivate(set) var contenderCount = 0
   /// The relations of which it has rows there. True where it has written some, or tried to; false where it has only locked them.
-  fileprivate(set) var relations: [TableID: Bool] = [:]
+  fileprivate(set) var relations = SmallDictionary<TableID, Bool>()
   /// The tablets that splits gave parts of the transaction to, as the leader lists them (`OpenTransaction.splits`).
   fileprivate(set) var splits: [TabletID] = []
-
-  /// Most transactions use no more relations, and each growth of a dictionary hashes its keys again.
-  private static let firstRoom = 6
 
   init(tablet: TabletDescriptor) { self.tablet = tablet }
 
@@ -49,7 +46,6 @@ struct Participant {
   }
 
   fileprivate mutating func touch(_ relation: TableID, writes: Bool) {
-    if relations.isEmpty { relations.reserveCapacity(Self.firstRoom) }
     if case let known = relations[relation], known == nil || writes && known == false { relations[relation] = writes }
   }
 
@@ -58,7 +54,7 @@ struct Participant {
     epoch = whole.epoch
     lastKept = whole.lastKept
     grow(pendingBytes: whole.pendingBytes, locksRows: whole.locksRows, contenderCount: whole.contenderCount)
-    relations.merge(whole.relations) { $0 || $1 }
+    for (relation, writes) in whole.relations { touch(relation, writes: writes) }
   }
 }
 

@@ -17,14 +17,10 @@ struct RelationUses: Sendable {
     var firstWrite: UInt32?
   }
 
-  private var uses: [TableID: Use] = [:]
-
-  /// Most transactions use no more relations, and each growth of a dictionary hashes its keys again.
-  private static let firstRoom = 6
+  private var uses = SmallDictionary<TableID, Use>()
 
   @inline(__always)
   private mutating func change(_ relation: TableID, _ body: (inout Use) -> Void) {
-    if uses.isEmpty { uses.reserveCapacity(Self.firstRoom) }
     var use = uses[relation] ?? Use()
     body(&use)
     precondition(use.firstWrite == nil || use.firstLock != nil, "rows of \(relation) are written and not locked")
@@ -33,14 +29,14 @@ struct RelationUses: Sendable {
 
   // MARK: Versions and storages
 
-  var hasWritten: Bool { uses.values.contains { $0.oldestVersion != nil } }
+  var hasWritten: Bool { uses.contains { $0.value.oldestVersion != nil } }
 
   /// The oldest versions under which it has written to relations, in no order.
   var writtenVersions: [(relation: TableID, version: UInt32)] {
     uses.compactMap { relation, use in use.oldestVersion.map { (relation, $0) } }
   }
 
-  var storages: [TableID: StorageID] { uses.compactMapValues(\.storage) }
+  var storages: [TableID: StorageID] { uses.reduce(into: [:]) { $0[$1.key] = $1.value.storage } }
 
   func storage(of relation: TableID) -> StorageID? { uses[relation]?.storage }
 

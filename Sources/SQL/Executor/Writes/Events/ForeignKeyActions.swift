@@ -225,7 +225,7 @@ final class ForeignKeyActions {
       // A read of the snapshot shows the transaction's own delete, and no other.
       let missing = keys.filter { rows[$0] == nil }
       if try await keyValues.present(missing, in: action.child).count < missing.count
-        || rows.values.contains(where: { $0.version == .own })
+        || rows.contains(where: { $0.value.version == .own })
       {
         throw .changedByTrigger(action.deletes ? "deleted" : "updated")
       }

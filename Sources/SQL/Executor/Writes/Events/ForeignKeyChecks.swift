@@ -3,11 +3,31 @@ import Keys
 import Mutants
 import Operations
 import Schema
+import Synchronization
 import Values
 
 /// The checks of one foreign key. They look at the rows that are committed now, and lock what they rely on.
 struct ForeignKeyChecks {
-  private let key: ForeignKey
+  /// A foreign key with its table. The statements of one catalog share it.
+  final class Subject: Sendable {
+    let key: ForeignKey
+    fileprivate let table: TableDescriptor
+    private let known = Mutex<ReferencedKeys.Layout?>(nil)
+
+    init(_ key: ForeignKey, of table: TableDescriptor) {
+      self.key = key
+      self.table = table
+    }
+
+    fileprivate func referencedKeys(in catalog: CatalogSnapshot) throws(SQLError) -> ReferencedKeys {
+      if let layout = known.withLock({ $0 }), layout.holds(in: catalog) { return ReferencedKeys(layout, in: catalog) }
+      let layout = try ReferencedKeys.Layout(of: key, on: table, in: catalog)
+      known.withLock { $0 = layout }
+      return ReferencedKeys(layout, in: catalog)
+    }
+  }
+
+  private let subject: Subject
   private let child: TableDescriptor
   private let keyValues: KeyValueTransaction
 
@@ -17,19 +37,27 @@ struct ForeignKeyChecks {
   private static let comparedRowsMax = 1_000
 
   init(_ key: ForeignKey, of child: TableDescriptor, _ keyValues: KeyValueTransaction) {
-    (self.key, self.keyValues) = (key, keyValues)
+    self.init(Subject(key, of: child), keyValues)
+  }
+
+  init(_ subject: Subject, _ keyValues: KeyValueTransaction) {
+    self.subject = subject
+    self.keyValues = keyValues
     // The actions search the snapshot, of which a newer index lacks entries.
-    var searched = child
+    var searched = subject.table
     if case let newer = keyValues.base.catalog.incomplete, !newer.isEmpty {
       searched.indexes.removeAll { newer.contains($0.relation) }
     }
     self.child = searched
   }
 
+  private var key: ForeignKey { _read { yield subject.key } }
   private var catalog: CatalogSnapshot { keyValues.base.catalog }
 
-  private var hasProxyLocks: Bool {
-    guard let parent = catalog.tables[key.referencedTable] else { return false }
+  private var hasProxyLocks: Bool { hasProxyLocks(catalog.tables[key.referencedTable]) }
+
+  private func hasProxyLocks(_ parent: TableDescriptor?) -> Bool {
+    guard let parent else { return false }
     return parent.keyLayout.hasProxyLocks && parent.partitioning == nil && parent.id != child.id
   }
 
@@ -41,7 +69,7 @@ struct ForeignKeyChecks {
     while true {
       let before = catalog.tables[key.referencedTable]
       do throws(SQLError) {
-        return try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks)
+        return try await missing(rows, asksSnapshot: snapshotCounts, byProxy: hasProxyLocks(before))
       } catch {
         // The referenced table has moved to other tablets during the check's wait, and COPY cannot run again as a whole.
         guard error.state == .serializationFailure, keyValues.base.options.isolation == .readCommitted, let before,
@@ -63,7 +91,7 @@ struct ForeignKeyChecks {
       return false
     }
     if parent.indexes.allSatisfy({ $0.readableFrom <= start }) { return true }
-    let target = (try? ReferencedKeys(of: key, on: child, in: catalog))?.target.id
+    let target = (try? subject.referencedKeys(in: catalog))?.target.id
     return parent.indexes.allSatisfy { $0.relation != target || $0.readableFrom <= start }
   }
 
@@ -71,7 +99,7 @@ struct ForeignKeyChecks {
     index: Int, error: SQLError?
   )] {
     if rows.isEmpty { return [] }
-    let keys = try ReferencedKeys(of: key, on: child, in: catalog)
+    let keys = try subject.referencedKeys(in: catalog)
     let references = References(of: rows, by: keys)
     let wanted = asksSnapshot ? try await keyValues.present(references.keys, in: keys.target) : references.keys
     let pinned = byProxy ? try await pin(wanted, of: keys, beside: rows[0]) : nil
@@ -84,7 +112,7 @@ struct ForeignKeyChecks {
   /// Takes proxy locks in the tablet of a referring row.
   /// - Returns: the keys that are there; nil where they have to be locked themselves.
   private func pin(_ wanted: [[UInt8]], of keys: ReferencedKeys, beside row: Row) async throws(SQLError)
-    -> Set<[UInt8]>?
+    -> SmallSet<[UInt8]>?
   {
     // Other transactions may know other tablets of the table, or not know the foreign key.
     guard !wanted.isEmpty, !keyValues.base.changesSchema, let document = try? child.documentKey(for: row),
@@ -101,7 +129,7 @@ struct ForeignKeyChecks {
 
   /// - Returns: the keys that are there; with `mindsWaits`, also whether it has waited.
   private func lock(_ wanted: [[UInt8]], of keys: ReferencedKeys) async throws(SQLError) -> (
-    found: Set<[UInt8]>, hasWaited: Bool
+    found: SmallSet<[UInt8]>, hasWaited: Bool
   ) {
     let mindsWaits = mindsWaits
     if mindsWaits {
@@ -114,7 +142,9 @@ struct ForeignKeyChecks {
     return (try await pin(wanted, of: keys, mayWait: true), mindsWaits)
   }
 
-  private func pin(_ wanted: [[UInt8]], of keys: ReferencedKeys, mayWait: Bool) async throws(SQLError) -> Set<[UInt8]> {
+  private func pin(_ wanted: [[UInt8]], of keys: ReferencedKeys, mayWait: Bool) async throws(SQLError) -> SmallSet<
+    [UInt8]
+  > {
     let policy: LockWaitPolicy = mayWait ? .wait : .noWait
     if keys.areEntries {
       let waiting = mayWait ? Conflicts.waiting : RowLocking(strength: .keyShare, policy: policy)
@@ -129,7 +159,7 @@ struct ForeignKeyChecks {
   func requireReferenced(by rows: [Row]) async throws(SQLError) {
     let suspects = try await missing(rows)
     if suspects.isEmpty { return }
-    let keys = try ReferencedKeys(of: key, on: child, in: catalog)
+    let keys = try subject.referencedKeys(in: catalog)
     let documents = try suspects.map { suspect throws(SQLError) in try child.documentKey(for: rows[suspect.index]) }
     let current = try await keyValues.lock(
       documents.filter { child.holds($0) }, in: child, ReferencedKeys.locking, seeing: .newest)
@@ -264,8 +294,9 @@ struct References {
   var keys: [[UInt8]] { wanted.compactMap { try? $0.get() } }
 
   /// - Returns: the places of the rows whose keys are not there, with an error where that is not all to say.
-  func missing(from found: Set<[UInt8]>, goneSinceSnapshot gone: Set<[UInt8]> = []) -> [(index: Int, error: SQLError?)]
-  {
+  func missing(from found: SmallSet<[UInt8]>, goneSinceSnapshot gone: Set<[UInt8]> = []) -> [(
+    index: Int, error: SQLError?
+  )] {
     wanted.enumerated().compactMap { index, result in
       switch result {
       case .failure(let error): return (index, error)

@@ -42,6 +42,8 @@ final class Reaction: Sendable {
   let hasCondition: Bool
   /// Whether it is about a key that goes away.
   let isOfReferencedKey: Bool
+  /// Set where a row refers to a key.
+  let referring: ForeignKeyChecks.Subject?
   /// Nil unless it is of a deferrable constraint.
   let deferrable: (name: DeferrableConstraint, isInitiallyDeferred: Bool)?
   /// Those whose change calls for it.
@@ -67,6 +69,7 @@ final class Reaction: Sendable {
     isOnlyCondition = if case .trigger(_, .update) = kind { isOfMoves == true } else { false }
     isTrigger = if case .trigger = kind { true } else { false }
     hasCondition = if case .trigger(let trigger, _) = kind { trigger.condition != nil } else { false }
+    referring = if case .referring(let key) = kind { ForeignKeyChecks.Subject(key, of: table) } else { nil }
     isOfReferencedKey = if case .referenced = kind { true } else { false }
     deferrable =
       deferral?.isDeferrable == true ? (DeferrableConstraint(table: owner, name: name), deferral == .initially) : nil

@@ -1,4 +1,5 @@
 import KeyValueLayer
+import Keys
 import Schema
 import Values
 
@@ -19,12 +20,12 @@ struct CheckAhead {
   /// - Parameter mayCheck: says whether the check of the reaction at a place may come early.
   init(
     _ changes: [RowChange], of operation: RowOperation, _ store: RowStore,
-    mayCheck: (Int, ForeignKey, ForeignKeyChecks) -> Bool
+    mayCheck: (_ place: Int, _ referenced: TableID, ForeignKeyChecks) -> Bool
   ) {
     for (place, reaction) in operation.reactions.enumerated() {
-      guard case .referring(let key) = reaction.kind else { continue }
-      let own = ForeignKeyChecks(key, of: store.table, store.keyValues)
-      guard mayCheck(place, key, own) else { continue }
+      guard let subject = reaction.referring else { continue }
+      let own = ForeignKeyChecks(subject, store.keyValues)
+      guard mayCheck(place, subject.key.referencedTable, own) else { continue }
       let indices = changes.indices.filter { reaction.concerns(changes[$0]) }
       if indices.isEmpty { continue }
       checks.append(Check(place: place, checks: own, rows: indices.compactMap { changes[$0].new }, indices: indices))
@@ -33,11 +34,11 @@ struct CheckAhead {
 
   /// Locks the referenced keys.
   /// - Returns: by the places of the reactions that it has checked, the rows that still need them.
-  func unsettled() async throws(SQLError) -> [Int: Set<Int>] {
-    var unsettled: [Int: Set<Int>] = [:]
+  func unsettled() async throws(SQLError) -> SmallDictionary<Int, Set<Int>> {
+    var unsettled: SmallDictionary<Int, Set<Int>> = [:]
     for check in checks {
       let missing = try await check.checks.missing(check.rows)
-      unsettled[check.place] = Set(missing.map { check.indices[$0.index] })
+      unsettled[check.place] = missing.isEmpty ? [] : Set(missing.map { check.indices[$0.index] })
     }
     return unsettled
   }

@@ -112,7 +112,8 @@ extension Interpreter {
     default: break
     }
     do throws(SQLError) {
-      let execution = try await session.begin(statement, parameters: parameters)
+      let long = statement.isLong ? try await session.planIfLong(statement) : nil
+      let execution = try session.begin(statement, as: long, parameters: parameters)
       if frame.routine.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
       if frame.isOfPolicy, execution.plan.rowAccess != .none, session.transaction?.data?.options.chosenTime != nil {
         throw SQLError(
@@ -164,9 +165,11 @@ extension Interpreter {
     _ query: Program.Query, _ operands: [TypedValue], into targets: [Program.Target], isStrict: Bool,
     _ session: isolated SQLSession
   ) async throws(SQLError) {
-    let isWritten = if case .written = query { true } else { false }
+    let written: Fragment? = if case .written(let fragment) = query { fragment } else { nil }
+    let isWritten = written != nil
+    let statements = if let written { [prepare(written, session)] } else { try await prepare(query, operands, session) }
     var last: (rows: [Row], columns: [ResultColumn], isChange: Bool)?
-    for prepared in try await prepare(query, operands, session) {
+    for prepared in statements {
       let mayEnd = isWritten && frame.mayEndTransaction && !frame.isProtected
       switch try await start(prepared, session, mayEndTransaction: mayEnd) {
       case .command(let tag):
