@@ -11,6 +11,8 @@ let common: [SwiftSetting] =
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
     .enableUpcomingFeature("ExistentialAny"),
     .treatAllWarnings(as: .error),
+    // Otherwise the program copies and destroys large values through their types' metadata, which takes twice the instructions.
+    .unsafeFlags(["-Xfrontend", "-disable-type-layout"], .when(configuration: .release)),
   ] + (isForPackage ? [.define("PACKAGE")] : [])
 
 /// In release, exclusive access is not checked at run time, which takes some 5 % of a transaction's CPU; a debug build has it.
