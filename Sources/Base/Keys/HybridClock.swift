@@ -97,6 +97,9 @@ public final class HybridClock: Sendable {
       })
   }
 
+  /// Whether `latest()` is later than a time. For one that is long past, it reads no clock.
+  public func hasPassed(_ time: HybridTime) -> Bool { state.withLock { $0.last > time.rawValue } || latest() > time }
+
   /// By how many microseconds the wall clock is behind the times given and accepted so far.
   public var wallLagMicroseconds: UInt64 {
     let last = latest().microseconds

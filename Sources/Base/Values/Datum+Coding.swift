@@ -344,8 +344,9 @@ extension Datum {
     case (.uuid(let a), .uuid(let b)): return a == b
     case (.jsonb(let a), .jsonb(let b)): return a.bytes == b.bytes
     case (.null, _), (_, .null): return isNull == other.isNull
-    // `==` of strings takes canonically equivalent ones for equal.
-    case (.text(let a), .text(let b)): return a.utf8.count == b.utf8.count && a.utf8.elementsEqual(b.utf8)
+    case (.text(let a), .text(let b)): return a == b
+    case (.bool(let a), .bool(let b)): return a == b
+    case (.bytes(let a), .bytes(let b)): return a == b
     default:
       var (first, second) = (ByteWriter(), ByteWriter())
       first.write(self)

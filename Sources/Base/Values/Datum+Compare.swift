@@ -3,7 +3,7 @@ import Glibc
 // PostgreSQL's btree order of each type. Text without a collation goes by its UTF-8 bytes, never Swift's canonical order.
 
 extension Datum {
-  package var isNull: Bool { if case .null = self { true } else { false } }
+  @inlinable package var isNull: Bool { if case .null = self { true } else { false } }
 
   /// −1, 0 or 1 for two values of one type. NULL counts as greatest, as it sorts; different kinds order by kind, so
   /// that the order is total whatever comes.
@@ -223,8 +223,10 @@ package struct GroupKey: Hashable, Sendable {
   package init(_ values: [Datum]) { self.values = values }
 
   package static func == (a: GroupKey, b: GroupKey) -> Bool {
-    guard a.values.count == b.values.count else { return false }
-    for index in a.values.indices where Datum.compare(a.values[index], b.values[index]) != 0 { return false }
+    let first = a.values.span
+    let second = b.values.span
+    guard first.count == second.count else { return false }
+    for index in first.indices where Datum.compare(first[index], second[index]) != 0 { return false }
     return true
   }
 
@@ -235,7 +237,7 @@ package struct GroupKey: Hashable, Sendable {
   /// Differs between processes, so that a client cannot choose keys that collide.
   private static let secret = (Hasher().finalize(), [0].hashValue | 1)
 
-  /// What sets and dictionaries call. A key of integers takes one multiplication for each, where SipHash would take twenty times as long.
+  /// What sets and dictionaries call. A key of integers and texts takes a few multiplications, where SipHash would take twenty times as long.
   package func _rawHashValue(seed: Int) -> Int {
     var hash = UInt(bitPattern: seed ^ Self.secret.0)
     let own = values.span
@@ -244,6 +246,7 @@ package struct GroupKey: Hashable, Sendable {
       switch own[place] {
       case .int4(let value), .date(let value): number = Int64(value)
       case .int8(let value): number = value
+      case .text(let value): number = Int64(TextKey(text: value)._rawHashValue(seed: 0))
       default:
         var hasher = Hasher()
         hasher.combine(seed)

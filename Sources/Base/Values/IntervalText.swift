@@ -50,15 +50,15 @@ enum IntervalText {
   private static func writeClock(_ parts: Parts, hourWidth: Int, into bytes: inout [UInt8]) {
     writePadded(parts.hours.magnitude, width: hourWidth, into: &bytes)
     bytes.append(UInt8(ascii: ":"))
-    bytes.appendPadded(Int(parts.minutes.magnitude), width: 2)
+    bytes.appendShort { $0.appendPadded(Int(parts.minutes.magnitude), width: 2) }
     bytes.append(UInt8(ascii: ":"))
-    bytes.appendPadded(Int(parts.seconds.magnitude), width: 2)
-    TextFormat.writeFraction(Int(parts.microseconds.magnitude), into: &bytes)
+    bytes.appendShort { $0.appendPadded(Int(parts.seconds.magnitude), width: 2) }
+    bytes.appendShort { TextFormat.writeFraction(Int(parts.microseconds.magnitude), into: &$0) }
   }
 
   private static func writePadded(_ value: UInt64, width: Int, into bytes: inout [UInt8]) {
     if width == 2, value < 10 { bytes.append(UInt8(ascii: "0")) }
-    bytes.appendDecimal(value, fraction: 0)
+    bytes.appendShort { $0.appendDecimal(value, fraction: 0) }
   }
 
   /// `@ 1 year 2 mons ago`: the first field's sign turns the rest, and `ago` tells it.
@@ -87,8 +87,8 @@ enum IntervalText {
       } else if isNegative != isBefore {
         bytes.append(UInt8(ascii: "-"))
       }
-      bytes.appendDecimal(parts.seconds.magnitude, fraction: 0)
-      TextFormat.writeFraction(Int(parts.microseconds.magnitude), into: &bytes)
+      bytes.appendShort { $0.appendDecimal(parts.seconds.magnitude, fraction: 0) }
+      bytes.appendShort { TextFormat.writeFraction(Int(parts.microseconds.magnitude), into: &$0) }
       let isOne = parts.seconds.magnitude == 1 && parts.microseconds == 0
       bytes.append(contentsOf: isOne ? " sec".utf8 : " secs".utf8)
     }
@@ -141,8 +141,8 @@ enum IntervalText {
     add(parts.minutes, "M")
     if parts.seconds != 0 || parts.microseconds != 0 {
       if parts.seconds < 0 || parts.microseconds < 0 { bytes.append(UInt8(ascii: "-")) }
-      bytes.appendDecimal(parts.seconds.magnitude, fraction: 0)
-      TextFormat.writeFraction(Int(parts.microseconds.magnitude), into: &bytes)
+      bytes.appendShort { $0.appendDecimal(parts.seconds.magnitude, fraction: 0) }
+      bytes.appendShort { TextFormat.writeFraction(Int(parts.microseconds.magnitude), into: &$0) }
       bytes.append(UInt8(ascii: "S"))
     }
     if bytes.count == start + 1 { bytes.append(contentsOf: "T0S".utf8) }

@@ -46,14 +46,20 @@ extension Numeric: CustomStringConvertible, LosslessStringConvertible {
   /// Appends the decimal text, ASCII.
   package func write(into bytes: inout [UInt8]) {
     switch form {
-    case .small(let coefficient, let scale):
-      if coefficient < 0 { bytes.append(UInt8(ascii: "-")) }
-      bytes.appendDecimal(coefficient.magnitude, fraction: Int(scale))
+    case .small: bytes.appendShort { _ = writeIfSmall(into: &$0) }
     case .large(let digits): digits.write(into: &bytes)
     case .negativeInfinity: bytes.append(contentsOf: "-Infinity".utf8)
     case .positiveInfinity: bytes.append(contentsOf: "Infinity".utf8)
     case .notANumber: bytes.append(contentsOf: "NaN".utf8)
     }
+  }
+
+  /// - Returns: false, with nothing written, unless one integer holds its digits.
+  func writeIfSmall(into bytes: inout OutputSpan<UInt8>) -> Bool {
+    guard case .small(let coefficient, let scale) = form else { return false }
+    if coefficient < 0 { bytes.append(UInt8(ascii: "-")) }
+    bytes.appendDecimal(coefficient.magnitude, fraction: Int(scale))
+    return true
   }
 }
 
@@ -63,49 +69,20 @@ extension DecimalDigits {
     if weight < 0 || isZero {
       bytes.append(UInt8(ascii: "0"))
     } else {
-      bytes.appendDecimal(UInt64(self[weight]), fraction: 0)
-      for position in stride(from: weight - 1, through: 0, by: -1) { bytes.appendPadded(Int(self[position]), width: 4) }
+      bytes.appendShort { $0.appendDecimal(UInt64(self[weight]), fraction: 0) }
+      for position in stride(from: weight - 1, through: 0, by: -1) {
+        bytes.appendShort { $0.appendPadded(Int(self[position]), width: 4) }
+      }
     }
     guard scale > 0 else { return }
     bytes.append(UInt8(ascii: "."))
     let end = bytes.count + scale
     var position = -1
     while bytes.count < end {
-      bytes.appendPadded(Int(self[position]), width: 4)
+      bytes.appendShort { $0.appendPadded(Int(self[position]), width: 4) }
       position -= 1
     }
     bytes.removeLast(bytes.count - end)
-  }
-}
-
-extension [UInt8] {
-  /// Appends `value / 10^fraction` in decimal, with at least one digit before the point.
-  mutating func appendDecimal(_ value: UInt64, fraction: Int) {
-    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 24) { buffer in
-      var (rest, index, written) = (value, 24, 0)
-      repeat {
-        if written == fraction, fraction > 0 {
-          index -= 1
-          buffer[index] = UInt8(ascii: ".")
-        }
-        index -= 1
-        buffer[index] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10)
-        rest /= 10
-        written += 1
-      } while rest > 0 || written <= fraction
-      append(contentsOf: buffer[index...])
-    }
-  }
-
-  /// Appends a number below `10^width` with leading zeros.
-  @inline(__always)
-  mutating func appendPadded(_ value: Int, width: Int) {
-    var unit: UInt = 1
-    for _ in 1..<width { unit &*= 10 }
-    for _ in 0..<width {
-      append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: UInt(truncatingIfNeeded: value) / unit % 10))
-      unit /= 10
-    }
   }
 }
 

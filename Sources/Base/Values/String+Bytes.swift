@@ -4,8 +4,10 @@
 
 extension String {
   @inlinable public static func == (a: String, b: String) -> Bool {
-    a.utf8.count == b.utf8.count && a.utf8.elementsEqual(b.utf8)
+    a.utf8.count == b.utf8.count && a.hasBytes(of: b)
   }
+
+  @usableFromInline func hasBytes(of other: String) -> Bool { Datum.orderBytes(self, other) == 0 }
 
   @inlinable public static func != (a: String, b: String) -> Bool { !(a == b) }
 

@@ -1,7 +1,7 @@
 // Dates and times as text, in each DateStyle (PostgreSQL manual, 8.5.2).
 
 extension TextFormat {
-  static func writeDate(_ value: Int32, settings: FormatSettings, into bytes: inout [UInt8]) {
+  static func writeDate(_ value: Int32, settings: FormatSettings, into bytes: inout OutputSpan<UInt8>) {
     guard DateTime.isFinite(date: value) else {
       bytes.append(contentsOf: value == .min ? "-infinity".utf8 : "infinity".utf8)
       return
@@ -13,7 +13,7 @@ extension TextFormat {
 
   /// Without its era.
   private static func writeDate(
-    _ year: Int, _ month: Int, _ day: Int, settings: FormatSettings, into bytes: inout [UInt8]
+    _ year: Int, _ month: Int, _ day: Int, settings: FormatSettings, into bytes: inout OutputSpan<UInt8>
   ) {
     let shown = year > 0 ? year : 1 - year
     let (first, second) = settings.fieldOrder == .dayMonthYear ? (day, month) : (month, day)
@@ -40,18 +40,18 @@ extension TextFormat {
     }
   }
 
-  private static func writeYear(_ year: Int, into bytes: inout [UInt8]) {
-    if year < 10_000 { bytes.appendPadded(year, width: 4) } else { writeInteger(Int64(year), into: &bytes) }
+  private static func writeYear(_ year: Int, into bytes: inout OutputSpan<UInt8>) {
+    if year < 10_000 { bytes.appendPadded(year, width: 4) } else { bytes.appendDecimal(UInt64(year), fraction: 0) }
   }
 
   /// `hh:mm:ss[.ffffff]`, trailing zeros of the fraction left out.
-  static func writeTime(_ time: Int64, into bytes: inout [UInt8]) {
+  static func writeTime(_ time: Int64, into bytes: inout OutputSpan<UInt8>) {
     var fields = DateTimeFields(year: 2000, month: 1, day: 1)
     fields.setTime(time)
     writeTime(fields, into: &bytes)
   }
 
-  private static func writeTime(_ fields: DateTimeFields, into bytes: inout [UInt8]) {
+  private static func writeTime(_ fields: DateTimeFields, into bytes: inout OutputSpan<UInt8>) {
     bytes.appendPadded(fields.hour, width: 2)
     bytes.append(UInt8(ascii: ":"))
     bytes.appendPadded(fields.minute, width: 2)
@@ -61,14 +61,14 @@ extension TextFormat {
   }
 
   /// `.ffffff` without trailing zeros; nothing for 0.
-  static func writeFraction(_ microseconds: Int, into bytes: inout [UInt8]) {
+  static func writeFraction(_ microseconds: Int, into bytes: inout OutputSpan<UInt8>) {
     guard microseconds > 0 else { return }
     bytes.append(UInt8(ascii: "."))
     bytes.appendPadded(microseconds, width: 6)
-    while bytes.last == UInt8(ascii: "0") { bytes.removeLast() }
+    while bytes[bytes.count - 1] == UInt8(ascii: "0") { bytes.removeLast(1) }
   }
 
-  static func writeTimestamp(_ value: Int64, settings: FormatSettings, into bytes: inout [UInt8]) {
+  static func writeTimestamp(_ value: Int64, settings: FormatSettings, into bytes: inout OutputSpan<UInt8>) {
     guard DateTime.isFinite(timestamp: value) else {
       bytes.append(contentsOf: value == .min ? "-infinity".utf8 : "infinity".utf8)
       return
@@ -76,7 +76,7 @@ extension TextFormat {
     writeTimestamp(value, zone: nil, settings: settings, into: &bytes)
   }
 
-  static func writeInstant(_ value: Int64, settings: FormatSettings, into bytes: inout [UInt8]) {
+  static func writeInstant(_ value: Int64, settings: FormatSettings, into bytes: inout OutputSpan<UInt8>) {
     guard DateTime.isFinite(timestamp: value) else {
       bytes.append(contentsOf: value == .min ? "-infinity".utf8 : "infinity".utf8)
       return
@@ -89,7 +89,8 @@ extension TextFormat {
   }
 
   private static func writeTimestamp(
-    _ value: Int64, zone: (offset: Int, abbreviation: String?)?, settings: FormatSettings, into bytes: inout [UInt8]
+    _ value: Int64, zone: (offset: Int, abbreviation: String?)?, settings: FormatSettings,
+    into bytes: inout OutputSpan<UInt8>
   ) {
     let fields = DateTimeFields(timestamp: value)
     let isBC = fields.year <= 0
@@ -128,7 +129,7 @@ extension TextFormat {
   }
 
   /// `+hh[:mm[:ss]]`, east positive.
-  static func writeZoneOffset(_ seconds: Int, into bytes: inout [UInt8]) {
+  static func writeZoneOffset(_ seconds: Int, into bytes: inout OutputSpan<UInt8>) {
     bytes.append(seconds < 0 ? UInt8(ascii: "-") : UInt8(ascii: "+"))
     let magnitude = abs(seconds)
     bytes.appendPadded(magnitude / 3600, width: magnitude >= 360_000 ? 3 : 2)

@@ -200,10 +200,8 @@ package enum TextFormat {
         ByteaText.write(value, as: settings.byteaOutput, into: &bytes)
       }
     case .uuid(let value): write(value, into: &bytes)
-    case .date(let value): writeDate(value, settings: settings, into: &bytes)
-    case .time(let value): writeTime(value, into: &bytes)
-    case .timestamp(let value): writeTimestamp(value, settings: settings, into: &bytes)
-    case .timestampTZ(let value): writeInstant(value, settings: settings, into: &bytes)
+    case .date, .time, .timestamp, .timestampTZ:
+      bytes.appendShort { _ = writeShort(datum, settings: settings, into: &$0) }
     case .interval(let value): IntervalText.write(value, style: settings.intervalStyle, into: &bytes)
     case .range, .record, .array:
       var claim = MemoryClaim.exempt
@@ -247,7 +245,7 @@ package enum TextFormat {
 
   static func writeInteger(_ value: Int64, into bytes: inout [UInt8]) {
     if value < 0 { bytes.append(UInt8(ascii: "-")) }
-    bytes.appendDecimal(value.magnitude, fraction: 0)
+    bytes.appendShort { $0.appendDecimal(value.magnitude, fraction: 0) }
   }
 
   // MARK: UTF-8

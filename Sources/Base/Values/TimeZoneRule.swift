@@ -25,7 +25,7 @@ package struct TimeZoneRule: Hashable, Sendable {
   /// A fixed offset, named as PostgreSQL names `SET TIME ZONE interval`: `<+03>-03`.
   package init(secondsEast: Int) {
     var bytes: [UInt8] = []
-    TextFormat.writeZoneOffset(secondsEast, into: &bytes)
+    bytes.appendShort { TextFormat.writeZoneOffset(secondsEast, into: &$0) }
     let (shown, digits) = (String(decoding: bytes, as: UTF8.self), String(decoding: bytes.dropFirst(), as: UTF8.self))
     self.init(name: "<\(shown)>\(secondsEast < 0 ? "+" : "-")\(digits)", secondsEast: secondsEast, abbreviation: shown)
   }

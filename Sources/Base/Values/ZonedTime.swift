@@ -54,7 +54,9 @@ package struct ZonedTime: Hashable, Sendable {
   }
 
   func write(into bytes: inout [UInt8]) {
-    TextFormat.writeTime(time, into: &bytes)
-    TextFormat.writeZoneOffset(Int(secondsEast), into: &bytes)
+    bytes.appendShort { text in
+      TextFormat.writeTime(time, into: &text)
+      TextFormat.writeZoneOffset(Int(secondsEast), into: &text)
+    }
   }
 }

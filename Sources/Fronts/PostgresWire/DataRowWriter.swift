@@ -10,8 +10,8 @@ struct DataRowWriter {
   private var scratch: [UInt8] = []
   /// Kind, length and number of columns.
   private static let headerBytes = 7
-  /// What a number takes at most, with its length.
-  private static let plainBytesMax = 24
+  /// What a number, a date or a time takes at most, with its length.
+  private static let plainBytesMax = 4 + TextFormat.shortTextBytesMax
 
   /// Appends one row.
   /// - Throws: 54000 for a row that no message can hold, 22P05 for text that the client's encoding lacks, 53200 for a text
@@ -23,23 +23,26 @@ struct DataRowWriter {
       throw SQLError(.internalError, "a row has \(row.count) values for \(columns.count) columns")
     }
     let start = out.writerIndex
-    out.writeFields(byteCount: Self.headerBytes) { fields in
-      fields.add(UInt8(ascii: "D"))
-      fields.add(0 as Int32)
-      fields.add(count)
-    }
-    do throws(SQLError) {
-      var place = 0
-      while place < row.count {
-        if !encoding.converts { place = Self.writePlainValues(of: row, from: place, columns, into: &out) }
-        guard place < row.count else { break }
-        try write(row[place], as: columns[place].type, columns[place].format, settings: settings, into: &out)
-        place += 1
+    let converts = encoding.converts
+    var place = 0
+    repeat {
+      out.writeFields(byteCount: Self.headerBytes + Self.plainBytesMax) { fields in
+        if place == 0 {
+          fields.add(UInt8(ascii: "D"))
+          fields.add(0 as Int32)
+          fields.add(count)
+        }
+        if !converts { place = Self.addPlainValues(of: row, from: place, columns, settings, to: &fields) }
       }
-    } catch {
-      out.moveWriterIndex(to: start)
-      throw error
-    }
+      guard place < row.count else { break }
+      do throws(SQLError) {
+        try write(row[place], as: columns[place].type, columns[place].format, settings: settings, into: &out)
+      } catch {
+        out.moveWriterIndex(to: start)
+        throw error
+      }
+      place += 1
+    } while place < row.count
     guard let length = Int32(exactly: out.writerIndex - start - 1) else {
       out.moveWriterIndex(to: start)
       throw SQLError(.programLimitExceeded, "a row is too large to be sent")
@@ -47,27 +50,28 @@ struct DataRowWriter {
     out.withVeryUnsafeMutableBytes { $0.storeBytes(of: length.bigEndian, toByteOffset: start + 1, as: Int32.self) }
   }
 
-  /// Appends integers, booleans, NULLs and texts, as far as the buffer has room.
+  /// Appends the values of the common types, as far as there is room.
   /// - Returns: the place of the first value that it has not written.
-  private static func writePlainValues(
-    of row: Row, from first: Int, _ columns: [ResultColumn], into out: inout ByteBuffer
+  private static func addPlainValues(
+    of row: Row, from first: Int, _ columns: [ResultColumn], _ settings: FormatSettings, to fields: inout Fields
   ) -> Int {
+    let values = row.span
+    let columns = columns.span
+    let roomMin = plainBytesMax
     var place = first
-    out.writeFields(byteCount: plainBytesMax) { fields in
-      let values = row.span
-      let columns = columns.span
-      while place < values.count, fields.bytesLeft >= plainBytesMax,
-        add(values[place], as: columns[place].type.kind, isText: columns[place].format == .text, to: &fields)
-      {
-        place += 1
-      }
+    while place < values.count, fields.bytesLeft >= roomMin {
+      let isText = if case .text = columns[place].format { true } else { false }
+      guard add(values[place], as: columns[place].type.kind, isText: isText, settings, to: &fields) else { break }
+      place += 1
     }
     return place
   }
 
   /// - Returns: false for a value of another type, and for a text that has no room.
   @inline(__always)
-  private static func add(_ datum: Datum, as type: TypeKind, isText: Bool, to fields: inout Fields) -> Bool {
+  private static func add(
+    _ datum: Datum, as type: TypeKind, isText: Bool, _ settings: FormatSettings, to fields: inout Fields
+  ) -> Bool {
     switch datum {
     case .null: fields.add(-1 as Int32)
     case .int2(let value): if isText { fields.addValue(decimal: Int64(value)) } else { fields.addValue(value) }
@@ -77,7 +81,7 @@ struct DataRowWriter {
     case .bool(let value): fields.addValue(isText ? UInt8(ascii: value ? "t" : "f") : value ? 1 : 0)
     case .text(var value) where 4 + value.utf8.count <= fields.bytesLeft:
       value.withUTF8 { fields.addValue(bytes: UnsafeRawBufferPointer($0)) }
-    default: return false
+    default: return isText && fields.addValue { TextFormat.writeShort(datum, settings: settings, into: &$0) }
     }
     return true
   }

@@ -46,6 +46,19 @@ struct Fields {
     }
   }
 
+  /// The same for what `write` appends, unless it returns false.
+  @inline(__always)
+  mutating func addValue(_ write: (inout OutputSpan<UInt8>) -> Bool) -> Bool {
+    let rest = UnsafeMutableRawBufferPointer(rebasing: room[(count + 4)...]).assumingMemoryBound(to: UInt8.self)
+    var bytes = OutputSpan(buffer: rest, initializedCount: 0)
+    let isWritten = write(&bytes)
+    let length = bytes.finalize(for: rest)
+    guard isWritten else { return false }
+    add(Int32(truncatingIfNeeded: length))
+    count += length
+    return true
+  }
+
   @inline(__always)
   private mutating func take(_ byteCount: Int) -> UnsafeMutableRawBufferPointer {
     precondition(byteCount <= bytesLeft, "a message has more fields than room")

@@ -19,13 +19,12 @@ enum PackedRow {
   static let endWidthMask: UInt8 = 0x60
 }
 
-/// Where the parts of a packed row lie; checked to be inside of it.
+/// Where the parts of a packed row lie; checked to be inside of it. It holds no reference, so each row's costs no counting.
 struct PackedRowLayout {
   let schemaVersion: UInt64
   let columnCount: Int
-  /// The ids where they are listed, ascending.
-  private var listedIDs: [UInt16] = []
-  private let isDense: Bool
+  /// Nil where the ids are 1, 2, … in order.
+  private var idsStart: Int?
   let bitmapStart: Int
   private let endsStart: Int
   let endWidth: Int
@@ -42,20 +41,14 @@ struct PackedRowLayout {
       throw .malformed(what: "format of a row")
     }
     endWidth = 1 << Int(widthCode)
-    isDense = format & PackedRow.idsListed == 0
     var position = 1
     schemaVersion = try Self.readVarint(bytes, at: &position)
     let count = try Self.readVarint(bytes, at: &position)
     guard count <= UInt64(UInt16.max) else { throw .malformed(what: "column count of a row") }
     columnCount = Int(count)
-    if !isDense {
-      var id: UInt64 = 0
-      for _ in 0..<columnCount {
-        let step = try Self.readVarint(bytes, at: &position)
-        guard step > 0, step <= UInt64(UInt16.max) - id else { throw .malformed(what: "column id of a row") }
-        id += step
-        listedIDs.append(UInt16(id))
-      }
+    if format & PackedRow.idsListed != 0 {
+      idsStart = position
+      for _ in 0..<columnCount { _ = try Self.readVarint(bytes, at: &position) }
     }
     bitmapStart = position
     endsStart = bitmapStart + (columnCount + 7) / 8
@@ -63,10 +56,17 @@ struct PackedRowLayout {
     guard valuesStart <= byteCount else { throw .truncated }
   }
 
+  /// The ids of the row's columns, ascending; nil where they are 1, 2, … in order.
+  @inline(__always)
+  func listedIDs(in bytes: Span<UInt8>) throws(CodingError) -> [UInt16]? {
+    guard let idsStart else { return nil }
+    return try Self.readIDs(bytes, count: columnCount, from: idsStart)
+  }
+
   /// Where the column stands among the row's columns; nil if the row does not have it.
   @inline(__always)
-  func index(ofColumn id: UInt16) -> Int? {
-    if isDense { return id > 0 && Int(id) <= columnCount ? Int(id) - 1 : nil }
+  func index(ofColumn id: UInt16, among listedIDs: [UInt16]?) -> Int? {
+    guard let listedIDs else { return id > 0 && Int(id) <= columnCount ? Int(id) - 1 : nil }
     var (low, high) = (0, listedIDs.count)
     while low < high {
       let middle = (low + high) / 2
@@ -91,14 +91,28 @@ struct PackedRowLayout {
 
   @inline(__always)
   private func end(_ index: Int, in bytes: Span<UInt8>) -> Int {
-    endWidth == 1 ? Int(bytes[endsStart &+ index]) : wideEnd(index, in: bytes)
+    endWidth == 1
+      ? Int(bytes[endsStart &+ index]) : Self.wideEnd(at: endsStart + index * endWidth, width: endWidth, in: bytes)
   }
 
-  private func wideEnd(_ index: Int, in bytes: Span<UInt8>) -> Int {
-    let start = endsStart + index * endWidth
+  private static func wideEnd(at start: Int, width: Int, in bytes: Span<UInt8>) -> Int {
     var value = 0
-    for offset in 0..<endWidth { value |= Int(bytes[start + offset]) << (8 * offset) }
+    for offset in 0..<width { value |= Int(bytes[start + offset]) << (8 * offset) }
     return value
+  }
+
+  private static func readIDs(_ bytes: Span<UInt8>, count: Int, from start: Int) throws(CodingError) -> [UInt16] {
+    var position = start
+    var ids: [UInt16] = []
+    ids.reserveCapacity(count)
+    var id: UInt64 = 0
+    for _ in 0..<count {
+      let step = try readVarint(bytes, at: &position)
+      guard step > 0, step <= UInt64(UInt16.max) - id else { throw .malformed(what: "column id of a row") }
+      id += step
+      ids.append(UInt16(id))
+    }
+    return ids
   }
 
   @inline(__always)

@@ -161,13 +161,17 @@ package final class RowCodec: Sendable {
   /// - Throws: on bytes that no `encode` wrote.
   package func decode(_ bytes: Span<UInt8>, columns: [Int]?, into row: inout Row) throws(CodingError) {
     precondition(row.count == types.count, "a row buffer of \(row.count) values for \(types.count) columns")
-    if let columns, columns.isEmpty { return }
+    guard let columns else { return try decode(bytes, positions: allPositions, into: &row) }
+    if !columns.isEmpty { try decode(bytes, positions: columns, into: &row) }
+  }
+
+  private func decode(_ bytes: Span<UInt8>, positions: [Int], into row: inout Row) throws(CodingError) {
     let layout = try PackedRowLayout(bytes)
-    let positions = columns ?? allPositions
-    let fields = fields
+    let listedIDs = try layout.listedIDs(in: bytes)
     var values = row.mutableSpan
     for position in positions {
-      guard let index = layout.index(ofColumn: fields[position].id) else {
+      let field = fields[position]
+      guard let index = layout.index(ofColumn: field.id, among: listedIDs) else {
         values[position] = missingValues[position]
         continue
       }
@@ -175,7 +179,7 @@ package final class RowCodec: Sendable {
         values[position] = .null
       } else {
         values[position] = try ValueCodec.read(
-          bytes, in: layout.range(of: index, in: bytes), type: fields[position].type)
+          bytes, in: layout.range(of: index, in: bytes), type: field.type)
       }
     }
   }

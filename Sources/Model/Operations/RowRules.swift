@@ -3,7 +3,7 @@ import Schema
 import Values
 
 /// What every new row of a table must satisfy, made ready for many rows.
-package struct RowRules: Sendable {
+package final class RowRules: Sendable {
   private let table: TableDescriptor
   private let notNullPositions: [Int]
   private let domains: [(position: Int, domain: ColumnDomain)]

@@ -74,6 +74,10 @@ package enum IsolationLevel: UInt8, Hashable, Comparable, Sendable {
   case serializable = 3
 
   package static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
+  // Other modules would call the generic operators, which take ten times as long.
+  package static func > (a: Self, b: Self) -> Bool { b < a }
+  package static func == (a: Self, b: Self) -> Bool { a.rawValue == b.rawValue }
+  package static func != (a: Self, b: Self) -> Bool { a.rawValue != b.rawValue }
 }
 
 extension IsolationLevel: CustomStringConvertible {

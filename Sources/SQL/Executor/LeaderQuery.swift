@@ -49,7 +49,7 @@ package final class LeaderQuery: Sendable {
   private func tablet(in catalog: CatalogSnapshot, _ context: EvaluationContext) -> TabletID? {
     guard place.choosesTablet else { return place.tablets.first }
     guard let search = program.firstScan?.searches[0] else { return nil }
-    guard let selection = try? search.keys.selection(in: search.relation, context) else {
+    guard let selection = try? search.selection(context) else {
       return place.readsSeveralTablets ? search.relation.allKeys.firstKey.flatMap(catalog.map.tablet) : nil
     }
     guard let part = selection.firstKey.flatMap(catalog.map.part) else { return nil }

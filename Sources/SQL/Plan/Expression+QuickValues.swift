@@ -25,6 +25,6 @@ extension Expression {
       case .quantified: false
       default: true
       }
-    return isOwnQuick && operands.allSatisfy { $0.isQuick(context) }
+    return isOwnQuick && !hasOperand { !$0.isQuick(context) }
   }
 }

@@ -142,8 +142,8 @@ extension KeyPlan {
   private func bounds(
     in table: TableDescriptor, _ context: EvaluationContext
   ) throws(SQLError) -> (lower: KeyBound?, upper: KeyBound?)? {
-    guard candidates.count < table.primaryKey.columns.count else { return (nil, nil) }
-    let type = table.columns[table.primaryKey.columns[candidates.count].column].type
+    guard !lower.isEmpty || !upper.isEmpty, candidates.count < table.primaryKey.columns.count else { return (nil, nil) }
+    let type = table.typeOfKeyColumn(candidates.count)
     var (lowest, highest): (KeyBound?, KeyBound?) = (nil, nil)
     for bound in lower {
       let datum = try bound.value.evaluate(row: [], context)

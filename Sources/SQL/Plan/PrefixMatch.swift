@@ -52,24 +52,27 @@ package struct PrefixMatch: Sendable {
 
   /// The least text that is greater than all texts with a prefix; nil if there is none.
   package static func successor(of prefix: String) -> String? {
-    var scalars = prefix.unicodeScalars
-    while let last = scalars.popLast() {
+    var bytes = Array(prefix.utf8)
+    while let start = bytes.lastIndex(where: { !UTF8.isContinuation($0) }) {
+      let last = String(decoding: bytes[start...], as: UTF8.self).unicodeScalars.first?.value ?? 0
+      bytes.removeLast(bytes.count - start)
       // UTF-8 keeps the order of code points. Surrogates are none.
-      guard let next = Unicode.Scalar(last.value == 0xD7FF ? 0xE000 : last.value + 1) else { continue }
-      scalars.append(next)
-      return String(scalars)
+      guard let next = Unicode.Scalar(last == 0xD7FF ? 0xE000 : last + 1) else { continue }
+      UTF8.encode(next) { bytes.append($0) }
+      return String(decoding: bytes, as: UTF8.self)
     }
     return nil
   }
 
   private static func literalPrefix(of pattern: String) -> String {
-    var prefix = String.UnicodeScalarView()
-    var rest = pattern.unicodeScalars.makeIterator()
-    while let scalar = rest.next(), scalar != "%", scalar != "_" {
-      guard let literal = scalar == "\\" ? rest.next() : scalar else { break }
+    var prefix: [UInt8] = []
+    prefix.reserveCapacity(pattern.utf8.count)
+    var rest = pattern.utf8.makeIterator()
+    while let byte = rest.next(), byte != UInt8(ascii: "%"), byte != UInt8(ascii: "_") {
+      guard let literal = byte == UInt8(ascii: "\\") ? rest.next() : byte else { break }
       prefix.append(literal)
     }
-    return String(prefix)
+    return String(decoding: prefix, as: UTF8.self)
   }
 
   private static func literalPrefix(ofRegularExpression pattern: String) -> String {

@@ -30,8 +30,9 @@ package final class ChangedRows: Sendable {
   private static let rowsMin = 250
 
   private static func isMany(_ count: Int, of table: TableID, in catalog: CatalogSnapshot) -> Bool {
+    guard count > rowsMin else { return false }
     let known = catalog.tables[table].flatMap { catalog.statistics(of: $0) }?.rowCount ?? 0
-    return count > rowsMin && Double(count) > known / 10
+    return Double(count) > known / 10
   }
 
   /// - Returns: whether the caller is to see to an analysis, as nobody does.

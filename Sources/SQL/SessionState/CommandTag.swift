@@ -6,7 +6,8 @@ package enum CommandTag {
 
   /// The number of rows at the end of a tag; 0 where it has none.
   package static func count(in tag: String) -> Int {
-    tag.utf8.reduce(0) { (48...57).contains($1) ? $0 &* 10 &+ Int($1 - 48) : 0 }
+    var tag = tag
+    return tag.withUTF8 { bytes in bytes.reduce(0) { (48...57).contains($1) ? $0 &* 10 &+ Int($1 - 48) : 0 } }
   }
 
   package func tag(count: Int) -> String {

@@ -59,4 +59,7 @@ extension Surrogate {
 package enum DataFormat: Int16, Sendable {
   case text = 0
   case binary = 1
+
+  /// In other modules, `==` takes ten times as long.
+  package var isText: Bool { self == .text }
 }

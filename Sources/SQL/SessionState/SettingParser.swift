@@ -13,7 +13,7 @@ package struct SettingParser {
   static func changeable(_ name: String) throws(SQLError) -> SettingDefinition? {
     let key = name.lowercased()
     guard let definition = SettingCatalog.byName[key] else {
-      guard key.contains("."), !key.hasPrefix("."), !key.hasSuffix(".") else { throw unknown(name) }
+      guard key.utf8.contains(UInt8(ascii: ".")), !key.hasPrefix("."), !key.hasSuffix(".") else { throw unknown(name) }
       return nil
     }
     if definition.isReadOnly { throw readOnly(definition.name) }

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Schema
+import Values
 
 /// One row of `pg_stat_statements`: the runs of one normalized statement by one role in one database.
 package struct StatementTotals: Hashable, Sendable {
@@ -20,8 +21,7 @@ package struct StatementTotals: Hashable, Sendable {
     package func hash(into hasher: inout Hasher) { hasher.combine(id) }
 
     package static func == (one: Self, other: Self) -> Bool {
-      one.id == other.id && one.role == other.role
-        && one.database.utf8.elementsEqual(other.database.utf8)
+      one.id == other.id && one.role == other.role && one.database == other.database
     }
   }
 

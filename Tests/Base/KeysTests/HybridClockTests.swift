@@ -44,6 +44,16 @@ private final class Wall: Sendable {
     #expect(clock.now() == received.next.next)
   }
 
+  @Test("A time has passed only once the clock is behind it, also where nobody has read the clock since")
+  func passing() {
+    let wall = Wall(1_000_000)
+    let clock = clock(wall)
+    let time = clock.now()
+    #expect(!clock.hasPassed(time))
+    wall.set(1_000_001)
+    #expect(clock.hasPassed(time))
+  }
+
   @Test("A time too far ahead is refused and leaves the clock alone")
   func skew() {
     let clock = clock(Wall(1_000_000))

@@ -83,11 +83,12 @@ package struct PackedRows: ColumnSource {
       return known
     }
     let layout = try PackedRowLayout(row)
+    let listedIDs = try layout.listedIDs(in: row)
     latestShape = shapes.count
     shapes.append(
       Shape(
         header: row.extracting(..<layout.bitmapStart).withUnsafeBufferPointer { Array($0) },
-        codec: current, indexes: current.ids.map { Int32(layout.index(ofColumn: $0) ?? -1) },
+        codec: current, indexes: current.ids.map { Int32(layout.index(ofColumn: $0, among: listedIDs) ?? -1) },
         columnCount: layout.columnCount,
         endWidth: layout.endWidth))
     return latestShape

@@ -29,7 +29,7 @@ extension TabletLeader {
     var costly = CostlyEvaluation(
       tablet: id, request: operation.request.id, transaction: operation.transaction?.id,
       changeCount: operation.transaction?.changeCount, rows: rows)
-    costly.rows.target.isCanceled = { [mark = costly.mark] in mark.isSet }
+    costly.rows.target = rows.target.stopping(at: costly.mark)
     operation.computing = costly.mark
     turns.add(.evaluate(costly))
     return nil

@@ -257,7 +257,7 @@ extension TabletLeader {
     }
     // Its gateway knew nothing of the transaction that is changing the table, and has to look again. What that transaction
     // has made of the table only its own gateway knows.
-    if catalog.tables[id]?.version == version, catalog.holder(of: id, besides: transaction?.id) != nil {
+    if catalog.holder(of: id, besides: transaction?.id) != nil, catalog.tables[id]?.version == version {
       return .failure(Refused(answer: .schemaMismatch(version: table.version)))
     }
     guard tablet.isCurrent(id, version) else {

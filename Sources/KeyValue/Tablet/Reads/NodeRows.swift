@@ -26,7 +26,7 @@ final class NodeRows: LeaderRows {
   private final class Tablet {
     enum Store {
       case replica(TabletReplica)
-      case offer(OfferedView, of: TabletHost)
+      indirect case offer(OfferedView, of: TabletHost)
     }
 
     let store: Store
@@ -49,18 +49,20 @@ final class NodeRows: LeaderRows {
   private final class Part {
     let table: TableID
     let tablet: Tablet
-    let relation: TableDescriptor
+    let codec: RowCodec
     /// Without the keys of dropped partitions, where rows may be left.
     let bounds: [KeyRange]
     /// Set once a read by key has shown that no other one can meet an obstacle.
     var points: RowReader?
 
-    init(_ relation: TableDescriptor, in tablet: Tablet, bounds: [KeyRange]) {
-      table = relation.id
-      self.relation = relation
+    init(_ table: TableID, in tablet: Tablet, codec: RowCodec, bounds: [KeyRange]) {
+      self.table = table
       self.tablet = tablet
+      self.codec = codec
       self.bounds = bounds
     }
+
+    func reader(of key: [UInt8]) -> RowReader? { bounds.contains(key) ? points : nil }
   }
 
   private let request: LeaderRequest
@@ -184,7 +186,7 @@ final class NodeRows: LeaderRows {
 
   private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> RowReader {
     for part in parts where part.table == use.table {
-      if let reader = part.points, part.bounds.contains(key) { return reader }
+      if let reader = part.reader(of: key) { return reader }
     }
     guard let id = request.reach == nil ? request.read.tablet : catalog.map.tablet(of: key) else { throw Self.stopped }
     let part = try part(of: use, in: id)
@@ -222,13 +224,12 @@ final class NodeRows: LeaderRows {
     switch tablet.store {
     case .replica(let replica):
       try admit(selection, in: replica, of: tablet)
-      guard let held = replica.held(part.relation),
-        case .success(let reader) = replica.reader(of: selection, by: held.codec, at: time, for: tablet.transaction)
+      guard case .success(let reader) = replica.reader(of: selection, by: part.codec, at: time, for: tablet.transaction)
       else { throw refuse(.moved) }
       return reader
     case .offer(let view, _):
       guard view.offer.has(selection),
-        let (reader, _) = view.reader(of: part.table, version: part.relation.version)
+        let (reader, _) = view.reader(of: part.table, version: part.codec.table.version)
       else { throw wait(for: selection, in: tablet.id) }
       if !tablet.hasTime { try narrow(to: view.offer.appliedTime, view.time, of: tablet) }
       return reader
@@ -275,25 +276,27 @@ final class NodeRows: LeaderRows {
   private func part(of use: RelationUse, in id: TabletID) throws(SQLError) -> Part {
     for part in parts where part.table == use.table && part.tablet.id == id { return part }
     let tablet = try tablet(id)
-    guard let known = catalog.readableRelation(use.table, version: use.version), known.until == .max else {
-      throw refuse(.moved)
-    }
-    var (bounds, end): ([KeyRange], [UInt8]?)
+    guard let relation = catalog.table(use.table, version: use.version) else { throw refuse(.moved) }
+    let held: TabletReplica.HeldRelation
+    let end: [UInt8]?
     switch tablet.store {
     case .replica(let replica):
-      guard let held = replica.held(known.relation) else { throw refuse(.moved) }
-      (bounds, end) = (held.bounds, replica.cuts.last?.key)
+      guard let own = replica.held(relation) else { throw refuse(.moved) }
+      held = own
+      end = replica.cuts.last?.key
     case .offer(let view, _):
-      guard let held = view.reader(of: use.table, version: use.version)?.held.bounds else {
+      guard let own = view.reader(of: use.table, version: use.version)?.held else {
         throw wait(for: .points([]), in: id)
       }
-      (bounds, end) = (held, view.offer.end)
+      held = own
+      end = view.offer.end
     }
+    var bounds = held.bounds
     if let end { bounds = bounds.map(TabletSpan(lower: [], upper: end).narrowing).filter { !$0.isEmpty } }
     if use.partitionsKnownFrom != nil {
-      bounds = bounds.subtracting(catalog.rangesOfDroppedPartitions(in: known.relation))
+      bounds = bounds.subtracting(catalog.rangesOfDroppedPartitions(in: relation))
     }
-    let part = Part(known.relation, in: tablet, bounds: bounds)
+    let part = Part(use.table, in: tablet, codec: held.codec, bounds: bounds)
     parts.append(part)
     return part
   }

@@ -15,7 +15,7 @@ struct OfferedView {
   func reader(of table: TableID, version: UInt32) -> (reader: RowReader, held: TabletReplica.HeldRelation)? {
     guard let held = offer.relations[table], held.catalogVersion == catalog.version,
       held.codec.table.version == version,
-      catalog.readableRelation(table, version: version)?.until == .max
+      catalog.table(table, version: version) != nil
     else { return nil }
     return (RowReader(store: offer.store, codec: held.codec, historyCutoff: offer.historyCutoff), held)
   }

@@ -7,14 +7,21 @@ import Storage
 /// a change of one does not touch the others.
 extension TabletReplica {
   /// A version of a relation, ready for requests.
-  struct HeldRelation {
-    var codec: RowCodec
-    var evaluator: any RelationEvaluator
+  final class HeldRelation: Sendable {
+    let codec: RowCodec
+    let evaluator: any RelationEvaluator
     /// The relation's keys that this tablet has, in order. They are several ranges where partitions have storages or
     /// tablets of their own.
-    var bounds: [KeyRange]
+    let bounds: [KeyRange]
     /// The catalog that says so: a part of the relation may get a tablet of its own while its version stays.
-    var catalogVersion: UInt64
+    let catalogVersion: UInt64
+
+    init(codec: RowCodec, evaluator: any RelationEvaluator, bounds: [KeyRange], catalogVersion: UInt64) {
+      self.codec = codec
+      self.evaluator = evaluator
+      self.bounds = bounds
+      self.catalogVersion = catalogVersion
+    }
   }
 
   /// What this tablet has of a relation; nil where other tablets have its rows.

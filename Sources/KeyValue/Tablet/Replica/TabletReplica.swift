@@ -186,7 +186,7 @@ package final class TabletReplica {
     }
     // A predecessor may have served reads up to the inherited horizon: nothing is written at or below it.
     let inherited = HybridTime(rawValue: standing.inheritedHorizon)
-    if !leader.followsHandOver, inherited >= environment.clock.latest() {
+    if !leader.followsHandOver, !environment.clock.hasPassed(inherited) {
       guard inherited.microseconds < environment.clock.latest().microseconds + environment.clock.maxSkewMicroseconds / 2
       else { return .notReady }
       environment.clock.raise(to: inherited)

@@ -54,8 +54,7 @@ struct RowSearch: Sendable {
   }
 
   func run(until mark: CancellationMark? = nil) throws(MVCCError) -> FoundRows {
-    var target = target
-    if let mark { target.isCanceled = { mark.isSet } }
+    let target = mark.map(target.stopping) ?? target
     let found: FoundKeys =
       switch request.payload {
       case .documents, .entries, .hold, .run: FoundKeys(keys: [])

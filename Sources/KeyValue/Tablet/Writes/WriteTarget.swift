@@ -17,7 +17,7 @@ package enum LockScope: Hashable, Sendable {
 /// version, and hands the rest to the relation's evaluator.
 ///
 /// It decides nothing about time: the leader holds the locks of `lockScope`, picks the commit time afterwards and proposes the writes.
-package struct WriteTarget: Sendable {
+package final class WriteTarget: Sendable {
   package let codec: RowCodec
   /// The tablet's keys, in order.
   package let bounds: [KeyRange]
@@ -25,18 +25,24 @@ package struct WriteTarget: Sendable {
   /// Has the cluster version, and the labels of the enumerations that errors quote.
   package let catalog: CatalogSnapshot
   /// A call that may take long fails once this is true.
-  package var isCanceled: (@Sendable () -> Bool)?
+  package let isCanceled: (@Sendable () -> Bool)?
   private let evaluator: any RelationEvaluator
 
   package init(
     codec: RowCodec, bounds: [KeyRange], evaluator: any RelationEvaluator, limits: MutationLimits = MutationLimits(),
-    catalog: CatalogSnapshot = .empty
+    catalog: CatalogSnapshot = .empty, isCanceled: (@Sendable () -> Bool)? = nil
   ) {
     self.codec = codec
     self.bounds = bounds
     self.evaluator = evaluator
     self.limits = limits
     self.catalog = catalog
+    self.isCanceled = isCanceled
+  }
+
+  /// The same, for work that stops at a mark.
+  func stopping(at mark: CancellationMark) -> WriteTarget {
+    WriteTarget(codec: codec, bounds: bounds, evaluator: evaluator, limits: limits, catalog: catalog) { mark.isSet }
   }
 
   private var table: TableDescriptor { codec.table }

@@ -14,7 +14,11 @@ import Values
 extension GatewayTransaction {
   package var catalog: CatalogSnapshot {
     let newest = gateway.catalog
-    if options.isolation == .readCommitted, options.chosenTime == nil, !changesSchema { return newest }
+    return followsNewestCatalog && !changesSchema ? newest : ownView(of: newest)
+  }
+
+  @inline(never)
+  private func ownView(of newest: CatalogSnapshot) -> CatalogSnapshot {
     let newer = newerIndexes(in: newest)
     return state.withLock { state in
       let time = catalogTime(state, newest)

@@ -45,6 +45,8 @@ package final class GatewayTransaction: Transaction {
 
   package let id: TransactionID
   package let options: TransactionOptions
+  /// Whether no snapshot limits what it sees of the catalog.
+  let followsNewestCatalog: Bool
   let gateway: Gateway
   /// Monotonic nanoseconds.
   let started: UInt64
@@ -59,6 +61,7 @@ package final class GatewayTransaction: Transaction {
     self.borrowing = borrowing
     self.id = id
     self.options = options
+    followsNewestCatalog = options.isolation == .readCommitted && options.chosenTime == nil
     self.gateway = gateway
     started = gateway.router.now
     firstCatalogVersion = options.isolation > .readCommitted && options.snapshot == nil ? gateway.catalog.version : 0

@@ -45,12 +45,22 @@ extension Expression {
 
   /// Whether any node, this one included, satisfies a condition.
   package func contains(where condition: (Expression) -> Bool) -> Bool {
-    condition(self) || operands.contains { $0.contains(where: condition) }
+    condition(self) || hasOperand { $0.contains(where: condition) }
+  }
+
+  /// As `operands.contains(where:)`. The usual nodes need no list for it.
+  package func hasOperand(where condition: (Expression) -> Bool) -> Bool {
+    switch self {
+    case .constant, .column, .placeholder, .parameter: false
+    case .call(_, let arguments, _): arguments.contains(where: condition)
+    case .cast(let operand, _, _): condition(operand)
+    default: operands.contains(where: condition)
+    }
   }
 
   /// Whether operands nest more than `depth` levels. Looks no deeper than that.
   package func isDeeper(than depth: Int) -> Bool {
-    depth <= 0 || operands.contains { $0.isDeeper(than: depth - 1) }
+    depth <= 0 || hasOperand { $0.isDeeper(than: depth - 1) }
   }
 
   /// Whether it has more nodes than that, counted as often as they occur. Looks at no more.

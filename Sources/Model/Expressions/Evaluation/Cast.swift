@@ -13,7 +13,7 @@ package struct Cast: Sendable {
   /// - Throws: what the conversion throws; 42846 for one that there is none of, which only hostile bytes can ask for.
   package func apply(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
     if datum.isNull { return .null }
-    if from.kind.isText != to.kind.isText { try context.checkCancellation() }
+    if (from.representation == .text) != (to.representation == .text) { try context.checkCancellation() }
     let isAlike = from.kind == to.kind && (to.composite == nil || to == from)
     let converted = isAlike ? datum : try convert(datum, context)
     let value =

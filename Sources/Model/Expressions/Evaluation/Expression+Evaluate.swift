@@ -203,7 +203,10 @@ extension EvaluationContext {
 
 extension BuiltinFunction {
   /// Calls it with evaluated arguments.
-  package func call(_ arguments: [Datum], types: [SQLType], _ context: EvaluationContext) throws(SQLError) -> Datum {
+  /// - Parameter types: few functions ask for them.
+  package func call(_ arguments: [Datum], types: @autoclosure () -> [SQLType], _ context: EvaluationContext)
+    throws(SQLError) -> Datum
+  {
     guard let implementation else { throw .notImplemented("the function \(name)") }
     guard accepts(argumentCount: arguments.count) else {
       throw SQLError(.internalError, "function \(name) does not take \(arguments.count) arguments")
@@ -217,13 +220,13 @@ extension BuiltinFunction {
 
   @inline(__always)
   private func compute(
-    _ implementation: Implementation, _ arguments: [Datum], _ types: [SQLType], _ context: EvaluationContext
+    _ implementation: Implementation, _ arguments: [Datum], _ types: () -> [SQLType], _ context: EvaluationContext
   ) throws(SQLError) -> Datum {
     switch implementation {
     case .unary(let body): return try body(arguments[0])
     case .binary(let body): return try body(arguments[0], arguments[1])
     case .general(let body): return try body(arguments, context)
-    case .typed(let body): return try body(arguments, types, context)
+    case .typed(let body): return try body(arguments, types(), context)
     case .comparison(let operation, let comparator):
       return .bool(operation.holds(try comparator.compare(arguments[0], arguments[1], context)))
     case .matching(let matching):

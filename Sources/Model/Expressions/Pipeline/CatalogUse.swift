@@ -10,7 +10,7 @@ extension Expression {
     case .constant, .column, .placeholder, .parameter: false
     case .inSession(let session, let node) where !session.isFixed:
       node.asksCatalog(session.settings.names) || node.needsCatalog
-    default: operands.contains(where: \.needsCatalog)
+    default: hasOperand(where: \.needsCatalog)
     }
   }
 

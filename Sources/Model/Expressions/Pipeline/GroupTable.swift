@@ -9,7 +9,9 @@ package struct GroupTable: Sendable {
   private let fresh: [AggregateState]
   private var positions: [GroupKey: Int] = [:]
   /// In the order in which the groups were first met.
-  private var entries: [(values: Row, states: [AggregateState])] = []
+  private var entries: [Row] = []
+  /// For each entry, one for each call.
+  private var states: [AggregateState] = []
   package private(set) var memoryEstimate = 0
   /// The values of the latest row's group. The next row takes their memory, unless they have begun a group.
   private var latest: Row = []
@@ -31,6 +33,18 @@ package struct GroupTable: Sendable {
       order = call.order.map { CompiledExpression($0.key) }
       grows = call.keepsRows || FunctionCatalog.aggregate(call.function)?.kind.growsWithRows == true
     }
+
+    /// - Returns: the bytes by which the state has grown.
+    func add(_ row: Row, to state: inout AggregateState, _ context: EvaluationContext) throws(SQLError) -> Int {
+      if let filter, try !filter.isTrue(row, context) { return 0 }
+      let value = try first?.evaluate(row, context) ?? .null
+      let other = try second?.evaluate(row, context) ?? .null
+      var keys: [Datum] = []
+      for key in order { keys.append(try key.evaluate(row, context)) }
+      let before = grows ? state.sizeEstimate : 0
+      try state.accumulate(value, other, keys: keys)
+      return grows ? state.sizeEstimate - before : 0
+    }
   }
 
   /// - Throws: XX000 for an aggregate that this node does not have.
@@ -50,18 +64,8 @@ package struct GroupTable: Sendable {
   package mutating func add(_ row: Row, _ context: EvaluationContext) throws(SQLError) {
     if latest.count != groups.count { latest = Row(repeating: .null, count: groups.count) }
     for place in groups.indices { latest[place] = try groups[place].evaluate(row, context) }
-    let position = position(of: latest)
-    for index in calls.indices {
-      let call = calls[index]
-      if let filter = call.filter, try !filter.isTrue(row, context) { continue }
-      let first = try call.first?.evaluate(row, context) ?? .null
-      let second = try call.second?.evaluate(row, context) ?? .null
-      var keys: [Datum] = []
-      for key in call.order { keys.append(try key.evaluate(row, context)) }
-      let before = call.grows ? entries[position].states[index].sizeEstimate : 0
-      try entries[position].states[index].accumulate(first, second, keys: keys)
-      if call.grows { memoryEstimate += entries[position].states[index].sizeEstimate - before }
-    }
+    let start = position(of: latest) * calls.count
+    for index in calls.indices { memoryEstimate += try calls[index].add(row, to: &states[start + index], context) }
   }
 
   /// Takes one partial group, as `takePartialRows` gives it: the group's values, then a state for each aggregate.
@@ -70,12 +74,12 @@ package struct GroupTable: Sendable {
     guard row.count == groups.count + calls.count else {
       throw SQLError(.dataCorrupted, "malformed partial group of \(row.count) values")
     }
-    let position = position(of: Array(row[..<groups.count]))
+    let start = position(of: Array(row[..<groups.count])) * calls.count
     for (index, call) in calls.enumerated() {
       let state = try AggregateState(call.call, encoded: row[groups.count + index])
-      let before = call.grows ? entries[position].states[index].sizeEstimate : 0
-      try entries[position].states[index].merge(state)
-      if call.grows { memoryEstimate += entries[position].states[index].sizeEstimate - before }
+      let before = call.grows ? states[start + index].sizeEstimate : 0
+      try states[start + index].merge(state)
+      if call.grows { memoryEstimate += states[start + index].sizeEstimate - before }
     }
   }
 
@@ -85,14 +89,15 @@ package struct GroupTable: Sendable {
     let key = GroupKey(hasLooseEquality ? zip(values, groupKinds).map { $0.groupable(as: $1) } : values)
     if let position = positions[key] { return position }
     positions[key] = entries.count
-    entries.append((values, fresh))
+    entries.append(values)
+    states += fresh
     memoryEstimate += 2 * values.sizeEstimate + 64 + fresh.reduce(0) { $0 + $1.sizeEstimate }
     return entries.count - 1
   }
 
   /// The groups as they travel to the gateway. The table is empty afterwards.
   package mutating func takePartialRows() -> [Row] {
-    let rows = entries.map { $0.values + $0.states.map(\.encoded) }
+    let rows = entries.indices.map { entries[$0] + states(at: $0).map(\.encoded) }
     removeAll()
     return rows
   }
@@ -103,18 +108,24 @@ package struct GroupTable: Sendable {
     if groups.isEmpty && entries.isEmpty { _ = position(of: []) }
     var rows: [Row] = []
     rows.reserveCapacity(entries.count)
-    for entry in entries {
-      var row = entry.values
-      for state in entry.states { row.append(try state.finish()) }
+    for position in entries.indices {
+      var row = entries[position]
+      row.reserveCapacity(groups.count + calls.count)
+      for state in states(at: position) { row.append(try state.finish()) }
       rows.append(row)
     }
     removeAll()
     return rows
   }
 
+  private func states(at position: Int) -> ArraySlice<AggregateState> {
+    states[position * calls.count..<(position + 1) * calls.count]
+  }
+
   private mutating func removeAll() {
     positions = [:]
     entries = []
+    states = []
     memoryEstimate = 0
   }
 }

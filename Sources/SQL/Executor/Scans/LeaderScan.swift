@@ -28,6 +28,10 @@ final class LeaderScan: Operator {
       self.terms = terms
       width = relation.columns.count
     }
+
+    func selection(_ context: EvaluationContext) throws(SQLError) -> KeySelection? {
+      try keys.selection(in: relation, context)
+    }
   }
 
   final class Compiled: Sendable {
@@ -93,6 +97,11 @@ final class LeaderScan: Operator {
       isBackward = scan.direction == .backward
       self.node = node
     }
+
+    /// Makes the key of the row that an index entry leads to.
+    fileprivate func setKey(_ key: inout [UInt8], from entry: Row, at positions: [Int]) throws(SQLError) {
+      try relation.setDocumentKey(&key, from: entry, at: positions)
+    }
   }
 
   private let scan: Compiled
@@ -132,7 +141,7 @@ final class LeaderScan: Operator {
     guard try scan.gate?.isTrue([], context) ?? true else { return }
     let search = scan.searches[0]
     if search.toRow != nil { row = Row(repeating: .null, count: scan.width) }
-    selection = scan.isGathered ? try gatheredKeys() : try search.keys.selection(in: search.relation, context)
+    selection = scan.isGathered ? try gatheredKeys() : try search.selection(context)
   }
 
   func next() throws(SQLError) -> Step {
@@ -156,7 +165,7 @@ final class LeaderScan: Operator {
   private func take(_ found: Row, by search: Search?) throws(SQLError) -> Bool {
     guard let toRow = search?.toRow, let positions = toRow.positions else { return try push(found) }
     guard try toRow.admits(found, context) else { return true }
-    try scan.relation.setDocumentKey(&key, from: found, at: positions)
+    try scan.setKey(&key, from: found, at: positions)
     guard try tablet.read(scan.use, at: key, into: &row) else { return true }
     rowsRead += 1
     try run.charge(for: row)
@@ -192,7 +201,7 @@ final class LeaderScan: Operator {
 
   private func entries(of search: Search) throws(SQLError) -> [KeySelection] {
     guard let terms = search.terms else {
-      return try search.keys.selection(in: search.relation, context).map { [$0] } ?? []
+      return try search.selection(context).map { [$0] } ?? []
     }
     let lists = RareTerms.Lists { [self] entries, limit throws(SQLError) in
       var count = 0

@@ -26,6 +26,13 @@ func joined<Item>(_ items: some Sequence<Item>, separator: String = "", _ text: 
   return result
 }
 
+private func joined(_ first: String, _ second: String) throws(SQLError) -> String {
+  var claim = MemoryClaim()
+  defer { claim.end() }
+  try claim.cover(result: first.utf8.count + second.utf8.count, factor: 2)
+  return first + second
+}
+
 func joined(_ texts: [String], separator: String = "") throws(SQLError) -> String {
   try joined(texts, separator: separator) { $0 }
 }
@@ -45,13 +52,13 @@ func quoteLiteral(_ text: String) -> String {
 extension FunctionLibrary {
   mutating func defineTextAssembly() {
     binary("textcat") {
-      (a, b) throws(SQLError) -> Datum in .text(try joined([try a.string(), try b.string()]))
+      (a, b) throws(SQLError) -> Datum in .text(try joined(try a.string(), try b.string()))
     }
     typed(2003) { (values, types, context) throws(SQLError) in
-      .text(try joined([try values.argument(0).string(), try castText(values[1], types[1], context)]))
+      .text(try joined(try values.argument(0).string(), try castText(values[1], types[1], context)))
     }
     typed(2004) { (values, types, context) throws(SQLError) in
-      .text(try joined([try castText(try values.argument(0), types[0], context), try values.argument(1).string()]))
+      .text(try joined(try castText(try values.argument(0), types[0], context), try values.argument(1).string()))
     }
 
     typed("text_concat") { (values, types, context) throws(SQLError) in

@@ -64,7 +64,7 @@ extension [ResultColumn] {
     for index in indices where !formats.isEmpty {
       let format = formats[Swift.min(index, formats.count - 1)]
       // Mostly it is the plan's own, and the list can be shared.
-      if self[index].format != format { columns[index].format = format }
+      if self[index].format.isText != format.isText { columns[index].format = format }
     }
     return columns
   }

@@ -65,7 +65,8 @@ extension SQLSession {
   }
 
   private var readsThePresent: Bool {
-    readTime == nil && settings.stalenessMilliseconds == 0 && dataPlane.catalogIsCurrent
+    let settings = settings
+    return readTime(under: settings) == nil && settings.stalenessMilliseconds == 0 && dataPlane.catalogIsCurrent
   }
 
   /// Nil for any other statement than a `BEGIN` without options, outside of a transaction.

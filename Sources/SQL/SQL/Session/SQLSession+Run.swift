@@ -185,9 +185,10 @@ extension SQLSession {
   }
 
   var situation: SessionSituation {
+    let settings = settings
     var situation = SessionSituation()
     situation.isolation = settings.currentCharacteristics.level.isolation
-    situation.readsPast = readTime != nil
+    situation.readsPast = readTime(under: settings) != nil
     situation.allowsStaleRows = settings.stalenessMilliseconds > 0
     situation.isHomeRegionOnly = settings.isHomeRegionOnly
     situation.hasLockTimeout = settings.lockTimeoutMilliseconds > 0

@@ -214,6 +214,7 @@ extension SQLSession {
   }
 
   private func transactionOptions() throws(SQLError) -> TransactionOptions {
+    let settings = settings
     let characteristics = settings.currentCharacteristics
     // One that a savepoint made read-only may write again when that is gone.
     let staysReadOnly = settings.isReadOnly && transaction?.savepoints.allSatisfy(\.session.settings.isReadOnly) ?? true
@@ -223,7 +224,7 @@ extension SQLSession {
     options.isHomeRegionOnly = settings.isHomeRegionOnly
     if let snapshot = transaction?.importedSnapshot {
       if staysReadOnly { options.readTime = snapshot } else { options.snapshot = snapshot }
-    } else if let readTime {
+    } else if let readTime = readTime(under: settings) {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)
       options.isReadOnly = true
@@ -232,7 +233,10 @@ extension SQLSession {
   }
 
   /// The time as of which the transaction reads, as it was written.
-  var readTime: String? { transaction?.readTime ?? settings.readTime }
+  var readTime: String? { readTime(under: settings) }
+
+  /// For a caller that has a copy of the settings: each call of one of their methods makes another.
+  func readTime(under settings: Settings) -> String? { transaction?.readTime ?? settings.readTime }
 
   func requireWritable(_ command: @autoclosure () -> String) throws(SQLError) {
     transaction?.noteAttemptToWrite()

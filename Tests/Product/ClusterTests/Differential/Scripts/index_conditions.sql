@@ -66,3 +66,17 @@ SELECT id FROM stays WHERE room = 1 AND nights = 'empty' OR room = 2 AND nights 
 RESET enable_seqscan
 DROP TABLE memos, stays
 DROP EXTENSION pg_trgm, btree_gist
+-- The range of a prefix ends behind its last character that has a successor. Surrogates are no characters.
+CREATE TABLE prefixed (word text PRIMARY KEY)
+INSERT INTO prefixed SELECT a || b || c FROM unnest('{a,é}'::text[]) a, unnest(ARRAY['%', '_', '\', chr(127), chr(128), 'ÿ', chr(2047), chr(2048), chr(55295), chr(57344), chr(65535), chr(65536), chr(1114111)]) b, unnest(ARRAY['', 'x', chr(1114111)]) c
+INSERT INTO prefixed SELECT 'z' || g FROM generate_series(1, 2000) g
+ANALYZE prefixed
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE 'é' || chr(127) || '%'
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE 'aÿ%'
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE 'a' || chr(2047) || '_'
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE 'a' || chr(55295) || '%'
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE 'a' || chr(65535) || chr(1114111) || '%'
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE 'é' || chr(1114111) || '%'
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE '\é\%%'
+SELECT count(*), min(word), max(word) FROM prefixed WHERE word LIKE 'a\\_'
+DROP TABLE prefixed

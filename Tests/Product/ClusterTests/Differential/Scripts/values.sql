@@ -11,6 +11,11 @@ SET TIME ZONE -1.5
 SELECT current_setting('TimeZone'), to_char(timestamptz '2020-01-01 12:00', 'TZ OF TZH:TZM')
 SET TIME ZONE -100
 SELECT to_json(timestamptz '2020-01-01 12:00+00')
+-- The longest texts of times and small numbers, behind a text that leaves them any amount of room in a buffer.
+SET TIME ZONE '<ABCDEFGHIJKLM>-15:59:59'
+SET DateStyle = 'Postgres, DMY'
+SELECT repeat('x', g), timestamptz '294276-12-30 23:59:59.999999+00', timestamptz '4713-11-30 23:59:59.999999+00 BC', -0.999999999999999999 FROM generate_series(0, 300) g
+RESET DateStyle
 SET TIME ZONE 'America/New_York'
 SELECT timestamptz '2021-02-14 02:30' + interval '1 month 1 day', timestamptz(date '2021-03-14', time '02:30')
 SELECT to_json(timestamptz '0044-03-15 12:00 BC'), to_json(timestamp '0044-03-15 12:00 BC'), to_json(timestamptz '2020-01-01')
