@@ -70,14 +70,17 @@ extension SQLSession {
       do throws(SQLError) {
         for var relation in relations {
           _ = binder.context.replacePartition(&relation)
-          switch try binder.context.relation(relation) {
+          switch Result(catching: { () throws(SQLError) in try binder.context.relation(relation) }) {
           // Nothing is kept of system views.
-          case .view: continue
-          case .query(let view, _) where view.partition == nil:
+          case .success(.view): continue
+          case .success(.query(let view, _)) where view.partition != nil: break
+          case .success(.table): break
+          // An index or a composite type is of the wrong type.
+          case .failure(let error) where error.state != .wrongObjectType: throw error
+          case .success(.query), .failure:
             let reason = "cannot \(command.lowercased()) non-tables or special system tables"
-            try await warn("01000", "skipping \"\(view.name)\" --- \(reason)", sink)
+            try await warn("01000", "skipping \"\(relation.name)\" --- \(reason)", sink)
             continue
-          case .query, .table: break
           }
           let table = try binder.table(relation, orMaterializedView: true)
           for name in relation.columnAliases { _ = try table.requirePosition(of: name) }

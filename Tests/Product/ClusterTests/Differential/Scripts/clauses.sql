@@ -14,6 +14,12 @@ CREATE VIEW seen AS SELECT * FROM t
 ANALYZE seen
 VACUUM seen, t
 DROP VIEW seen
+CREATE INDEX skipped ON t (a)
+CREATE TYPE unstored AS (a int)
+ANALYZE skipped, unstored, t
+VACUUM skipped
+DROP INDEX skipped
+DROP TYPE unstored
 SELECT * FROM (SELECT 1 INTO f) s -- fails
 SELECT 1 AS a INTO united UNION SELECT 2
 TABLE united
