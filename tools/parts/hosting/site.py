@@ -28,12 +28,22 @@ def install(name: str, packages: tuple[str, ...]) -> Path:
 class Site:
     """The cluster, a directory, and the processes and threads that end with them."""
 
-    def __init__(self, stack: ExitStack, home: Path, port: int, nodes: int = len(NODES)) -> None:
+    def __init__(self, stack: ExitStack, home: Path, port: int, nodes: int = len(NODES), options: tuple[str, ...] = ()) -> None:
         self.stack, self.home, self.port = stack, home, port
         self.directory = home / "cluster"
         home.mkdir()
         stack.callback(lambda: subprocess.run([ROOT / "cluster/destroy", "--dir", self.directory], capture_output=True))
-        run(ROOT / "cluster/start", "--no-build", "--dir", self.directory, "--sql-port", str(port), "--nodes", str(nodes))
+        run(
+            ROOT / "cluster/start",
+            "--no-build",
+            "--dir",
+            self.directory,
+            "--sql-port",
+            str(port),
+            "--nodes",
+            str(nodes),
+            *options,
+        )
 
     def operate(self, node: int, verb: str) -> None:
         print(run(ROOT / "cluster/node", str(node), verb, "--dir", self.directory), flush=True)
