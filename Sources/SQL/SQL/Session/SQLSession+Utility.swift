@@ -66,6 +66,11 @@ extension SQLSession {
       // There is nothing to vacuum by hand.
       if command == "VACUUM" { try requireNoBlock(command) }
       let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
+      // An index or a composite type. The binder does not find the index of a primary key.
+      func isOfOtherKind(_ relation: RelationSyntax, _ error: SQLError) -> Bool {
+        guard error.state == .undefinedTable else { return error.state == .wrongObjectType }
+        return binder.context.schemas(of: relation).contains { catalog.hasIndex(named: relation.name, in: $0) }
+      }
       var tables: [TableDescriptor] = []
       do throws(SQLError) {
         for var relation in relations {
@@ -75,8 +80,7 @@ extension SQLSession {
           case .success(.view): continue
           case .success(.query(let view, _)) where view.partition != nil: break
           case .success(.table): break
-          // An index or a composite type is of the wrong type.
-          case .failure(let error) where error.state != .wrongObjectType: throw error
+          case .failure(let error) where !isOfOtherKind(relation, error): throw error
           case .success(.query), .failure:
             let reason = "cannot \(command.lowercased()) non-tables or special system tables"
             try await warn("01000", "skipping \"\(relation.name)\" --- \(reason)", sink)

@@ -17,7 +17,7 @@ DROP VIEW seen
 CREATE INDEX skipped ON t (a)
 CREATE TYPE unstored AS (a int)
 ANALYZE skipped, unstored, t
-VACUUM skipped
+VACUUM skipped, t_pkey
 DROP INDEX skipped
 DROP TYPE unstored
 SELECT * FROM (SELECT 1 INTO f) s -- fails
