@@ -40,7 +40,7 @@ package actor ExpiryScheduler: Duty {
   }
 
   package func tick() async {
-    if catalogVersion != upkeep.catalog.version { follow(upkeep.catalog) }
+    follow(upkeep.catalog)
     let now = upkeep.now
     guard earliest <= now else { return }
     let due = entries.filter { $0.value.next ?? .max <= now && !$0.value.isRunning }
@@ -56,6 +56,7 @@ package actor ExpiryScheduler: Duty {
   }
 
   private func follow(_ catalog: CatalogSnapshot) {
+    guard catalogVersion != catalog.version else { return }
     catalogVersion = catalog.version
     earliest = 0
     let former = exchange(&entries, with: [:])
@@ -112,6 +113,8 @@ package actor ExpiryScheduler: Duty {
 
   package var reports: [ScheduleReport] {
     get async {
+      // A table may have gone since the last tick.
+      follow(upkeep.catalog)
       var all: [ScheduleReport] = []
       for entry in entries.values {
         let target = entry.target
