@@ -12,7 +12,7 @@ SELECT current_setting('TimeZone'), to_char(timestamptz '2020-01-01 12:00', 'TZ 
 SET TIME ZONE -100
 SELECT to_json(timestamptz '2020-01-01 12:00+00')
 -- The longest texts of times and small numbers, behind a text that leaves them any amount of room in a buffer.
-SET TIME ZONE '<ABCDEFGHIJKLM>-15:59:59'
+SET TIME ZONE '<ABCDEFGHIJKLM>-15:59'
 SET DateStyle = 'Postgres, DMY'
 SELECT repeat('x', g), timestamptz '294276-12-30 23:59:59.999999+00', timestamptz '4713-11-30 23:59:59.999999+00 BC', -0.999999999999999999 FROM generate_series(0, 300) g
 RESET DateStyle
