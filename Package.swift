@@ -11,7 +11,7 @@ let common: [SwiftSetting] =
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
     .enableUpcomingFeature("ExistentialAny"),
     .treatAllWarnings(as: .error),
-    // Otherwise the program copies and destroys large values through their types' metadata, which takes twice the instructions.
+    // Otherwise the program copies and destroys large values through their types' metadata, which takes more instructions.
     .unsafeFlags(["-Xfrontend", "-disable-type-layout"], .when(configuration: .release)),
   ] + (isForPackage ? [.define("PACKAGE")] : [])
 

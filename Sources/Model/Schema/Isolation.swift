@@ -74,7 +74,7 @@ package enum IsolationLevel: UInt8, Hashable, Comparable, Sendable {
   case serializable = 3
 
   package static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
-  // Other modules would call the generic operators, which take ten times as long.
+  // Other modules would call the generic operators, which take several times as long.
   package static func > (a: Self, b: Self) -> Bool { b < a }
   package static func == (a: Self, b: Self) -> Bool { a.rawValue == b.rawValue }
   package static func != (a: Self, b: Self) -> Bool { a.rawValue != b.rawValue }

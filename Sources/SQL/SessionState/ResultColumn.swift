@@ -60,6 +60,6 @@ package enum DataFormat: Int16, Sendable {
   case text = 0
   case binary = 1
 
-  /// In other modules, `==` takes ten times as long.
+  /// In other modules, `==` takes several times as long.
   package var isText: Bool { self == .text }
 }
