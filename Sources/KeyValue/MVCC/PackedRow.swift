@@ -19,7 +19,7 @@ enum PackedRow {
   static let endWidthMask: UInt8 = 0x60
 }
 
-/// Where the parts of a packed row lie; checked to be inside of it. It holds no reference, so each row's costs no counting.
+/// Where the parts of a packed row lie; checked to be inside of it. It holds no reference, so a copy counts none.
 struct PackedRowLayout {
   let schemaVersion: UInt64
   let columnCount: Int
