@@ -170,7 +170,7 @@ package final class PostgresServer: Sendable {
     let socket = ChannelSocket(channel)
     // An operator can still get in where the node's own files have taken the clients' share.
     let isFirst = state.withLock { $0.connections.count < Self.connectionsMin }
-    let supply = isFirst ? .ample : FileDescriptors.supply
+    let supply = isFirst ? .ample : FileDescriptors.supply(at: channel)
     if supply == .reserved { return socket.close() }
     let refusal = services.arrive(from: socket.peer, hasDescriptors: supply == .ample)
     if refusal != nil, !services.admit({ $0.keepRefused() }) { return socket.close() }

@@ -111,7 +111,7 @@ package final class RedisServer: Sendable {
       return refuse(socket, CommandError(reason, code: "DENIED"))
     }
     let full = CommandError("max number of clients reached")
-    guard FileDescriptors.supply == .ample, let processID = state.settings.reserveID() else {
+    guard FileDescriptors.supply(at: channel) == .ample, let processID = state.settings.reserveID() else {
       return refuse(socket, full)
     }
     let id = Int(processID)

@@ -71,7 +71,9 @@ package final class HTTPServer: Sendable {
           // An error closes the connection.
           let others = open.count.add(1, ordering: .relaxed).oldValue
           channel.closeFuture.whenComplete { _ in open.count.subtract(1, ordering: .relaxed) }
-          guard others < connectionsMin || FileDescriptors.supply != .reserved else { throw NoDescriptors() }
+          guard others < connectionsMin || FileDescriptors.supply(at: channel) != .reserved else {
+            throw NoDescriptors()
+          }
           let tls = gatekeeper.map { gatekeeper in TLSHandler(server: { gatekeeper.accept(.http) }) }
           if let tls { try channel.pipeline.syncOperations.addHandler(tls) }
           try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)

@@ -87,7 +87,8 @@ struct MachineTests {
     try #require(try Program.run("/usr/bin/prlimit", ["--pid", "\(process)", "--nofile=256:256"]).status == 0)
     let working = try PostgresConnection(cluster.targets[0])
     var (idle, refusals): ([PostgresConnection], Set<String>) = ([], [])
-    for _ in 0..<280 {
+    // So many, because a client that arrives while a refused one leaves must not get a higher number.
+    for _ in 0..<5_000 {
       do throws(PostgresError) { idle.append(try PostgresConnection(cluster.targets[0])) } catch {
         refusals.insert(error.message)
       }

@@ -1,8 +1,9 @@
 import Glibc
+import NIOCore
 
 /// The process's file descriptors, of which clients' sockets must leave enough for the log, the stores and other nodes.
 ///
-/// The kernel always gives out the lowest free number. So the lowest free one tells how many are in use at least, and a
+/// The kernel always gives out the lowest free number. So the number of a new socket tells how many were in use at least, and a
 /// listener that closes its connections above a number keeps all higher numbers for the node.
 package enum FileDescriptors {
   package enum Supply: Sendable {
@@ -16,12 +17,15 @@ package enum FileDescriptors {
   /// The most that may be open (`ulimit -n`).
   package static var limit: Int { limits.map { Int(clamping: $0.rlim_cur) } ?? .max }
 
-  package static var supply: Supply {
-    let lowest = open("/", O_RDONLY | O_CLOEXEC)
-    guard lowest >= 0 else { return errno == EMFILE || errno == ENFILE ? .reserved : .ample }
-    close(lowest)
+  /// The supply by the number of a socket that was just accepted. Call it on the channel's loop.
+  ///
+  /// The lowest number that is free now would not do: a neighbour that has closed since would let this client keep a higher one.
+  package static func supply(at channel: any Channel) -> Supply {
+    let number = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) { $0 }
+    guard let number else { return .ample }
     let limit = limit
-    let (left, kept) = (limit - Int(lowest), min(limit / 3, 4_096))
+    let left = limit - Int(number) - 1
+    let kept = min(limit / 3, 4_096)
     return left > kept ? .ample : left > kept - kept / 5 ? .short : .reserved
   }
 
