@@ -122,6 +122,9 @@ let libraries: [Target] = [
     linkerSettings: [":liblua5.1-cjson.a", ":liblua5.1-bitop.a", ":liblua5.1.a"].map { .linkedLibrary($0) }),
   // Optimized in a debug build, too: tests train indexes.
   .target(name: "CVectors", path: "Sources/Base/C/CVectors", cSettings: [.unsafeFlags(["-O3", "-fno-math-errno"])]),
+  .target(
+    name: "CTasks", path: "Sources/Base/C/CTasks",
+    linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=swift_task_switch"])]),
   .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
   .target(name: "CConsoleFiles", path: "Sources/Base/C/CConsoleFiles"),
   // Only the module `apus` imports it, so a new commit compiles no other one again.
@@ -139,7 +142,7 @@ let modules: [Target] = [
   module("Base/Keys", ["CXXHash", "Coding", "Values"]),
   module("Base/Batches", ["Coding", "Values"]),
   module("Base/Histograms", ["Coding"]),
-  module("Base/Runtime", ["Mutants", nio, nioPosix, logging, deque, heap]),
+  module("Base/Runtime", ["CTasks", "Mutants", nio, nioPosix, logging, deque, heap]),
   module("Base/Scheduling", ["Runtime", deque]),
   module("Base/Traces"),
   module("Base/Passwords", ["COpenSSL"]),

@@ -1,3 +1,4 @@
+import CTasks
 import Synchronization
 
 // Tasks, sleeping and deadlines on a loop. A bare `Task { … }` would run on the global pool, where no seed decides what
@@ -51,6 +52,12 @@ extension Loop {
     if case .failure = result, expired.isSet { throw DeadlineExceeded() }
     return try result.get()
   }
+}
+
+extension Task<Never, Never> {
+  /// Has the calling task allocate the frames of its calls in one piece, which is enough for a write with a trigger.
+  /// - Precondition: the caller runs in a task.
+  package static func reserveFrames() { apus_reserve_task_frames(40 << 10) }
 }
 
 /// A flag that goes up once.

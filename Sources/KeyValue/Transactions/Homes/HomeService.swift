@@ -52,6 +52,7 @@ final class HomeService: Sendable {
   @concurrent
   private func answer(_ loan: Loan, through gateway: Gateway) async -> TabletAnswer<LoanReturn> {
     guard isFirst(RequestID(client: loan.id.client, sequence: loan.firstRequest)) else { return .outcomeUnknown }
+    Task.reserveFrames()
     let tablets = gateway.router.tablets
     let host = tablets.host(of: loan.tablet)
     let borrowing = Borrowing(loan)

@@ -41,6 +41,7 @@ extension SQLSession {
     -> Task<Result<Value, SQLError>, Never>
   {
     Task.immediate(executorPreference: loop) { () -> Result<Value, SQLError> in
+      Task.reserveFrames()
       do throws(SQLError) {
         guard let span else { return .success(try await work(self)) }
         return .success(try await span.whileCurrent { () throws(SQLError) in try await work(self) })
