@@ -49,7 +49,8 @@ struct ConsumerPositions: Sendable {
       .objectNotInPrerequisiteState,
       "position \(position) is from another history than this cluster's: \(TimelineRecorder.causeOfGap)",
       detail: "The consumer of replication slot \"\(slot.name)\" may have changes that the cluster has lost.",
-      hint: "Drop the slot, and copy the tables again under a new one.")
+      hint: "Drop the slot, and copy the tables again under a new one."
+    ).with(.anotherHistory)
   }
 
   private func mayHaveCommit(at position: StreamPosition, for slot: ReplicationSlot) async throws(SQLError) -> Bool {

@@ -109,6 +109,7 @@ extension NodeStartError {
   static func olderCopy(_ directory: String) -> NodeStartError {
     NodeStartError(
       "\(directory) is an older copy of this node's data directory: the node has forgotten what it promised since",
-      hint: "Start it with the newer one, or with an empty one: the other nodes rebuild what was in it.")
+      hint: "Start it with the newer one, or with an empty one: the other nodes rebuild what was in it.",
+      cause: .olderCopy)
   }
 }

@@ -60,7 +60,7 @@ package final class NodeCore: Sendable {
   /// may still be catching up, see `isReady`.
   package static func start(
     _ configuration: NodeCoreConfiguration, runtime: Runtime, engine: any StorageEngine, logger: Logger,
-    fatal: @escaping @Sendable (String) -> Void
+    fatal: @escaping @Sendable (NodeStartError) -> Void
   ) async throws -> NodeCore {
     do {
       return try await startWithRoom(configuration, runtime: runtime, engine: engine, logger: logger, fatal: fatal)
@@ -76,7 +76,7 @@ package final class NodeCore: Sendable {
 
   private static func startWithRoom(
     _ configuration: NodeCoreConfiguration, runtime: Runtime, engine: any StorageEngine, logger: Logger,
-    fatal: @escaping @Sendable (String) -> Void
+    fatal: @escaping @Sendable (NodeStartError) -> Void
   ) async throws -> NodeCore {
     var (runtime, logSettings) = (runtime, configuration.log)
     let folderLock = try lockFolder(configuration.dataDirectory, files: runtime.files)
@@ -97,7 +97,8 @@ package final class NodeCore: Sendable {
     // A new folder counts as one that has lost its log. That does no harm: the other nodes do not know it yet.
     let opened = try await WriteAheadLog.open(
       directory: "\(configuration.dataDirectory)/wal", runtime: runtime, settings: logSettings, loop: loop,
-      onFailure: { fatal("the write-ahead log failed: \($0)") }, onLostFrames: { try folders.countLoss() })
+      onFailure: { fatal(NodeStartError("the write-ahead log failed: \($0)")) },
+      onLostFrames: { try folders.countLoss() })
     if !reserve.isThere {
       opened.log.limit(toBytes: reserve.logBytesMax)
       logger.critical(
@@ -129,7 +130,8 @@ package final class NodeCore: Sendable {
     guard let lock = try files.lock("\(path)/lock") ?? (Rule.locksDataFolder.holds ? nil : files.lock("\(path)/other"))
     else {
       throw NodeStartError(
-        "another process uses \(path): this node runs already", hint: "Give each node a data directory of its own.")
+        "another process uses \(path): this node runs already", hint: "Give each node a data directory of its own.",
+        cause: .folderInUse)
     }
     return lock
   }
@@ -138,7 +140,7 @@ package final class NodeCore: Sendable {
     _ configuration: NodeCoreConfiguration, folderLock: any FileLock, identity: NodeIdentityFile, folders: FolderRecord,
     reserve: DiskReserve, runtime: Runtime, scheduler: Scheduler, log: WriteAheadLog,
     recovery: LogRecovery, reachedTime: ReachedTime, engine: any StorageEngine, tabletDirectory: String, logger: Logger,
-    fatal: @escaping @Sendable (String) -> Void
+    fatal: @escaping @Sendable (NodeStartError) -> Void
   ) {
     self.configuration = configuration
     self.folderLock = folderLock
@@ -151,7 +153,8 @@ package final class NodeCore: Sendable {
     self.log = log
     self.recovery = recovery
     self.logger = logger
-    self.fatal = fatal
+    let fail: @Sendable (String) -> Void = { fatal(NodeStartError($0)) }
+    self.fatal = fail
     let wall = runtime.clock
     let clock = HybridClock(maxSkewMicroseconds: configuration.maxSkewMicroseconds) {
       wall.wallMicroseconds()
@@ -185,7 +188,7 @@ package final class NodeCore: Sendable {
         isOlderCopy: {
           // Written down first: nodes that come later may not know, and would let this one vote.
           try? folders.isOlderCopy()
-          fatal("\(NodeStartError.olderCopy(configuration.dataDirectory))")
+          fatal(.olderCopy(configuration.dataDirectory))
         }),
       versions: { [marked = identity.format] in
         NodeVersions(
@@ -208,7 +211,7 @@ package final class NodeCore: Sendable {
           node: configuration.node, runtime: runtime, loop: loop, clock: clock, log: log,
           reachedTime: reachedTime, engine: engine, compactor: compactor,
           directory: tabletDirectory, catalog: catalog, settings: configuration.tablets, evaluator: evaluator,
-          encryptedFiles: configuration.encryption?.fileKeys.storeFiles, logger: logger, fatal: fatal,
+          encryptedFiles: configuration.encryption?.fileKeys.storeFiles, logger: logger, fatal: fail,
           post: { transport.post($1, channel: NodeChannel.raft.rawValue, to: $0) },
           call: { node, service, payload, timeout in
             try await transport.call(service.rawValue, payload, to: node, timeoutNanoseconds: timeout)
@@ -231,9 +234,9 @@ package final class NodeCore: Sendable {
       hasAllGroups: { loop.spawn { await log.hasAllGroups() } }, logger: logger)
     self.assignments = assignments
     let displaced = DisplacedTables(on: loop)
-    let replica = CatalogReplica(box: catalog, displaced: displaced, clock: clock, fatal: fatal) { snapshot in
+    let replica = CatalogReplica(box: catalog, displaced: displaced, clock: clock, fatal: fail) { snapshot in
       guard snapshot.clusterVersion <= configuration.versions.upperBound else {
-        return fatal(
+        return fail(
           "the cluster is at version \(snapshot.clusterVersion), which this release does not know: start a later one")
       }
       // On a full disk `keepFolderRecord` tries again.

@@ -172,13 +172,18 @@ package struct NodeIdentityFile: Sendable {
   }
 }
 
-/// Why a node cannot start: what happened, and what to do.
+/// Why a node cannot start or go on: what happened, and what to do.
 package struct NodeStartError: Error, CustomStringConvertible {
+  /// For the errors that a caller tells apart.
+  package enum Cause: Sendable { case folderInUse, olderCopy }
+
   package var message: String
   package var hint: String?
-  package init(_ message: String, hint: String? = nil) {
+  package var cause: Cause?
+  package init(_ message: String, hint: String? = nil, cause: Cause? = nil) {
     self.message = message
     self.hint = hint
+    self.cause = cause
   }
   package var description: String { hint.map { "\(message)\nhint: \($0)" } ?? message }
 }

@@ -44,12 +44,15 @@ package final class NodeRegistry: Sendable {
     }
   }
 
-  func failed(_ node: Int, _ reason: String) {
+  func failed(_ node: Int, _ reason: String) { state.withLock { $0.failures.append("node \(node) \(reason)") } }
+
+  /// A node whose folder was set back is right to end for that reason.
+  func failed(_ node: Int, _ event: String, with error: any Error) {
     state.withLock { state in
-      if state.outdated[node] != nil, reason.contains("older copy") {
+      if state.outdated[node] != nil, (error as? NodeStartError)?.cause == .olderCopy {
         state.outdated[node] = true
       } else {
-        state.failures.append("node \(node) \(reason)")
+        state.failures.append("node \(node) \(event): \(error)")
       }
     }
   }

@@ -250,7 +250,7 @@ package final class SimulatedCluster {
     runtime.loops[0].spawn { [registry, runsJobs] in
       do {
         let core = try await NodeCore.start(configuration, runtime: runtime, engine: engine, logger: nodeLogger) {
-          registry.failed(node, "ended: \($0)")
+          registry.failed(node, "ended", with: $0)
         }
         let front = RedisFront(on: core) { _ = try await core.run($0, timeout: "10s") }
         front.acceptBatches(besides: LeaderProgram.decoder)
@@ -266,7 +266,7 @@ package final class SimulatedCluster {
         if runsJobs { CronWorkload.startUpkeep(on: core, sessions) }
         registry.started(core, with: front, as: node, start: start)
       } catch {
-        registry.failed(node, "cannot start: \(error)")
+        registry.failed(node, "cannot start", with: error)
       }
     }
   }
@@ -283,7 +283,7 @@ package final class SimulatedCluster {
 
   /// Starts another process on the data folder of a node that runs, as an operator may by mistake.
   /// - Returns: why it ended.
-  package func startTwice(_ node: Int) throws -> String {
+  package func startTwice(_ node: Int) throws -> NodeStartError {
     guard let core = registry.core(of: node) else { throw failed("node \(node) is down") }
     let other = 900
     var runtime = world.makeRuntime(node: other)
@@ -302,7 +302,7 @@ package final class SimulatedCluster {
     }
     world.run(until: { shared.value != nil }, limitNanoseconds: 60_000_000_000)
     guard case .failure(let error)? = shared.value else { throw failed("node \(node) runs twice") }
-    return "\(error)"
+    return error as? NodeStartError ?? NodeStartError("\(error)")
   }
 
   package func startAll() throws { for node in members { try start(node) } }

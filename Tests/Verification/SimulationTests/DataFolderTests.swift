@@ -16,8 +16,7 @@ struct DataFolderTests {
     for node in 1...2 {
       let disk = cluster.world.disk(of: node)
       let before = disk.list("\(SimulatedCluster.dataDirectory)/wal")
-      let reason = try cluster.startTwice(node)
-      #expect(reason.contains("this node runs already"))
+      #expect(try cluster.startTwice(node).message.contains("this node runs already"))
       #expect(disk.list("\(SimulatedCluster.dataDirectory)/wal") == before)
     }
     for node in cluster.members { cluster.crash(node, .kill) }

@@ -309,6 +309,6 @@ extension SourceSettings {
 extension SQLError {
   /// Faults may end a window or a command, but never with such an error.
   fileprivate var blamesData: Bool {
-    [.dataCorrupted, .internalError, .ioError].contains(state) || message.contains(TimelineRecorder.causeOfGap)
+    [.dataCorrupted, .internalError, .ioError].contains(state) || cause == .anotherHistory
   }
 }

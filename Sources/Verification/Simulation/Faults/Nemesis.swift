@@ -1,3 +1,4 @@
+import Node
 import Runtime
 import Schema
 import Transactions
@@ -219,8 +220,10 @@ package struct Nemesis {
     case .secondProcess:
       let node = pick(cluster.registry.running)
       guard node > 0 else { return false }
-      let reason = (try? cluster.startTwice(node)) ?? "it runs"
-      if !reason.contains("runs already") { cluster.registry.failed(node, "lets a second process in: \(reason)") }
+      let refusal = try? cluster.startTwice(node)
+      if refusal?.cause != .folderInUse {
+        cluster.registry.failed(node, "lets a second process in: \(refusal?.description ?? "it runs")")
+      }
     case .neighbour: return neighbour.begin(in: cluster)
     case .overload: return overload(cluster)
     case .clockRate:
