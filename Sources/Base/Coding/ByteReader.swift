@@ -38,23 +38,20 @@ public struct ByteReader: Sendable {
   @inlinable public mutating func readFixed<T: FixedWidthInteger>(_ type: T.Type = T.self) throws(CodingError) -> T {
     let width = MemoryLayout<T>.size
     guard remaining >= width else { throw .truncated }
-    var value = T.zero
-    for offset in stride(from: width - 1, through: 0, by: -1) {
-      value = (value << 8) | T(truncatingIfNeeded: bytes[position + offset])
-    }
-    position += width
-    return value
+    defer { position += width }
+    return T(littleEndian: bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: position, as: T.self) })
   }
 
   @inlinable public mutating func readVarint() throws(CodingError) -> UInt64 {
     var value: UInt64 = 0
-    for shift in stride(from: UInt64(0), through: 63, by: 7) {
+    var shift: UInt64 = 0
+    while true {
       let byte = try readByte()
       if shift == 63 && byte > 1 { throw .malformed(what: "varint") }
-      value |= UInt64(byte & 0x7f) << shift
+      value |= UInt64(byte & 0x7f) &<< shift
       if byte < 0x80 { return value }
+      shift &+= 7
     }
-    throw .malformed(what: "varint")
   }
 
   /// A count of things that take at least `minimumSize` bytes each: refused where the input could not hold them,

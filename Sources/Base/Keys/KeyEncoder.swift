@@ -43,10 +43,17 @@ package enum KeyEncoder {
     _ datum: Datum, type: SQLType, descending: Bool, into key: inout [UInt8]
   ) throws(SQLError) {
     let start = key.count
-    if case .null = datum {
-      key.append(KeyTag.null)
-    } else {
-      key.append(KeyTag.of(type.representation))
+    let representation = type.representation
+    switch datum {
+    case .null: key.append(KeyTag.null)
+    case .int4(let value) where representation == .int4, .date(let value) where representation == .date:
+      key.append(tag: KeyTag.of(representation), bigEndian: UInt32(bitPattern: value) ^ 0x8000_0000)
+    case .int8(let value) where representation == .int8, .time(let value) where representation == .time,
+      .timestamp(let value) where representation == .timestamp,
+      .timestampTZ(let value) where representation == .timestampTZ:
+      key.append(tag: KeyTag.of(representation), bigEndian: UInt64(bitPattern: value) ^ (1 << 63))
+    default:
+      key.append(KeyTag.of(representation))
       try appendBody(of: datum, type: type, into: &key)
     }
     if descending {
@@ -60,15 +67,11 @@ package enum KeyEncoder {
     return [descending ? ~tag : tag]
   }
 
+  @inline(never)
   private static func appendBody(of datum: Datum, type: SQLType, into key: inout [UInt8]) throws(SQLError) {
     switch (type.representation, datum) {
     case (.boolean, .bool(let value)): key.append(value ? 1 : 0)
     case (.int2, .int2(let value)): key.append(bigEndian: UInt16(bitPattern: value) ^ 0x8000)
-    case (.int4, .int4(let value)), (.date, .date(let value)):
-      key.append(bigEndian: UInt32(bitPattern: value) ^ 0x8000_0000)
-    case (.int8, .int8(let value)), (.time, .time(let value)), (.timestamp, .timestamp(let value)),
-      (.timestampTZ, .timestampTZ(let value)):
-      key.append(bigEndian: UInt64(bitPattern: value) ^ (1 << 63))
     case (.oid, .oid(let value)): key.append(bigEndian: value)
     case (.float4, .float4(let value)): key.append(bigEndian: OrderedFloat.bits(of: value))
     case (.float8, .float8(let value)): key.append(bigEndian: OrderedFloat.bits(of: value))
@@ -153,4 +156,18 @@ enum KeyTag {
   /// Below the beginning of every element.
   static let endOfArray: UInt8 = 0x01
   static func of(_ representation: Representation) -> UInt8 { 0x10 + representation.rawValue }
+}
+
+extension [UInt8] {
+  /// One call of `append` costs more than the bytes that it writes.
+  @inline(__always)
+  fileprivate mutating func append<Number: FixedWidthInteger & BitwiseCopyable>(tag: UInt8, bigEndian number: Number) {
+    append(addingCapacity: 1 + MemoryLayout<Number>.size) { room in
+      room.withUnsafeMutableBufferPointer { bytes, count in
+        bytes[0] = tag
+        UnsafeMutableRawBufferPointer(bytes).storeBytes(of: number.bigEndian, toByteOffset: 1, as: Number.self)
+        count = 1 + MemoryLayout<Number>.size
+      }
+    }
+  }
 }

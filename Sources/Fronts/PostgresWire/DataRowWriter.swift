@@ -70,7 +70,7 @@ struct DataRowWriter {
   /// - Returns: false for a value of another type, and for a text that has no room.
   @inline(__always)
   private static func add(
-    _ datum: Datum, as type: TypeKind, isText: Bool, _ settings: FormatSettings, to fields: inout Fields
+    _ datum: borrowing Datum, as type: TypeKind, isText: Bool, _ settings: FormatSettings, to fields: inout Fields
   ) -> Bool {
     switch datum {
     case .null: fields.add(-1 as Int32)
@@ -79,9 +79,13 @@ struct DataRowWriter {
     case .int8(let value) where type != .money:
       if isText { fields.addValue(decimal: value) } else { fields.addValue(value) }
     case .bool(let value): fields.addValue(isText ? UInt8(ascii: value ? "t" : "f") : value ? 1 : 0)
-    case .text(var value) where 4 + value.utf8.count <= fields.bytesLeft:
-      value.withUTF8 { fields.addValue(bytes: UnsafeRawBufferPointer($0)) }
-    default: return isText && fields.addValue { TextFormat.writeShort(datum, settings: settings, into: &$0) }
+    case .text(let value):
+      let bytes = value.utf8.span
+      guard 4 + bytes.count <= fields.bytesLeft else { return false }
+      bytes.withUnsafeBytes { fields.addValue(bytes: $0) }
+    default:
+      let value = copy datum
+      return isText && fields.addValue { TextFormat.writeShort(value, settings: settings, into: &$0) }
     }
     return true
   }

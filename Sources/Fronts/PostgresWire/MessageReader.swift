@@ -61,16 +61,19 @@ struct MessageReader {
     let count = try count()
     guard count * 2 <= bytesLeft else { throw Self.tooShort }
     if count == 0 { return [] }
-    var formats: [DataFormat] = []
-    formats.reserveCapacity(count)
-    for _ in 0..<count {
-      let code = try integer(as: Int16.self)
-      guard let format = DataFormat(rawValue: code) else {
-        throw SQLError(.invalidParameterValue, "unsupported format code: \(code)")
-      }
-      formats.append(format)
+    if count == 1 { return try format().isText ? Self.allText : Self.allBinary }
+    return try (0..<count).map { _ throws(SQLError) in try format() }
+  }
+
+  private static let allText = [DataFormat.text]
+  private static let allBinary = [DataFormat.binary]
+
+  private mutating func format() throws(SQLError) -> DataFormat {
+    let code = try integer(as: Int16.self)
+    guard let format = DataFormat(rawValue: code) else {
+      throw SQLError(.invalidParameterValue, "unsupported format code: \(code)")
     }
-    return formats
+    return format
   }
 
   func end() throws(SQLError) {

@@ -80,16 +80,20 @@ extension Frame {
   /// All integers are little-endian.
   package func write(to buffer: inout ByteBuffer) {
     precondition(payload.count <= FrameDecoder.payloadBytesLimit, "a payload of \(payload.count) bytes is too long")
-    let start = buffer.writerIndex
     let count = Self.headerBytes + payload.count
-    buffer.reserveCapacity(minimumWritableBytes: Self.prefixBytes + count)
-    buffer.writeMultipleIntegers(
-      UInt32(0), UInt32(count), kind.rawValue, selector, UInt16(0), UInt32(0), id, time.rawValue, argument,
-      endianness: .little)
-    buffer.writeBytes(payload)
-    let checksum = buffer.withUnsafeReadableBytes { bytes in
-      crc32c(UnsafeRawBufferPointer(rebasing: bytes[(start - buffer.readerIndex + 4)...]))
+    let total = Self.prefixBytes + count
+    // Each write to a `ByteBuffer` checks its storage anew, so this is a single one.
+    buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: total) { bytes in
+      bytes.storeBytes(of: UInt32(count).littleEndian, toByteOffset: 4, as: UInt32.self)
+      bytes.storeBytes(
+        of: (UInt64(kind.rawValue) | UInt64(selector) << 8).littleEndian, toByteOffset: 8, as: UInt64.self)
+      bytes.storeBytes(of: id.littleEndian, toByteOffset: 16, as: UInt64.self)
+      bytes.storeBytes(of: time.rawValue.littleEndian, toByteOffset: 24, as: UInt64.self)
+      bytes.storeBytes(of: argument.littleEndian, toByteOffset: 32, as: UInt64.self)
+      UnsafeMutableRawBufferPointer(rebasing: bytes[(total - payload.count)..<total]).copyBytes(from: payload)
+      let checksum = crc32c(UnsafeRawBufferPointer(rebasing: bytes[4..<total]))
+      bytes.storeBytes(of: checksum.littleEndian, as: UInt32.self)
+      return total
     }
-    buffer.setInteger(checksum, at: start, endianness: .little)
   }
 }

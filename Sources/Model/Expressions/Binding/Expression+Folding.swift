@@ -12,11 +12,11 @@ extension Expression {
   }
 
   private func fold(_ context: EvaluationContext, upTo limit: Volatility) -> Expression {
-    if case .parameter(let index, let type) = self {
-      if let error = context.failures[index] { return .raising(error, as: type) }
-      return context.parameters.indices.contains(index) ? .constant(context.parameters[index], type) : self
-    }
     switch self {
+    case .constant, .column, .placeholder: return self
+    case .parameter(let index, let type):
+      if context.hasFailures, let error = context.failures[index] { return .raising(error, as: type) }
+      return context.parameters.indices.contains(index) ? .constant(context.parameters[index], type) : self
     case .inSession(let session, let node) where session.isFixed:
       return .inSession(session, node.mapOperands { $0.fold(context, upTo: limit) })
     case .inSession(_, let operand): return operand.fold(context, upTo: limit)
@@ -38,11 +38,11 @@ extension Expression {
       return Expression.foldQuantified(id, operand, array, isAll: isAll) ?? folded
     default: break
     }
-    guard folded.ownVolatility <= limit, !folded.operands.isEmpty || folded.isCall else { return folded }
+    guard folded.ownVolatility <= limit, folded.isCall || folded.hasOperand(where: { _ in true }) else { return folded }
     var unfolded: Expression { folded.ownVolatility == .stable ? .inSession(context.session, folded) : folded }
-    let hasFailure = folded.operands.contains(where: \.isFailure)
+    let hasFailure = folded.hasOperand { $0.isFailure }
     guard
-      folded.operands.allSatisfy({ $0.isConstant || $0.isFailure })
+      !folded.hasOperand(where: { !$0.isConstant && !$0.isFailure })
         || folded.ownVolatility == .stable && !folded.readsColumns && !folded.containsParameter
           && folded.volatility == .stable && unfolded.needsCatalog
     else { return unfolded }

@@ -24,7 +24,7 @@ package struct Rights: Sendable {
     -> [RoleID]
   {
     let found = catalog.roles(of: role, inheritedOnly: inheritedOnly)
-    let owner = catalog.databaseObject(named: database).access.owner
+    let owner = catalog.owner(ofDatabase: database)
     let isOwner = found.contains(owner) && (!inheritedOnly || catalog.roleObject(owner)?.role?.inherits == true)
     return isOwner ? found + [.databaseOwner] : found
   }

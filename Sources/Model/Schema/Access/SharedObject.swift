@@ -187,6 +187,12 @@ extension CatalogSnapshot {
       .sorted { $0.id < $1.id }
   }
 
+  func owner(ofDatabase name: String) -> RoleID {
+    relation(schema: SharedObject.databaseSpace, name: name)?.access.owner ?? Self.firstDatabaseOwner
+  }
+
+  private static let firstDatabaseOwner = TableDescriptor(.database(DatabaseDescriptor()), name: "").access.owner
+
   /// The record of a database, or the one that it would begin with.
   package func databaseObject(named name: String) -> TableDescriptor {
     relation(schema: SharedObject.databaseSpace, name: name)
